@@ -22,6 +22,7 @@ mod race;
 mod session;
 mod shipped;
 mod shorthand;
+mod statements;
 mod status_file;
 mod study;
 mod summary;

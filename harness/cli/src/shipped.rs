@@ -5,41 +5,7 @@ use harness_project::{CORE, PaperRun, Project};
 
 use crate::output;
 
-/// Returns a paper's answer, one published number beside this run's, and how many statements this run decided.
-pub(crate) fn answer_with_numbers(paper: &PaperRun, answer: &str) -> String {
-    let (model, results) = (paper.model(), paper.results());
-    let results = results.typed(&model);
-    let mut rows = Vec::new();
-    if let Some(row) = results.lead_statement() {
-        let statement = &row.judged.statement;
-        rows.extend([
-            ("Statement", statement.says.clone()),
-            ("Published", statement.published.clone()),
-        ]);
-        rows.push(("This run", row.own[0].clone()));
-        let mut committed = paper.reference.iter().flat_map(|it| &it.statements);
-        let same = committed.find(|it| it.judged.statement.says == statement.says);
-        rows.extend(same.and_then(|it| Some(("Committed", it.own.first()?.clone()))));
-    }
-    let conclusion = results.conclusion();
-    let counts =
-        conclusion
-            .statement_counts()
-            .map(|counts| match conclusion.decided_and_shipped() {
-                (decided, 0) => format!("{counts} (this run decided {decided})"),
-                _ => counts,
-            });
-    rows.push((
-        "In all",
-        counts.unwrap_or_else(|| conclusion.main.to_string()),
-    ));
-    let rows = rows.iter().filter(|(_, text)| !text.is_empty());
-    let rows = rows.map(|(label, text)| vec![format!("  {label}"), output::one_line(text)]);
-    let heading = output::wrapped(&format!("{}: {answer}", paper.paper.slug));
-    format!("{heading}\n{}", output::columns(&rows.collect::<Vec<_>>()))
-}
-
-/// Names the outdated full-size reports, and the commands that compute the shipped results.
+/// Names the outdated full-size reports, and the commands that compute the quoted results.
 pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
     let own = papers
         .iter()
@@ -59,9 +25,9 @@ pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
-/// Says which commands compute the shipped results of these papers, and how long they take.
+/// Says which commands compute the quoted results of these papers, and how long they take.
 fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<String> {
-    let is_quoting = |paper: &&PaperRun| paper.conclusion().decided_and_shipped().1 > 0;
+    let is_quoting = |paper: &&PaperRun| paper.conclusion().quotes_full_size();
     if !papers.iter().any(is_quoting) {
         return Vec::new();
     }
@@ -80,8 +46,8 @@ fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<Stri
     let (time, absent) = project.full_size_cost(&manifests);
     let (call, absent) = (project.call(), Vec::from_iter(absent).join(" "));
     let mut lines = vec![format!(
-        "A shipped result comes from the committed full-size report, because its test needs more runs or an optional \
-         dataset. To compute the full size, in about {}:",
+        "This was the quick size. Results whose tests need more runs or an optional dataset are quoted from the \
+         full-size report. To compute them yourself, in about {}:",
         output::time(time)
     )];
     lines.extend((!absent.is_empty()).then(|| format!("  {call} data fetch {absent}")));
@@ -89,7 +55,7 @@ fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<Stri
     let mut changes = papers.iter().filter_map(|paper| paper.changes.as_ref());
     if changes.any(|changes| changes.differing > 0) {
         lines.push(
-            "This run's numbers have changed, so the shipped results may be outdated.".to_owned(),
+            "This run's numbers have changed, so the quoted results may be outdated.".to_owned(),
         );
     }
     lines

@@ -4,20 +4,20 @@ use std::mem::take;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::{Claim, Counts, Kind, Verdict};
-use harness_core::manifest::Manifest;
+use harness_core::claims::{Claim, Counts, Finding, Kind, Verdict};
 use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
-use harness_report::SweepTable;
+use harness_report::{SweepTable, citation};
 use serde_json::{Value, json};
 
 use crate::output;
 use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
-use crate::verdicts::{rows, statement_rows};
+use crate::statements;
+use crate::verdicts::rows;
 
-/// A run with at most this many claims prints all of them.
+/// A run without statements and with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
 
 /// Introduces the claims of a run with `--data`.
@@ -166,7 +166,7 @@ fn full_size_answer(project: &Project, paper: &PaperRun) -> Option<&'static str>
     (full != paper.conclusion().answer).then(|| full.name())
 }
 
-/// Formats the answer, the statements or else the main claims that failed or are open, and the counts.
+/// Formats the answer with its statements, or else with the main claims that failed or are open and their counts.
 fn one_paper(
     project: &Project,
     request: &RunRequest,
@@ -188,12 +188,21 @@ fn one_paper(
         answer.extend(reference.map(|it| format!(" The committed answer is: {}.", it.answer)));
         lines.push(output::wrapped(&answer) + "\n");
         let committed = reference.map_or(&[][..], |it| &it.statements);
-        statements = statement_rows(&results.statements(), committed);
-        lines.extend((!statements.is_empty()).then(|| output::columns(&statements)));
+        statements = results.statements();
+        lines.extend((!statements.is_empty()).then(|| statements::table(&statements, committed)));
         if let Some(full) = full_size_answer(project, paper) {
             let text = format!("At size full, the answer is: {full}.");
             lines.push(output::wrapped(&text) + "\n");
         }
+    }
+    if !statements.is_empty() && !verbose && model.study().is_none() {
+        lines.extend(broken_claims(paper));
+        let discrepancies = results.discrepancies();
+        lines.extend(discrepancies.iter().map(|text| output::wrapped(text)));
+        lines.extend(advice(project, request, paper, |claim| {
+            request.until_decided || leaves_statement_open(paper, claim)
+        }));
+        return lines;
     }
     let conclusion = paper.conclusion();
     let shows_all = verbose || paper.claims.len() <= FEW_CLAIMS;
@@ -212,7 +221,8 @@ fn one_paper(
         ));
         return lines;
     }
-    let rows = rows(paper, |claim, verdict| {
+    let rows = rows(paper, |claim, finding| {
+        let verdict = finding.verdict;
         if is_left_out(verdict) {
             return false;
         }
@@ -220,7 +230,7 @@ fn one_paper(
             || statements.is_empty()
                 && claim.kind == deciding_kind
                 && verdict != Verdict::Reproduced
-            || claim.kind == Kind::SelfTest && verdict == Verdict::NotReproduced
+            || is_failed_self_test(claim, finding)
     });
     if !rows.is_empty() && !paper.replaced.is_empty() {
         lines.push(output::wrapped(ON_YOUR_DATA));
@@ -238,22 +248,45 @@ fn one_paper(
             .map(|caveat| output::wrapped(caveat)),
     );
     lines.extend(crate::study::notes(paper, &results));
-    let claims = model.claims.iter();
-    let mut inconclusive: Vec<_> = claims
-        .filter(|claim| model.is_undecided(claim, &paper.claims))
-        .collect();
-    inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
-    lines.extend(advice(project, request, paper, &inconclusive));
+    lines.extend(advice(project, request, paper, |_| true));
     lines
 }
 
-/// Says how to decide inconclusive claims.
+fn is_failed_self_test(claim: &Claim, finding: &Finding) -> bool {
+    claim.kind == Kind::SelfTest && finding.verdict == Verdict::NotReproduced
+}
+
+/// Formats the claims that show a broken run: those that read a failed cell, and failed tests of the implementation.
+fn broken_claims(paper: &PaperRun) -> Option<String> {
+    let rows = rows(paper, |claim, finding| {
+        finding.has_failed || is_failed_self_test(claim, finding)
+    });
+    (!rows.is_empty()).then(|| output::columns(&rows))
+}
+
+/// Returns whether a claim belongs to a statement that this run left inconclusive.
+fn leaves_statement_open(paper: &PaperRun, claim: &Claim) -> bool {
+    let (model, statements) = (paper.model(), paper.conclusion().statements);
+    statements
+        .iter()
+        .filter(|it| it.verdict == Verdict::Inconclusive && it.at_full_size.is_none())
+        .flat_map(|it| &it.statement.claims)
+        .any(|id| model.annotations().lineage(id).contains(&&*claim.id))
+}
+
+/// Says how to decide the selected claims that are inconclusive.
 fn advice(
     project: &Project,
     request: &RunRequest,
     paper: &PaperRun,
-    inconclusive: &[&Claim],
+    is_selected: impl Fn(&Claim) -> bool,
 ) -> Option<String> {
+    let model = paper.model();
+    let claims = model.claims.iter();
+    let mut inconclusive: Vec<_> = claims
+        .filter(|claim| model.is_undecided(claim, &paper.claims) && is_selected(claim))
+        .collect();
+    inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
     let ids: Vec<&str> = inconclusive.iter().map(|claim| claim.id.as_str()).collect();
     let (first, others) = ids.split_first().filter(|_| request.size != Size::Smoke)?;
     if request.until_decided {
@@ -290,6 +323,7 @@ fn many_papers(
         && papers
             .iter()
             .any(|paper| !paper.conclusion().statements.is_empty());
+    let has_briefs = has_statements && papers.len() <= FEW_PAPERS;
     let counted = if has_statements {
         "Evidence"
     } else if !request.data.is_empty() {
@@ -328,8 +362,11 @@ fn many_papers(
                 .iter()
                 .map(|it| format!(" (committed: {})", it.answer)),
         );
-        if has_statements && papers.len() <= FEW_PAPERS {
-            lines.push(crate::shipped::answer_with_numbers(paper, &answer));
+        if has_briefs {
+            lines.push(statements::brief(paper, &answer));
+            if !verbose {
+                lines.extend(broken_claims(paper));
+            }
         } else {
             let counts = conclusion.statement_counts().filter(|_| has_statements);
             let counts = counts.unwrap_or_else(|| format_counts_with_ids(&conclusion.main));
@@ -342,6 +379,7 @@ fn many_papers(
         table.iter_mut().for_each(|row| drop(row.remove(1)));
     }
     lines.extend((table.len() > 1).then(|| output::columns(&table)));
+    lines.extend(has_briefs.then(|| output::wrapped(statements::LEGEND) + "\n"));
     let has_totals = request.data.is_empty() && (verbose || !has_statements);
     lines.extend(totals(&main, &other, other.to_string()).filter(|_| has_totals));
     lines
@@ -393,31 +431,4 @@ fn format_counts_with_ids(counts: &Counts) -> String {
         }
     }
     parts.join(", ")
-}
-
-/// Formats a title with whatever is known of its authors, venue and year.
-pub(crate) fn citation(manifest: &Manifest) -> String {
-    let paper = &manifest.paper;
-    let surname = |name: &str| name.rsplit(' ').next().unwrap_or_default().to_owned();
-    let authors = match paper.authors.as_slice() {
-        [] => String::new(),
-        [one] => surname(one),
-        [one, two] => format!("{} and {}", surname(one), surname(two)),
-        [first, ..] => format!("{} et al.", surname(first)),
-    };
-    let year = paper.year.to_string();
-    let venue = if paper.year == 0 || paper.venue.contains(&year) {
-        paper.venue.clone()
-    } else if paper.venue.ends_with(|c: char| c.is_ascii_digit()) {
-        // The year must not run into page numbers.
-        format!("{}, {year}", paper.venue)
-    } else {
-        format!("{} {year}", paper.venue)
-    };
-    let mut parts = vec![authors.as_str(), venue.trim()];
-    parts.retain(|part| !part.is_empty());
-    match parts.as_slice() {
-        [] => paper.title.clone(),
-        _ => format!("{} ({})", paper.title, parts.join(", ")),
-    }
 }

@@ -1,15 +1,15 @@
-//! Formats the verdicts of single claims and statements.
+//! Formats the verdicts of single claims.
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
-use harness_report::{StatementRow, missing_number};
+use harness_report::missing_number;
 
 use crate::output::{self, Colour};
 
 /// Returns a row for each selected claim, failures first.
 pub(crate) fn rows(
     paper: &PaperRun,
-    is_shown: impl Fn(&Claim, Verdict) -> bool,
+    is_shown: impl Fn(&Claim, &Finding) -> bool,
 ) -> Vec<Vec<String>> {
     let claims = paper.claims.iter().filter_map(|finding| {
         let claim = paper
@@ -17,7 +17,7 @@ pub(crate) fn rows(
             .claims
             .iter()
             .find(|claim| claim.id == finding.claim)?;
-        (is_shown(claim, finding.verdict) || !finding.note().is_empty()).then_some((claim, finding))
+        (is_shown(claim, finding) || !finding.note().is_empty()).then_some((claim, finding))
     });
     let mut claims: Vec<_> = claims.collect();
     claims.sort_by_key(|(_, finding)| match finding.verdict {
@@ -46,58 +46,8 @@ pub(crate) fn rows(
     rows
 }
 
-/// Returns the rows of the page's table of statements, with the numbers below each statement. Those of the
-/// `committed` rows follow, if there are any.
-pub(crate) fn statement_rows(
-    statements: &[StatementRow],
-    committed: &[StatementRow],
-) -> Vec<Vec<String>> {
-    let mut rows = Vec::new();
-    for (index, row) in statements.iter().enumerate() {
-        let (statement, word) = (&row.judged.statement, row.judged.result());
-        let central = if statement.is_central {
-            "Central: "
-        } else {
-            ""
-        };
-        rows.push(vec![
-            output::paint(colour(row.judged.verdict), word),
-            format!("{central}{}", output::one_line(&statement.says)),
-        ]);
-        let mut lines = Vec::new();
-        if !statement.published.is_empty() {
-            lines.push(format!("Published: {}", statement.published));
-        }
-        if row.judged.at_full_size.is_some() {
-            lines
-                .extend((!row.own.is_empty()).then(|| format!("This run: {}", row.own.join("; "))));
-            let numbers = row.shipped.as_ref().map(|numbers| format!(": {numbers}"));
-            lines.push(format!(
-                "Shipped result{}{}",
-                row.qualifier,
-                numbers.unwrap_or_default()
-            ));
-        } else if row.judged.verdict == Verdict::Untested {
-            lines.extend((!row.measured.is_empty()).then(|| format!("({})", row.measured)));
-        } else if !row.measured.is_empty() {
-            lines.push(format!("Measured{}: {}", row.qualifier, row.measured));
-        }
-        if let Some(before) = committed.get(index).filter(|it| !it.own.is_empty()) {
-            let result = before.judged.result();
-            let other = (result != word).then(|| format!(" ({result})"));
-            lines.push(format!(
-                "Committed{}: {}",
-                other.unwrap_or_default(),
-                before.own.join("; ")
-            ));
-        }
-        let lines = lines.iter().map(|line| output::one_line(line));
-        rows.extend(lines.map(|line| vec![String::new(), line]));
-    }
-    rows
-}
-
-const fn colour(verdict: Verdict) -> Colour {
+/// Returns the colour in which a verdict is printed.
+pub(crate) const fn colour(verdict: Verdict) -> Colour {
     match verdict {
         Verdict::Reproduced => Colour::Green,
         Verdict::NotReproduced => Colour::Red,
@@ -135,7 +85,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     let mut sentences = vec![statement, format!("Measured: {}.", measured(paper, part))];
     sentences.extend(committed(paper, claim, part));
     if part.state != PartState::Met {
-        sentences.push(format!("Criterion: {}.", criterion(part)));
+        sentences.push(format!("Passes if {}.", criterion(part)));
     }
     if let Some(reason) = missing_number(part).filter(|_| paper.manifest.worker.is_none()) {
         sentences.push(reason);
@@ -200,7 +150,7 @@ fn criterion(part: &Part) -> String {
         _ => {}
     }
     match (low.is_finite(), high.is_finite(), open) {
-        (true, true, _) => format!("{low} to {high}"),
+        (true, true, _) => format!("between {low} and {high}"),
         (true, false, true) => format!("above {low}"),
         (true, false, false) => format!("at least {low}"),
         (_, _, true) => format!("below {high}"),

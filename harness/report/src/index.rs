@@ -7,7 +7,8 @@ use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use crate::page::{answer_sign, claim_view, describe_consulted_sources, symbol, typeset};
+use crate::citation::citation;
+use crate::page::{answer_sign, claim_view, describe_sources, symbol, typeset};
 use crate::provenance::Provenance;
 use crate::results::{JudgedClaim, Results, TypedResults, file_stem};
 use crate::tally::{SeedsByPaper, Tally};
@@ -307,9 +308,9 @@ fn lead_figure(manifest: &Manifest) -> Option<String> {
     Some(format!("figures/{}.svg", file_stem(experiment, id)))
 }
 
-/// Returns the sign of a paper's answer, the answer with its setting, and its numbers in Markdown.
+/// Returns the sign of a paper's answer, the answer with its setting, and its numbers and its reason in Markdown.
 #[doc(hidden)]
-pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
+pub fn card_result(entry: &IndexEntry<'_>) -> [String; 4] {
     let Some(results) = entry.results.values().next_back() else {
         return Default::default();
     };
@@ -321,7 +322,16 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
         sign,
         conclusion.headline(),
         typeset(&lead_numbers(&results)),
+        typeset(&reason(&conclusion)),
     ]
+}
+
+/// Explains an answer other than a yes, in Markdown.
+fn reason(conclusion: &Conclusion) -> String {
+    if conclusion.answer >= Holds::YesInTheseTests {
+        return String::new();
+    }
+    escape_markdown(format!("{} {}", conclusion.failures(), conclusion.scope).trim())
 }
 
 /// Returns one published number beside ours, in Markdown; empty if there is no such pair.
@@ -344,6 +354,12 @@ fn confirmed(conclusion: &Conclusion) -> String {
     match same.count() {
         _ if runs.is_empty() => "no tested statement".to_owned(),
         _ if runs.iter().all(Option::is_none) => "not yet".to_owned(),
+        count if conclusion.answer == Holds::NotTestedAsPublished => {
+            format!(
+                "{count} of {} statements, not the central one",
+                conclusion.statements.len()
+            )
+        }
         count if count == runs.len() => "yes".to_owned(),
         count => format!("{count} of {} statements", runs.len()),
     }
@@ -448,6 +464,7 @@ fn paper(
             sign => answer_sign(conclusion.answer),
             confirmed => confirmed(&conclusion),
             answer => conclusion.headline(),
+            reason => reason(&conclusion),
             headline => reproduced_count(conclusion),
             claims => signs(results),
         }
@@ -455,13 +472,15 @@ fn paper(
     context! {
         slug => &manifest.paper.slug,
         title => escape_markdown(&manifest.paper.title),
+        citation => escape_markdown(&citation(manifest)),
+        is_core => annotations.featured.is_some(),
         has_statements => !annotations.statements.is_empty(),
         year => manifest.paper.year,
         numbers => last.filter(|_| which != Overview::Claims).map(|results| lead_numbers(&results.typed(manifest))),
         says => summary_sentence(manifest),
         // At the largest size.
         claims => last.map(views),
-        basis => describe_consulted_sources(&manifest.paper.basis),
+        basis => describe_sources(manifest),
         other_seeds => tally.map(|tally| tally.signs()),
         sizes => sizes.collect::<Value>(),
     }

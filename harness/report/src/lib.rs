@@ -6,6 +6,7 @@
 //! running anything. Only [`Provenance`] depends on the clock or the machine, and nothing depends on the order of
 //! the runs.
 
+mod citation;
 mod collect;
 mod command;
 mod compat;
@@ -30,6 +31,7 @@ mod sweep;
 mod tally;
 mod templates;
 
+pub use citation::citation;
 pub use collect::collect;
 #[expect(deprecated, reason = "released names")]
 pub use compat::{CLAIMS_SCHEMA, Crate, file_stem};

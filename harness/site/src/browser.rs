@@ -276,6 +276,6 @@ const fn basis_word(basis: Basis) -> &'static str {
         Basis::AuthorsCode => "the authors’ code",
         Basis::ThirdPartyCode => "third-party code",
         Basis::Derived => "our derivation",
-        Basis::Recalled => "recollection",
+        Basis::Recalled => "a language model’s memory of the paper",
     }
 }

@@ -57,6 +57,8 @@ pub(crate) struct CardView {
     says: String,
     /// A published number beside ours; may be empty.
     numbers: String,
+    /// Why the answer is not a yes; may be empty.
+    reason: String,
     headline: String,
     report: String,
     /// The figure that shows the answer.
@@ -67,7 +69,7 @@ pub(crate) struct CardView {
 
 impl CardView {
     pub(crate) fn new(root: &Path, entry: &IndexEntry<'_>, card: &Card, terms: String) -> Self {
-        let [sign, answer, numbers] = card_result(entry);
+        let [sign, answer, numbers, reason] = card_result(entry);
         let image = card.figure.as_ref().and_then(|figure| {
             let path = format!("{}/{figure}", card.report);
             let svg = fs::read_to_string(root.join(&path)).ok()?;
@@ -79,6 +81,7 @@ impl CardView {
             title: markdown::line(&card.title),
             holds: format!("{} {answer}", marks::icon(&sign)),
             numbers: markdown::line(&numbers),
+            reason: markdown::line(&reason),
             says: markdown::line(&card.says),
             headline: card.headline.clone(),
             report: card.report.clone(),

@@ -141,9 +141,9 @@ fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
     folder.succeed(&["run", "--size", "full"]);
     let text = folder.succeed(&["run"]);
     for expected in [
-        "(this run decided 0; 1 result is shipped)",
-        "This run: small 1.0 [0.6, 1.4]\n",
-        "Shipped result in our setting: small 1.0 [0.6, 1.4]; large 3.0 [2.6, 3.4]\n",
+        "1 of 1 statement held (including results from the full-size report).",
+        "Measured: small 1.0 [0.6, 1.4]\n",
+        "From the full-size report: held in our setting; large 3.0 [2.6, 3.4]\n",
         "\n  reproduce run halving --size full\n",
     ] {
         assert!(text.contains(expected), "{expected}\n{text}");
@@ -154,7 +154,10 @@ fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
         text.contains("comes from older code, so it is not quoted"),
         "{text}"
     );
-    assert!(!text.contains("Yes") && !text.contains("shipped"), "{text}");
+    assert!(
+        !text.contains("Yes") && !text.contains("From the full-size"),
+        "{text}"
+    );
     let (_, _, problems) = folder.run(&["check"]);
     assert!(
         problems.contains("is stale") && !problems.contains("size-note"),

@@ -173,12 +173,14 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     let page = report(&folder, "paper", "README.md");
     // C1 does not decide the second statement, so its criterion is not shown there.
     for words in [
-        "] (criterion: between 10⁻⁴ and 2); ",
-        "] (criterion: between 0.5 and 10",
+        "] (passes if between 10⁻⁴ and 2); ",
+        "] (passes if between 0.5 and 10",
         "] too |",
     ] {
         assert!(page.contains(words), "{words}: {page}");
     }
+    assert!(!page.contains("| Second run |"), "{page}");
+    let page = report(&folder, "paper", "evidence.md");
     // The first statement quotes a table, which the second run does not have.
     let row = page
         .lines()

@@ -241,7 +241,7 @@ fn a_number_that_misses_its_bound_is_told_apart_from_it() {
     fs::write(program, text.replace("rest=rest", "rest=0.01000004")).expect("written");
     let (_, told, _) = folder.run(&["run", "--size", "smoke", "--verbose"]);
     assert!(
-        told.contains("0.01000004. Criterion: at most 0.01"),
+        told.contains("0.01000004. Passes if at most 0.01"),
         "{told}"
     );
 }

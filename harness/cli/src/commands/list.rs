@@ -11,7 +11,6 @@ use serde_json::json;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
-use crate::summary::citation;
 
 /// The experiment with which a reader starts, if the paper has one of this name.
 const DEMO: &str = "demo";
@@ -76,7 +75,7 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
 pub(crate) fn print_details(project: &Project, slug: &str, shows_all: bool) -> Result<()> {
     let manifest = &project.load_whole(slug)?.manifest;
     let annotations = manifest.annotations();
-    let title = format!("{slug}: {}\n", citation(manifest));
+    let title = format!("{slug}: {}\n", harness_report::citation(manifest));
     output::line(&output::wrapped(&title))?;
 
     let deciding = annotations.deciding_claims();

@@ -275,25 +275,39 @@ impl Conclusion {
                 parts.push(format!("{} {}", count(verdict), result_name(verdict)));
             }
         }
-        let (decided, shipped) = self.decided_and_shipped();
-        let source = match shipped {
-            0 => String::new(),
-            1 => format!(" (this run decided {decided}; 1 result is shipped)"),
-            _ => format!(" (this run decided {decided}; {shipped} results are shipped)"),
+        let source = if self.quotes_full_size() {
+            " (including results from the full-size report)"
+        } else {
+            ""
         };
-        (total > 0).then(|| parts.join(", ") + &source)
+        (total > 0).then(|| parts.join(", ") + source)
     }
 
-    /// Counts the statements that held or failed in this run, and those whose result is the committed full size's.
+    /// Returns whether the result of a statement is that of the committed full-size report.
     #[doc(hidden)]
-    pub fn decided_and_shipped(&self) -> (usize, usize) {
-        let statements = self.statements.iter();
-        let (own, shipped): (Vec<_>, Vec<_>) =
-            statements.partition(|one| one.at_full_size.is_none());
-        let is_decided = |one: &&&JudgedStatement| {
-            matches!(one.verdict, Verdict::Reproduced | Verdict::NotReproduced)
-        };
-        (own.iter().filter(is_decided).count(), shipped.len())
+    pub fn quotes_full_size(&self) -> bool {
+        self.statements.iter().any(|one| one.at_full_size.is_some())
+    }
+
+    /// Returns sentences that name the failed statements, and say if the central one held; empty if none failed.
+    #[doc(hidden)]
+    pub fn failures(&self) -> String {
+        let mut sentences = Vec::new();
+        for one in &self.statements {
+            let says = one.statement.says.trim_end_matches('.');
+            match one.verdict {
+                Verdict::Reproduced if one.statement.is_central && self.answer == Holds::Partly => {
+                    sentences.insert(0, "The central statement held.".to_owned());
+                }
+                Verdict::NotReproduced if one.is_retest_open => sentences.push(format!(
+                    "“{says}” counts as failed only because the newer test that replaces the failed one is \
+                     inconclusive."
+                )),
+                Verdict::NotReproduced => sentences.push(format!("Failed: “{says}”.")),
+                _ => {}
+            }
+        }
+        sentences.join(" ")
     }
 
     /// Returns a sentence that says what the second full-size run confirmed; `None` if it repeated no statement.

@@ -39,6 +39,7 @@ fn statement(table: &Table<'_>) -> Statement {
         size_note: table.text("size-note").trim().to_owned(),
         measured: sentences(table, "measured"),
         full_size: None,
+        full_size_phrases: Vec::new(),
     }
 }
 

@@ -29,6 +29,10 @@ pub struct Statement {
     /// Why sizes quick and full give different results; may be empty.
     #[serde(default)]
     pub size_note: String,
+    /// Each phrase of [`Self::measured`] in the committed full-size report, if a smaller run may quote it.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub full_size_phrases: Vec<Option<String>>,
     pub(crate) measured: Vec<String>,
     #[serde(default)]
     pub(crate) full_size: Option<FullSize>,

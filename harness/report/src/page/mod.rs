@@ -24,7 +24,7 @@ pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
 pub(crate) use self::exponents::typeset;
 pub use self::numbers::{Numbers, numbers};
-pub(crate) use self::paper::{answer, answer_sign, describe_consulted_sources};
+pub(crate) use self::paper::{answer, answer_sign, describe_sources};
 pub(crate) use self::plots::plots;
 pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;
@@ -267,7 +267,12 @@ fn draw_claim(
         }
         shown = Some(view);
     }
-    Ok(context! { figure => shown, is_drawn => scene.is_some() })
+    let experiments = claim
+        .tests
+        .iter()
+        .filter_map(|test| manifest.experiment(&test.experiment));
+    let fetch = text::optional_datasets(experiments, results.size);
+    Ok(context! { fetch, figure => shown, is_drawn => scene.is_some() })
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.

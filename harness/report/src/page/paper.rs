@@ -1,8 +1,10 @@
 //! The template data for a paper as a whole.
 
 use harness_core::Size;
-use harness_core::claims::{Basis, Holds, Kind, Verdict};
-use harness_core::manifest::{Annotations, Answers, NativeArithmetic, PaperInfo, Published};
+use harness_core::claims::{Basis, Counts, Holds, Kind, Verdict};
+use harness_core::manifest::{
+    Annotations, Answers, Manifest, NativeArithmetic, PaperInfo, Published,
+};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
@@ -29,31 +31,6 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
     let links = |ids: &[String], is_signed| -> Value {
         ids.iter().map(|id| link_to(id, is_signed)).collect()
     };
-    let answers = answers(results).into_iter().flat_map(Answers::all);
-    let answers = answers.enumerate().map(|(index, answer)| {
-        // The first answer is followed by separate lists of these.
-        let is_listed = |id| main.not_reproduced.contains(id) || main.inconclusive.contains(id);
-        let claims = answer
-            .claims
-            .iter()
-            .filter(|id| index > 0 || !is_listed(id));
-        let claims = claims.map(|id| {
-            let verdict = results.finding(id).map(|finding| finding.verdict);
-            link_to(id, verdict != Some(Verdict::Reproduced))
-        });
-        let is_featured_gain = index == 1 && manifest.annotations().featured.is_some();
-        let fill = if is_featured_gain {
-            fill_in_intervals
-        } else {
-            fill_in_numbers
-        };
-        let says = answer.says.iter().filter_map(|it| fill(results, it));
-        context! {
-            question => escape_markdown(&answer.question),
-            text => escape_markdown(&says.collect::<Vec<_>>().join(" ")),
-            claims => claims.collect::<Value>(),
-        }
-    });
     let cells = report.cells.iter();
     let failed = cells.filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
     let other_seeds = seeds.and_then(|seeds| {
@@ -92,12 +69,13 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         links => paper.links.iter().map(|(name, url)| link(name, url)).collect::<Value>(),
         intro => escape_markdown(annotations.intro.trim()),
         summary => escape_markdown(paper.summary.trim()),
-        basis => describe_consulted_sources(&paper.basis),
+        basis => describe_sources(manifest),
         answer => conclusion.headline(),
         answer_sign => answer_sign(conclusion.answer),
         statement_counts => conclusion.statement_counts(),
+        failures => escape_markdown(&conclusion.failures()),
         scope => escape_markdown(&conclusion.scope),
-        answers => answers.collect::<Value>(),
+        answers => answers_view(results, main, &link_to),
         not_reproduced => links(&main.not_reproduced, false),
         inconclusive => links(&main.inconclusive, false),
         reclassified => links(&conclusion.reclassified, false),
@@ -111,6 +89,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         unlinked_example => unlink_manual(&example(&annotations.example)),
         is_core => annotations.featured.is_some(),
         own_question => annotations.own_data.as_ref().map(|own| escape_markdown(&own.question)),
+        fetch => text::optional_datasets(&manifest.experiments, results.size),
         races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),
@@ -119,6 +98,42 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         program => program.map(|worker| worker.command.join(" ")),
         ..statements_view(results, annotations, &|ids| links(ids, true))
     }
+}
+
+/// Returns the template data of the manifest's three answers.
+fn answers_view(
+    results: &TypedResults<'_>,
+    main: &Counts,
+    link_to: &dyn Fn(&String, bool) -> Value,
+) -> Value {
+    let answers = answers(results).into_iter().flat_map(Answers::all);
+    let answers = answers.enumerate().map(|(index, answer)| {
+        // The first answer is followed by separate lists of these.
+        let is_listed = |id| main.not_reproduced.contains(id) || main.inconclusive.contains(id);
+        let claims = answer
+            .claims
+            .iter()
+            .filter(|id| index > 0 || !is_listed(id));
+        let claims = claims.map(|id| {
+            let verdict = results.finding(id).map(|finding| finding.verdict);
+            link_to(id, verdict != Some(Verdict::Reproduced))
+        });
+        let is_featured_gain = index == 1 && results.manifest.annotations().featured.is_some();
+        let fill = if is_featured_gain {
+            fill_in_intervals
+        } else {
+            fill_in_numbers
+        };
+        let says = answer.says.iter().filter_map(|it| fill(results, it));
+        let says: Vec<String> = says.collect();
+        context! {
+            question => escape_markdown(&answer.question),
+            text => escape_markdown(&says.join(" ")),
+            is_complete => says.len() == answer.says.len(),
+            claims => claims.collect::<Value>(),
+        }
+    });
+    answers.collect()
 }
 
 /// Returns the sign before a paper's answer. The site takes the answer's colour from it.
@@ -182,13 +197,11 @@ fn statements_view(
             measured => escape_markdown(&measured),
             is_shipped,
             shipped => row.shipped.as_deref().map(escape_markdown),
-            is_retest_open => row.judged.is_retest_open,
             second => second.map(|(runs, numbers)| context! {
                 signs => Value::from_iter(runs.map(|verdict| symbol(Kind::Headline, verdict))),
-                measured => Value::from_iter(numbers),
+                rows => numbers.into_iter().map(Value::from_iter).collect::<Value>(),
             }),
             sign => symbol(Kind::Headline, row.judged.verdict),
-            has_failed => row.judged.verdict == Verdict::NotReproduced,
             result => &row.result,
             claims => links(&ids),
         }
@@ -223,18 +236,19 @@ fn describe_tolerance(tolerance: NativeArithmetic) -> String {
     )
 }
 
-/// Lists the sources that were read, and says so if the full text was not; empty if none is stated.
-pub(crate) fn describe_consulted_sources(basis: &[Basis]) -> String {
-    let read: Vec<Basis> = basis
-        .iter()
-        .copied()
-        .filter(|one| text::is_read(*one))
-        .collect();
-    match (read.is_empty(), basis.contains(&Basis::FullText)) {
-        _ if basis.is_empty() => String::new(),
+/// Lists the sources that were read, and memory if the paper or any claim rests on it. Says so if the full text was not
+/// read; empty if no source is stated.
+pub(crate) fn describe_sources(manifest: &Manifest) -> String {
+    let basis = &manifest.paper.basis;
+    let mut sources = basis.clone();
+    sources.retain(|one| text::is_read(*one));
+    let of_claims = manifest.claims.iter().flat_map(|claim| &claim.basis);
+    sources.extend(of_claims.chain(basis).find(|one| **one == Basis::Recalled));
+    match (sources.is_empty(), basis.contains(&Basis::FullText)) {
+        (true, _) if basis.is_empty() => String::new(),
         (true, _) => "nothing of the paper itself".to_owned(),
-        (false, true) => text::basis(&read),
-        (false, false) => format!("{}; no full text", text::basis(&read)),
+        (false, true) => text::basis(&sources),
+        (false, false) => format!("{}; no full text", text::basis(&sources)),
     }
 }
 
@@ -285,7 +299,7 @@ pub(crate) fn answer(results: &TypedResults<'_>) -> String {
     let mut parts = vec![conclusion.headline() + ".", conclusion.scope.clone()];
     match (conclusion.statement_counts(), answers(results)) {
         // The rows of the statements have the numbers.
-        (Some(counts), _) => parts.insert(1, counts + "."),
+        (Some(counts), _) => parts.insert(1, format!("{counts}. {}", conclusion.failures())),
         (None, Some(all)) => {
             let says = all.holds.says.iter();
             parts.extend(says.filter_map(|sentence| fill_in_numbers(results, sentence)));

@@ -26,10 +26,10 @@ pub struct StatementRow {
     /// The scope of the result, such as ` in our setting`, with its leading space; may be empty.
     #[doc(hidden)]
     pub qualifier: String,
-    /// The numbers of this run, also where the result is shipped; empty if it has none.
+    /// The numbers of this run, also where the result is the full-size report's; empty if it has none.
     #[doc(hidden)]
     pub own: Vec<String>,
-    /// The numbers of a shipped result, unless this run measured all of them too.
+    /// The numbers that only the full-size report has, if the result is that report's.
     #[doc(hidden)]
     pub shipped: Option<String>,
 }
@@ -69,13 +69,14 @@ impl TypedResults<'_> {
             }
             let mut result = format!("{}{qualifier}", judged.result());
             if judged.at_full_size.is_some() {
-                result.push_str(" (shipped)");
+                result.push_str(" (from the full-size report)");
             }
             let at_full_size = judged.at_full_size.clone();
-            let own = phrases(self, &judged.statement);
-            let is_complete = own.len() >= judged.statement.measured().len().max(1);
+            let phrases = phrases(self, &judged.statement, judged.verdict != Verdict::Untested);
+            let shipped = only_at_full_size(&judged, &phrases);
+            let own: Vec<String> = phrases.into_iter().flatten().collect();
             StatementRow {
-                shipped: at_full_size.clone().filter(|_| !is_complete),
+                shipped,
                 measured: at_full_size.unwrap_or_else(|| measured(&judged.statement, own.clone())),
                 own,
                 result,
@@ -86,11 +87,22 @@ impl TypedResults<'_> {
         self.conclusion().statements.into_iter().map(row).collect()
     }
 
-    /// Returns the tested statement whose numbers represent the paper in lists, if these results have any.
-    pub fn lead_statement(&self) -> Option<StatementRow> {
+    /// Gives a smaller run's statements these full-size results to quote.
+    pub fn quote_in(&self, annotations: &mut Annotations) {
+        for statement in &mut annotations.statements {
+            statement.full_size_phrases = phrases(self, statement, true);
+        }
         let rows = self.statements().into_iter();
-        let rows =
-            rows.filter(|row| row.judged.verdict != Verdict::Untested && !row.own.is_empty());
+        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
+    }
+
+    /// Returns the statement whose numbers represent the paper in lists, if these results have any. It is an untested
+    /// one only if the manifest marks that as `lead`.
+    pub fn lead_statement(&self) -> Option<StatementRow> {
+        let rows = self.statements().into_iter().filter(|row| {
+            let is_tested = row.judged.verdict != Verdict::Untested;
+            (is_tested || row.judged.statement.is_lead) && !row.own.is_empty()
+        });
         rows.min_by_key(|row| {
             let statement = &row.judged.statement;
             (!statement.is_lead, statement.published.is_empty())
@@ -106,22 +118,27 @@ impl TypedResults<'_> {
             (claim.id.clone(), measured)
         });
         let statements = self.manifest.annotations().statements.iter();
-        let statements = statements.map(|statement| phrases(self, statement).join("; "));
+        let statements = statements.map(|statement| {
+            let measured = phrases(self, statement, true).into_iter().flatten();
+            measured.collect::<Vec<_>>().join("; ")
+        });
         (claims.collect(), statements.collect())
     }
 
-    /// Returns a statement's numbers in the first run and in the confirmation, in Markdown. `ids` are its claims.
+    /// Returns rows of a statement's numbers in the first run and in the confirmation, in Markdown. `ids` are its claims.
     pub(super) fn both_runs(
         &self,
         index: usize,
         row: &StatementRow,
         ids: &[String],
-    ) -> Option<[String; 2]> {
+    ) -> Option<Vec<[String; 2]>> {
         let annotations = self.manifest.annotations();
         let (of_claims, of_statements) = &annotations.second_numbers;
         let second = of_statements.get(index)?;
         if !second.is_empty() {
-            return Some([&row.measured, second].map(|text| escape_markdown(text)));
+            return Some(vec![
+                [&row.measured, second].map(|text| escape_markdown(text)),
+            ]);
         }
         // The statement quotes tables, but a confirmation repeats only the measurements of claims.
         let is_current = |id: &String| {
@@ -135,12 +152,9 @@ impl TypedResults<'_> {
                 &claim.id,
                 measured_and_criterion(self.manifest, claim, finding),
             );
-            let [first, second] =
-                [&first, of_claims.get(id)?].map(|text| format!("[{id}](claims/{id}.md): {text}"));
-            Some((first, second))
+            Some([&first, of_claims.get(id)?].map(|text| format!("[{id}](claims/{id}.md): {text}")))
         });
-        let (first, second): (Vec<String>, Vec<String>) = pairs.unzip();
-        Some([first.join("; "), second.join("; ")])
+        Some(pairs.collect())
     }
 
     /// See [`Results::caveats`].
@@ -152,6 +166,21 @@ impl TypedResults<'_> {
 
     /// Returns the caveats without the confirmation, which a page shows beside the statements.
     pub(super) fn limitations(&self) -> Vec<String> {
+        let conclusion = self.conclusion();
+        let mut sentences = self.size_notes_and_matches(0);
+        if conclusion.confirmation().is_none() {
+            sentences.extend(conclusion.changes());
+        }
+        sentences
+    }
+
+    /// Returns the caveats that even a short summary needs: differences between the sizes, and missed published numbers.
+    pub fn discrepancies(&self) -> Vec<String> {
+        self.size_notes_and_matches(1)
+    }
+
+    /// Returns the size notes, and counts the published numbers if at least `min_missed` of them were missed.
+    fn size_notes_and_matches(&self, min_missed: usize) -> Vec<String> {
         let annotations = self.manifest.annotations();
         let size_notes = annotations
             .statements
@@ -165,12 +194,9 @@ impl TypedResults<'_> {
             .collect();
         let matched = matches.iter().filter(|is_matched| **is_matched).count();
         let missed = matches.len() - matched;
-        let numbers = (!matches.is_empty())
+        let numbers = (!matches.is_empty() && missed >= min_missed)
             .then(|| format!("Published numbers: {matched} matched, {missed} missed."));
-        let conclusion = self.conclusion();
-        let changes = conclusion.changes();
-        let changes = changes.filter(|_| conclusion.confirmation().is_none());
-        size_notes.chain(numbers).chain(changes).collect()
+        size_notes.chain(numbers).collect()
     }
 
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
@@ -210,10 +236,15 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
     )
 }
 
-/// Returns those of a statement's phrases whose numbers were measured.
+/// Returns each of a statement's phrases, or `None` where its numbers were not measured.
 ///
-/// Beside a published value they name their criteria, because an interval can exclude that value and still pass.
-fn phrases(results: &TypedResults<'_>, statement: &Statement) -> Vec<String> {
+/// Beside a published value, those of a tested statement name their criteria, because an interval can exclude that
+/// value and still pass.
+fn phrases(
+    results: &TypedResults<'_>,
+    statement: &Statement,
+    is_tested: bool,
+) -> Vec<Option<String>> {
     let sentences = statement.measured();
     if sentences.is_empty() {
         return deciding_numbers(results, &statement.claims);
@@ -221,7 +252,8 @@ fn phrases(results: &TypedResults<'_>, statement: &Statement) -> Vec<String> {
     let annotations = results.manifest.annotations();
     let claims = statement.claims.iter();
     let mut claims: Vec<&str> = claims.flat_map(|id| annotations.lineage(id)).collect();
-    claims.retain(|id| !statement.published.is_empty() && !annotations.withdrawn.contains_key(*id));
+    let has_criteria = is_tested && !statement.published.is_empty();
+    claims.retain(|id| has_criteria && !annotations.withdrawn.contains_key(*id));
     let mut previous = String::new();
     let fill = |phrase| {
         let mut text = fill_in_intervals(results, phrase)?;
@@ -233,7 +265,16 @@ fn phrases(results: &TypedResults<'_>, statement: &Statement) -> Vec<String> {
         previous = note;
         Some(text)
     };
-    sentences.iter().filter_map(fill).collect()
+    sentences.iter().map(fill).collect()
+}
+
+/// Joins the full-size report's phrases that this run lacks, if the statement's result is that report's.
+fn only_at_full_size(judged: &JudgedStatement, own: &[Option<String>]) -> Option<String> {
+    judged.at_full_size.as_ref()?;
+    let pairs = own.iter().zip(&judged.statement.full_size_phrases);
+    let missing = pairs.filter(|(own, _)| own.is_none());
+    let quoted: Vec<&str> = missing.filter_map(|(_, full)| full.as_deref()).collect();
+    (!quoted.is_empty()).then(|| quoted.join("; "))
 }
 
 /// Joins a statement's phrases, or says why there are none.
@@ -248,15 +289,16 @@ fn measured(statement: &Statement, mut phrases: Vec<String>) -> String {
 }
 
 /// Returns the test that decides each of these claims with its number, for a statement without `measured`.
-fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<String> {
+fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<Option<String>> {
     let claims = results
         .judged()
         .filter(|(claim, _)| ids.contains(&claim.id));
-    let parts = claims.filter_map(|(claim, finding)| finding.deciding(claim));
-    parts
-        .filter(|part| part.n > 0 && !part.estimate.is_nan())
-        .map(|part| format!("{}: {}", part.test, text::measured(part)))
-        .collect()
+    let numbers = claims.map(|(claim, finding)| {
+        let part = finding.deciding(claim)?;
+        (part.n > 0 && !part.estimate.is_nan())
+            .then(|| format!("{}: {}", part.test, text::measured(part)))
+    });
+    numbers.collect()
 }
 
 /// Returns whether our number lies within the tolerance of a published one; `None` without a tolerance or a number.

@@ -33,7 +33,8 @@ pub(in crate::manifest) static FILE: Form = Form {
         optional("axes", Map(&AXIS), "Axes that experiments refer to by name.",
             "{ nodes = [16, 64] }"),
         optional("defaults", Table(&DEFAULTS), "Defaults for all experiments and claims.", "{ replicates = 10 }"),
-        optional("names", Map(&Line), "Display names of axes and axis values.",
+        optional("names", Map(&Line), "Display names of axes and axis values. A key `EXPERIMENT.VALUE` applies when only \
+             that experiment runs.",
             "{ mspd = \"MSPD\" }"),
         optional("units", Map(&Line), "Units of axes, for labels.", "{ delay = \"steps\" }"),
         optional("axis-help", Map(&Line), "Descriptions of axes, which `show` prints. A key `\"EXPERIMENT.AXIS\"` applies to one experiment.",
@@ -68,7 +69,8 @@ pub(in crate::manifest) static PAPER: Form = Form {
         optional("year", Integer(1500), "Year of publication.", "2020"),
         optional("venue", Text, "Where it was published.", "\"ICML 2020\""),
         optional("links", Map(&Text), "Links, by name.", "{ arxiv = \"2000.00000\" }"),
-        optional("basis", BASIS, "The sources that were read.", "[\"abstract\", \"authors-code\"]"),
+        optional("basis", BASIS, "The sources. `recalled` means a language model's memory of the paper, which was not \
+             checked.", "[\"abstract\", \"authors-code\"]"),
         optional("says", Text, "Its result in about ten words, for lists of papers.",
             "\"Top-k SGD with error feedback converges.\"")
             .or("the first main claim"),

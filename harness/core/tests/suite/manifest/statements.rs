@@ -183,7 +183,7 @@ fn a_superseded_failure_does_not_return_at_a_smaller_size() {
         assert_eq!(conclusion.answer, Holds::Yes);
         assert_eq!(
             conclusion.statement_counts().as_deref(),
-            Some("3 of 3 statements held (this run decided 2; 1 result is shipped)")
+            Some("3 of 3 statements held (including results from the full-size report)")
         );
         assert_eq!(
             conclusion.statements[0].at_full_size.as_deref(),

@@ -149,7 +149,7 @@ fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
     with_interval(&shown.format, Estimate::of(results, shown)?.numbers)
 }
 
-/// Returns the criteria that these claims apply to a sentence's estimates, such as ` (criterion: at most 2.3)`;
+/// Returns the criteria that these claims apply to a sentence's estimates, such as ` (passes if at most 2.3)`;
 /// empty if they judge none of them.
 pub(in crate::page) fn criteria_note(
     results: &Results<'_>,
@@ -178,11 +178,10 @@ pub(in crate::page) fn criteria_note(
     });
     let mut criteria: Vec<String> = criteria.collect();
     criteria.dedup();
-    match criteria.as_slice() {
-        [] => String::new(),
-        [only] => format!(" (criterion: {only})"),
-        several => format!(" (criteria: {})", several.join(", and ")),
+    if criteria.is_empty() {
+        return String::new();
     }
+    format!(" (passes if {})", criteria.join(", and "))
 }
 
 /// Returns the part of a claim to which a quantity refers, on the scale of the format.

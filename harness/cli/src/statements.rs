@@ -1,0 +1,117 @@
+//! Formats a paper's statements with the numbers that explain their results.
+
+use harness_core::claims::Verdict;
+use harness_project::PaperRun;
+use harness_report::{StatementRow, citation};
+
+use crate::output;
+use crate::verdicts::colour;
+
+/// Defines the terms of [`brief`].
+pub(crate) const LEGEND: &str = "A statement is one result from a paper's abstract, and the central one is its main \
+    contribution. Brackets hold a confidence interval of at least 95 %. “In our setting” means that we chose the \
+    problem or its hyperparameters, so a failure there is no evidence against the paper.";
+
+/// Returns each statement with its result, and its numbers below it. A variant's are followed by the `committed` ones.
+pub(crate) fn table(statements: &[StatementRow], committed: &[StatementRow]) -> String {
+    let mut rows = Vec::new();
+    for (index, row) in statements.iter().enumerate() {
+        let statement = &row.judged.statement;
+        let central = if statement.is_central {
+            "Central: "
+        } else {
+            ""
+        };
+        rows.push(vec![
+            output::paint(colour(row.judged.verdict), row.judged.result()),
+            format!("{central}{}", output::one_line(&statement.says)),
+        ]);
+        let lines = evidence(row, committed.get(index)).into_iter();
+        rows.extend(lines.map(|line| vec![String::new(), output::one_line(&line)]));
+    }
+    output::columns(&rows)
+}
+
+/// Returns the lines below a statement. A label without a value is left out.
+fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String> {
+    let (judged, mut lines) = (&row.judged, Vec::new());
+    let mut add = |label: &str, value: &str| {
+        lines.extend((!value.is_empty()).then(|| format!("{label}: {value}")));
+    };
+    add("Published", &judged.statement.published);
+    match (judged.verdict, &judged.at_full_size) {
+        (Verdict::Untested, _) if row.own.is_empty() => add("Reason", &row.measured),
+        (Verdict::Untested, _) => add("Measured instead", &row.measured),
+        (_, Some(_)) => add("Measured", &row.own.join("; ")),
+        (_, None) => add(&format!("Measured{}", row.qualifier), &row.measured),
+    }
+    if let Some(before) = committed {
+        let label = if before.judged.verdict == judged.verdict {
+            "In the committed report".to_owned()
+        } else {
+            format!("In the committed report ({})", before.judged.result())
+        };
+        add(&label, &before.own.join("; "));
+    }
+    if judged.at_full_size.is_some() {
+        let mut quoted = vec![format!("{}{}", judged.result(), row.qualifier)];
+        // A variant already has two sets of numbers to compare.
+        if committed.is_none() || row.own.is_empty() {
+            quoted.extend(row.shipped.clone());
+        }
+        add("From the full-size report", &quoted.join("; "));
+    }
+    lines
+}
+
+/// Returns what a paper says, one published number beside this run's, and the answer with the statements that failed
+/// or are inconclusive.
+pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
+    let (model, results) = (paper.model(), paper.results());
+    let results = results.typed(&model);
+    let mut rows = vec![("In short", paper.manifest.paper.says.clone())];
+    if let Some(lead) = results.lead_statement() {
+        let statement = &lead.judged.statement;
+        if paper.manifest.paper.says.is_empty() {
+            rows.push(("Statement", statement.says.clone()));
+        }
+        rows.push(("Published", statement.published.clone()));
+        rows.push(("Measured", lead.own[0].clone()));
+        let mut committed = paper.reference.iter().flat_map(|it| &it.statements);
+        let same = committed.find(|it| it.judged.statement.says == statement.says);
+        rows.extend(same.and_then(|it| Some(("Committed", it.own.first()?.clone()))));
+    }
+    let conclusion = results.conclusion();
+    let counts = conclusion.statement_counts();
+    let counts = counts.unwrap_or_else(|| conclusion.main.to_string());
+    rows.push(("Does it hold?", format!("{answer}. {counts}.")));
+    rows.push(("", conclusion.scope));
+    rows.extend(doubts(&results.statements()));
+    let rows = rows.iter().filter(|(_, text)| !text.is_empty());
+    let rows = rows.map(|(label, text)| vec![format!("  {label}"), output::one_line(text)]);
+    let heading = format!("{}: {}", paper.paper.slug, citation(&paper.manifest));
+    let table = output::columns(&rows.collect::<Vec<_>>());
+    format!("{}\n{table}", output::wrapped(&heading))
+}
+
+/// Returns labelled rows on the statements that failed or are inconclusive, after the central one if that held.
+fn doubts(statements: &[StatementRow]) -> Vec<(&'static str, String)> {
+    let mut rows = Vec::new();
+    for (verdict, label) in [
+        (Verdict::NotReproduced, "Failed"),
+        (Verdict::Inconclusive, "Inconclusive"),
+    ] {
+        for row in statements.iter().filter(|it| it.judged.verdict == verdict) {
+            rows.push((label, row.judged.statement.says.clone()));
+            rows.extend(evidence(row, None).into_iter().map(|line| ("", line)));
+        }
+    }
+    let mut judged = statements.iter().map(|row| &row.judged);
+    if let Some(central) = judged.find(|it| it.statement.is_central)
+        && central.verdict == Verdict::Reproduced
+        && !rows.is_empty()
+    {
+        rows.insert(0, ("Held", format!("Central: {}", central.statement.says)));
+    }
+    rows
+}

@@ -1,0 +1,193 @@
+//! Tests that an answer comes with the evidence that explains it, and with one tally.
+
+use std::fs;
+use std::path::Path;
+
+use crate::own_programs::Folder;
+
+const MANIFEST: &str = r#"schema = 2
+defaults.estimand = "mean"
+
+[paper]
+title = "Levels"
+basis = "abstract"
+answers.holds = { claims = "C1", says = "It does." }
+answers.gain = { claims = "C3", says = "An error of {C3.error}." }
+answers.use = { claims = "C1", says = "Always." }
+
+[worker]
+command = ["python3", "experiment.py"]
+sources = "*.py"
+
+[[statement]]
+says = "The error is small."
+central = true
+claims = ["C1", "C3"]
+measured = ["small {C1.error}", "large {C3.error}"]
+
+[[statement]]
+says = "The error vanishes."
+claims = "C2"
+
+[[experiment]]
+name = "errors"
+axes = { scale = 1 }
+replicates = 8
+streams = { noise = "experiment" }
+scalars = { error = "the final error" }
+
+[[experiment]]
+name = "large"
+like = "errors"
+runs = "errors"
+axes = { scale = 3 }
+from = "paper"
+
+[[claim]]
+id = "C1"
+says = "The error is at most 10."
+experiment = "errors"
+all = [{ name = "error", metric = "error", at-most = 10 }]
+
+[[claim]]
+id = "C2"
+basis = "recalled"
+says = "The error is at most 0.1."
+experiment = "errors"
+all = [{ name = "error", metric = "error", at-most = 0.1 }]
+
+[[claim]]
+id = "C3"
+says = "The error is at most 10 at a larger scale."
+experiment = "large"
+all = [{ name = "error", metric = "error", at-most = 10 }]
+"#;
+
+const EXPERIMENT: &str = "import worker
+
+
+def errors(cell, scale):
+    cell.once(error=scale + (-1) ** cell.replicate / 2)
+
+
+worker.serve(errors)
+";
+
+const REASON: &str = "The central statement held. Failed: “The error vanishes”.";
+
+fn levels() -> Folder {
+    let folder = Folder::new();
+    folder.write("paper.toml", MANIFEST);
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run", "--size", "full"]);
+    folder
+}
+
+fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
+    let folder = levels();
+    let text = folder.succeed(&["run"]);
+    assert_contains(&text, &["1 of 2 statements held, 1 failed", REASON]);
+    assert!(
+        !text.contains("  C2") && !text.contains("reproduced"),
+        "{text}"
+    );
+    let verbose = folder.succeed(&["run", "--verbose"]);
+    assert_contains(&verbose, &["C2  not reproduced", "1 of 3 reproduced"]);
+    let named = folder.succeed(&["run", "--claim", "C2"]);
+    assert_contains(&named, &["C2  not reproduced", "Passes if at most 0.1."]);
+
+    for (error, shown) in [
+        ("100 +", "reproduced → not reproduced: C1"),
+        ("1 / 0 +", "C1  untested"),
+    ] {
+        folder.write("experiment.py", &EXPERIMENT.replace("scale +", error));
+        let (code, text, _) = folder.run(&["run"]);
+        assert!(code == Some(1) && text.contains(shown), "{text}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn another_seed_shows_two_sets_of_numbers() {
+    let folder = levels();
+    folder.succeed(&["run"]);
+    let lines = [
+        "Measured: small 1.0 [0.6, 1.4]\n",
+        "In the committed report: small 1.0 [0.6, 1.4]\n",
+        "From the full-size report: held in our setting\n",
+    ];
+    assert_contains(&folder.succeed(&["run", "--seed", "7"]), &lines);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_quick_page_names_its_sources_and_links_the_gain() {
+    let folder = levels();
+    folder.succeed(&["run"]);
+    let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
+    let parts = [
+        REASON,
+        "small 1.0 [0.6, 1.4]<br>*From the full-size report:* large 3.0 [2.6, 3.4] |",
+        "**What does it gain?** The [full-size report](../../paper/halving/README.md#results)",
+        "Sources: abstract, a language model’s memory of the paper; no full text.",
+    ];
+    assert_contains(&page.expect("a page"), &parts);
+}
+
+#[test]
+fn the_core_answers_keep_the_conditions_of_their_numbers() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let assert_line = |folder: &str, marker: &str, parts: &[&str]| {
+        let page = fs::read_to_string(root.join(folder).join("README.md")).expect("a page");
+        let line = page.lines().find(|line| line.contains(marker));
+        assert_contains(line.expect(marker), parts);
+    };
+    assert_line(
+        ".",
+        "**[lpi-gd]",
+        &["Trimbach", "σ<sup>0.49", "σ<sup>0.93", "only the abstract"],
+    );
+    assert_line(
+        ".",
+        "**[resnet-scaling]",
+        &["central statement held. Failed: "],
+    );
+    assert_line("reports", "[lpi-gd]", &["not the central one"]);
+    assert_line(
+        "reports/paper/mspd",
+        "it gain?",
+        &["last iterate", "on digits"],
+    );
+    assert_line(
+        "reports/paper/resnet-scaling",
+        "afterwards",
+        &["α = 0.63", "α = 0.68"],
+    );
+    assert_line(
+        "reports/paper/sparsified-sgd",
+        "signs_only",
+        &["`ErrorFeedback`"],
+    );
+}
+
+#[test]
+fn a_page_fetches_the_optional_datasets_of_its_command() {
+    let reports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports");
+    for name in ["README", "evidence", "claims/R6", "experiments/rcv1-sample"] {
+        let [quick, full] = ["quick", "paper"].map(|size| {
+            fs::read_to_string(reports.join(format!("{size}/sparsified-sgd/{name}.md")))
+                .expect("a page")
+        });
+        let fetch = "```sh\njust reproduce data fetch ";
+        assert_contains(&full, &[fetch, " rcv1-sample\njust reproduce run "]);
+        assert!(!quick.contains(fetch), "{quick}");
+    }
+}

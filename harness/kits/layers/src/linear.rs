@@ -1,53 +1,71 @@
 //! A linear layer without bias. `weights` is outputs × `inputs`, `x` is rows × `inputs`, and `y` is
 //! rows × outputs.
 
+#[cfg(target_arch = "x86_64")]
+mod avx512;
+
 use self::Finish::{Identity, Relu, WherePositive};
 use crate::lanes::{LANES, Lanes, ZERO};
 use crate::tiles::{DEPTH, Panel, add_columns, add_rows, for_each_tile};
 use crate::vector::{Cpu, Vector, dispatch};
 
+/// Calls [`apply`] or its AVX-512 form. As a macro, it keeps `$finish` a constant inside the dispatched code.
+macro_rules! product {
+    (<$transposed:literal, $adds:literal> $weights:ident, $shape:expr, $x:ident, $finish:expr, $y:ident) => {
+        #[cfg(target_arch = "x86_64")]
+        {
+            let [from, to] = $shape;
+            let product = avx512::Product {
+                weights: $weights,
+                from,
+                to,
+                x: $x,
+                adds: $adds,
+                finish: $finish,
+            };
+            if avx512::try_apply::<$transposed>(&product, $y) {
+                return;
+            }
+        }
+        dispatch!(|cpu| apply::<_, $transposed, $adds>(cpu, $weights, $shape, $x, $finish, $y));
+    };
+}
+
 /// Computes y ← W x for each row.
 pub fn forward(weights: &[f32], inputs: usize, x: &[Lanes], y: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, x, y);
-    dispatch!(|cpu| apply::<_, false, false>(cpu, weights, [inputs, outputs], x, Identity, y));
+    product!(<false, false> weights, [inputs, outputs], x, Identity, y);
 }
 
 /// Computes y ← y + W x for each row.
 pub fn add_forward(weights: &[f32], inputs: usize, x: &[Lanes], y: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, x, y);
-    dispatch!(|cpu| apply::<_, false, true>(cpu, weights, [inputs, outputs], x, Identity, y));
+    product!(<false, true> weights, [inputs, outputs], x, Identity, y);
 }
 
 /// Computes dx ← Wᵀ dy for each row.
 pub fn backward(weights: &[f32], inputs: usize, dy: &[Lanes], dx: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, dx, dy);
-    dispatch!(|cpu| apply::<_, true, false>(cpu, weights, [outputs, inputs], dy, Identity, dx));
+    product!(<true, false> weights, [outputs, inputs], dy, Identity, dx);
 }
 
 /// Computes dx ← dx + Wᵀ dy for each row.
 pub fn add_backward(weights: &[f32], inputs: usize, dy: &[Lanes], dx: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, dx, dy);
-    dispatch!(|cpu| apply::<_, true, true>(cpu, weights, [outputs, inputs], dy, Identity, dx));
+    product!(<true, true> weights, [outputs, inputs], dy, Identity, dx);
 }
 
 /// Computes y ← ReLU(W x) for each row, in one pass.
 pub fn relu_forward(weights: &[f32], inputs: usize, x: &[Lanes], y: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, x, y);
-    dispatch!(|cpu| apply::<_, false, false>(cpu, weights, [inputs, outputs], x, Relu, y));
+    product!(<false, false> weights, [inputs, outputs], x, Relu, y);
 }
 
 /// Computes [`backward`] and then the backward pass of the ReLU whose output was `x`, in one pass.
 pub fn relu_backward(weights: &[f32], inputs: usize, x: &[Lanes], dy: &[Lanes], dx: &mut [Lanes]) {
     let outputs = outputs(weights, inputs, dx, dy);
     assert_eq!(x.len(), dx.len());
-    dispatch!(|cpu| apply::<_, true, false>(
-        cpu,
-        weights,
-        [outputs, inputs],
-        dy,
-        WherePositive(x),
-        dx
-    ));
+    product!(<true, false> weights, [outputs, inputs], dy, WherePositive(x), dx);
 }
 
 /// Adds dy xᵀ to the weights' `gradient`, row by row and within a row example by example.

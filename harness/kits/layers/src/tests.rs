@@ -10,11 +10,17 @@ use crate::vector::portable::{FORCED, software_fma};
 use crate::vector::{Cpu, dispatch};
 use crate::{ConvNet, Transformer};
 
-/// Checks the FNV-1a digest of what `compute` returns, with and without the fallback.
+thread_local! {
+    /// Keeps this thread from using AVX-512.
+    pub(crate) static WITHOUT_AVX512: std::cell::Cell<bool> = const { std::cell::Cell::new(false) };
+}
+
+/// Checks the FNV-1a digest of what `compute` returns, with each instruction set that this processor has.
 #[track_caller]
 fn assert_pinned(expected: u64, compute: impl Fn(&mut ChaCha8Rng) -> (f64, Vec<f32>)) {
-    let digests = [false, true].map(|forced| {
-        FORCED.set(forced);
+    let digests = [(false, false), (true, false), (true, true)].map(|(narrow, portable)| {
+        WITHOUT_AVX512.set(narrow);
+        FORCED.set(portable);
         let (loss, values) = compute(&mut ChaCha8Rng::seed_from_u64(1));
         assert!(loss.is_finite() && values.iter().all(|x| x.is_finite()));
         let bytes = values
@@ -25,7 +31,7 @@ fn assert_pinned(expected: u64, compute: impl Fn(&mut ChaCha8Rng) -> (f64, Vec<f
             (digest ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
         })
     });
-    assert_eq!(digests, [expected; 2]);
+    assert_eq!(digests, [expected; 3]);
 }
 
 fn integers(rng: &mut impl Rng, count: usize, bound: u32) -> Vec<u8> {

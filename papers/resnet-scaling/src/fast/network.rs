@@ -7,12 +7,13 @@
 )]
 
 use harness_numerics::elementary;
-use harness_numerics::kernels::{axpy, vectorised_call};
+use harness_numerics::kernels::axpy;
 use harness_numerics::normal::{Paired, fill_normal};
 use harness_numerics::real::Real;
 use rand::Rng;
 use serde::Deserialize;
 
+use crate::fast::dispatch::{self, widest_call};
 use crate::fast::library::{norms, sum_norm};
 
 /// An activation function σ, chosen at compile time.
@@ -27,7 +28,7 @@ pub trait Activation: Copy + 'static {
     #[doc(hidden)]
     #[inline(never)]
     fn activate<T: Real>(z: &[T], s: &mut [T]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 for (s, z) in s.iter_mut().zip(z) {
@@ -55,8 +56,7 @@ impl Activation for Tanh {
 
     #[inline(always)]
     fn activate<T: Real>(z: &[T], s: &mut [T]) {
-        s.copy_from_slice(z);
-        T::tanh_in_place(s);
+        dispatch::tanh(z, s);
     }
 }
 

@@ -21,10 +21,11 @@
 use std::hint::black_box;
 use std::slice;
 
-use harness_numerics::kernels::{prefetch, vectorised_call};
+use harness_numerics::kernels::prefetch;
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, descend};
 
+use crate::fast::dispatch::widest_call;
 use crate::fast::network::{Activation, Delta, Network};
 
 /// The batch size.
@@ -54,7 +55,7 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
     out: &mut Panel<T, D>,
 ) {
     const { assert!(D.is_multiple_of(TILE) && BATCH.is_multiple_of(W)) };
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let (matrix, x, out) = (&matrix.as_chunks::<D>().0[..D], x, &mut *out);
@@ -154,7 +155,7 @@ pub fn forward<A: Activation, const D: usize>(
     x: &Panel<f64, D>,
     mut observe: impl FnMut(&Panel<f64, D>),
 ) -> Panel<f64, D> {
-    vectorised_call(
+    widest_call(
         #[inline(always)]
         || {
             let (mut h, mut z, mut step) = (*x, *x, *x);
@@ -184,7 +185,7 @@ pub enum Method<T> {
 impl<T: Real> Method<T> {
     #[inline(never)]
     fn update(&mut self, offset: usize, parameters: &mut [T], gradient: &[T]) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || match self {
                 Self::Adam(adam) => adam.update(offset, parameters, gradient),
@@ -253,7 +254,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         method: &mut Method<T>,
         tolerance: f64,
     ) -> f64 {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || self.forward_backward::<A>(network, batch, method, tolerance),
         )
@@ -347,7 +348,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
     /// Sets the gradient's block at `offset` to hᵀ u and the column sums of u.
     #[inline(never)]
     fn outer_product(&mut self, offset: usize) {
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || self.sum_over_samples(offset),
         );

@@ -173,10 +173,16 @@ impl<P> Engine<P> {
         };
         let mut plan = Plan::make(work, build, &self.datasets, &self.store.index())?;
         for recorded in &self.recorded {
-            // If the store is not writable, the cells remain misses and running them reports why.
-            drop(recorded.supply(&self.store, &mut plan));
+            self.supply(recorded, &mut plan);
         }
         Ok(plan)
+    }
+
+    /// Copies the recorded results that a plan lacks into the store.
+    #[doc(hidden)]
+    pub fn supply(&self, recorded: &Recorded, plan: &mut Plan<'_>) {
+        // If the store is not writable, the cells remain misses and running them reports why.
+        drop(recorded.supply(&self.store, plan));
     }
 
     /// Reads the cached results, then runs and caches the remaining cells.

@@ -38,7 +38,9 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
         project.check(slugs)?
     };
     for loaded in project.load(slugs)? {
-        checked.warnings.extend(template_documents(project, loaded.paper.slug));
+        checked
+            .warnings
+            .extend(template_documents(project, loaded.paper.slug));
     }
     let (papers, claims, cells) = (checked.papers, checked.claims, checked.cells);
     for message in checked.warnings.iter().chain(&checked.problems) {

@@ -2,17 +2,17 @@
 
 use anyhow::Result;
 use harness_core::{Size, grid, manifest};
-use harness_report::{Context, Provenance, Report, Results};
+use harness_report::{Context, Report, Results};
 
-use crate::maintenance::confirm;
-use crate::maintenance::performance::outdated_rows;
 use crate::maintenance::requirements;
-use crate::maintenance::smoke::{SmokeDigests, listed};
+use crate::maintenance::smoke::listed;
 use crate::maintenance::stability::{self, TableState};
+use crate::maintenance::{confirm, drift};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_claims, committed_folder, expected_cells};
-use crate::text::count;
+use crate::reports::committed::{
+    committed_claims, committed_folder, expected_cells, has_current_cells,
+};
 use crate::verify::native::{NATIVE_FILE, Samples};
 
 /// The result of validating a project.
@@ -27,7 +27,7 @@ pub struct Checked {
     pub cells: usize,
     /// One message per problem.
     pub problems: Vec<String>,
-    /// Weaknesses of claims as evidence, and reports from older sources, which do not prevent a run.
+    /// Weaknesses of claims as evidence, which do not prevent a run.
     pub warnings: Vec<String>,
     /// Papers whose verdicts have not been tested under other root seeds.
     pub without_stability: Vec<&'static str>,
@@ -36,14 +36,13 @@ pub struct Checked {
 impl Project {
     /// Validates the manifests, datasets and committed reports of some papers, or of all.
     ///
-    /// If the sources of a full-size report have changed, its smoke cells run, and must give the committed results.
+    /// The smoke cells of each Rust paper run, and must give the results that its full-size report records.
     pub fn check(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
         check(self, slugs, Staleness::Results)
     }
 
-    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources, and
-    /// the first table of the performance report must have timed them.
+    /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources.
     pub fn check_strictly(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
         check(self, slugs, Staleness::Sources)
@@ -61,16 +60,12 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
     let papers = project.parsed(slugs)?;
     let mut problems = dataset_problems(project);
     let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
-    let mut unstamped = 0;
     let has_requirements = requirements::apply_to(project);
     if has_requirements {
         problems.extend(requirements::unregistered(project));
     }
     if slugs.is_empty() {
         problems.extend(requirements::orphaned_reports(project));
-    }
-    if rule == Staleness::Sources {
-        problems.extend(outdated_rows(project, slugs)?);
     }
     for loaded in &papers {
         let slug = loaded.paper.slug;
@@ -95,6 +90,8 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             Some(problem) if has_requirements => problems.push(problem),
             problem => warnings.extend(problem.map(|problem| format!("warning: {problem}"))),
         }
+        // This comes first, so that the checks below reuse its smoke results.
+        let stale = stale_report(project, loaded, rule)?;
         for size in COMMITTED {
             problems.extend(report_problems(project, loaded, size)?);
             problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
@@ -120,21 +117,7 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
             ));
         }
         problems.extend(confirm::problem(project, loaded)?);
-        let folder = committed_folder(project, Size::Paper, slug);
-        if folder.is_dir() && !Provenance::read(&folder)?.stands_for(&project.source_digest(slug)) {
-            match stale_reason(project, loaded, rule)? {
-                Some(reason) => problems.push(format!("reports/paper/{slug} is stale: {reason}")),
-                None => unstamped += 1,
-            }
-        }
-    }
-    if unstamped > 0 {
-        warnings.push(format!(
-            "warning: the sources of {} have changed, but the smoke results have not; \
-             `{} check --strict` lists what to stamp for a release",
-            count(unstamped, "full-size report"),
-            project.call()
-        ));
+        problems.extend(stale);
     }
     let cells: usize = papers
         .iter()
@@ -230,35 +213,65 @@ fn contradictions(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
         .collect()
 }
 
-/// Returns why a full-size report from other sources is stale, with the remedy.
+/// Returns why a committed report no longer has the paper's results, with the remedy.
+fn stale_report(
+    project: &Project,
+    loaded: &ParsedPaper,
+    rule: Staleness,
+) -> Result<Option<String>> {
+    let (slug, program) = (loaded.paper.slug, project.call());
+    if committed_folder(project, Size::Paper, slug).is_dir()
+        && let Some(reason) = stale_reason(project, loaded, rule)?
+    {
+        return Ok(Some(format!("reports/paper/{slug} is stale: {reason}")));
+    }
+    let changed = drift::of_quick_sample(project, loaded)?;
+    Ok((!changed.is_empty()).then(|| {
+        format!(
+            "reports/quick/{slug} is stale: the results of `{}` have changed; `{program} run {slug}` regenerates it",
+            listed(&changed)
+        )
+    }))
+}
+
+/// Returns why a full-size report is stale, with the remedy.
 fn stale_reason(
     project: &Project,
     loaded: &ParsedPaper,
     rule: Staleness,
 ) -> Result<Option<String>> {
     let (slug, program) = (loaded.paper.slug, project.call());
-    let committed = SmokeDigests::read(&committed_folder(project, Size::Paper, slug))?;
     let stamp = format!("`{program} verify {slug} --size full --minutes 1 --stamp`");
-    if rule == Staleness::Sources || committed.is_empty() || loaded.model.worker.is_some() {
+    let fix = format!("`{program} check {slug} --fix`");
+    let drift = drift::recompute(project, loaded)?;
+    if !drift.changed.is_empty() {
+        return Ok(Some(format!(
+            "the results of `{}` have changed; if that is intended, {fix} reruns them at full size",
+            listed(&drift.changed)
+        )));
+    }
+    let needs_stamp = rule == Staleness::Sources || loaded.model.worker.is_some();
+    if needs_stamp && !drift::is_stamped(project, slug)? {
         return Ok(Some(format!(
             "sources have changed; `{program} run {slug} --size full` regenerates it, or {stamp} \
              checks on a sample of cells that the results are unchanged"
         )));
     }
-    let drift = SmokeDigests::compute(project, loaded, None)?.drift_from(&committed);
-    let fix = format!("`{program} check {slug} --fix`");
-    Ok(if drift.is_empty() {
-        None
-    } else if drift.changed.is_empty() {
-        Some(format!(
-            "sources have changed, and no smoke result of `{}` can be compared; {fix} compares a \
-             full-size cell of each, and {stamp} one of every experiment",
+    // A changed grid has a message of its own.
+    if !has_current_cells(project, loaded, Size::Paper) {
+        return Ok(None);
+    }
+    if !drift.unknown.is_empty() {
+        return Ok(Some(format!(
+            "no smoke result of `{}` can be compared; {fix} compares a full-size cell of each",
             listed(&drift.unknown)
-        ))
-    } else {
-        Some(format!(
-            "the smoke results of `{}` have changed; if that is intended, {fix} reruns them at full size",
-            listed(&drift.changed)
-        ))
-    })
+        )));
+    }
+    let unmeasured = drift::unmeasured(project, loaded)?;
+    Ok((!unmeasured.is_empty()).then(|| {
+        format!(
+            "a test, figure or table of `{}` has changed; {fix} measures it",
+            listed(&unmeasured)
+        )
+    }))
 }

@@ -3,11 +3,12 @@
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, grid};
-use harness_engine::{Engine, Identity, Recorded, Work};
-use harness_report::write_atomically;
+use harness_engine::{Engine, Identity, Plan, Recorded, Work};
+use harness_report::{Provenance, write_atomically};
 
 use crate::project::layout::{COMMITTED, recorded_file};
 use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::committed_folder;
 
 fn is_recorded(loaded: &ParsedPaper, size: Size) -> bool {
     COMMITTED.contains(&size) && loaded.model.race().is_some_and(|race| race.is_recorded)
@@ -19,27 +20,63 @@ pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded
 }
 
 /// Reads a race's recorded results if they have exactly the manifest's cells.
-pub(crate) fn complete(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<Recorded> {
+fn complete(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<Recorded> {
     let recorded = read(project, loaded.paper.slug, size)?;
     let (cells, durations) = (grid::cells(&loaded.model, size), recorded.durations());
     let is_known = |cell| durations.contains_key(&Identity::from(cell));
     (durations.len() == cells.len() && cells.iter().all(is_known)).then_some(recorded)
 }
 
+fn provenance(project: &Project, slug: &str) -> Option<Provenance> {
+    Provenance::read(&committed_folder(project, Size::Paper, slug)).ok()
+}
+
+/// Returns whether recorded results come from the current sources, or from those of a full-size report that the
+/// smoke results confirm.
+fn is_valid(project: &Project, slug: &str, recorded: &Recorded) -> bool {
+    recorded.sources == project.source_digest(slug)
+        || provenance(project, slug).is_some_and(|it| it.stands_for(&recorded.sources))
+            && project.confirms_full_size(slug)
+}
+
+/// Returns whether a race's smoke results have changed although its sources have not, as after the upgrade of a
+/// package. Its recorded results then only seem to be valid.
+pub(crate) fn is_contradicted(project: &Project, loaded: &ParsedPaper, size: Size) -> bool {
+    let slug = loaded.paper.slug;
+    is_recorded(loaded, size)
+        && provenance(project, slug).is_some_and(|it| it.stands_for(&project.source_digest(slug)))
+        && project.is_full_size_outdated(slug)
+}
+
+impl Project {
+    /// Completes a plan with the valid results that other sources have recorded. The engine has those of the current
+    /// sources.
+    #[doc(hidden)]
+    pub fn supply_recorded(&self, engine: &Engine, plan: &mut Plan<'_>) {
+        for slug in self.papers().iter().map(|paper| paper.slug) {
+            for size in COMMITTED {
+                if plan.of_paper(slug).iter().any(|job| !job.is_hit())
+                    && let Some(recorded) = read(self, slug, size)
+                    && recorded.sources != self.source_digest(slug)
+                    && is_valid(self, slug, &recorded)
+                {
+                    engine.supply(&recorded, plan);
+                }
+            }
+        }
+    }
+}
+
 /// Returns why a race's recorded results would not spare its users the run.
 pub(crate) fn problem(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<String> {
     let (slug, program, word) = (loaded.paper.slug, project.call(), size.word());
-    if !is_recorded(loaded, size) {
-        return None;
-    }
-    let remedy = match complete(project, loaded, size) {
-        Some(recorded) if recorded.sources == project.source_digest(slug) => return None,
-        Some(_) => format!("`{program} check {slug} --fix` compares a sample and renews them"),
-        None => format!("`{program} run {slug} --size {word}` writes them"),
-    };
-    Some(format!(
-        "the recorded results of {slug} at size {word} are out of date; {remedy}"
-    ))
+    let is_current =
+        || complete(project, loaded, size).is_some_and(|it| is_valid(project, slug, &it));
+    (is_recorded(loaded, size) && !is_current()).then(|| {
+        format!(
+            "the recorded results of {slug} at size {word} are out of date; `{program} run {slug} --size {word}` writes them"
+        )
+    })
 }
 
 /// Records the results of a race's own run.
@@ -56,27 +93,44 @@ pub(crate) fn write(
         loaded.paper.slug,
         Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED),
     );
-    let fresh = engine.record(&engine.plan([work])?, project.source_digest(slug));
-    // Durations alone are no reason to change a committed file.
-    let is_new =
-        |fresh: &Recorded| read(project, slug, size).is_none_or(|old| !old.has_results_of(fresh));
-    if let Some(fresh) = fresh.filter(is_new) {
-        write_atomically(
-            &recorded_file(project.root(), slug, size),
-            &fresh.to_bytes(),
-        )?;
+    let Some(mut fresh) = engine.record(&engine.plan([work])?, project.source_digest(slug)) else {
+        return Ok(());
+    };
+    if let Some(old) = read(project, slug, size).filter(|old| is_valid(project, slug, old)) {
+        // Neither durations nor equivalent sources are a reason to change a committed file.
+        fresh.sources.clone_from(&old.sources);
+        if old.has_results_of(&fresh) {
+            return Ok(());
+        }
     }
+    save(project, slug, size, &fresh)
+}
+
+fn save(project: &Project, slug: &str, size: Size, recorded: &Recorded) -> Result<()> {
+    write_atomically(
+        &recorded_file(project.root(), slug, size),
+        &recorded.to_bytes(),
+    )?;
     Ok(())
 }
 
-/// Notes that a race's recorded results hold for the current sources.
-pub(crate) fn stamp(project: &Project, slug: &str, size: Size) -> Result<()> {
-    if let Some(mut recorded) = read(project, slug, size) {
-        recorded.sources = project.source_digest(slug);
-        write_atomically(
-            &recorded_file(project.root(), slug, size),
-            &recorded.to_bytes(),
-        )?;
+/// Labels a race's recorded results with the current sources, after a run or a verification at size `compared`.
+///
+/// At full size, call it before the provenance changes: valid results of both sizes move to the new sources with it.
+pub(crate) fn stamp(project: &Project, slug: &str, compared: Size) -> Result<()> {
+    for size in COMMITTED {
+        let Some(mut recorded) = read(project, slug, size) else {
+            continue;
+        };
+        let needs_label = if is_valid(project, slug, &recorded) {
+            compared == Size::Paper
+        } else {
+            compared == size
+        };
+        if needs_label {
+            recorded.sources = project.source_digest(slug);
+            save(project, slug, size, &recorded)?;
+        }
     }
     Ok(())
 }

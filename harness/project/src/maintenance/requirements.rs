@@ -38,7 +38,10 @@ pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
         ] {
             let path = format!("{folder}/{name}");
             let text = read(&path).unwrap_or_default();
-            if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) {
+            if text
+                .lines()
+                .all(|line| line.trim().is_empty() || line.starts_with('#'))
+            {
                 problems.push(format!(
                     "{path} is missing or has only headings; describe {content} there"
                 ));

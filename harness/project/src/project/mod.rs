@@ -57,8 +57,8 @@ pub struct Project {
     /// Manifest texts that were leaked, so that each is leaked only once.
     texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
-    /// Whether the smoke results of a full-size report have changed, by slug.
-    pub(crate) outdated: Mutex<BTreeMap<String, bool>>,
+    /// Whether the smoke results confirm a full-size report, by slug.
+    pub(crate) confirmed: Mutex<BTreeMap<String, bool>>,
 }
 
 /// A paper and its validated manifest.
@@ -126,7 +126,7 @@ impl Project {
             loaded: Mutex::default(),
             texts: Mutex::default(),
             judged_seeds: Mutex::default(),
-            outdated: Mutex::default(),
+            confirmed: Mutex::default(),
         })
     }
 
@@ -211,7 +211,13 @@ impl Project {
 pub fn experiment<'a>(manifest: &'a Manifest, name: &str) -> Result<&'a ExperimentSpec> {
     let unknown = || {
         let specs = manifest.experiments.iter();
-        let known: Vec<&str> = specs.map(|spec| spec.name.as_str()).collect();
+        let left_out = manifest
+            .on_request()
+            .filter(|other| *other != name && manifest.experiment(other).is_none());
+        let known: Vec<&str> = specs
+            .map(|spec| spec.name.as_str())
+            .chain(left_out)
+            .collect();
         UsageError(unknown("experiment", name, &known))
     };
     Ok(manifest.experiment(name).ok_or_else(unknown)?)

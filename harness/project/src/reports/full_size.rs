@@ -2,19 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
-use std::sync::PoisonError;
 use std::time::Duration;
 
-use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::Holds;
 use harness_core::manifest::{Manifest, Model};
 use harness_engine::Datasets;
-use harness_report::{Context, Provenance, Report, Results, write_atomically};
+use harness_report::{Context, Provenance, Report, Results};
 
-use crate::execution::threads;
-use crate::maintenance::smoke::SmokeDigests;
+use crate::execution::{missing_data, threads};
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::{committed_claims, committed_folder};
@@ -36,38 +32,7 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let own = project.parsed_one(slug);
     let model = own.as_ref().map_or(model, |own| &own.model);
     let full = Results::judge(model, Size::Paper, report, &Context::default());
-    let rows = full.typed(model).statements().into_iter();
-    copy.annotate(|annotations| {
-        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
-    })
-}
-
-/// Compares a paper's smoke results with those beside its report. They take seconds, so the cache notes a success.
-fn has_same_smoke_results(project: &Project, slug: &str, folder: &Path) -> Result<bool> {
-    let (loaded, committed) = (project.parsed_one(slug)?, SmokeDigests::read(folder)?);
-    if loaded.model.worker.is_some() || committed.is_empty() {
-        return Ok(false);
-    }
-    let inputs = format!(
-        "{:?}",
-        (
-            project.source_digest(slug),
-            loaded.paper.manifest,
-            &committed
-        )
-    );
-    let name = format!("smoke-{}", &blake3::hash(inputs.as_bytes()).to_hex()[..24]);
-    let note = project.store().join("last-run").join(name);
-    if note.exists() {
-        return Ok(true);
-    }
-    let fresh = SmokeDigests::compute(project, &loaded, None)?;
-    let is_same = fresh.drift_from(&committed).is_empty();
-    if is_same {
-        // Without the note, they are only computed again.
-        drop(write_atomically(&note, b""));
-    }
-    Ok(is_same)
+    copy.annotate(|annotations| full.typed(model).quote_in(annotations))
 }
 
 impl Project {
@@ -82,25 +47,14 @@ impl Project {
         Some(results.typed(model).conclusion().answer)
     }
 
-    /// Returns whether a paper's full-size report comes from other sources, whose smoke results the present ones are
-    /// not known to give. `check` calls such a report stale.
+    /// Returns whether a paper has a full-size report that its smoke results do not confirm. `check` calls such a
+    /// report stale.
     #[doc(hidden)]
     pub fn is_full_size_outdated(&self, slug: &str) -> bool {
-        let folder = committed_folder(self, Size::Paper, slug);
-        let provenance = Provenance::read(&folder);
         // A release's reports were checked against its code.
-        if self.is_release()
-            || !provenance.is_ok_and(|it| !it.stands_for(&self.source_digest(slug)))
-        {
-            return false;
-        }
-        let known = || self.outdated.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(is_outdated) = known().get(slug) {
-            return *is_outdated;
-        }
-        let is_outdated = !has_same_smoke_results(self, slug, &folder).unwrap_or(false);
-        known().insert(slug.to_owned(), is_outdated);
-        is_outdated
+        !self.is_release()
+            && Provenance::read(&committed_folder(self, Size::Paper, slug)).is_ok()
+            && !self.confirms_full_size(slug)
     }
 
     /// Returns the time that the full size of these papers took, divided among this machine's cores, and the optional
@@ -116,17 +70,7 @@ impl Project {
             .sum();
         let time = Duration::try_from_secs_f64(seconds / threads(None) as f64);
         let datasets = Datasets::new(self.datasets());
-        let is_absent = |name: &&String| {
-            let folder = datasets.directory().join(name);
-            let meta = datasets.meta(name);
-            meta.is_ok_and(|meta| {
-                meta.optional
-                    && meta
-                        .files
-                        .iter()
-                        .any(|file| !folder.join(&file.path).exists())
-            })
-        };
+        let is_absent = |name: &&String| missing_data::absent(&datasets, name).is_some();
         let experiments = papers.iter().flat_map(|manifest| &manifest.experiments);
         let names = experiments.flat_map(|spec| &spec.datasets);
         (

@@ -48,7 +48,8 @@ pub(super) fn stamp(
                 listed(&drift.changed)
             )));
         }
-        fresh.write(&folder)?;
+        recorded::stamp(project, slug, size)?;
+        project.write_smoke_digests(slug, &fresh)?;
         let mut provenance = Provenance::read(&folder)?;
         provenance.verified = Some(Verified {
             source_digest: project.source_digest(slug),
@@ -57,8 +58,9 @@ pub(super) fn stamp(
             of: report.cells.len(),
         });
         provenance.write(&folder)?;
+    } else {
+        recorded::stamp(project, slug, size)?;
     }
-    recorded::stamp(project, slug, size)?;
     Ok(None)
 }
 

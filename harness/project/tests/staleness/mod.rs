@@ -1,5 +1,8 @@
 //! Reports go stale when results change, and only then.
 
+mod edits;
+mod preserving;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -196,7 +199,7 @@ fn a_change_that_keeps_all_results_touches_no_report() {
 fn a_changed_constant_fails_until_its_experiment_runs_again() {
     let folder = committed();
     let project = build::<2, 1>(&folder, "changed");
-    let stale = ["smoke results of `kernel` have changed"];
+    let stale = ["results of `kernel` have changed"];
     assert_problems(&project, &stale);
     // Neither a sample that misses the change nor an unrelated update hides it.
     assert!(
@@ -237,7 +240,7 @@ fn without_its_dataset_an_experiment_is_checked_but_not_stamped() {
     );
 
     let changed = build::<1, 2>(&folder, "changed");
-    assert_problems(&changed, &["smoke results of `pixels` have changed"]);
+    assert_problems(&changed, &["results of `pixels` have changed"]);
     changed.refresh(&[]).expect_err("no data");
     assert!(files(&folder.path().join("reports")) == before);
 }
@@ -251,7 +254,7 @@ fn missing_digests_are_written_only_after_a_comparison() {
         .expect_err("it differs");
     assert!(error.to_string().contains("results differ"), "{error}");
     let renamed = build::<1, 1>(&folder, "renamed");
-    assert_problems(&renamed, &["sources have changed"]);
+    assert_problems(&renamed, &["no smoke result of `kernel,pixels`"]);
     renamed.refresh(&[]).expect("it refreshes");
     assert_problems(&renamed, &[]);
 }
@@ -276,4 +279,29 @@ fn a_new_full_size_experiment_needs_neither_a_stamp_nor_other_seeds() {
         &changed,
         &["my-paper.csv is out of date", "`kernel,large` have changed"],
     );
+}
+
+#[test]
+fn a_stamp_does_not_hide_changed_results() {
+    let folder = committed();
+    // The sources are the same, as after the upgrade of a package.
+    let project = build::<2, 1>(&folder, "first");
+    let stale = ["results of `kernel` have changed"];
+    assert_problems(&project, &stale);
+    assert!(project.is_full_size_outdated("my-paper"));
+    project
+        .update(&UpdateRequest::new("my-paper"))
+        .expect("it updates");
+    assert_problems(&project, &stale);
+}
+
+#[test]
+fn a_paper_with_only_a_quick_report_is_compared_too() {
+    let folder = committed();
+    fs::remove_dir_all(folder.path().join("reports/paper")).expect("removed");
+    assert_problems(&build::<1, 1>(&folder, "renamed"), &[]);
+    let changed = build::<2, 1>(&folder, "changed");
+    assert_problems(&changed, &["reports/quick/my-paper is stale"]);
+    changed.refresh(&[]).expect("it refreshes");
+    assert_problems(&changed, &[]);
 }

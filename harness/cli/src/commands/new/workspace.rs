@@ -152,10 +152,15 @@ pub(super) fn compile_incrementally(changes: &mut Changes, root: &Path, slug: &s
     let path = root.join("Cargo.toml");
     let text = read(&path)?;
     let mut lines: Vec<&str> = text.lines().collect();
-    let Some(table) = lines.iter().position(|line| *line == "[profile.release.package]") else {
+    let Some(table) = lines
+        .iter()
+        .position(|line| *line == "[profile.release.package]")
+    else {
         return Ok(());
     };
-    let has_entry = lines[table..].iter().any(|line| line.split([' ', '.', '=']).next() == Some(slug));
+    let has_entry = lines[table..]
+        .iter()
+        .any(|line| line.split([' ', '.', '=']).next() == Some(slug));
     if has_entry || text.contains(&format!("[profile.release.package.{slug}]")) {
         return Ok(());
     }
@@ -196,7 +201,9 @@ fn manifest_outside(manifest: &str, sources: &HarnessSource) -> String {
                 line == section || is_harness || PACKAGES.contains(&name)
             }
             "[workspace.package]" => !line.is_empty() && name != "readme",
-            other => other.starts_with("[profile") && !line.is_empty() && !line.ends_with(INCREMENTAL),
+            other => {
+                other.starts_with("[profile") && !line.is_empty() && !line.ends_with(INCREMENTAL)
+            }
         };
         if is_kept {
             let space = if line == section { "\n" } else { "" };

@@ -13,7 +13,7 @@ pub(super) fn by_experiment(manifest: &Manifest) -> BTreeMap<&str, Vec<Cell>> {
     let smoke = grid::cells(manifest, Size::Smoke);
     let cells = |spec: &ExperimentSpec| {
         if spec.waits_for(Size::Smoke).is_some() {
-            return one_per_named_value(manifest, spec);
+            return one_per_named_value(manifest, spec, Size::Smoke);
         }
         let is_own = |cell: &&Cell| cell.replicate == 0 && cell.experiment.as_str() == spec.name;
         smoke.iter().filter(is_own).cloned().collect()
@@ -34,10 +34,14 @@ fn is_cheap(spec: &ExperimentSpec) -> bool {
         || grid::points(spec, Size::Smoke) != grid::points(spec, Size::Paper)
 }
 
-/// Returns the first smoke cell, and each later one that has a new named value, such as a method.
-fn one_per_named_value(manifest: &Manifest, spec: &ExperimentSpec) -> Vec<Cell> {
+/// Returns the first cell of a size, and each later one that has a new named value, such as a method.
+pub(crate) fn one_per_named_value(
+    manifest: &Manifest,
+    spec: &ExperimentSpec,
+    size: Size,
+) -> Vec<Cell> {
     let (mut cells, mut seen) = (Vec::new(), BTreeSet::new());
-    for axes in &grid::points(spec, Size::Smoke) {
+    for axes in &grid::points(spec, size) {
         let before = seen.len();
         let named = axes.iter().filter(|(_, value)| value.as_text().is_some());
         seen.extend(named.map(|(axis, value)| format!("{axis}={value}")));

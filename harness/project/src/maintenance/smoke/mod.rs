@@ -1,16 +1,16 @@
 //! Digests of smoke results, which show whether a change to the code affects a full-size report.
 
-mod cells;
+pub(crate) mod cells;
 mod stand_ins;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{Manifest, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Outcome, Run, Size, grid};
+use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
 use harness_engine::Work;
 use harness_report::write_atomically;
 use serde::{Deserialize, Serialize};
@@ -87,7 +87,7 @@ impl SmokeDigests {
         loaded: &ParsedPaper,
         jobs: Option<u32>,
     ) -> Result<Self> {
-        let (paper, manifest) = (&loaded.paper, &*loaded.model);
+        let manifest = &*loaded.model;
         if manifest.worker.is_some() {
             return Ok(Self::default());
         }
@@ -95,18 +95,9 @@ impl SmokeDigests {
         let scratch = Scratch::new(&project.store(), project.observer())?;
         let datasets = scratch.path().join("datasets");
         stand_ins::write(&project.datasets(), manifest, &datasets)?;
-        let engine = project.engine(scratch.path().join("store"), datasets)?;
-        let engine = engine.with_recorded(Vec::new());
-        let plan = engine.plan([Work {
-            paper,
-            manifest,
-            cells: chosen.values().flatten().cloned().collect(),
-            root_seed: ROOT_SEED,
-        }])?;
-        let executed = execute(project, &engine, &plan, threads(jobs), Purpose::Smoke, &[])?;
-        let tables = executed.execution.tables.values();
-        let runs = tables.flat_map(harness_core::RunTable::runs);
-        let runs = runs.filter(|run| has_result(&run.outcome));
+        let cells = chosen.values().flatten().cloned().collect();
+        let table = run_uncached(project, loaded, cells, datasets, jobs)?;
+        let runs = table.runs().iter().filter(|run| has_result(&run.outcome));
         let digests: BTreeMap<&Cell, String> = runs
             .clone()
             .map(|run| (&run.cell, run.records.digest(&run.outcome)))
@@ -126,6 +117,12 @@ impl SmokeDigests {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.experiments.is_empty()
+    }
+
+    /// Returns whether some cell of an experiment has a digest.
+    pub(crate) fn has_results_of(&self, experiment: &str) -> bool {
+        let cells = self.experiments.get(experiment);
+        cells.is_some_and(|cells| cells.values().any(Option::is_some))
     }
 
     /// Compares fresh digests with the committed ones, on the cells that both have.
@@ -196,6 +193,31 @@ impl SmokeDigests {
         }
         Ok(())
     }
+}
+
+/// Runs cells silently, without cached or recorded results.
+pub(crate) fn run_uncached(
+    project: &Project,
+    loaded: &ParsedPaper,
+    cells: Vec<Cell>,
+    datasets: PathBuf,
+    jobs: Option<u32>,
+) -> Result<RunTable> {
+    let scratch = Scratch::new(&project.store(), project.observer())?;
+    let engine = project.engine(scratch.path().join("store"), datasets)?;
+    let engine = engine.with_recorded(Vec::new());
+    let plan = engine.plan([Work {
+        paper: &loaded.paper,
+        manifest: &loaded.model,
+        cells,
+        root_seed: ROOT_SEED,
+    }])?;
+    let mut executed = execute(project, &engine, &plan, threads(jobs), Purpose::Smoke, &[])?;
+    Ok(executed
+        .execution
+        .tables
+        .remove(loaded.paper.slug)
+        .unwrap_or_default())
 }
 
 /// Returns whether a cell computed something that can be compared.

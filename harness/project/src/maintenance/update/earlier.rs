@@ -4,11 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::manifest::join_files;
+use harness_core::manifest::{self, Manifest, join_files};
 use harness_report::write_atomically;
 
 use crate::error::usage_error;
-use crate::project::git;
+use crate::project::{ParsedPaper, git};
 
 /// The copy of the manifest, beside the report's provenance.
 const FILE: &str = "measured-with.toml";
@@ -32,12 +32,28 @@ pub(crate) fn record_manifest(folder: &Path, manifest: &str) -> Result<()> {
 }
 
 /// Returns the manifest that the report in a folder records, if it does.
-pub(super) fn recorded(folder: &Path) -> Option<String> {
+pub(crate) fn recorded(folder: &Path) -> Option<String> {
     let text = fs::read_to_string(folder.join(FILE))
         .ok()?
         .replace("\r\n", "\n");
     let (first, manifest) = text.split_once('\n')?;
     (first == heading(folder)).then(|| manifest.to_owned())
+}
+
+/// Parses the text of an earlier manifest; `None` if it is invalid.
+pub(super) fn parse(slug: &str, text: &str) -> Option<Manifest> {
+    // A manifest without a slug takes it from its folder.
+    manifest::parse(&format!("{slug}/paper.toml"), text).ok()
+}
+
+/// Returns the manifest that the report in a folder records, if the paper's text differs from it. A study has none,
+/// because its manifest is completed from its runs.
+pub(crate) fn if_edited(folder: &Path, loaded: &ParsedPaper) -> Option<Manifest> {
+    let text = recorded(folder)?;
+    if text == loaded.paper.manifest || loaded.model.study().is_some() {
+        return None;
+    }
+    parse(loaded.paper.slug, &text)
 }
 
 /// Returns `manifest` as of the last commit that changed a report's data. Both paths are relative to `root`.

@@ -1,13 +1,13 @@
 //! Updates a committed full-size report by running only the cells that a change affects.
 
 pub(crate) mod earlier;
-mod reuse;
+pub(crate) mod reuse;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use harness_core::manifest::{self, ExperimentSpec, Manifest};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, RunTable, Size};
 use harness_engine::{Engine, Plan, Work};
@@ -17,9 +17,9 @@ use self::earlier::record_manifest;
 use self::reuse::ReusePlan;
 use crate::error::usage_error;
 use crate::execution::estimates::estimate;
-use crate::execution::{execute, threads};
+use crate::execution::{execute, missing_data, threads};
 use crate::maintenance::overview::overview;
-use crate::maintenance::smoke::{Drift, SmokeDigests, listed};
+use crate::maintenance::smoke::{SmokeDigests, listed};
 use crate::project::git;
 use crate::project::observer::Purpose;
 use crate::project::scratch::Scratch;
@@ -86,10 +86,13 @@ impl Project {
         let runs = executed.execution.tables.remove(slug).unwrap_or_default();
         update.check(&runs)?;
         let smoke = SmokeDigests::compute(self, &update.loaded, request.jobs)?;
-        let mut drift = Drift::default();
-        if !update.provenance.stands_for(&self.source_digest(slug)) {
-            drift = smoke.drift_from(&update.smoke);
-            drift.clear_covered(manifest, runs.runs());
+        let mut drift = smoke.drift_from(&update.smoke);
+        drift.clear_covered(manifest, runs.runs());
+        if update.provenance.stands_for(&self.source_digest(slug)) {
+            drift
+                .unknown
+                .retain(|name| update.smoke.has_results_of(name));
+        } else {
             update.warn_of_other_code(self);
         }
 
@@ -121,7 +124,7 @@ impl Project {
             samples.complete(&digests.collect(), update.samples.unwrap_or_default());
             samples.write(&folder)?;
         }
-        smoke.except(&drift, update.smoke).write(&folder)?;
+        self.write_smoke_digests(slug, &smoke.except(&drift, update.smoke))?;
         let check_only = false;
         if self.reports(Size::Quick).join(slug).is_dir() {
             render_report(self, &update.loaded, Size::Quick, check_only)?;
@@ -187,9 +190,7 @@ impl Update {
             None => earlier::from_history(root, &folder, file.as_ref())?,
             text => text,
         };
-        // A manifest without a slug takes it from its folder.
-        let parse = |text: String| manifest::parse(&format!("{slug}/paper.toml"), &text).ok();
-        let Some(earlier) = text.and_then(parse) else {
+        let Some(earlier) = text.and_then(|text| earlier::parse(slug, &text)) else {
             return usage_error(format!(
                 "{file} was invalid when {folder} was committed; {advice}"
             ));
@@ -222,6 +223,7 @@ impl Update {
             root_seed: ROOT_SEED,
         }])?;
         estimate(project, SIZE, &mut plan)?;
+        missing_data::warn(project, &self.engine, &plan);
         Ok(plan)
     }
 

@@ -30,15 +30,17 @@ struct ReportPart {
 }
 
 /// The numbers that are kept, and the cells that all others need.
-pub(super) struct ReusePlan {
+pub(crate) struct ReusePlan {
     /// The kept parts, under their current names.
     kept: Report,
     pub(super) needed: BTreeSet<Cell>,
+    /// The needed cells that the report lacks, or that a new or changed test, figure or table reads.
+    pub(crate) unmeasured: BTreeSet<Cell>,
 }
 
 impl ReusePlan {
     /// Compares `manifest` with the one that produced `report`. No result of a `stale` experiment is kept.
-    pub(super) fn new(
+    pub(crate) fn new(
         manifest: &Manifest,
         (earlier, report): (&Manifest, &Report),
         stale: &BTreeSet<String>,
@@ -89,6 +91,7 @@ impl ReusePlan {
                 _ => needed.extend(key.1.into_iter().filter(|cell| planned.contains(cell))),
             }
         }
+        let unmeasured = needed.clone();
         // A table of failed runs covers its whole experiment.
         for (stem, table) in &report.tables {
             let Some(spec) = stem
@@ -106,7 +109,11 @@ impl ReusePlan {
                 needed.extend(all.into_iter().filter(|cell| planned.contains(cell)));
             }
         }
-        Self { kept, needed }
+        Self {
+            kept,
+            needed,
+            unmeasured,
+        }
     }
 
     /// Completes a report that was computed from the needed cells alone.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use harness_core::claims::Verdict;
 use harness_project::text::count;
 use harness_project::{Changes, PaperRun, Project, RunOutcome};
 
@@ -57,6 +58,7 @@ pub(crate) fn lines(project: &Project, outcome: &RunOutcome) -> Vec<String> {
     let new = papers.iter().flat_map(|paper| match &paper.changes {
         None => vec![paper.paper.slug.to_owned()],
         Some(_) => (paper.claims.iter())
+            .filter(|finding| finding.verdict != Verdict::Untested)
             .filter(|finding| !paper.committed.contains_key(&finding.claim))
             .map(|finding| format!("{}/{}", paper.paper.slug, finding.claim))
             .collect(),
@@ -129,6 +131,15 @@ fn last_line(
             },
         );
     };
+    if summary.skipped > 0 && differing == 0 && compared.iter().any(|(paper, _)| !paper.is_own) {
+        let (cells, skipped) = (count(total, "cell"), count(summary.skipped, "cell"));
+        return (
+            true,
+            format!(
+                "Incomplete results: 0 of {cells} differ from {names}, but the run skipped {skipped}."
+            ),
+        );
+    }
     let kind = match (verdicts, differing + unmatched) {
         (0, 0) => "Changed measurements, same verdicts".to_owned(),
         (0, _) if differing == 0 => "Changed grid, same verdicts".to_owned(),
@@ -139,7 +150,8 @@ fn last_line(
     let mut command = vec![changes.baseline.clone()];
     // By default, `compare` reads all current reports.
     if changes.baseline != "HEAD" || !paper.is_own {
-        command.push(outcome.folder.display().to_string());
+        let folder = paper.folder.parent().unwrap_or(&outcome.folder);
+        command.push(folder.display().to_string());
     }
     let command = shlex::try_join(command.iter().map(String::as_str)).unwrap_or_default();
     let text = format!(

@@ -134,6 +134,12 @@ impl<'a> Plan<'a> {
         self.jobs.iter().filter(|job| !job.is_hit())
     }
 
+    /// Returns the datasets that one of the plan's jobs reads.
+    #[doc(hidden)]
+    pub fn datasets_of(&self, job: &Job) -> &[&'static str] {
+        &self.point(job).datasets
+    }
+
     /// Returns the jobs of one paper.
     pub fn of_paper(&self, slug: &str) -> &[Job] {
         let start = self.jobs.partition_point(|job| *job.cell.paper < *slug);

@@ -89,7 +89,7 @@ fn as_json(comparison: &Comparison) -> Value {
     } = &comparison.regressions;
     let mut value = json!({
         "was": was, "is": is, "reports": reports, "regressions": found, "compared": compared,
-        "undecided": undecided,
+        "undecided": undecided, "inputs": comparison.inputs,
     });
     for table in tables {
         let names = table.columns();
@@ -157,6 +157,15 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
         if markdown { "### " } else { "" },
         comparison.changed_verdicts()
     );
+    if !comparison.inputs.is_empty() {
+        let line = format!("Inputs that differ: {}.", comparison.inputs.join("; "));
+        text += &paragraph(&if markdown {
+            escape_outside_code(&line)
+        } else {
+            line
+        });
+        text.push('\n');
+    }
     for (paper, tables) in &comparison.sweeps {
         let (shown, others) = sweep::split(tables, verbose || markdown);
         for table in shown {

@@ -36,7 +36,7 @@ const OPTIONS: [&str; 17] = [
 pub(crate) struct DataArgument {
     /// The dataset that is replaced.
     pub(crate) name: String,
-    pub(super) path: String,
+    pub(crate) path: String,
     pub(super) options: Options,
     /// The whole argument.
     pub(crate) argument: String,

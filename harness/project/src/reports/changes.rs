@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use harness_core::claims::Verdict;
 use harness_core::{Outcome, Size};
 use harness_formats::outcomes::{self, CellRow};
 use harness_report::write_atomically;
@@ -76,8 +77,25 @@ impl Baseline {
         }
     }
 
+    /// Returns the verdicts that a run must repeat. A claim that lacked its data has none.
     pub(crate) fn verdicts(&self) -> Verdicts {
-        parse_verdicts(&self.texts[0])
+        let mut verdicts = parse_verdicts(&self.texts[0]);
+        if self.has_outcome("skipped") {
+            verdicts.retain(|_, verdict| verdict != Verdict::Untested.name());
+        }
+        verdicts
+    }
+
+    pub(crate) fn has_failed_cells(&self) -> bool {
+        self.has_outcome("failed")
+    }
+
+    fn has_outcome(&self, name: &str) -> bool {
+        let cells = &self.texts[2];
+        // The search spares most runs the parsing.
+        cells.contains(name)
+            && outcomes::read(Path::new(FILES[2]), cells.as_bytes())
+                .is_ok_and(|rows| rows.iter().any(|row| row.outcome.name() == name))
     }
 
     /// Compares the report in a folder with this one; `None` if one of them has no readable cells.

@@ -1,6 +1,7 @@
 //! Turns finished cells into reports, provenance and an outcome.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -14,11 +15,14 @@ use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
 use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
+use crate::maintenance::recorded;
+use crate::maintenance::smoke::SmokeDigests;
 use crate::maintenance::update::earlier::record_manifest;
 use crate::own_data;
 use crate::project::provenance::cpu;
 use crate::reports::changes::{Baseline, Changes};
 use crate::reports::full_size::with_full_size;
+use crate::reports::latest;
 use crate::request::selection::{Selected, Selection};
 use crate::variant;
 
@@ -38,7 +42,11 @@ pub(super) fn conclude(
     // Read them first: the new reports may replace them.
     let committed = |paper: &Selected| match request.own_command() {
         Some(_) => Baseline::default(),
-        None => Baseline::read(project, size, paper.paper.slug),
+        None => match Baseline::read(project, size, paper.paper.slug) {
+            // A run that repairs failed cells has nothing valid to agree with.
+            baseline if summary.failed == 0 && baseline.has_failed_cells() => Baseline::default(),
+            baseline => baseline,
+        },
     };
     let committed = par_map(&selection.papers, committed);
     let models = par_map(&selection.papers, |paper| model(destination, paper));
@@ -66,12 +74,13 @@ pub(super) fn conclude(
         let provenance = provenance(destination, slug, &revision, &runs, durations.get(slug));
         let tables = tables.and_then(|()| provenance.write(&destination.tables_folder(slug)));
         unwritten = unwritten.or(tables.err());
-        if destination.is_committed && size == Size::Paper {
-            provenance.write(&folder)?;
-            if model.race().is_none() {
-                record_manifest(&folder, selected.paper.manifest)?;
-            }
+        let is_own = destination.is_committed && folder.starts_with(&destination.folder);
+        if is_own && size == Size::Paper {
+            record_full_size(destination, &provenance, &folder)?;
+        } else if request.is_variant() {
+            variant::inputs::record(project, request, &selected.paper, &folder)?;
         }
+        latest::record(project, slug, request.experiment.as_deref(), &folder);
         let variant = destination.variants.get(slug);
         let is_shown = answer.is_empty() && (request.is_sweep() || request.experiment.is_some());
         let sweeps = variant
@@ -92,7 +101,7 @@ pub(super) fn conclude(
             committed: committed.verdicts(),
             changes: None,
             has_commit: committed.is_committed,
-            is_own: destination.is_committed,
+            is_own,
             replaced: replaced.clone(),
             answer,
             folder,
@@ -108,6 +117,7 @@ pub(super) fn conclude(
     if destination.is_committed && !project.is_release() {
         is_complete &= update_other_pages(project, size, &papers)?;
     }
+    is_complete &= papers.iter().all(|paper| paper.is_own);
     if let Some(problem) = &unwritten {
         project.warn(&format!("cannot write the Parquet tables: {problem}"));
     }
@@ -126,6 +136,28 @@ pub(super) fn conclude(
         is_settled: is_complete && is_success,
         segment: None,
     })
+}
+
+/// Writes the files with which `check` and `update` tell whether a full-size report is current.
+fn record_full_size(
+    destination: &Destination<'_>,
+    provenance: &Provenance,
+    folder: &Path,
+) -> Result<()> {
+    let (project, slug) = (destination.project, &provenance.paper);
+    let loaded = project.parsed_one(slug)?;
+    if loaded.model.race().is_none() {
+        record_manifest(folder, loaded.paper.manifest)?;
+    }
+    if !project.is_release() {
+        recorded::stamp(project, slug, Size::Paper)?;
+    }
+    provenance.write(folder)?;
+    if !project.is_release() {
+        let digests = SmokeDigests::compute(project, &loaded, destination.request.jobs)?;
+        project.write_smoke_digests(slug, &digests)?;
+    }
+    Ok(())
 }
 
 /// Compares the numbers of a paper's own cells with its baseline.
@@ -190,7 +222,7 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
     }
     // The verdicts of a study are expected to change as it is edited.
     let must_keep_verdicts =
-        request.fail_on_change || destination.is_committed && paper.model.study().is_none();
+        request.fail_on_change || paper.is_own && paper.model.study().is_none();
     problems.is_empty() && (!must_keep_verdicts || paper.changed_verdicts().is_empty())
 }
 

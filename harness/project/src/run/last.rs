@@ -10,6 +10,7 @@ use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::processor::processor;
 use crate::project::provenance::committed_hash;
+use crate::reports::latest;
 use crate::request::RunRequest;
 
 impl Project {
@@ -47,6 +48,7 @@ impl Project {
             .into();
         writes.push(self.own_reports(size));
         writes.push(store.join("tables").join(size.name()));
+        writes.extend(papers.iter().map(|paper| latest::note(self, paper.slug)));
         let command = format!("{:?}", (size, &request.papers, style));
         let name = &blake3::hash(command.as_bytes()).to_hex()[..12];
         LastRun::look(store.join("last-run").join(name), facts, reads, writes)

@@ -4,6 +4,7 @@ mod conclude;
 mod destination;
 mod last;
 pub(crate) mod outcome;
+mod preserve;
 mod writing;
 
 use std::collections::BTreeMap;
@@ -11,7 +12,7 @@ use std::mem::take;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::{Cell, Size};
+use harness_core::Cell;
 use harness_engine::{Engine, Execution, Plan, join};
 use harness_report::Variant;
 
@@ -20,9 +21,8 @@ use self::destination::Destination;
 pub use self::outcome::{PaperRun, Reference, RunOutcome, RunPlan};
 use crate::error::usage_error;
 use crate::execution::estimates::{estimate, estimate_from_hits};
-use crate::execution::{Executed, execute, threads};
+use crate::execution::{Executed, execute, missing_data, threads};
 use crate::maintenance::recorded;
-use crate::maintenance::smoke::SmokeDigests;
 use crate::project::Project;
 use crate::project::observer::Purpose;
 use crate::race::entries;
@@ -42,11 +42,20 @@ impl Project {
         let variants = take(&mut runner.variants);
         let mut destination = Destination::new(self, request, &selection, variants);
         destination.check_folders()?;
+        if destination.is_committed {
+            for selected in &selection.papers {
+                let loaded = self.parsed_one(selected.paper.slug)?;
+                if recorded::is_contradicted(self, &loaded, request.size) {
+                    runner.engine = runner.engine.with_recorded(Vec::new());
+                }
+            }
+        }
         let is_intact = runner.report_store();
         recheck_workers(self, &mut runner.engine, &selection, request)?;
         let cells = selection.take_cells();
         let sampled = runner.time_a_sample(&selection, &cells, &destination)?;
         let plan = runner.plan(&selection, cells)?;
+        missing_data::warn(self, &runner.engine, &plan);
         destination.note_mixed(&plan);
         let mut executed = runner.execute(&plan, Some(&destination))?;
         drop(plan);
@@ -66,12 +75,6 @@ impl Project {
         // Large reports need the memory.
         drop(runner);
         let mut outcome = conclude(&destination, selection, executed)?;
-        if destination.is_committed && !self.is_release() && request.size == Size::Paper {
-            for paper in &outcome.papers {
-                let loaded = self.parsed_one(paper.paper.slug)?;
-                SmokeDigests::compute(self, &loaded, request.jobs)?.write(&paper.folder)?;
-            }
-        }
         // Damage is reported again on every run.
         outcome.is_settled &= is_intact;
         outcome.segment = segment;
@@ -120,6 +123,7 @@ impl Project {
         }
         let mut plan = runner.plan(&selection, cells)?;
         plan.look_up_saved_runs(!request.allow_mixed && !request.trust_cache);
+        missing_data::warn(self, &runner.engine, &plan);
         Ok(RunPlan::new(&plan, threads(request.jobs)))
     }
 }
@@ -180,7 +184,7 @@ impl<'a> RequestRunner<'a> {
     fn report_store(&self) -> bool {
         let (project, store) = (self.project, self.engine.store());
         if let Some(installed) = &project.installed {
-            project.notice(&installed.describe());
+            project.notice(&installed.describe(project.config.store.as_deref()));
         }
         for damage in store.damages() {
             project.notice(&damage.to_string());

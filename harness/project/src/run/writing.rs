@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest::Model;
-use harness_core::{Outcome, RunTable, Size};
+use harness_core::{RunTable, Size};
 use harness_engine::{Execution, join};
 use harness_report::{
     Context, JudgedClaim, Origin, Report, ReportError, Results, TypedResults, Variant,
@@ -48,7 +48,8 @@ impl Destination<'_> {
         let (slug, size) = (paper.slug, self.request.size);
         let empty = RunTable::default();
         let table = execution.tables.get(slug).unwrap_or(&empty);
-        let folder = self.report_folder(slug, table);
+        let folder = self.report_folder(model, table);
+        self.keep_named(slug, table)?;
         let report = || {
             let context = if self.is_committed {
                 context(self.project, model, size)?
@@ -145,23 +146,5 @@ impl Destination<'_> {
         }
         let answer = variant.write((results, runs), committed.as_ref(), origin, folder)?;
         Ok((answer, reference))
-    }
-
-    /// Returns the folder of a paper's report. A run in which every cell failed does not replace a committed report.
-    fn report_folder(&self, slug: &str, table: &RunTable) -> PathBuf {
-        let (folder, size) = (self.folder.join(slug), self.request.size);
-        let failed = |outcome: &Outcome| matches!(outcome, Outcome::Failed { .. });
-        let all_failed = table.runs().iter().all(|run| failed(&run.outcome));
-        let has_results = |report: Report| !report.cells.iter().all(|row| failed(&row.outcome));
-        let is_own = self.folder == self.project.own_reports(size);
-        if !(all_failed && is_own && Report::read(&folder).is_ok_and(has_results)) {
-            return folder;
-        }
-        let folder = self.project.scratch(size).join(slug);
-        self.project.warn(&format!(
-            "every cell of {slug} failed; its committed report is kept, and this one is in {}",
-            folder.display()
-        ));
-        folder
     }
 }

@@ -14,6 +14,7 @@ pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
 use crate::project::Project;
+use crate::variant::inputs::Inputs;
 
 /// The differences between two sets of reports.
 #[derive(Clone, Debug)]
@@ -39,6 +40,9 @@ pub struct Comparison {
     /// The estimates that changed most.
     #[doc(hidden)]
     pub estimates: Vec<ChangedEstimate>,
+    /// The inputs that differ, as phrases with code spans.
+    #[doc(hidden)]
+    pub inputs: Vec<String>,
 }
 
 impl Comparison {
@@ -95,10 +99,30 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         tables: differences(&pairs),
         sweeps: sweeps.collect(),
         estimates: estimates.collect(),
+        inputs: changed_inputs(one, other, &keys),
         regressions: Regressions::new(&pairs, &only_was),
         only_was,
         only_is: only(&is, &was, is_variant(other) || !is_variant(one)),
     }
+}
+
+/// Names each input that differs in some pair of reports.
+fn changed_inputs(one: &ReportSet, other: &ReportSet, keys: &[[Key; 2]]) -> Vec<String> {
+    let mut found = Vec::new();
+    for [was, is] in keys {
+        if was.1 != is.1 {
+            found.push("the size".to_owned());
+        }
+        if let (Some(before), Some(now)) = (one.inputs.get(was), other.inputs.get(is)) {
+            found.extend(Inputs::differences([
+                (&one.label, before),
+                (&other.label, now),
+            ]));
+        }
+    }
+    let mut seen = BTreeSet::new();
+    found.retain(|input| seen.insert(input.clone()));
+    found
 }
 
 /// Pairs the reports of the papers that both sides have, and returns the keys of each pair too.

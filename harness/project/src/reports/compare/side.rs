@@ -14,6 +14,7 @@ use crate::project::git;
 use crate::project::layout::COMMITTED;
 use crate::project::scratch::Scratch;
 use crate::reports::verdicts::verdicts;
+use crate::variant::inputs::Inputs;
 use crate::variant::{self, PREFIX};
 
 /// A paper and a size.
@@ -26,6 +27,8 @@ pub(super) struct ReportSet {
     pub(super) reports: BTreeMap<Key, Compared>,
     /// The `claims.json` of each report.
     pub(super) claims: BTreeMap<Key, serde_json::Value>,
+    /// The inputs of each report, where they are known.
+    pub(super) inputs: BTreeMap<Key, Inputs>,
 }
 
 impl ReportSet {
@@ -35,10 +38,11 @@ impl ReportSet {
             label: name.to_owned(),
             reports: BTreeMap::new(),
             claims: BTreeMap::new(),
+            inputs: BTreeMap::new(),
         };
         if let Some(folders) = folders(project, name) {
             for folder in folders {
-                side.add(&folder, 2);
+                side.add(project, &folder, 2);
             }
         } else if let Some(commit) = git::commit(&project.root, name)? {
             let scratch = Scratch::new(&project.store(), project.observer())?;
@@ -52,7 +56,7 @@ impl ReportSet {
                 is_compared,
                 scratch.path(),
             )?;
-            side.add(&scratch.path().join("reports"), 2);
+            side.add(project, &scratch.path().join("reports"), 2);
         } else {
             return usage_error(unknown(project, name));
         }
@@ -63,7 +67,7 @@ impl ReportSet {
     }
 
     /// Adds the report in a folder, or those below it.
-    fn add(&mut self, folder: &Path, depth: usize) {
+    fn add(&mut self, project: &Project, folder: &Path, depth: usize) {
         if folder.join("claims.csv").is_file() {
             let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
             let json: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
@@ -75,6 +79,11 @@ impl ReportSet {
                 report: Report::read(folder).ok(),
             };
             let key = (field("paper"), field("size"));
+            // A paper's own report has no options, even if nothing else is known about it.
+            let inputs =
+                Inputs::read(project, folder).or((!report.is_variant).then(Inputs::default));
+            self.inputs
+                .extend(inputs.map(|inputs| (key.clone(), inputs)));
             self.reports.insert(key.clone(), report);
             self.claims.insert(key, json);
             return;
@@ -85,7 +94,7 @@ impl ReportSet {
             .map(|entry| entry.path())
             .filter(|path| !is_variant(path));
         for path in children.filter(|path| depth > 0 && path.is_dir()) {
-            self.add(&path, depth - 1);
+            self.add(project, &path, depth - 1);
         }
     }
 

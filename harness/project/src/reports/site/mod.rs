@@ -7,6 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use harness_core::Size;
 use harness_engine::par_map;
 use harness_report::{IndexEntry, numbers};
 use harness_site::Pictures;
@@ -15,10 +16,11 @@ use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
 use crate::maintenance::overview::entries;
 use crate::maintenance::performance;
-use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
+use crate::project::{Project, experiment};
 use crate::reports::committed::{committed_folder, committed_results};
+use crate::reports::latest;
 use crate::variant;
 
 impl Project {
@@ -28,12 +30,22 @@ impl Project {
         build(self, folder, &[], &BTreeSet::new())
     }
 
-    /// Returns the absolute path of the page of a paper or a variant, or of the start page. Builds the
-    /// outdated parts of the website first.
+    /// Returns the absolute path of the page of a paper's latest run or of a variant, or of the start page. A project
+    /// with one paper starts at that paper. Builds the outdated parts of the website first.
     pub fn site_page(&self, name: Option<&str>) -> Result<PathBuf> {
-        let page = match name {
-            None => "README.md".to_owned(),
-            Some(name) => match variant_page(self.scratch_parent(), name) {
+        let target = match (name, self.papers()) {
+            (None, [only]) => Some(only.slug),
+            _ => name,
+        };
+        let latest = target.and_then(|target| latest::folder(self, target));
+        let page = match (latest, name) {
+            (Some(folder), _) => match page_in_site(self, &folder) {
+                Some(page) => page,
+                // A report under `--out` is no part of the website.
+                None => return Ok(folder.join("README.md")),
+            },
+            (None, None) => "README.md".to_owned(),
+            (None, Some(name)) => match variant_page(self.scratch_parent(), name) {
                 Some(page) if !self.has_paper(name) => page,
                 _ => paper_page(self, name)?,
             },
@@ -43,7 +55,7 @@ impl Project {
             // A read-only project can still be viewed.
             folder = std::env::temp_dir().join(format!("site-{}", std::process::id()));
         }
-        let html = page.replace("README.md", "index.html");
+        let html = Path::new(&page.replace("README.md", "index.md")).with_extension("html");
         // Taken before the build, so that a report that changes meanwhile causes another one.
         let inputs = Inputs::read(self);
         let mut changed = inputs.changed(self, &folder);
@@ -139,17 +151,44 @@ fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
     Ok(pictures)
 }
 
-/// Returns a paper's page at the largest size that has a report.
-fn paper_page(project: &Project, slug: &str) -> Result<String> {
-    project.parsed_one(slug)?;
+/// Returns the page of the report in an absolute folder, if that is under `reports` or `scratch`.
+fn page_in_site(project: &Project, folder: &Path) -> Option<String> {
+    let below = |parent: PathBuf| {
+        folder
+            .strip_prefix(std::path::absolute(parent).ok()?)
+            .ok()?
+            .to_str()
+    };
+    Size::ALL.into_iter().find_map(|size| {
+        let scratch = below(project.scratch(size)).map(|path| ("scratch", path));
+        let (top, path) =
+            scratch.or_else(|| Some(("reports", below(project.own_reports(size))?)))?;
+        Some(format!("{top}/{size}/{path}/README.md"))
+    })
+}
+
+/// Returns the page of `PAPER` or `PAPER/EXPERIMENT` at the largest size that has a report.
+fn paper_page(project: &Project, target: &str) -> Result<String> {
+    let (slug, page) = match target.split_once('/') {
+        Some((slug, name)) => {
+            experiment(&project.parsed_one(slug)?.whole, name)?;
+            (slug, format!("experiments/{name}.md"))
+        }
+        None => (
+            project.parsed_one(target)?.paper.slug,
+            "README.md".to_owned(),
+        ),
+    };
     let sizes = || COMMITTED.into_iter().rev();
     // The user's own runs take precedence over the release's.
-    let mut own = sizes().filter(|size| project.own_reports(*size).join(slug).is_dir());
-    let mut all = sizes().filter(|size| committed_folder(project, *size, slug).is_dir());
+    let mut own =
+        sizes().filter(|size| project.own_reports(*size).join(slug).join(&page).is_file());
+    let mut all =
+        sizes().filter(|size| committed_folder(project, *size, slug).join(&page).is_file());
     match own.next().or_else(|| all.next()) {
-        Some(size) => Ok(format!("reports/{size}/{slug}/README.md")),
+        Some(size) => Ok(format!("reports/{size}/{slug}/{page}")),
         None => usage_error(format!(
-            "there is no report yet; `{} run {slug}` writes one",
+            "there is no report yet; `{} run {target}` writes one",
             project.call()
         )),
     }

@@ -1,0 +1,128 @@
+//! Keeps the results that a run would otherwise destroy.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use harness_core::manifest::{Model, Study};
+use harness_core::{Cell, Outcome, RunTable};
+use harness_report::{PROVENANCE_FILE, Report};
+use walkdir::WalkDir;
+
+use super::destination::Destination;
+use crate::maintenance::smoke::has_result;
+use crate::reports::committed::committed_folder;
+use crate::text::count;
+use crate::variant::{self, PREFIX};
+
+impl Destination<'_> {
+    /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace
+    /// committed results.
+    pub(super) fn report_folder(&self, model: &Model<'_>, table: &RunTable) -> PathBuf {
+        let (project, size, slug) = (self.project, self.request.size, &model.paper.slug);
+        let (folder, runs) = (self.folder.join(slug), table.runs());
+        let incomplete = runs.iter().filter(|run| !has_result(&run.outcome)).count();
+        // A gap in a user's table is part of its data.
+        let is_table = model.study().is_some_and(Study::is_imported) && incomplete < runs.len();
+        if incomplete == 0 || is_table || self.folder != project.own_reports(size) {
+            return folder;
+        }
+        let committed = Report::read(&committed_folder(project, size, slug));
+        if !committed.is_ok_and(|report| loses_results(slug, &report, table)) {
+            return folder;
+        }
+        let failed = runs
+            .iter()
+            .filter(|run| matches!(run.outcome, Outcome::Failed { .. }));
+        let cause = match failed.count() {
+            0 => format!("{slug} skipped {}", count(incomplete, "cell")),
+            failed if failed == runs.len() => format!("every cell of {slug} failed"),
+            failed => format!("{} of {slug} failed", count(failed, "cell")),
+        };
+        let folder = project.scratch(size).join(slug);
+        project.warn(&format!(
+            "{cause}; its committed report is kept, and this one is in {}",
+            folder.display()
+        ));
+        folder
+    }
+
+    /// Copies the report of a named run to `NAME.1`, `NAME.2` and so on, unless these runs repeat all its results.
+    pub(super) fn keep_named(&self, slug: &str, table: &RunTable) -> Result<()> {
+        let (Some(name), None) = (&self.request.name, &self.request.out) else {
+            return Ok(());
+        };
+        let folder = self.folder.join(slug);
+        let Ok(earlier) = Report::read(&folder) else {
+            return Ok(());
+        };
+        let mut results = earlier.cells.iter().filter(|row| has_result(&row.outcome));
+        let is_repeated = results.all(|row| {
+            let run = table.get(&row.cell(slug));
+            run.is_some_and(|run| run.records.digest(&run.outcome) == row.digest)
+        });
+        if is_repeated {
+            return Ok(());
+        }
+        let mut number = 1;
+        let kept = loop {
+            let kept = format!("{name}.{number}");
+            let folders = variant::folders(self.project.scratch_parent(), &kept);
+            if !folders.iter().any(|folder| folder.join(slug).exists()) {
+                break kept;
+            }
+            number += 1;
+        };
+        let copy = self
+            .folder
+            .with_file_name(format!("{PREFIX}{kept}"))
+            .join(slug);
+        copy_folder(&folder, &copy).with_context(|| format!("cannot write {}", copy.display()))?;
+        // The cache may have been emptied, in which case `compare` only knows less.
+        drop(fs::copy(
+            self.tables_folder(slug).join(PROVENANCE_FILE),
+            copy.join(PROVENANCE_FILE),
+        ));
+        self.project.warn(&format!(
+            "the results of {slug} differ from the previous run named `{name}`, which is kept as `{kept}`; \
+             `{} compare {kept} {name}` shows the changes",
+            self.project.call()
+        ));
+        Ok(())
+    }
+}
+
+/// Returns whether an experiment loses a reported result, and has a failed or skipped cell that the report lacks.
+fn loses_results(slug: &str, report: &Report, table: &RunTable) -> bool {
+    let (results, gaps): (Vec<_>, Vec<_>) = report
+        .cells
+        .iter()
+        .partition(|row| has_result(&row.outcome));
+    let gaps: BTreeSet<Cell> = gaps.iter().map(|row| row.cell(slug)).collect();
+    let runs = table.runs().iter();
+    let is_empty = !runs.clone().any(|run| has_result(&run.outcome));
+    let affected: BTreeSet<&str> = runs
+        .filter(|run| !has_result(&run.outcome) && !gaps.contains(&run.cell))
+        .map(|run| run.cell.experiment.as_str())
+        .collect();
+    results.iter().any(|row| {
+        let is_lost = table
+            .get(&row.cell(slug))
+            .is_none_or(|run| !has_result(&run.outcome));
+        is_lost && (is_empty || affected.contains(row.experiment.as_str()))
+    })
+}
+
+fn copy_folder(from: &Path, to: &Path) -> Result<()> {
+    for entry in WalkDir::new(from) {
+        let entry = entry?;
+        let target = to.join(entry.path().strip_prefix(from)?);
+        if entry.file_type().is_dir() {
+            fs::create_dir_all(target)?;
+        } else if entry.file_type().is_file() {
+            fs::copy(entry.path(), target)?;
+        }
+    }
+    Ok(())
+}

@@ -338,7 +338,7 @@ pub(crate) fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
         let is_alike = |row: &&Row| row.width() == width || Some(row.cells.len()) == length;
         let alike = rows.clone().filter(is_alike);
         let cells = alike.clone().flat_map(|row| row.cells.iter().take(width));
-        let numbers = cells.clone().filter(|cell| number(cell).is_some());
+        let numbers = cells.clone().filter(|cell| is_one_number(cell));
         let numbers = numbers.count() as f64 / cells.count() as f64;
         let has_names = sample.iter().any(|row| has_names(row, wanted));
         let fraction = alike.count() as f64 / rows.count() as f64;
@@ -350,6 +350,11 @@ pub(crate) fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
     best.1
 }
 
+/// Returns whether a cell is a number even if spaces separate the columns, which `2 464` is not.
+fn is_one_number(cell: &str) -> bool {
+    !cell.contains(' ') && number(cell).is_some()
+}
+
 /// Detects `width` above `0,62`: split at commas, this would be two numbers under one name.
 fn is_one_column_of_decimal_commas(sample: &[Row]) -> bool {
     let mut cells = data_rows(sample).map(|row| match row.cells.len() {
@@ -358,7 +363,7 @@ fn is_one_column_of_decimal_commas(sample: &[Row]) -> bool {
     });
     let is_name = |cell: &str| is_word(cell) && !cell.contains(',');
     cells.next().is_some_and(is_name)
-        && cells.clone().all(|cell| number(cell).is_some())
+        && cells.clone().all(is_one_number)
         && cells.any(|cell| cell.contains(','))
 }
 

@@ -1,12 +1,18 @@
 //! Parses the numbers in a table's cells.
 
 use harness_cell::user_file::excerpt;
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::obstacles::Obstacles;
 use crate::options::{DecimalSign, Options, Separator};
 
 /// The largest magnitude that is accepted, so that sums of squares stay finite.
 const MAX_MAGNITUDE: f64 = 1e100;
+
+/// The minus sign, and the en dash that word processors substitute for it.
+const MINUS_SIGNS: [char; 2] = ['−', '–'];
+/// The characters that group thousands and are never a decimal sign: spaces and apostrophes.
+const GROUP_MARKS: [char; 6] = [' ', '\u{a0}', '\u{2009}', '\u{202f}', '\'', '’'];
 
 /// The markers that other programs write for a missing value.
 const MISSING: [&str; 21] = [
@@ -37,8 +43,84 @@ pub(crate) fn no_label(cell: &str) -> String {
     )
 }
 
-pub(crate) fn is_in_range(value: f64) -> bool {
+/// Returns whether a table may hold a value.
+#[doc(hidden)]
+pub fn is_in_range(value: f64) -> bool {
     value.abs() <= MAX_MAGNITUDE
+}
+
+/// Explains why a table may not hold a number.
+#[doc(hidden)]
+pub fn range_error(number: &str) -> String {
+    format!("`{number}` is not between -{MAX_MAGNITUDE:e} and {MAX_MAGNITUDE:e}")
+}
+
+/// Rewrites a typeset number, such as `−2 464.5`, in ASCII and without groups. Returns `None` if there is
+/// nothing to rewrite.
+pub(crate) fn from_typeset(cell: &str) -> Option<String> {
+    let has_full_width_digits = !cell.is_ascii() && cell.contains(|c| matches!(c, '０'..='９'));
+    if has_full_width_digits {
+        // Normalising other characters would turn `10²` into 102.
+        let narrow = |c: char| match c {
+            '＋'..='９' => c.nfkc().next().unwrap_or(c),
+            _ => c,
+        };
+        return Some(cell.chars().map(narrow).collect());
+    }
+    let unsigned = cell
+        .trim_start_matches(['-', '+'])
+        .trim_start_matches(MINUS_SIGNS);
+    if !unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
+        return None;
+    }
+    let integer = unsigned.split(['.', ',']).next()?;
+    let mark = integer.chars().find(|c| GROUP_MARKS.contains(c));
+    match mark {
+        Some(mark) => may_group_thousands(integer, mark).then(|| {
+            let marks = integer.matches(mark).count();
+            cell.replacen(mark, "", marks).replace(MINUS_SIGNS, "-")
+        }),
+        None => cell
+            .contains(MINUS_SIGNS)
+            .then(|| cell.replace(MINUS_SIGNS, "-")),
+    }
+}
+
+/// Names the notation of a number that is not read, and says how to write it instead.
+#[doc(hidden)]
+pub fn unsupported_notation(cell: &str) -> Option<String> {
+    let is_number = |text: &&str| {
+        let signs = [DecimalSign::Comma, DecimalSign::Point];
+        signs
+            .into_iter()
+            .any(|sign| ungrouped(text, sign).is_some())
+    };
+    let before = |marks: &[char]| cell.strip_suffix(marks).map(str::trim).filter(is_number);
+    let enclosed = cell
+        .strip_prefix('(')
+        .and_then(|rest| rest.strip_suffix(')'));
+    if let Some(digits) = enclosed.filter(is_number) {
+        return Some(format!(
+            "is in parentheses; write a negative number as `-{digits}`"
+        ));
+    }
+    if let Some(digits) = before(&['-']).or_else(|| before(&MINUS_SIGNS)) {
+        return Some(format!(
+            "has a trailing minus sign; write it as `-{digits}`"
+        ));
+    }
+    if let Some(digits) = before(&['%']) {
+        return Some(format!("has a percent sign; write it as `{digits}`"));
+    }
+    let compact = cell.replace(' ', "");
+    let powers = ["×10^", "x10^", "*10^", "D", "d"];
+    let (mantissa, exponent) = powers
+        .into_iter()
+        .find_map(|power| compact.split_once(power))?;
+    let plain = format!("{mantissa}e{exponent}");
+    // `3D5` is more likely a code than Fortran's exponent.
+    (cell.contains(['.', ',', '^']) && number(&plain).is_some())
+        .then(|| format!("has an exponent without `e`; write it as `{plain}`"))
 }
 
 /// Returns whether a number equals an integer.
@@ -56,8 +138,10 @@ pub(crate) fn parse_error(cell: &str) -> String {
     let shown = excerpt(cell);
     if is_missing(cell) {
         "the value is missing".to_owned()
-    } else if cell.parse::<f64>().is_ok() {
-        format!("`{shown}` is not between -1e100 and 1e100")
+    } else if cell.replace(MINUS_SIGNS, "-").parse::<f64>().is_ok() {
+        range_error(&shown)
+    } else if let Some(notation) = unsupported_notation(cell) {
+        format!("`{shown}` {notation}")
     } else {
         format!("`{shown}` is not a number")
     }
@@ -105,7 +189,9 @@ pub fn ungrouped(cell: &str, thousands: DecimalSign) -> Option<String> {
         DecimalSign::Point => ('.', ','),
         DecimalSign::Comma => (',', '.'),
     };
-    let bare = cell.replacen(['$', '€', '£', '¥', '₹'], "", 1);
+    let bare = cell
+        .replacen(['$', '€', '£', '¥', '₹'], "", 1)
+        .replace(MINUS_SIGNS, "-");
     let integer = bare.trim().split(decimal).next()?;
     let is_valid = !integer.contains(group) || may_group_thousands(integer, group);
     let plain = integer.replace(group, "") + &bare.trim()[integer.len()..];
@@ -127,6 +213,8 @@ impl DecimalSigns {
         let value: f64 = if let Ok(value) = cell.parse() {
             self.point.observe(cell, '.', line);
             value
+        } else if let Some(plain) = from_typeset(cell) {
+            return self.number(&plain, line);
         } else {
             if !cell.contains(',') || cell.contains('.') {
                 return None;
@@ -232,7 +320,21 @@ mod tests {
     #[test]
     fn malformed_numbers_are_refused() {
         for cell in [
-            "", "x", "inf", "nan", "1e101", "1,234.5", "1.234,5", "1,2,3", "(1)", "1 2",
+            "",
+            "x",
+            "inf",
+            "nan",
+            "1e101",
+            "1,234.5",
+            "1.234,5",
+            "1,2,3",
+            "(1)",
+            "1 2",
+            "1–2",
+            "−−1",
+            "012 345",
+            "1 234.5 6",
+            "5'11",
         ] {
             assert_eq!(number(cell), None, "{cell}");
         }

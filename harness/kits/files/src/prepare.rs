@@ -11,7 +11,7 @@ use harness_cell::user_file::excerpt;
 use crate::column::Column;
 use crate::label::is_label_name;
 use crate::limits::{check_shape, check_table};
-use crate::number::{ungrouped, word_marker};
+use crate::number::{ungrouped, unsupported_notation, word_marker};
 use crate::obstacles::{Obstacles, list};
 use crate::options::DecimalSign;
 use crate::table::{Table, retain};
@@ -211,14 +211,16 @@ impl<'a> Preparer<'a> {
             mut used,
             mut unreadable,
             mut mixed,
+            mut misspelt,
             mut free_text,
             mut copies,
-        ] = [const { Vec::new() }; 5];
+        ] = [const { Vec::new() }; 6];
         let is_refused = !self.obstacles.is_empty();
         for (index, column) in self.columns.iter().enumerate() {
             let is_copy = || levels.is_some_and(|levels| is_copy_of(column, levels));
             let is_categorical =
                 |count: usize| count <= (column.rows() / 2).max(10) && count < column.rows();
+            let has_few_values = || column.distinct(MAX_CATEGORIES).is_some_and(is_categorical);
             let group = if Some(index) == label {
                 continue;
             } else if column.is_numeric() {
@@ -232,9 +234,13 @@ impl<'a> Preparer<'a> {
                 &mut unreadable
             } else if self.suggest_thousands(column) {
                 continue;
+            } else if has_unsupported_notation(column)
+                && !(column.is_mostly_text_or_repeats() && has_few_values())
+            {
+                &mut misspelt
             } else if !column.is_mostly_text_or_repeats() {
                 &mut mixed
-            } else if !column.distinct(MAX_CATEGORIES).is_some_and(is_categorical) {
+            } else if !has_few_values() {
                 &mut free_text
             } else if !self.choices.one_hot && is_copy() {
                 &mut copies
@@ -266,6 +272,7 @@ impl<'a> Preparer<'a> {
             let problem = format!("{}; correct the file or drop the column", list(cells));
             self.suggest_without(problem, &mixed);
         }
+        self.report_notation(&misspelt);
         let reason = |column: &Column| column.unreadable().unwrap_or("has no values").to_owned();
         for (indices, problem, detail) in [
             (unreadable, "cannot use", reason as fn(&Column) -> String),
@@ -282,6 +289,22 @@ impl<'a> Preparer<'a> {
             }
         }
         used
+    }
+
+    /// Reports columns of numbers in a notation that is not read. They hold data, so dropping them is not suggested.
+    fn report_notation(&mut self, indices: &[usize]) {
+        if let [first, others @ ..] = indices
+            && let Some(cell) = &self.columns[*first].first_text
+        {
+            let mut problem = self.columns[*first].parse_error(self.unit, cell);
+            if !others.is_empty() {
+                problem = format!(
+                    "{problem}, and also correct {}",
+                    self.describe(others, example)
+                );
+            }
+            self.obstacles.add_problem(problem);
+        }
     }
 
     /// Reports a column of formatted numbers, such as `$19,000`, and returns whether it is one.
@@ -430,6 +453,12 @@ impl<'a> Preparer<'a> {
             self.obstacles.add(problem, ["categories=one-hot"]);
         }
     }
+}
+
+/// Returns whether a column's first text is a number such as `(0.742)`.
+fn has_unsupported_notation(column: &Column) -> bool {
+    let first = column.first_text.as_ref();
+    first.is_some_and(|(_, cell)| unsupported_notation(cell).is_some())
 }
 
 /// Returns a text value of a column, for messages.

@@ -4,6 +4,7 @@ use harness_cell::user_file::excerpt;
 
 use crate::limits::count;
 use crate::memory::check_memory;
+use crate::number::from_typeset;
 use crate::rows::is_comment;
 use crate::table::MOST_CELLS;
 use crate::text::lines;
@@ -87,7 +88,11 @@ fn content(line: &str) -> &str {
 }
 
 fn finite(word: &str) -> Option<f64> {
-    word.parse().ok().filter(|value: &f64| value.is_finite())
+    let value = word
+        .parse()
+        .ok()
+        .or_else(|| from_typeset(word)?.parse().ok());
+    value.filter(|value: &f64| value.is_finite())
 }
 
 fn entry(word: &str) -> Result<(u32, f64), &'static str> {

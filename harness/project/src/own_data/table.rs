@@ -7,7 +7,7 @@ use harness_core::Dataset;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
 use kit_files::memory::read_file;
-use kit_files::number::ungrouped;
+use kit_files::number::{is_in_range, range_error, ungrouped};
 use kit_files::obstacles::Obstacles;
 use kit_files::prepare::Prepared;
 use kit_files::sparse::{SparseRows, is_sparse};
@@ -90,7 +90,7 @@ fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
         rows.entries
             .iter()
             .copied()
-            .find(|(_, value)| value.abs() > 1e100)
+            .find(|(_, value)| !is_in_range(*value))
     };
     let Some((column, value)) = too_large(rows) else {
         return Ok(());
@@ -100,8 +100,9 @@ fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
         .find(|(_, line)| has_it(line))
         .unwrap_or_default();
     Err(format!(
-        "line {line}, index {}: `{value:e}` is not between -1e100 and 1e100; correct the file",
-        column + 1
+        "line {line}, index {}: {}; correct the file",
+        column + 1,
+        range_error(&format!("{value:e}"))
     ))
 }
 

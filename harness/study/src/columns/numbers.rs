@@ -2,7 +2,7 @@
 
 use harness_core::user_file::excerpt;
 use kit_files::Separator;
-use kit_files::number::is_missing;
+use kit_files::number::{is_missing, unsupported_notation};
 
 use super::{Column, Columns};
 
@@ -124,11 +124,14 @@ impl Columns {
     pub(crate) fn numbers(&self, name: &str) -> Result<Vec<Option<f64>>, String> {
         let parse = |(row, cell): (usize, &str)| match number(cell) {
             None if !is_empty(cell) => {
+                let notation = unsupported_notation(cell);
                 let problem = if is_summary(cell) {
                     "is a mean ± standard deviation, which lacks the seeds behind it; give each run its own row, \
                      or keep only the means if there are several datasets"
                 } else if decimal_sign(cell).is_some() {
                     "could have a decimal comma or group digits; write numbers as 1234.5"
+                } else if let Some(notation) = &notation {
+                    notation
                 } else {
                     "is not a number; each cell needs the result of one run, `nan` if it diverged, or nothing if it is missing"
                 };
@@ -253,6 +256,7 @@ mod tests {
                 "line 4: `91.2 ± 0.3` in column `y` is a mean",
             ),
             ("m,y\na,91.2 (0.3)\n", "is a mean"),
+            ("m,y\na,(0.3)\n", "is in parentheses"),
         ] {
             let problem = last_column(text).unwrap_err();
             assert!(problem.contains(expected), "{problem}");

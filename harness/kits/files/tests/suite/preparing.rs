@@ -348,3 +348,61 @@ fn a_class_may_be_named_like_a_missing_value() {
         "{blank}"
     );
 }
+
+/// Returns a table whose first column has the given form, with the row's number in place of `N`.
+fn written_as(form: &str) -> String {
+    table("x;y;label\n", 40, |row| {
+        format!(
+            "{};{};{}",
+            form.replace('N', &(row + 1).to_string()),
+            row % 7,
+            row % 2
+        )
+    })
+}
+
+#[test]
+fn typeset_numbers_equal_plain_ones() {
+    let features = |form| prepare(&written_as(form), &[]).expect(form).features;
+    for form in [
+        "−N464.5",
+        "–N464,5",
+        "-N 464.5",
+        "−N\u{202f}464,5",
+        "-N'464.5",
+        "-N4645e−1",
+        "－N４６４．５",
+    ] {
+        assert_eq!(features(form), features("-N464.5"), "{form}");
+    }
+    let spaced = table("", 40, |row| format!("{row},5 1{row:02},5"));
+    let spaced = Table::read(&format!("x y\n{spaced}"), &Options::default())
+        .map(|table| table.columns.len());
+    assert_eq!(spaced, Ok(2));
+}
+
+#[test]
+fn other_notations_are_named_and_their_columns_are_kept() {
+    for (form, expected) in [
+        (
+            "(N.5)",
+            "`(1.5)` is in parentheses; write a negative number as `-1.5`",
+        ),
+        (
+            "N.5-",
+            "`1.5-` has a trailing minus sign; write it as `-1.5`",
+        ),
+        ("N.5 %", "`1.5 %` has a percent sign; write it as `1.5`"),
+        (
+            "N.5D-03",
+            "`1.5D-03` has an exponent without `e`; write it as `1.5e-03`",
+        ),
+    ] {
+        let refused = prepare(&written_as(form), &[]).expect_err(form);
+        assert_eq!(
+            refused.to_string(),
+            format!("line 2, column 1 (x): {expected}")
+        );
+        assert!(refused.options().is_empty(), "{form}");
+    }
+}

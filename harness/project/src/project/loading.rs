@@ -20,9 +20,10 @@ impl Project {
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
             let text = whole_manifest(&file).unwrap_or_default();
+            let is_runnable = !paper.experiments.is_empty() || manifest::worker(&text).is_some();
             match toml::from_str::<Outline>(&text) {
-                Ok(outline) => outlines.push((paper.slug, outline.completed())),
-                Err(_) => unreadable.push(paper.slug.to_owned()),
+                Ok(outline) if is_runnable => outlines.push((paper.slug, outline.completed())),
+                _ => unreadable.push(paper.slug.to_owned()),
             }
         }
         // Loading them produces the proper error.
@@ -188,6 +189,10 @@ impl Project {
     /// Returns the named papers, or all.
     fn named_papers(&self, slugs: &[String]) -> Result<Vec<&Paper>> {
         if let Some(slug) = slugs.iter().find(|slug| !self.has_paper(slug)) {
+            if let [only] = self.papers() {
+                // A syntax error may hide its slug.
+                self.parsed_one(only.slug)?;
+            }
             return usage_error(self.unknown_paper(slug));
         }
         let wanted =
@@ -196,6 +201,14 @@ impl Project {
     }
 
     fn unknown_paper(&self, slug: &str) -> String {
+        if let Some((paper, _)) = slug.split_once('/')
+            && self.has_paper(paper)
+        {
+            return format!(
+                "this command takes a whole paper, so write `{paper}`; `{} show {slug}` describes one experiment",
+                self.call()
+            );
+        }
         let compiled = self.papers().iter().map(|paper| paper.slug);
         let others = self.uncompiled_slugs().filter(|other| *other != slug);
         let known: Vec<&str> = compiled.chain(others).collect();

@@ -36,13 +36,16 @@ impl Papers {
         let mut found: BTreeMap<&str, PathBuf> = BTreeMap::new();
         let mut has_builtin_paper = false;
         for folder in folders(root) {
-            let slug = if let Some((paper, worker)) = external(&folder) {
+            let is_here = |paper: &&&Paper| folder != root && folder.ends_with(paper.slug);
+            let compiled = compiled.iter().find(is_here);
+            let is_crate =
+                compiled.is_some() || folder != root && folder.join("Cargo.toml").exists();
+            let slug = if let Some((paper, worker)) = external(&folder, is_crate) {
                 all.push(paper);
                 workers.push((paper.slug, worker));
                 paper.slug
             } else {
-                let is_here = |paper: &&&Paper| folder != root && folder.ends_with(paper.slug);
-                let Some(paper) = compiled.iter().find(is_here) else {
+                let Some(paper) = compiled else {
                     uncompiled.push(folder);
                     continue;
                 };
@@ -114,8 +117,13 @@ impl Papers {
 
 /// Returns whether a folder has papers below it, or is itself a paper with an external worker.
 pub(crate) fn is_project(folder: &Path) -> bool {
+    // The project above reports the faults of the crates in its collections.
+    let is_member = COLLECTIONS
+        .iter()
+        .any(|name| folder.parent().is_some_and(|parent| parent.ends_with(name)));
+    let is_crate = is_member && folder.join("Cargo.toml").exists();
     let mut below = folders(folder).into_iter();
-    below.any(|below| below != folder || external_manifest(&below).is_some())
+    below.any(|below| below != folder || external_manifest(&below, is_crate).is_some())
 }
 
 /// Returns the folders with a manifest: the root and those in its collections.
@@ -130,20 +138,41 @@ fn folders(root: &Path) -> Vec<PathBuf> {
     folders
 }
 
-/// Returns the manifest in a folder if it names a worker. A manifest that is not text counts too,
-/// so that loading the paper reports what is wrong with the file.
-fn external_manifest(folder: &Path) -> Option<(String, Worker)> {
+/// Returns the manifest in a folder if it names a worker. A malformed one counts too, so that loading the paper
+/// reports what is wrong with the file. That of a paper's crate is usually not parsed here.
+fn external_manifest(folder: &Path, is_crate: bool) -> Option<(String, Worker)> {
     let bytes = user_file::read(&folder.join("paper.toml").to_string_lossy());
     let decoded = bytes.as_deref().ok().map(user_file::decoded);
     let is_text = matches!(decoded, Some(Ok(_)));
-    if matches!(decoded, Some(Ok(text)) if !may_name_worker(text)) {
+    if is_crate && matches!(decoded, Some(Ok(text)) if !may_name_worker(text)) {
         return None;
     }
     let text = String::from_utf8_lossy(&bytes.unwrap_or_default())
         .trim_start_matches('\u{feff}')
         .to_owned();
     let worker = worker(&text);
-    (worker.is_some() || !is_text).then(|| (text, worker.unwrap_or_default()))
+    (worker.is_some() || !is_text || !is_crate && is_malformed(&text))
+        .then(|| (text, worker.unwrap_or_default()))
+}
+
+/// Returns whether a text without `[worker]` or `[study]` is neither a compiled paper's manifest, as in an export,
+/// nor a file for `--with`.
+fn is_malformed(text: &str) -> bool {
+    let Ok(file) = text.parse::<toml::Table>() else {
+        return true;
+    };
+    // These keys remain if their table's header is misspelt or missing.
+    let mut tables = file
+        .values()
+        .filter_map(toml::Value::as_table)
+        .chain([&file]);
+    let has_source =
+        tables.any(|table| table.contains_key("command") || table.contains_key("results"));
+    let has_title = file
+        .get("paper")
+        .is_some_and(|paper| paper.get("title").is_some());
+    let has_experiments = file.contains_key("experiment") || file.contains_key("include");
+    file.is_empty() || has_source || has_title && !has_experiments
 }
 
 /// Rules out most manifests without parsing: in prose, the word follows another word.
@@ -164,8 +193,8 @@ fn may_name_worker(text: &str) -> bool {
 }
 
 /// Returns the paper in a folder if it has an external worker.
-fn external(folder: &Path) -> Option<(Paper, Worker)> {
-    let (text, worker) = external_manifest(folder)?;
+fn external(folder: &Path, is_crate: bool) -> Option<(Paper, Worker)> {
+    let (text, worker) = external_manifest(folder, is_crate)?;
     // Loading the paper reports an included file that cannot be read.
     let read = |name: &str| fs::read_to_string(folder.join(name));
     let text = join_files(text.clone(), read).unwrap_or(text);

@@ -38,6 +38,7 @@ impl Notes<'_> {
             ),
             self.ranked_steps(),
             self.repeated(),
+            self.copies(),
             self.short(),
         ];
         notes.extend(self.missing());
@@ -124,6 +125,47 @@ impl Notes<'_> {
         note(
             "Repeated runs are averaged and count once; if they differ in a setting or step, name its column in `axes` or `step`",
             repeated,
+        )
+    }
+
+    /// Names the runs without a seed that equal an earlier run of their setting. Equal scores can be real, so they stay.
+    fn copies(&self) -> Option<String> {
+        let Table {
+            rows,
+            metrics,
+            seeds,
+            ..
+        } = self.table;
+        let is_finite = |row: &Row| {
+            metrics
+                .iter()
+                .any(|values| values[row.index].is_some_and(f64::is_finite))
+        };
+        let unseeded = runs(rows)
+            .filter(|run| run[0].replicate as usize >= seeds.len() && run.iter().any(is_finite));
+        let mut first_rows = BTreeMap::new();
+        let copies = unseeded.filter_map(|run| {
+            let numbers = run.iter().flat_map(|row| {
+                metrics
+                    .iter()
+                    .map(|values| values[row.index])
+                    .chain([Some(row.step)])
+            });
+            let bits: Vec<_> = numbers.map(|number| number.map(f64::to_bits)).collect();
+            let first = *first_rows
+                .entry((run[0].setting, bits))
+                .or_insert(run[0].index);
+            (first != run[0].index).then(|| {
+                format!(
+                    "{} equals {}",
+                    self.name(&run[0]),
+                    self.columns.position(first)
+                )
+            })
+        });
+        note(
+            "Identical runs count separately, so the intervals are too narrow if they are copies. Delete any copies, or name a column of seeds in `seed`",
+            copies,
         )
     }
 

@@ -197,3 +197,23 @@ fn new_prints_one_note_of_a_kind_and_the_command_as_it_was_called() {
         &["3 more such notes", "just reproduce --root study"],
     );
 }
+
+#[test]
+fn copied_rows_are_named_and_kept() {
+    let rows = "a,0.11\na,0.23\na,0.35\nb,0.35\nb,0.42\nb,0.54\n";
+    let folder = study(
+        &[("runs.csv", &format!("method,loss\n{rows}"))],
+        &["--results", "runs.csv"],
+        &[],
+    );
+    assert!(!page(&folder).contains("Identical runs"));
+    folder.write("runs.csv", &format!("method,loss\n{rows}{rows}"));
+    assert_contains(
+        &page(&folder),
+        &["Identical runs", "(line 8) equals line 2"],
+    );
+    assert_contains(
+        &folder.succeed(&["explain", "--root", "study"]),
+        &["12 cells"],
+    );
+}

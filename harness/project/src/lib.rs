@@ -39,6 +39,7 @@
 
 mod error;
 pub mod execution;
+mod explain;
 mod maintenance;
 pub mod own_data;
 mod project;
@@ -53,6 +54,8 @@ pub mod variant;
 mod verify;
 
 pub use error::{ErrorKind, error_text, unknown, usage_error};
+#[doc(hidden)]
+pub use explain::Miss;
 pub use harness_core::{Paper, Size};
 pub use harness_engine::{BuildFacts, Finished, PaperFacts, Progress};
 pub use harness_report::{ExportFormat, Format};

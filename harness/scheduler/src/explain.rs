@@ -115,6 +115,9 @@ type StoredPoints = BTreeMap<AxisTexts, Vec<(u32, KeyParts)>>;
 
 /// Explains every cache miss of a plan. Reads all stored records.
 pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
+    if plan.misses().next().is_none() {
+        return Vec::new();
+    }
     let stored = stored_cells(store);
     let empty = StoredPoints::new();
     let mut nearest_point: Option<(AxisTexts, Option<&AxisTexts>)> = None;

@@ -6,7 +6,7 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::time::Duration;
 
-use harness_core::manifest::{ExperimentSpec, Imported};
+use harness_core::manifest::{ExperimentSpec, Imported, Study};
 use harness_core::running::CellContext;
 use harness_core::seeds::Streams;
 use harness_core::{Axes, Cell, CellResult, Run};
@@ -17,7 +17,7 @@ use crate::plan::Plan;
 use crate::progress::{Progress, Quiet};
 pub use crate::worker::process::output_of;
 use crate::worker::protocol::seed_from;
-pub use crate::worker::recheck::{Recheck, budget};
+pub use crate::worker::recheck::{Recheck, budget, is_neutral};
 pub use crate::worker::sources::{Sources, matches_pattern, names};
 
 /// A source of results that replaces a worker's processes.
@@ -25,8 +25,13 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     /// Returns the runs of a table, which are read directly and never stored.
     fn imported(&self) -> Option<&Imported>;
 
-    /// Returns the digest that replaces the recording schedule in a grid point's cache keys.
-    fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest>;
+    /// Returns the digest that replaces the recording schedule in a grid point's cache keys. See [`Task::study`].
+    fn reading(
+        &self,
+        experiment: &ExperimentSpec,
+        point: &Axes,
+        study: Option<&Study>,
+    ) -> Option<Digest>;
 
     /// Finds out whether the results in the folder `store` are outdated, before `tasks` run.
     fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck;
@@ -55,6 +60,8 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
 pub enum Outlook {
     /// It has already run for this long, so only its output has to be read.
     Saved(Duration),
+    /// Like `Saved`, but the run had been set aside, so a cached result comes from another run.
+    SetAside(Duration),
     /// It has no saved run.
     New,
     /// It runs again for this reason, and took this long before.
@@ -74,6 +81,8 @@ pub struct Task<'a> {
     pub progress: &'a dyn Progress,
     /// The seed from which the cell's streams derive.
     pub root_seed: u64,
+    /// The study with the request's changes, which spells the axis values as the user typed them.
+    pub study: Option<&'a Study>,
 }
 
 impl<'a> Task<'a> {
@@ -90,6 +99,7 @@ impl<'a> Task<'a> {
             store,
             progress: &Quiet,
             root_seed,
+            study: None,
         }
     }
 
@@ -109,26 +119,38 @@ impl<'a> Task<'a> {
 
 impl Plan<'_> {
     /// Looks up the saved runs of the scripts' uncached cells. If `checks_hits`, cached cells whose runs are outdated
-    /// count as uncached, as they will after [`Engine::recheck_workers`](crate::Engine::recheck_workers).
+    /// count as uncached, as they will after [`Engine::recheck_workers`](crate::Engine::recheck_workers). Returns why
+    /// each outdated cell has to run again, by its index in [`Self::jobs`].
     #[doc(hidden)]
-    pub fn look_up_saved_runs(&mut self, checks_hits: bool) {
+    pub fn look_up_saved_runs(&mut self, checks_hits: bool) -> BTreeMap<usize, String> {
         self.reasons.clear();
-        let mut new = 0;
-        for job in self
-            .jobs
-            .iter_mut()
-            .filter(|job| checks_hits || !job.is_hit())
-        {
+        let (mut new, mut outdated, mut unlisted) = (0, BTreeMap::new(), BTreeMap::new());
+        let jobs = self.jobs.iter_mut().enumerate();
+        for (index, job) in jobs.filter(|(_, job)| checks_hits || !job.is_hit()) {
             let point = &self.points[job.point];
-            let source = point.program.as_ref().and_then(|program| program.source());
-            let task = Task::new(&job.cell, point.experiment, &point.store, point.root_seed);
-            match source.map(|source| source.outlook(&task)) {
-                Some(Outlook::Saved(duration)) => {
+            let Some(program) = &point.program else {
+                continue;
+            };
+            let outlook = match program.source() {
+                Some(source) => Some(source.outlook(&point.task(&job.cell))),
+                None if job.is_hit() => unlisted
+                    .entry(program.slug())
+                    .or_insert_with(|| program.changed_unlisted(&point.store))
+                    .as_ref()
+                    .map(|names| Outlook::Outdated(format!("{names} changed"), None)),
+                None => None,
+            };
+            if matches!(outlook, Some(Outlook::SetAside(_) | Outlook::Outdated(..))) {
+                job.location = None;
+            }
+            match outlook {
+                Some(Outlook::Saved(duration) | Outlook::SetAside(duration)) => {
                     (job.saved, job.estimate) = (Some(duration), Some(Duration::ZERO));
                 }
                 Some(Outlook::Outdated(reason, duration)) => {
-                    *self.reasons.entry(reason).or_default() += 1;
-                    (job.location, job.estimate) = (None, duration.or(job.estimate));
+                    *self.reasons.entry(reason.clone()).or_default() += 1;
+                    job.estimate = duration.or(job.estimate);
+                    outdated.insert(index, reason);
                 }
                 Some(Outlook::New) if !job.is_hit() => new += 1,
                 _ => {}
@@ -138,6 +160,7 @@ impl Plan<'_> {
             self.reasons
                 .insert("the setting or seed has no finished run".to_owned(), new);
         }
+        outdated
     }
 
     /// Returns the number of cells that start a script, for each reason.

@@ -86,8 +86,13 @@ impl Source for Script {
     }
 
     /// Covers how the script's output becomes metrics.
-    fn reading(&self, experiment: &ExperimentSpec, point: &Axes) -> Option<Digest> {
-        let arguments = self.arguments(point, 0);
+    fn reading(
+        &self,
+        experiment: &ExperimentSpec,
+        point: &Axes,
+        study: Option<&Study>,
+    ) -> Option<Digest> {
+        let arguments = self.arguments(study, point, 0);
         let is_repeated = script::is_repeated(experiment, point);
         let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
         Some(digest([
@@ -124,7 +129,7 @@ impl Source for Table {
         Some(&self.imported)
     }
 
-    fn reading(&self, _: &ExperimentSpec, _: &Axes) -> Option<Digest> {
+    fn reading(&self, _: &ExperimentSpec, _: &Axes, _: Option<&Study>) -> Option<Digest> {
         None
     }
 

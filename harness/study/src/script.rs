@@ -207,9 +207,11 @@ impl Script {
         }
     }
 
-    fn fill(&self, template: &str, point: &Axes, seed: u64) -> String {
+    /// Replaces the placeholders of a template. Values are spelt as in the request's `study`.
+    fn fill(&self, template: &str, study: Option<&Study>, point: &Axes, seed: u64) -> String {
+        let axes = &study.unwrap_or(&self.study).axes;
         Study::fill(template, |name| {
-            let Some(axis) = self.study.axes.iter().find(|axis| axis.column == name) else {
+            let Some(axis) = axes.iter().find(|axis| axis.column == name) else {
                 return (name == "seed").then(|| seed.to_string());
             };
             let value = point.get(&axis.name)?.to_string();
@@ -218,9 +220,9 @@ impl Script {
     }
 
     /// Returns the command of a run. An argument that becomes empty is dropped, so that an axis can switch a flag.
-    pub(super) fn arguments(&self, point: &Axes, seed: u64) -> Vec<String> {
+    pub(super) fn arguments(&self, study: Option<&Study>, point: &Axes, seed: u64) -> Vec<String> {
         let argument = |word: &String| {
-            Some(self.fill(word, point, seed))
+            Some(self.fill(word, study, point, seed))
                 .filter(|filled| word.is_empty() || !filled.is_empty())
         };
         self.study.command.iter().filter_map(argument).collect()
@@ -260,10 +262,15 @@ impl Script {
             .iter()
             .filter(|axis| !in_results.contains(axis));
         let call = Call {
-            arguments: self.arguments(point, seed),
-            results: self.fill(&self.study.results, point, seed),
+            arguments: self.arguments(task.study, point, seed),
+            results: self.fill(&self.study.results, task.study, point, seed),
             selection: selection
-                .map(|axis| (axis.clone(), self.fill(&format!("{{{axis}}}"), point, seed)))
+                .map(|axis| {
+                    (
+                        axis.clone(),
+                        self.fill(&format!("{{{axis}}}"), task.study, point, seed),
+                    )
+                })
                 .collect(),
         };
         let passed = self

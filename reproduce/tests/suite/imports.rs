@@ -169,6 +169,8 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("project", "execution"),
     // Prepare the user's data, estimate a race's time and list a script's runs.
     ("project", "run run/conclude run/writing"),
+    // Look up the cached results of a run on the user's data.
+    ("project", "explain reports/earlier"),
     // Collect, store and compare their tables.
     ("report", "collect results files differences"),
     // Choose their front page and figures.

@@ -70,6 +70,8 @@ fn a_paper_is_run_compared_and_opened() {
         "{places}"
     );
     assert!(places.contains("/home/.cache/reproduce"), "{places}");
+    let [_, places] = user.succeed("relu-prime-backprop/programs --plan --store elsewhere");
+    assert!(places.contains("cached results to elsewhere"), "{places}");
     let page = "reports/scratch/smoke/variant-small/relu-prime-backprop/README.md";
     let page = fs::read_to_string(user.work().join(page)).expect("a report");
     let command = "\nreproduce run relu-prime-backprop/programs --size smoke --name small\n";

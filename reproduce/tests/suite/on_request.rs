@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::own_programs::Folder;
-use crate::world::{assert_same_files, files, json};
+use crate::world::{World, assert_same_files, files, json};
 
 const PAPER: &str = r#"schema = 2
 paper.title = "Uniform"
@@ -124,4 +124,24 @@ fn one_cannot_decide_the_answer() {
     let (code, _, errors) = folder.run(&["run"]);
     let message = "claim `F1` decides the answer, but runs only on request";
     assert!(code == Some(2) && errors.contains(message), "{errors}");
+}
+
+#[test]
+fn a_demo_is_known_to_explain_and_takes_a_table() {
+    let world = World::new();
+    let planned = json(&world.succeed(&["run", "mspd/demo", "--plan", "--json"]));
+    let explained = json(&world.succeed(&["explain", "mspd/demo", "--json"]));
+    assert_eq!(
+        explained["cells"],
+        planned["cells"].as_array().expect("a list").len()
+    );
+    let table = "x,y,label\n".to_owned() + &"1.5,2.5,a\n3.5,0.5,b\n".repeat(32);
+    fs::write(world.path().join("mine.csv"), table).expect("a new file");
+    world.succeed(&["run", "mspd/demo", "--data", "mine.csv", "--plan"]);
+    assert!(
+        world
+            .fail(2, &["verify", "mspd/demo"])
+            .contains("takes a whole paper")
+    );
+    assert!(world.fail(2, &["run", "mspd/dmeo"]).contains("`demo`"));
 }

@@ -111,3 +111,21 @@ fn results_that_cannot_be_checked_are_kept_with_a_warning() {
         assert_eq!(errors.matches(reason).count(), 1, "{errors}");
     }
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_changed_unlisted_file_counts_in_every_command() {
+    let folder = paper("float(open('noise').read())");
+    folder.write("noise", "0.5");
+    run(&folder, "", &[]);
+    folder.write("noise", "0.25");
+    for arguments in [&["run", "--plan"][..], &["explain"]] {
+        let printed = folder.succeed(arguments);
+        assert!(printed.contains("0 cached, 12 to run"), "{printed}");
+    }
+    let (code, _, errors) = folder.run(&["export", "halving", "tables"]);
+    assert!(
+        code == Some(2) && errors.contains("`noise` changed"),
+        "{errors}"
+    );
+}

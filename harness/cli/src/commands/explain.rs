@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::seeds::ROOT_SEED;
-use harness_engine::{Explanation, Reason, Work};
-use harness_project::experiment;
+use harness_engine::Reason;
+use harness_project::{Miss, RunRequest};
 use serde_json::json;
 
 use crate::exit::Status;
@@ -20,44 +19,25 @@ pub(crate) fn explain(
     size: Size,
     list_cells: bool,
 ) -> Result<Status> {
-    let project = session.project()?;
-    let (slug, name) = match target.map(|target| target.split_once('/').unwrap_or((target, ""))) {
-        Some((slug, name)) => (Some(slug.to_owned()), name),
-        None => (None, ""),
-    };
-    let papers = project.load(slug.as_slice())?;
-    if let [only] = papers.as_slice()
-        && !name.is_empty()
-    {
-        experiment(&only.manifest, name)?;
-    }
-    let engine = project.engine(project.store(), project.datasets())?;
-    let work = papers.iter().map(|loaded| {
-        let mut work = Work::whole(&loaded.paper, &loaded.manifest, size, ROOT_SEED);
-        work.cells
-            .retain(|cell| name.is_empty() || cell.experiment == name);
-        work
-    });
-    let plan = engine.plan(work)?;
-    let explanations = engine.explain(&plan);
-    let (total, hits) = (plan.jobs().len(), plan.hits().count());
+    let mut request = RunRequest::default();
+    request
+        .papers
+        .extend(target.map(|target| target.trim_end_matches('/').to_owned()));
+    request.size = size;
+    let (total, misses) = session.project()?.explain(&request)?;
+    let hits = total - misses.len();
+    let line = |miss: &Miss| format!("{}: {}", miss.explanation.cell, reason(miss));
     if session.json {
-        let misses: Vec<_> = explanations
-            .iter()
-            .map(|explanation| {
-                json!({
-                    "identity": explanation.cell.id().to_string(),
-                    "explanation": explanation.to_string(),
-                })
-            })
-            .collect();
+        let entry = |miss: &Miss| json!({ "identity": miss.explanation.cell.id().to_string(), "explanation": line(miss) });
+        let misses: Vec<_> = misses.iter().map(entry).collect();
         output::json(&json!({ "schema": 1, "cells": total, "stored": hits, "misses": misses }))?;
     } else if !session.quiet {
-        let lines: Vec<String> = explanations.iter().map(ToString::to_string).collect();
         if list_cells {
-            lines.iter().try_for_each(|line| output::line(line))?;
-        } else if !explanations.is_empty() {
-            output::line(&summary(&explanations))?;
+            misses
+                .iter()
+                .try_for_each(|miss| output::line(&line(miss)))?;
+        } else if !misses.is_empty() {
+            output::line(&summary(&misses))?;
         }
         output::line(&format!(
             "{total} cells: {hits} cached, {} to run",
@@ -67,15 +47,21 @@ pub(crate) fn explain(
     Ok(Status::Success)
 }
 
+fn reason(miss: &Miss) -> String {
+    let outdated = miss.outdated.clone();
+    outdated.unwrap_or_else(|| format!("{:#}", miss.explanation))
+}
+
 /// Counts the misses by experiment and reason.
-fn summary(explanations: &[Explanation]) -> String {
+fn summary(misses: &[Miss]) -> String {
     let mut counts: BTreeMap<(String, String), usize> = BTreeMap::new();
-    for explanation in explanations {
-        let cell = &explanation.cell;
-        let reason = if let Reason::New { .. } = explanation.reason {
+    for miss in misses {
+        let cell = &miss.explanation.cell;
+        let reason = if let (None, Reason::New { .. }) = (&miss.outdated, &miss.explanation.reason)
+        {
             "axis values differ from the cached ones (see `--cells`)".to_owned()
         } else {
-            format!("{explanation:#}")
+            reason(miss)
         };
         let target = format!("{}/{}", cell.paper, cell.experiment);
         *counts.entry((target, reason)).or_default() += 1;

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use harness_project::ExportRequest;
+use harness_project::text::count;
 use serde_json::json;
 
 use crate::args::ExportArguments;
@@ -15,9 +16,11 @@ pub(crate) fn export(session: &Session, arguments: &ExportArguments) -> Result<S
     request.size = arguments.size;
     let exported = session.project()?.export(&request)?;
     let value = json!({ "schema": 1, "folder": folder, "files": exported.files });
-    session.print_result(
-        &value,
-        &format!("wrote {} cells to {}", exported.cells, folder.display()),
-    )?;
+    let contents = if exported.is_summary {
+        "the results of the committed report".to_owned()
+    } else {
+        count(exported.cells, "cell")
+    };
+    session.print_result(&value, &format!("wrote {contents} to {}", folder.display()))?;
     Ok(Status::Success)
 }

@@ -13,6 +13,7 @@ use crate::session::Session;
 /// Opens the page of a paper or a variant, or the start page.
 pub(crate) fn open(session: &Session, target: Option<&str>) -> Result<Status> {
     let page = session.project()?.site_page(target)?;
+    session.project()?.warn_if_earlier(target);
     // Printed first, because a terminal browser keeps running.
     let value = json!({ "schema": 1, "page": page });
     session.print_result(&value, &format!("opening {}", page.display()))?;

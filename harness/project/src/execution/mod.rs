@@ -1,14 +1,17 @@
 //! Executes plans and reads cached results.
 
+pub(crate) mod cached;
 pub(crate) mod estimates;
 pub(crate) mod executor;
+pub(crate) mod missing_data;
 
 use std::num::NonZeroUsize;
 
 use anyhow::Result;
-use harness_core::{Cell, RunTable};
+use harness_core::RunTable;
 use harness_engine::{Engine, Plan, Work};
 
+use self::cached::Cached;
 pub use self::executor::Executed;
 use crate::error::usage_error;
 use crate::project::Project;
@@ -51,33 +54,38 @@ pub(crate) fn stored_in(
     command: &str,
 ) -> Result<RunTable> {
     let _files = project.enter_file_scope();
-    let slug = work.paper.slug;
-    let mut plan = engine.plan([work.clone()])?;
-    let adopt = true;
-    for (origin, count) in engine.on_other_processors(&mut plan, adopt) {
+    let cached = Cached::look_up(project, engine, work)?;
+    for (origin, count) in &cached.other_processors {
         project.warn(&format!(
             "{count} results with native arithmetic come from {origin}"
         ));
     }
-    let missing = plan.misses().count();
+    let missing = cached.plan.misses().count();
     if missing > 0 {
-        let cells: Vec<Cell> = plan.hits().map(|job| job.cell.clone()).collect();
-        let missing = count(missing, "cell");
-        let message = format!("not cached: {missing}; run `{command}` first");
-        if cells.is_empty() {
+        let cause = cached
+            .cause()
+            .map_or_else(String::new, |cause| format!(", because {cause}"));
+        let message = format!(
+            "not cached: {}{cause}; run `{command}` first",
+            count(missing, "cell")
+        );
+        if cached.plan.hits().next().is_none() {
             return usage_error(message);
         }
         project.warn(&message);
-        let work = Work {
-            cells,
-            ..work.clone()
-        };
-        plan = engine.plan([work])?;
-        engine.on_other_processors(&mut plan, adopt);
     }
-    let mut execution =
-        execute(project, engine, &plan, threads(None), Purpose::Read, &[])?.execution;
-    Ok(execution.tables.remove(slug).unwrap_or_default())
+    read(project, engine, &cached.only_hits(engine, work)?)
+}
+
+/// Reads the results of one paper's plan, whose cells are all cached.
+pub(crate) fn read(project: &Project, engine: &Engine, plan: &Plan<'_>) -> Result<RunTable> {
+    let executed = execute(project, engine, plan, threads(None), Purpose::Read, &[])?;
+    Ok(executed
+        .execution
+        .tables
+        .into_values()
+        .next()
+        .unwrap_or_default())
 }
 
 /// Returns the requested number of jobs, or one per core.

@@ -32,9 +32,10 @@ pub(crate) fn arguments(project: &Project, request: &RunRequest) -> Result<Vec<D
 fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeSet<String>> {
     let available = Datasets::new(project.datasets());
     let mut targets = BTreeSet::new();
-    for mut loaded in project.load(&request.papers)? {
+    for mut loaded in project.load_requested(request)? {
         if let Some(with) = &request.with {
-            loaded.manifest = with.apply_to(project, &loaded.paper)?;
+            let whole = with.apply_to(project, &loaded.paper)?;
+            loaded.manifest = whole.requested(&request.named_experiments(&whole));
         }
         let mut names = candidates(&loaded, request);
         let tables = names.iter().filter(|name| holds_features(&available, name));

@@ -81,12 +81,12 @@ impl Installation {
         self.cache.join(SITE)
     }
 
-    /// Describes where reports and results go.
-    pub(crate) fn describe(&self) -> String {
+    /// Describes where reports and results go. `store` is the folder that the user chose, if any.
+    pub(crate) fn describe(&self, store: Option<&Path>) -> String {
         format!(
             "reports go to {}, cached results to {}",
             self.reports.display(),
-            self.cache.display()
+            store.unwrap_or(&self.cache).display()
         )
     }
 

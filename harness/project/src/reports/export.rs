@@ -15,6 +15,7 @@ use harness_report::{
 };
 
 use crate::error::usage_error;
+use crate::execution::cached::Cached;
 use crate::execution::stored;
 use crate::maintenance::smoke::has_result;
 use crate::project::provenance::commit_date;
@@ -22,6 +23,7 @@ use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
+use crate::reports::earlier::{warn_of_named_run, warn_of_report};
 use crate::reports::full_size::with_full_size;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
@@ -61,6 +63,9 @@ pub struct Exported {
     pub files: Vec<String>,
     /// The number of cells.
     pub cells: usize,
+    /// Whether the files hold only a committed report's summary of these cells.
+    #[doc(hidden)]
+    pub is_summary: bool,
 }
 
 impl Project {
@@ -131,7 +136,7 @@ fn export_committed(
     }
     let results = committed_results(project, &loaded.model, size)?;
     let engine = project.engine(project.store(), project.datasets())?;
-    let plan = engine.plan([work.clone()])?;
+    let plan = Cached::look_up(project, &engine, work)?.plan;
     let missing: BTreeSet<&Cell> = plan.misses().map(|job| &job.cell).collect();
     let mut finished = results
         .report
@@ -145,6 +150,7 @@ fn export_committed(
     project.notice(&format!(
         "exporting the committed report; the values of single runs need `{command}`"
     ));
+    warn_of_report(project, slug, size);
     let files = match request.format {
         ExportFormat::Data(format @ (Format::Parquet | Format::Csv)) => {
             results.frame_files(format)?
@@ -157,7 +163,11 @@ fn export_committed(
             export_as(&results, &RunTable::default(), format, &about)?
         }
     };
-    write(&request.folder, &files, results.report.cells.len()).map(Some)
+    let exported = write(&request.folder, &files, results.report.cells.len())?;
+    Ok(Some(Exported {
+        is_summary: true,
+        ..exported
+    }))
 }
 
 /// Exports the cached results of a variant.
@@ -190,6 +200,7 @@ fn export_variant(
     }
     let mut selected = selected.clone();
     let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
+    warn_of_named_run(project, run, (&selected, selection.root_seed), &table);
     let Selected {
         paper,
         manifest,
@@ -252,6 +263,7 @@ fn write(folder: &Path, files: &Files, cells: usize) -> Result<Exported> {
     Ok(Exported {
         files: files.keys().cloned().collect(),
         cells,
+        is_summary: false,
     })
 }
 

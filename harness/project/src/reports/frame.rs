@@ -12,6 +12,7 @@ use polars::prelude::DataFrame;
 use crate::error::usage_error;
 use crate::project::Project;
 use crate::reports::committed::{committed_folder, committed_results};
+use crate::reports::earlier::warn_of_report;
 use crate::request::RunRequest;
 use crate::request::selection::select;
 
@@ -60,6 +61,7 @@ impl Project {
                 "{slug} has no committed report of size {size}; `{call} run {slug} --size full` writes one of size full"
             ));
         }
+        warn_of_report(self, slug, size);
         Ok(committed_results(self, &model, size)?.frames())
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod axes;
 pub(crate) mod extension;
+mod loading;
 pub(crate) mod restriction;
 pub mod selection;
 

@@ -111,14 +111,7 @@ impl Selection {
 pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     let size = request.size;
     let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
-    let mut papers = match (&request.generated, request.papers.as_slice()) {
-        (None, slugs) => project.load(slugs)?,
-        (Some(generated), [slug]) => vec![project.load_generated(slug, &generated.text)?],
-        (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
-    };
-    for loaded in &mut papers {
-        add_requested(project, loaded, request)?;
-    }
+    let mut papers = project.load_requested(request)?;
     if let Some(entries) = &request.entries {
         for race in &mut papers {
             entries.enter(race, size, &request.data)?;
@@ -189,18 +182,6 @@ pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
     })
 }
 
-/// Gives a paper the on-request experiments that the request names, and no others.
-fn add_requested(project: &Project, loaded: &mut LoadedPaper, request: &RunRequest) -> Result<()> {
-    if request.is_variant() && loaded.manifest.on_request().next().is_some() {
-        if request.generated.is_none() {
-            *loaded = project.load_whole(loaded.paper.slug)?;
-        }
-        let manifest = &loaded.manifest;
-        loaded.manifest = manifest.requested(&request.named_experiments(manifest));
-    }
-    Ok(())
-}
-
 /// Returns the smallest size at which a requested experiment has cells.
 fn first_size(papers: &[LoadedPaper], request: &RunRequest) -> Option<Size> {
     let only = request.experiment.as_ref();
@@ -257,6 +238,7 @@ pub fn planned<'a>(
     let mut plan = engine
         .plan(work(selection, cells))
         .map_err(|error| with_files(selection, error))?;
+    project.supply_recorded(engine, &mut plan);
     if request.allow_mixed {
         for (origin, count) in engine.adopt(&mut plan) {
             project.warn(&format!("{count} results of {origin}"));

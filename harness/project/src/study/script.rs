@@ -35,10 +35,12 @@ pub(crate) fn write_runs(
             .as_ref()
             .source()?;
         let experiment = selected.manifest.experiments.first()?;
-        let runs = table
-            .runs()
-            .iter()
-            .map(|run| (Task::new(&run.cell, experiment, &store, root_seed), run));
+        let model = project.model_of(&selected.manifest);
+        let runs = table.runs().iter().map(|run| {
+            let mut task = Task::new(&run.cell, experiment, &store, root_seed);
+            task.study = model.study();
+            (task, run)
+        });
         source.list(&runs.collect::<Vec<_>>())
     };
     list().map_or(Ok(()), |bytes| {

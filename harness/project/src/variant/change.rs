@@ -1,6 +1,6 @@
 //! Applies `--set`, `--case`, `--data` and `--with` to a manifest.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use harness_core::claims::{Kind, Statistic, Test};
@@ -8,7 +8,7 @@ use harness_core::manifest::{
     ExperimentSpec, Manifest, ManifestKind, add_case, drop_controls, judge_apart, keep_readers,
     leave_untested, override_axis, own_experiment,
 };
-use harness_core::{Axes, Paper, Size, Value};
+use harness_core::{Axes, Paper, Size};
 
 use super::sweep::show_every_value;
 use super::unknown::{only_at_larger_size, unknown_axis};
@@ -17,6 +17,7 @@ use crate::own_data::{DataArgument, own_dataset, reads, reads_any};
 use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
 use crate::request::restriction::restrict;
+use crate::study::spelling;
 use crate::text::split;
 
 /// One requested change.
@@ -28,8 +29,10 @@ pub(crate) struct ManifestChange {
 }
 
 enum ChangeKind {
-    Values(String, Vec<Value>),
-    Case(Axes),
+    /// Sets an axis to these values, as typed.
+    Values(String, Vec<String>),
+    /// Adds a case with these values, as typed, by axis.
+    Case(BTreeMap<String, String>),
     /// Replaces the named dataset.
     Data(String),
 }
@@ -53,26 +56,22 @@ impl ManifestChange {
                     "{flag}: `{name}` is set twice; list the values together: {name}=V1,V2"
                 ));
             }
-            let values = split(values)
-                .iter()
-                .map(|text| Value::parse(text))
-                .collect();
             Ok(Self {
                 flag,
                 experiment,
-                kind: ChangeKind::Values(axis.to_owned(), values),
+                kind: ChangeKind::Values(axis.to_owned(), split(values)),
             })
         });
         let cases = request.case.iter().map(|text| {
             let flag = format!("--case {text}");
-            let (mut experiment, mut case) = (None, Axes::new());
+            let (mut experiment, mut case) = (None, BTreeMap::new());
             for pair in split(text) {
                 let Some((name, value)) = pair.split_once('=') else {
                     return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
                 };
                 let (own, axis) = split_experiment(name);
                 experiment = experiment.or(own);
-                case.set(axis, Value::parse(value));
+                case.insert(axis.to_owned(), value.to_owned());
             }
             Ok(Self {
                 flag,
@@ -123,7 +122,7 @@ impl ManifestChange {
             ChangeKind::Values(axis, _) => has_axis(manifest, spec, axis),
             ChangeKind::Case(case) => {
                 let first = spec.cases.first();
-                first.is_some_and(|first| case.names().all(|name| first.get(name).is_some()))
+                first.is_some_and(|first| case.keys().all(|name| first.get(name).is_some()))
             }
             ChangeKind::Data(name) => {
                 spec.datasets.contains(name) && reads(paper, spec, size, name)
@@ -152,9 +151,22 @@ impl ManifestChange {
     fn apply(&self, manifest: &mut Manifest, size: Size, experiment: &str) -> Result<()> {
         let applied = match &self.kind {
             ChangeKind::Values(axis, values) => {
-                override_axis(manifest, size, experiment, axis, values.clone())
+                let values = values
+                    .iter()
+                    .map(|text| spelling::replace_value(manifest, size, axis, text));
+                let values = values.collect();
+                override_axis(manifest, size, experiment, axis, values)
             }
-            ChangeKind::Case(case) => add_case(manifest, experiment, case),
+            ChangeKind::Case(case) => {
+                let values = case.iter().map(|(axis, text)| {
+                    (
+                        axis.clone(),
+                        spelling::add_value(manifest, size, axis, text),
+                    )
+                });
+                let case: Axes = values.collect();
+                add_case(manifest, experiment, &case)
+            }
             ChangeKind::Data(_) => Ok(()),
         };
         applied.or_else(|message| usage_error(format!("{}: {message}", self.flag)))
@@ -171,7 +183,7 @@ impl ManifestChange {
         let flag = &self.flag;
         let axis = match &self.kind {
             ChangeKind::Values(axis, _) => axis.as_str(),
-            ChangeKind::Case(case) => case.names().next().unwrap_or_default(),
+            ChangeKind::Case(case) => case.keys().next().map_or("", String::as_str),
             ChangeKind::Data(name) => {
                 let known: BTreeSet<&str> = specs
                     .flat_map(|spec| &spec.datasets)

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use blake3::Hasher;
 use harness_core::cell::{CellId, hash_text};
 use harness_core::experiment::Runner;
-use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing, Study};
 use harness_core::seeds::Streams;
 use harness_core::setup::SetupKey;
 use harness_core::{Cell, Paper, Value};
@@ -18,6 +18,7 @@ use crate::error::{MAX_CHECKPOINTS, PlanError};
 use crate::key::{
     BuildFacts, Component, Digest, KeyDigests, PaperFacts, digest, named_files, short_digest,
 };
+use crate::source::Task;
 use crate::store::WorkClass;
 use crate::worker::{EXTERNAL_RUNNER, Program};
 
@@ -27,6 +28,8 @@ pub(crate) struct Point<'a> {
     pub(crate) runner: &'a Runner,
     /// The external worker that replaces the runner, if any.
     pub(crate) program: Option<Arc<Program>>,
+    /// See [`Task::study`].
+    study: Option<Arc<Study>>,
     pub(crate) experiment: &'a ExperimentSpec,
     /// The store's folder, which keeps the output of scripts.
     pub(crate) store: Arc<Path>,
@@ -39,6 +42,14 @@ pub(crate) struct Point<'a> {
 }
 
 impl Point<'_> {
+    /// Describes one of the point's cells to a study.
+    pub(crate) fn task<'t>(&'t self, cell: &'t Cell) -> Task<'t> {
+        Task {
+            study: self.study.as_deref(),
+            ..Task::new(cell, self.experiment, &self.store, self.root_seed)
+        }
+    }
+
     /// Returns whether the point's runs come from a study's table.
     pub(crate) fn is_imported(&self) -> bool {
         self.program
@@ -107,6 +118,7 @@ pub(super) struct PointBuilder<'a, 'b> {
     processor: Digest,
     store: Arc<Path>,
     program: Option<Arc<Program>>,
+    study: Option<Arc<Study>>,
     datasets: &'b Datasets,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
     current: Option<(&'a Runner, &'a ExperimentSpec, KeyDigests)>,
@@ -120,6 +132,8 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         build: BuildInfo<'b>,
         datasets: &'b Datasets,
     ) -> Result<Self, PlanError> {
+        let program = Program::of(work, build.programs)?;
+        let source = program.as_ref().and_then(|program| program.source());
         Ok(Self {
             paper: work.paper,
             manifest: work.manifest,
@@ -127,7 +141,8 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             facts: build.facts,
             processor: digest([build.processor]),
             store: build.store.into(),
-            program: Program::of(work, build.programs)?,
+            study: source.and_then(|_| work.manifest.study()).map(Arc::new),
+            program,
             datasets,
             data_digests: BTreeMap::new(),
             current: None,
@@ -153,10 +168,11 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             )));
         }
         let (checkpoints, schedule) = self.schedule(experiment, last_step);
-        let reading = self
-            .program
-            .as_ref()
-            .and_then(|program| program.reading(experiment, cell));
+        let reading = self.program.as_ref().and_then(|program| {
+            program
+                .source()?
+                .reading(experiment, &cell.axes, self.study.as_deref())
+        });
         digests.set(Component::Schedule, reading.unwrap_or(schedule));
         let datasets = match &self.program {
             // A worker may read any declared dataset.
@@ -194,6 +210,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         Ok(Point {
             runner,
             program: self.program.clone(),
+            study: self.study.clone(),
             store: Arc::clone(&self.store),
             experiment,
             root_seed: self.root_seed,
@@ -362,6 +379,7 @@ mod tests {
         let point = Point {
             runner: &EXTERNAL_RUNNER,
             program: None,
+            study: None,
             store: Path::new("").into(),
             experiment: &experiment,
             root_seed: 7,

@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use harness_core::experiment::Runner;
-use harness_core::manifest::{ExperimentSpec, Imported, Worker};
+use harness_core::manifest::{Imported, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, CellError, CellResult};
@@ -32,7 +32,7 @@ use self::sources::Sources;
 use self::unlisted::Unlisted;
 use crate::datasets::Datasets;
 use crate::error::{PlanError, StoreError};
-use crate::key::{Digest, PaperFacts};
+use crate::key::PaperFacts;
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Plan, Point, Work};
 use crate::progress::Progress;
@@ -157,9 +157,10 @@ impl Program {
         self.study.as_deref()
     }
 
-    /// Returns the digest that replaces the recording schedule in a study's cache keys.
-    pub(crate) fn reading(&self, experiment: &ExperimentSpec, cell: &Cell) -> Option<Digest> {
-        self.study.as_ref()?.reading(experiment, &cell.axes)
+    /// Names the files outside `sources` that the cells in the folder `store` read, if they have changed since.
+    pub(crate) fn changed_unlisted(&self, store: &Path) -> Option<String> {
+        let (sources, _) = self.sources.as_ref().ok()?;
+        unlisted::changed_names(store, self.slug, &self.folder, sources)
     }
 
     /// Returns the digests under which this store holds the paper's current results.
@@ -184,15 +185,7 @@ impl Program {
             mut warnings,
         } = match &self.study {
             Some(study) => {
-                let tasks = jobs.iter().map(|job| {
-                    let point = plan.point(job);
-                    Task::new(
-                        &job.cell,
-                        point.experiment,
-                        store.directory(),
-                        point.root_seed,
-                    )
-                });
+                let tasks = jobs.iter().map(|job| plan.point(job).task(&job.cell));
                 study.recheck(
                     store.directory(),
                     &tasks.collect::<Vec<_>>(),
@@ -284,11 +277,8 @@ impl Program {
     ) -> CellResult {
         if let Some(study) = &self.study {
             let task = Task {
-                cell,
-                experiment: point.experiment,
-                store: &point.store,
                 progress,
-                root_seed: point.root_seed,
+                ..point.task(cell)
             };
             return study.run(&task, context);
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use harness_core::Outcome;
+use harness_core::{Outcome, Value};
 
 use super::Program;
 use crate::datasets::Datasets;
@@ -21,6 +21,8 @@ use crate::store::{Location, Store};
 const MIN_BUDGET: Duration = Duration::from_secs(10);
 /// The sample may also take the time of all cached cells divided by this.
 const BUDGET_DIVISOR: u32 = 20;
+/// Cells up to this duration count as equally cheap.
+const CHEAP: Duration = Duration::from_millis(100);
 
 /// The result of checking one paper.
 #[derive(Debug, Default)]
@@ -117,6 +119,12 @@ pub fn budget(total: Duration) -> Duration {
     MIN_BUDGET.max(total / BUDGET_DIVISOR)
 }
 
+/// Returns whether an axis value usually switches a feature off, so that a run with it cannot show a change in that
+/// feature.
+pub const fn is_neutral(value: &Value) -> bool {
+    matches!(value, Value::Bool(false) | Value::Int(0 | 1))
+}
+
 /// A cached cell.
 type Hit<'p> = (&'p Job, Location);
 
@@ -126,7 +134,15 @@ type Hit<'p> = (&'p Job, Location);
 /// affect one method only, and of each segment, since earlier runs may have had different environments.
 fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
     let duration = |(_, location): &Hit<'_>| Duration::from_nanos(location.duration_ns);
-    hits.sort_by_key(duration);
+    hits.sort_by_cached_key(|hit| {
+        let neutral = hit
+            .0
+            .cell
+            .axes
+            .iter()
+            .filter(|(_, value)| is_neutral(value));
+        (duration(hit).max(CHEAP), neutral.count(), duration(hit))
+    });
     let total: Duration = hits.iter().map(duration).sum();
     let mut budget = budget(total);
     let (mut chosen, mut experiments) = (Vec::new(), BTreeSet::new());

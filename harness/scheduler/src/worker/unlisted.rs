@@ -84,6 +84,7 @@ impl Unlisted {
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         let files = std::mem::take(&mut *files);
         let names = name_list(files.keys())?;
+        let store = store.directory();
         Record::open(store, slug, sources).add(store, slug, files);
         Some(format!(
             "{slug}: files not listed in `sources` were read while the worker ran: {names}; editing them may leave stale results in the cache, so add those that results depend on"
@@ -99,17 +100,27 @@ pub(super) fn changed(
     sources: &Sources,
 ) -> Option<String> {
     if store.is_empty() {
-        drop(fs::remove_file(Record::path(store, slug)));
+        drop(fs::remove_file(Record::path(store.directory(), slug)));
         return None;
     }
+    let names = changed_names(store.directory(), slug, folder, sources)?;
+    Some(format!(
+        "{slug}: the worker read files that are not listed in `sources` and have since changed: {names}"
+    ))
+}
+
+/// Like [`changed`], but returns only the names.
+pub(super) fn changed_names(
+    store: &Path,
+    slug: &str,
+    folder: &Path,
+    sources: &Sources,
+) -> Option<String> {
     let files = Record::open(store, slug, sources).files;
     let changed = files
         .iter()
         .filter(|(name, before)| digest(&folder.join(name)) != **before);
-    let names = name_list(changed.map(|(name, _)| name))?;
-    Some(format!(
-        "{slug}: the worker read files that are not listed in `sources` and have since changed: {names}"
-    ))
+    name_list(changed.map(|(name, _)| name))
 }
 
 /// Like [`changed`], but also removes the record, because the results that it describes are no longer used.
@@ -120,7 +131,7 @@ pub(super) fn take_changed(
     sources: &Sources,
 ) -> Option<String> {
     let changed = changed(store, slug, folder, sources);
-    drop(fs::remove_file(Record::path(store, slug)));
+    drop(fs::remove_file(Record::path(store.directory(), slug)));
     Some(format!("{}; all cells run again", changed?))
 }
 
@@ -134,15 +145,12 @@ struct Record {
 }
 
 impl Record {
-    fn path(store: &Store, slug: &str) -> PathBuf {
-        store
-            .directory()
-            .join("unlisted")
-            .join(format!("{slug}.json"))
+    fn path(store: &Path, slug: &str) -> PathBuf {
+        store.join("unlisted").join(format!("{slug}.json"))
     }
 
     /// Loads the record for these sources; empty if there is none.
-    fn open(store: &Store, slug: &str, sources: &Sources) -> Self {
+    fn open(store: &Path, slug: &str, sources: &Sources) -> Self {
         let text = fs::read(Self::path(store, slug)).unwrap_or_default();
         let record: Option<Self> = serde_json::from_slice(&text).ok();
         record
@@ -154,7 +162,7 @@ impl Record {
     }
 
     /// Saves the record. If the store is not writable, later warnings are lost.
-    fn add(mut self, store: &Store, slug: &str, files: BTreeMap<String, String>) {
+    fn add(mut self, store: &Path, slug: &str, files: BTreeMap<String, String>) {
         let path = Self::path(store, slug);
         for (name, digest) in files {
             self.files.entry(name).or_insert(digest);

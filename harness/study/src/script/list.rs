@@ -15,7 +15,7 @@ impl Script {
 
     pub(crate) fn outlook(&self, task: &Task<'_>) -> Outlook {
         let run = self.run_folder(task);
-        let Some((reason, _, record)) = self.nearest(&run) else {
+        let Some((reason, saved, record)) = self.nearest(&run) else {
             return Outlook::New;
         };
         let is_first = task.cell.replicate == 0 && is_repeated(task.experiment, &task.cell.axes);
@@ -28,6 +28,7 @@ impl Script {
             None if is_first && lacks_repeat() => {
                 Outlook::Outdated("the first run is made twice".to_owned(), None)
             }
+            None if saved.0 != run.0 => Outlook::SetAside(record.duration),
             None => Outlook::Saved(record.duration),
         }
     }
@@ -42,7 +43,9 @@ impl Script {
             .chain(["outcome", "folder"].map(str::to_owned));
         let row = |(task, run): &(Task<'_>, &Run)| {
             let seed = self.seed(task, run.cell.replicate);
-            let value = |column: &str| self.fill(&format!("{{{column}}}"), &run.cell.axes, seed);
+            let value = |column: &str| {
+                self.fill(&format!("{{{column}}}"), task.study, &run.cell.axes, seed)
+            };
             let scores = metrics.iter().map(|metric| self.study.score(run, metric));
             let folder = self.run_folder(task).0;
             let folder = folder.is_dir().then(|| folder.display().to_string());

@@ -1,5 +1,6 @@
 //! End-to-end tests of studies, from `new` to the report.
 
+mod agreement;
 mod audit;
 mod data;
 mod editing;

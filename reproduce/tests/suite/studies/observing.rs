@@ -288,3 +288,40 @@ fn a_crashed_run_keeps_its_log_when_it_is_repeated() {
     let kept = crate::world::files(&folder.path().join("study/runs"));
     assert!(kept.values().any(|log| log == b"first attempt\n"));
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_changed_package_stays_in_doubt_until_every_value_is_checked() {
+    for (off, on) in [("0", "0.5"), ("false", "true")] {
+        let folder =
+            python("import library\nloss = int(sys.argv[2]) % 7 + (method == library.WORSE)");
+        edit(&folder, "[\"a\", \"b\"]", &format!("[{off}, {on}]"));
+        edit(
+            &folder,
+            "\ntest = \"a beats b",
+            &format!("\ntest = \"method={on} beats method={off}"),
+        );
+        let packages = beside(&folder, "site-packages");
+        let upgrade = |worse: &str| {
+            write(
+                &folder,
+                "../site-packages/library.py",
+                &format!("WORSE = '{worse}'"),
+            )
+        };
+        let run = || run_with(&folder, &[("PYTHONPATH", &packages)]);
+        upgrade(on);
+        run();
+        upgrade("neither");
+        assert_contains(&run(), &["no longer gives its cached result"]);
+        upgrade(off);
+        assert_contains(
+            &run(),
+            &[
+                "one was repeated",
+                &format!("method={off} are not checked yet"),
+            ],
+        );
+        assert_contains(&run(), &["no longer gives its cached result"]);
+    }
+}

@@ -259,3 +259,21 @@ fn settings_that_tuning_rejects_cause_no_warning() {
         "{printed}"
     );
 }
+
+#[test]
+fn values_reach_the_script_as_they_were_typed() {
+    let folder = shell("echo \"<$1>\" >>$CALLS; echo loss $loss", &[]);
+    for values in ["1.0,3.10,007,1e-3", "1,3.1"] {
+        folder.write("../calls", "");
+        folder.succeed(
+            &[
+                &RUN[..],
+                &["--replicates", "1", "--set", &format!("method={values}")],
+            ]
+            .concat(),
+        );
+        for value in values.split(',') {
+            assert_contains(&read(&folder, "../calls"), &[&format!("<{value}>")]);
+        }
+    }
+}

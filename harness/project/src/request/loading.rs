@@ -1,0 +1,28 @@
+//! Loads the papers of a request.
+
+use anyhow::Result;
+
+use super::RunRequest;
+use crate::error::usage_error;
+use crate::project::{LoadedPaper, Project};
+
+impl Project {
+    /// Loads a request's papers with the on-request experiments that it names, and no others.
+    pub(crate) fn load_requested(&self, request: &RunRequest) -> Result<Vec<LoadedPaper>> {
+        let mut papers = match (&request.generated, request.papers.as_slice()) {
+            (None, slugs) => self.load(slugs)?,
+            (Some(generated), [slug]) => vec![self.load_generated(slug, &generated.text)?],
+            (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
+        };
+        for loaded in &mut papers {
+            if request.is_variant() && loaded.manifest.on_request().next().is_some() {
+                if request.generated.is_none() {
+                    *loaded = self.load_whole(loaded.paper.slug)?;
+                }
+                let manifest = &loaded.manifest;
+                loaded.manifest = manifest.requested(&request.named_experiments(manifest));
+            }
+        }
+        Ok(papers)
+    }
+}

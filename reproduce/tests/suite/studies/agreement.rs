@@ -1,0 +1,124 @@
+//! All commands agree on which study exists, and on which of its results are current.
+
+use std::fs;
+
+use super::isolation::write;
+use super::scripts::{calls, shell};
+use super::{assert_contains, page, read};
+use crate::own_programs::Folder;
+
+/// Runs a command on the study, checks its exit code, and returns all that it prints.
+#[track_caller]
+fn printed(folder: &Folder, line: &str, code: i32) -> String {
+    let mut command = folder.command(&["--root", "study"]);
+    let output = command
+        .args(line.split(' '))
+        .env("BROWSER", "true")
+        .output()
+        .expect("the program starts");
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert_eq!(output.status.code(), Some(code), "{line}: {text}");
+    text
+}
+
+/// Returns a study whose results depend on the file `level`.
+fn with_level() -> Folder {
+    let folder = shell("echo loss $(cat level)$loss", &[]);
+    folder.write("level", "1");
+    folder
+}
+
+#[test]
+fn no_command_takes_outdated_runs_for_current_ones() {
+    let folder = with_level();
+    page(&folder);
+    assert!(!printed(&folder, "open study", 0).contains("earlier"));
+    folder.write("level", "22");
+    let before = calls(&folder);
+    for (line, code, expected) in [
+        ("run --plan", 0, "0 cached, 10 to run"),
+        ("explain", 0, "0 cached, 10 to run"),
+        ("export study ../tables", 2, "not cached: 10 cells"),
+        ("export study/runs ../tables", 2, "not cached: 10 cells"),
+        ("open study", 0, "an earlier run"),
+    ] {
+        assert_contains(
+            &printed(&folder, line, code),
+            &[expected, "`level` changed"],
+        );
+    }
+    assert_eq!(calls(&folder), before);
+
+    // After the edit is undone, the first runs are valid again, but the cache holds the second results.
+    page(&folder);
+    folder.write("level", "1");
+    assert_contains(&printed(&folder, "explain", 0), &["10 cached"]);
+    assert_contains(
+        &printed(&folder, "export study ../tables", 2),
+        &["read again"],
+    );
+    page(&folder);
+    assert_contains(
+        &printed(&folder, "export study ../tables", 0),
+        &["wrote 10 cells"],
+    );
+}
+
+#[test]
+fn an_earlier_named_run_is_exported_with_a_warning() {
+    let folder = with_level();
+    printed(&folder, "run --name first", 0);
+    let export = |into: &str| printed(&folder, &format!("export first ../{into} --format csv"), 0);
+    assert!(!export("current").contains("earlier"));
+    folder.write("level", "22");
+    assert_contains(
+        &export("edited"),
+        &["`first` is an earlier run", "`level` changed"],
+    );
+    page(&folder);
+    assert_contains(
+        &export("rerun"),
+        &["`first` is an earlier run", "other results"],
+    );
+    assert_eq!(
+        read(&folder, "../current/values.csv"),
+        read(&folder, "../rerun/values.csv")
+    );
+}
+
+#[test]
+fn a_malformed_manifest_is_an_error_with_its_line() {
+    let folder = with_level();
+    let valid = read(&folder, "study/paper.toml");
+    for (from, to) in [
+        ("title = ", "title: "),
+        ("title = \"", "title = \"two\nlines "),
+        ("[study]", "<<<<<<< HEAD\n[study]"),
+        ("[study]", "[Study]"),
+        ("[study]", "[stduy]"),
+        ("[study]", ""),
+    ] {
+        let text = valid.replace(from, to);
+        write(&folder, "study/paper.toml", &text);
+        write(&folder, "several/papers/one/paper.toml", &text);
+        fs::create_dir_all(folder.path().join("study/below")).expect("a folder");
+        for (place, line) in [
+            ("study", "run --plan"),
+            ("study", "list"),
+            ("study/below", "check"),
+            ("several", "explain"),
+        ] {
+            let mut command = folder.command(&Vec::from_iter(line.split(' ')));
+            let output = command
+                .current_dir(folder.path().join(place))
+                .output()
+                .expect("the program starts");
+            let errors = String::from_utf8_lossy(&output.stderr);
+            let position = errors.split_once("paper.toml:").unwrap_or_default().1;
+            assert!(
+                !output.status.success() && position.starts_with(char::is_numeric),
+                "{to}, {line}: {errors}"
+            );
+        }
+    }
+}

@@ -454,7 +454,7 @@ pub(crate) struct BenchArguments {
     /// Record each experiment's CPU time at size quick from the cache, for time estimates on other machines
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions"])]
     pub(crate) seconds: bool,
-    /// Record which code the current commit has, so that its timings count as current, and render the pages
+    /// Only render the performance report from its CSV files
     #[arg(long, conflicts_with_all = ["save", "compare", "bar", "dry_run", "instructions", "seconds"])]
     pub(crate) stamp: bool,
     /// Cargo's target folder [default: the one that Cargo uses]

@@ -36,12 +36,14 @@ impl Timing<'_> {
     }
 }
 
+/// A revision, its mean change, and the revision that it was compared with unless that is the preceding one.
+type Step<'a> = (&'a Row, Option<[f64; 3]>, Option<&'a str>);
+
 /// The tables of one paper on the history page.
 #[derive(Serialize)]
 struct Section<'a> {
     slug: &'a str,
-    /// Each revision, its mean change, and the revision that it was compared with unless that is the preceding one.
-    revisions: Vec<(&'a Row, Option<[f64; 3]>, Option<&'a str>)>,
+    revisions: Vec<Step<'a>>,
     /// Each benchmark's name, newest time, and ratio to its baseline.
     benchmarks: Vec<(&'a str, f64, Option<Ratio>)>,
 }

@@ -34,7 +34,7 @@ pub(crate) fn estimate(project: &Project, size: Size, plan: &mut Plan<'_>) -> Re
     let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
     let mut papers: BTreeMap<String, (Manifest, BTreeMap<String, f64>)> = BTreeMap::new();
     for slug in slugs {
-        let manifest = project.load_one(&slug)?.manifest;
+        let manifest = project.load_whole(&slug)?.manifest;
         let own = recorded.iter().filter(|row| row.paper == slug);
         let quick = own.map(|row| (row.experiment.clone(), row.seconds));
         let full = Provenance::read(&project.reports(Size::Paper).join(&slug));

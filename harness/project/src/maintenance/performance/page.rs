@@ -90,7 +90,7 @@ pub(super) fn page(project: &Project) -> Result<Report> {
         history: &History::read(&folder)?,
         instructions: &instructions::read_limits(&folder)?,
         notes: &notes(project)?,
-        seconds: &recorded::read(&folder)?,
+        seconds: &paper_seconds(project)?,
         peers: &peers::read(&folder)?,
         bar: BAR,
     };
@@ -116,4 +116,11 @@ fn notes(project: &Project) -> Result<Vec<Note>> {
         }
     }
     Ok(notes)
+}
+
+/// Returns the recorded times of the papers' own runs. Those of demos serve only for estimates.
+fn paper_seconds(project: &Project) -> Result<Vec<recorded::ExperimentSeconds>> {
+    let mut rows = recorded::read(&project.performance_folder())?;
+    rows.retain(|row| row.experiment != harness_report::Sweep::DEMO);
+    Ok(rows)
 }

@@ -7,20 +7,20 @@ use harness_core::Size;
 use harness_core::seeds::ROOT_SEED;
 use harness_engine::{Job, Work};
 use harness_performance::seconds::{self, ExperimentSeconds, SECONDS_FILE};
-use harness_report::write_atomically;
+use harness_report::{Sweep, write_atomically};
 
 use super::page::{performance_page, point};
 use crate::error::usage_error;
 use crate::project::Project;
 
 /// Records the durations of every paper whose quick cells are all cached. Returns the slugs of the
-/// other papers, which keep their earlier rows.
+/// other papers, which keep their earlier rows. A demo that is not cached keeps its row too.
 pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     let papers = project.parsed(&[])?;
     let engine = project.engine(project.store(), project.datasets())?;
     let work = papers
         .iter()
-        .map(|loaded| Work::whole(&loaded.paper, &loaded.model, Size::Quick, ROOT_SEED));
+        .map(|loaded| Work::whole(&loaded.paper, &loaded.whole, Size::Quick, ROOT_SEED));
     let plan = engine.plan(work)?;
     let folder = project.performance_folder();
     let earlier_rows = seconds::read(&folder)?;
@@ -29,12 +29,21 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     for loaded in &papers {
         let slug = loaded.paper.slug;
         let jobs = plan.of_paper(slug);
-        if !jobs.iter().all(Job::is_hit) {
+        let is_optional = |job: &Job| loaded.whole.is_on_request(&job.cell.experiment);
+        if !jobs.iter().all(|job| job.is_hit() || is_optional(job)) {
             missing.push(slug);
             rows.extend(earlier_rows.iter().filter(|row| row.paper == slug).cloned());
             continue;
         }
+        let is_demo = |job: &Job| job.cell.experiment == Sweep::DEMO;
+        let is_demo_cached = jobs.iter().filter(|job| is_demo(job)).all(Job::is_hit);
+        if !is_demo_cached {
+            let earlier = earlier_rows.iter().filter(|row| row.paper == slug);
+            rows.extend(earlier.filter(|row| row.experiment == Sweep::DEMO).cloned());
+        }
         let experiments = jobs.chunk_by(|a, b| a.cell.experiment == b.cell.experiment);
+        let experiments = experiments
+            .filter(|jobs| !is_optional(&jobs[0]) || is_demo(&jobs[0]) && is_demo_cached);
         rows.extend(experiments.map(|jobs| {
             let time: Duration = jobs.iter().filter_map(|job| job.estimate).sum();
             ExperimentSeconds {

@@ -29,13 +29,16 @@ pub const VALUES_FILE: &str = "values.parquet";
 /// The maximum number of rows in a batch, unless a single cell has more.
 const MAX_BATCH_ROWS: usize = 1 << 16;
 
-/// The sorted grid points of each experiment.
+/// The sorted grid points of each experiment that a claim reads.
 pub struct Grids<'a>(BTreeMap<&'a str, Vec<Axes>>);
 
 impl<'a> Grids<'a> {
     /// Lists the grids of a paper at one size.
     pub fn new(manifest: &'a Manifest, size: Size) -> Self {
+        // Only claims have controls. Elsewhere, a cell outside the grid is from a run with earlier defaults.
+        let tests = || manifest.claims.iter().flat_map(|claim| &claim.tests);
         let experiments = manifest.experiments.iter();
+        let experiments = experiments.filter(|spec| tests().any(|it| it.experiment == spec.name));
         let grids = experiments.map(|spec| (spec.name.as_str(), grid::points(spec, size)));
         Self(grids.collect())
     }

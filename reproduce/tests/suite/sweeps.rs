@@ -304,3 +304,81 @@ fn every_paper_shows_each_requested_value_under_another_seed() {
         }
     }
 }
+
+/// Sweeps an experiment at size smoke. Returns what it prints, and a function that reads a file of its report.
+fn swept(target: &str, set: &str) -> (String, impl Fn(&str) -> String) {
+    let world = World::new();
+    let printed = world.succeed(&[target, "--set", set, "--size", "smoke", "--name", "it"]);
+    let (slug, _) = target.split_once('/').expect("an experiment");
+    let report = files(&world.path().join("scratch/smoke/variant-it").join(slug));
+    let read = move |name: &str| String::from_utf8_lossy(&report[name]).into_owned();
+    (printed, read)
+}
+
+#[test]
+fn a_sweep_names_its_problem_and_its_fixed_settings() {
+    let (printed, read) = swept("mspd/demo", "nodes=4,8");
+    for text in [printed, read("README.md")] {
+        assert!(text.contains("Hinge loss on breast-cancer data"), "{text}");
+        assert!(text.contains("delay=100 graph=path"), "{text}");
+    }
+    assert!(!read("figures/demo-error.svg").contains("conference"));
+
+    let page = swept("lpi-gd/accelerations", "samples=77").1("README.md");
+    assert!(page.contains("caption: “Logistic regression on"), "{page}");
+    assert!(!page.contains("regression on 77"), "{page}");
+}
+
+#[test]
+fn five_numbers_are_drawn_along_the_horizontal_axis() {
+    let (_, read) = swept("sgd-max-margin/demo", "learning-rate=0.1,0.3,1,3,10");
+    assert!(read("README.md").contains("figures/demo-sweep.svg"));
+    let points = read("figures/demo-sweep.csv");
+    assert_eq!(points.lines().count(), 1 + 2 * 5, "{points}");
+    assert!(
+        points.contains(",method=constant,measured,margin,0.3,"),
+        "{points}"
+    );
+}
+
+#[test]
+fn the_csv_file_also_has_the_metrics_that_are_not_printed() {
+    let (_, read) = swept("lpi-gd/demo", "condition=10");
+    let table = read("tables/demo.sweep.csv");
+    for metric in [",calls-to-accuracy,", ",error,", ",calls,"] {
+        assert_eq!(table.matches(metric).count(), 4, "{table}");
+    }
+}
+
+#[test]
+fn a_demo_that_never_ran_has_a_time_estimate() {
+    let (world, folder) = (World::new(), "reports/performance");
+    copy_folder(&repository().join(folder), &world.path().join(folder));
+    for (demo, set) in [
+        ("sparsified-sgd/demo", "steps=1e9"),
+        ("lpi-gd/demo", "steps=1e9"),
+        ("sgd-max-margin/demo", "epochs=1e9"),
+        ("mspd/demo", "time=1e9"),
+    ] {
+        let plan = world.succeed(&[demo, "--set", set, "--plan"]);
+        assert!(plan.contains("to run, about "), "{plan}");
+    }
+}
+
+#[test]
+fn the_cells_of_a_named_run_do_not_become_controls_when_a_default_changes() {
+    let world = World::new();
+    world.succeed(&["mspd/demo", "--size", "smoke", "--name", "old"]);
+    let figure = "scratch/smoke/variant-old/mspd/figures/demo-error.svg";
+    let figure = fs::read_to_string(world.path().join(figure)).expect("a figure");
+    assert!(!figure.contains("conference"), "{figure}");
+
+    world.edit_manifest(
+        "mspd",
+        "delay = 100, local-steps",
+        "delay = 50, local-steps",
+    );
+    world.succeed(&["export", "old", "--format", "csv", "out"]);
+    let cells = fs::read_to_string(world.path().join("out/cells.csv")).expect("a table");
+    assert_eq!(cells.matches(",false\n").count(), 4, "{cells}");
+}

@@ -8,6 +8,15 @@ pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
     manifest
         .claims
         .retain(|claim| claim.tests.iter().any(|test| keep(&test.experiment)));
+    if let [only] = manifest.experiments.as_slice() {
+        // The display name of `EXPERIMENT.VALUE` overrides that of `VALUE`.
+        let prefix = format!("{}.", only.name);
+        for (key, name) in manifest.names.clone() {
+            if let Some(value) = key.strip_prefix(&prefix) {
+                manifest.names.insert(value.to_owned(), name);
+            }
+        }
+    }
 }
 
 /// Removes the coverage and deviations that refer to removed claims.

@@ -63,15 +63,6 @@ pub(crate) fn mark_as_variant(
             }
         }
     }
-    if let Some(experiment) = &request.experiment {
-        // A display name for `EXPERIMENT.VALUE` overrides that for `VALUE`.
-        let prefix = format!("{experiment}.");
-        for (key, name) in &original.names {
-            if let Some(value) = key.strip_prefix(&prefix) {
-                manifest.names.insert(value.to_owned(), name.clone());
-            }
-        }
-    }
     for claim in &mut manifest.claims {
         let original = original.claims.iter().find(|other| other.id == claim.id);
         clear_claim(claim, original.filter(|_| is_paper));

@@ -4,7 +4,7 @@ use super::plot::{Curve, Panel, Plot};
 
 /// A setting has exploded if its values exceed both 1 and those of all smaller settings by this factor, on a linear
 /// and on a logarithmic axis. Without the 1, a run that converges to 10⁻³⁰ would make the others explosions.
-const GAPS: [f64; 2] = [1e2, 1e5];
+const GAPS: [f64; 2] = [1e2, 1e4];
 
 impl Plot {
     /// Treats exploded settings as diverged. A setting is a point if the figure `is_over_axis`, and otherwise a curve.
@@ -27,6 +27,7 @@ impl Plot {
         let Some(pair) = peaks.windows(2).find(|it| it[1] > gap * it[0].max(1.0)) else {
             return;
         };
+        self.has_explosions = true;
         // The start of an explosion stays visible.
         let limit = pair[0] * gap.sqrt().sqrt();
         let curves = self.panels.iter_mut().flat_map(|panel| &mut panel.curves);
@@ -39,9 +40,12 @@ impl Plot {
         }
     }
 
-    /// Returns the horizontal positions at which a curve gets a cross at the top of its panel.
+    /// Returns the horizontal positions at which a curve gets a cross at the top of its panel. A curve over
+    /// steps gets them only if it has no finite point to carry a cross.
     pub(super) fn diverged_settings(&self, curve: &Curve) -> Vec<f64> {
-        if !self.marks_diverged_settings {
+        let is_lost =
+            self.has_explosions && curve.points.iter().all(|(_, y)| !y.median.is_finite());
+        if !self.marks_diverged_settings && !is_lost {
             return Vec::new();
         }
         let diverged = curve.points.iter().filter(|(_, y)| y.median > f64::MAX);
@@ -93,6 +97,15 @@ mod tests {
     fn an_exploding_curve_ends_early() {
         let plot = swept(&[&[1.0, 0.1, 0.01], &[2.0, 1e4, 1e8]], false);
         assert!(vertical(&plot).per_panel[0].1 < 1.0);
+    }
+
+    #[test]
+    fn a_curve_that_is_entirely_off_scale_is_marked() {
+        let plot = swept(&[&[1.0, 0.1], &[1e7, 1e8]], false);
+        assert_eq!(
+            plot.diverged_settings(&plot.panels[0].curves[1]),
+            [1.0, 2.0]
+        );
     }
 
     #[test]

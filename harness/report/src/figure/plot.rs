@@ -48,6 +48,9 @@ pub(crate) struct Plot {
     /// Whether each infinite point gets a cross of its own, instead of one on its finite neighbour.
     #[serde(skip)]
     pub(crate) marks_diverged_settings: bool,
+    /// Whether some of a sweep's values were cut off as explosions.
+    #[serde(skip)]
+    pub(crate) has_explosions: bool,
     /// Whether this is a scatter plot with one point per replicate.
     pub(crate) is_scattered: bool,
     /// Whether the panels show unrelated problems, so that each is large and has its own ranges.

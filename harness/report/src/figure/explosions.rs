@@ -34,7 +34,7 @@ impl Plot {
         for curve in curves.filter(|curve| curve.overlay.is_none()) {
             for (_, y) in &mut curve.points {
                 if y.median.is_finite() && y.median.abs() > limit {
-                    (y.median, y.high) = (f64::INFINITY, f64::INFINITY);
+                    [y.low, y.median, y.high] = [f64::INFINITY; 3];
                 }
             }
         }

@@ -16,20 +16,25 @@ pub(crate) const LEGEND: &str = "A statement is one result from a paper's abstra
 pub(crate) fn table(statements: &[StatementRow], committed: &[StatementRow]) -> String {
     let mut rows = Vec::new();
     for (index, row) in statements.iter().enumerate() {
-        let statement = &row.judged.statement;
-        let central = if statement.is_central {
-            "Central: "
-        } else {
-            ""
-        };
         rows.push(vec![
             output::paint(colour(row.judged.verdict), row.judged.result()),
-            format!("{central}{}", output::one_line(&statement.says)),
+            sentence(row),
         ]);
         let lines = evidence(row, committed.get(index)).into_iter();
         rows.extend(lines.map(|line| vec![String::new(), output::one_line(&line)]));
     }
     output::columns(&rows)
+}
+
+/// Returns what a statement says, and marks the central one.
+fn sentence(row: &StatementRow) -> String {
+    let statement = &row.judged.statement;
+    let central = if statement.is_central {
+        "Central: "
+    } else {
+        ""
+    };
+    format!("{central}{}", output::one_line(&statement.says))
 }
 
 /// Returns the lines below a statement. A label without a value is left out.
@@ -69,7 +74,10 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
 pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     let (model, results) = (paper.model(), paper.results());
     let results = results.typed(&model);
-    let mut rows = vec![("In short", paper.manifest.paper.says.clone())];
+    // The summaries of other papers include our reservations.
+    let is_core = model.annotations().featured.is_some();
+    let label = if is_core { "It claims" } else { "In short" };
+    let mut rows = vec![(label, paper.manifest.paper.says.clone())];
     if let Some(lead) = results.lead_statement() {
         let statement = &lead.judged.statement;
         if paper.manifest.paper.says.is_empty() {
@@ -94,24 +102,26 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     format!("{}\n{table}", output::wrapped(&heading))
 }
 
-/// Returns labelled rows on the statements that failed or are inconclusive, after the central one if that held.
+/// Returns labelled rows on the statements that failed or are inconclusive, if there are any, after those that held.
 fn doubts(statements: &[StatementRow]) -> Vec<(&'static str, String)> {
+    let with_verdict = |verdict| {
+        statements
+            .iter()
+            .filter(move |row| row.judged.verdict == verdict)
+    };
     let mut rows = Vec::new();
     for (verdict, label) in [
         (Verdict::NotReproduced, "Failed"),
         (Verdict::Inconclusive, "Inconclusive"),
     ] {
-        for row in statements.iter().filter(|it| it.judged.verdict == verdict) {
-            rows.push((label, row.judged.statement.says.clone()));
+        for row in with_verdict(verdict) {
+            rows.push((label, sentence(row)));
             rows.extend(evidence(row, None).into_iter().map(|line| ("", line)));
         }
     }
-    let mut judged = statements.iter().map(|row| &row.judged);
-    if let Some(central) = judged.find(|it| it.statement.is_central)
-        && central.verdict == Verdict::Reproduced
-        && !rows.is_empty()
-    {
-        rows.insert(0, ("Held", format!("Central: {}", central.statement.says)));
+    if rows.is_empty() {
+        return rows;
     }
-    rows
+    let held = with_verdict(Verdict::Reproduced).map(|row| ("Held", sentence(row)));
+    held.chain(rows).collect()
 }

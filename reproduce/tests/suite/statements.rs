@@ -116,6 +116,32 @@ fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
 
 #[test]
 #[ignore = "needs Python"]
+fn several_papers_name_what_held_and_what_failed() {
+    let folder = Folder::new();
+    let worker = fs::read_to_string(folder.path().join("worker.py")).expect("the client");
+    fs::remove_file(folder.path().join("paper.toml")).expect("a manifest");
+    for slug in ["one", "two"] {
+        fs::create_dir_all(folder.path().join("papers").join(slug)).expect("a new folder");
+        for (name, text) in [
+            ("paper.toml", MANIFEST),
+            ("experiment.py", EXPERIMENT),
+            ("worker.py", &worker),
+        ] {
+            folder.write(&format!("papers/{slug}/{name}"), text);
+        }
+    }
+    let lines = [
+        "two: Levels\n",
+        "Does it hold?  Partly, in our setting. 1 of 2 statements held, 1 failed.\n",
+        "Held           Central: The error is small.\n",
+        "Failed         The error vanishes.\n",
+        "Measured in our setting: error: 1.0",
+    ];
+    assert_contains(&folder.succeed(&["run", "one", "two"]), &lines);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn another_seed_shows_two_sets_of_numbers() {
     let folder = levels();
     folder.succeed(&["run"]);

@@ -25,7 +25,7 @@ pub(crate) struct Summary<'a> {
 #[derive(Serialize)]
 struct PaperRow<'a> {
     paper: &'a str,
-    /// The processor of the newest history, or else of the running time. The row omits figures from any other.
+    /// The processor. A paper has one row for each that measured it.
     cpu: &'a str,
     /// The time of size quick.
     seconds: Option<f64>,
@@ -80,8 +80,12 @@ impl<'a> Summary<'a> {
             link: "times.md#against-optimised-python".to_owned(),
         }));
         let others = histories.keys().filter(|paper| !core.contains(paper));
-        let row = |paper: &&'a str| PaperRow::new(input, &peers, paper, histories.get(paper));
-        let papers = core.iter().chain(others).map(row).collect();
+        let mut papers = Vec::new();
+        for &paper in core.iter().chain(others) {
+            let history = histories.get(paper);
+            let row = |cpu| PaperRow::new(input, &peers, paper, history, cpu);
+            papers.extend(processors(input, paper, history).into_iter().map(row));
+        }
         Ok(Self {
             papers,
             slowdowns,
@@ -91,29 +95,46 @@ impl<'a> Summary<'a> {
     }
 }
 
+/// Returns the processors of a paper's current figures, or one empty name if it has none.
+fn processors<'a>(
+    input: &Input<'a>,
+    paper: &str,
+    history: Option<&PaperHistory<'a>>,
+) -> Vec<&'a str> {
+    let seconds = input.seconds.iter().filter(|row| row.paper == paper);
+    let peers = input
+        .peers
+        .iter()
+        .filter(|row| row.paper == paper && !row.is_plain());
+    let mut others: BTreeSet<&str> = seconds.map(|row| row.cpu.as_str()).collect();
+    others.extend(peers.map(|row| row.cpu.as_str()));
+    let newest = history.and_then(|history| history.revisions.last().copied());
+    let first = newest
+        .map(|row| row.cpu.as_str())
+        .or(others.first().copied())
+        .unwrap_or_default();
+    others.remove(first);
+    [first].into_iter().chain(others).collect()
+}
+
 impl<'a> PaperRow<'a> {
     fn new(
         input: &Input<'a>,
         peers: &[Compared<'a>],
         paper: &'a str,
         history: Option<&PaperHistory<'a>>,
+        cpu: &'a str,
     ) -> Self {
-        let seconds = || input.seconds.iter().filter(|row| row.paper == paper);
-        let peers = || {
-            peers
-                .iter()
-                .filter(|it| it.time.paper == paper && !it.time.is_plain())
-        };
-        let newest = history.and_then(|history| history.revisions.last().copied());
-        let mut cpus = newest
+        let seconds = input
+            .seconds
             .iter()
-            .map(|row| &row.cpu)
-            .chain(seconds().map(|row| &row.cpu));
-        let cpu = cpus.next().or(peers().next().map(|it| &it.time.cpu));
-        let seconds = seconds().filter(|row| Some(&row.cpu) == cpu);
-        let ratios = peers()
-            .filter(|it| Some(&it.time.cpu) == cpu)
+            .filter(|row| row.paper == paper && row.cpu == cpu);
+        let ratios = peers
+            .iter()
+            .filter(|it| it.time.paper == paper && it.time.cpu == cpu && !it.time.is_plain())
             .map(|it| &it.ratio);
+        let newest = history.and_then(|history| history.revisions.last().copied());
+        let (history, newest) = history.zip(newest.filter(|row| row.cpu == cpu)).unzip();
         let form = |wanted| Some(history?.newest().find(|(name, _)| *name == wanted)?.1.row);
         let form_ratio = form("forms/fast")
             .zip(form("forms/plain"))
@@ -123,7 +144,7 @@ impl<'a> PaperRow<'a> {
             });
         Self {
             paper,
-            cpu: cpu.map_or("", String::as_str),
+            cpu,
             seconds: seconds.map(|row| row.seconds).reduce(|a, b| a + b),
             peer_ratio: ratios.max_by(|a, b| a[0].total_cmp(&b[0])).cloned(),
             form_ratio,

@@ -40,6 +40,18 @@ impl PaperHistory<'_> {
             .collect()
     }
 
+    /// Returns a line for each part of the history that no comparison links to the newest revision, as after a squash.
+    fn unlinked_lines(&self) -> Vec<(String, Vec<ChartPoint>)> {
+        let (mut lines, mut starts) = (Vec::new(), BTreeSet::new());
+        for (end, row) in self.revisions.iter().enumerate().rev() {
+            let points = self.line(|_| true, end, end);
+            if starts.insert(points[0].0) && starts.len() > 1 && points.len() > 1 {
+                lines.push((format!("all, relative to {}", row.version), points));
+            }
+        }
+        lines
+    }
+
     /// Returns a chart with a line for each group of benchmarks.
     fn chart(&self, paper: &str) -> Chart {
         fn group(name: &str) -> &str {
@@ -62,6 +74,7 @@ impl PaperHistory<'_> {
         if lines.iter().any(|(_, points)| points.len() > 1) {
             lines.retain(|(_, points)| points.len() > 1);
         }
+        lines.extend(self.unlinked_lines());
         let mut revisions: Vec<String> = self
             .revisions
             .iter()

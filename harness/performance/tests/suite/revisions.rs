@@ -117,6 +117,7 @@ toy/a,2026-01-31,dddd,3,,,,1,Toy,,
     );
     let Report { files, charts, .. } = report(table, &["toy"]);
     assert!(files.iter().any(|(_, page)| page.contains("`aaaa..cccc`")));
+    near(&heights(&charts[0], 1), &[1.0 / 3.0, 2.0 / 3.0, 1.0], 1e-12);
     near(&heights(&charts[1], 0), &[1.0 / 3.0, 1.0], 1e-12);
 }
 
@@ -167,7 +168,14 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         instructions: &Counts::new(),
         notes: &[],
         seconds: &[],
-        peers: &[peer("numba", 6.0), peer("JAX", 2.0)],
+        peers: &[
+            peer("numba", 6.0),
+            peer("JAX", 2.0),
+            PeerTime {
+                cpu: "Other".into(),
+                ..peer("numba", 12.0)
+            },
+        ],
         bar: 0.1,
     };
     let report =
@@ -176,6 +184,7 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
     for part in [
         "| – | 1.50× [1.40, 1.60] | – | 2.00× [1.18, 3.39] since 1.0.0 | [**Yes**](regressions.md), in 1 of 2 benchmarks |",
         "| – | – | – | 0.25× [0.19, 0.32] since 1.0.0 | No |",
+        "| toy | – | 0.25× | – | – | not measured |",
         "| new | – | – | – | – | not measured |",
         "| Undecided in 1 of 1 benchmarks |",
         "- Slow start ([details](build.md))",

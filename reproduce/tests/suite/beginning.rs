@@ -100,6 +100,11 @@ fn a_workspace_outside_takes_over_packages_and_profile() {
     let manifest = read("Cargo.toml").expect("a workspace");
     assert!(manifest.contains("[profile.release.package]"), "{manifest}");
     assert!(!manifest.contains("lints"), "{manifest}");
+    let incremental = lines(&manifest, "incremental = true");
+    assert!(
+        incremental.len() == 1 && incremental[0].starts_with("smallest"),
+        "{manifest}"
+    );
     assert!(read("reproduce/src/main.rs").is_ok_and(|text| text.contains("&smallest::PAPER,")));
     // A second paper joins the same workspace.
     world.succeed(&["new", "another", "--draft", "--outside", "mine"]);

@@ -127,3 +127,31 @@ printf '%s\n' '{"executable":"./a\"b\\c","fresh":true}'"#;
     script(clone.0.path(), "cargo", cargo);
     assert_eq!(clone.launch("launch core").1, "started\n");
 }
+
+#[test]
+fn the_test_recipe_keeps_its_crates_unless_others_are_named() {
+    let folder = tempdir().expect("a folder");
+    script(folder.path(), "cargo", "echo \"$*\"");
+    let core =
+        "-p reproduce-core -p mspd -p sparsified-sgd -p lpi-gd -p sgd-max-margin -p resnet-scaling";
+    for (arguments, expected) in [
+        ("", "CORE"),
+        ("mspd", "-p mspd"),
+        ("kit-tables constant", "-p kit-tables constant"),
+        ("-p swalp", "-p swalp"),
+        ("plain", "plain CORE"),
+        ("-- --nocapture mspd", "CORE -- --nocapture mspd"),
+    ] {
+        let output = Command::new("bash")
+            .arg(repository().join(".ci/test"))
+            .args(arguments.split_whitespace())
+            .env("PATH", format!("{}:/usr/bin:/bin", folder.path().display()))
+            .output()
+            .expect("bash starts");
+        let expected = format!(
+            "test --release --no-fail-fast {}\n",
+            expected.replace("CORE", core)
+        );
+        assert_eq!(String::from_utf8_lossy(&output.stdout), expected);
+    }
+}

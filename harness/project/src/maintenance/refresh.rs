@@ -2,12 +2,13 @@
 
 use anyhow::{Result, bail};
 use harness_core::Size;
+use harness_report::PROVENANCE_FILE;
 
-use crate::maintenance::smoke::SmokeDigests;
+use crate::maintenance::smoke::{SMOKE_FILE, SmokeDigests};
 use crate::maintenance::update::UpdateRequest;
 use crate::maintenance::{drift, recorded, stability};
 use crate::project::layout::COMMITTED;
-use crate::project::provenance::committed_hash;
+use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, has_current_cells};
 use crate::request::RunRequest;
@@ -45,21 +46,23 @@ fn refresh_full_report(project: &Project, loaded: &ParsedPaper) -> Result<()> {
     let folder = committed_folder(project, Size::Paper, slug);
     let fresh = SmokeDigests::compute(project, loaded, None)?;
     let current_drift = || drift::of_full_size(project, loaded, &fresh);
-    let (mut drift, mut update) = (current_drift()?, UpdateRequest::new(slug));
-    // An update starts from `HEAD`, so it can undo an uncommitted one. The second pass restores that from the cache.
-    for _ in 0..2 {
-        if drift.changed.is_empty()
-            && has_current_cells(project, loaded, Size::Paper)
-            && drift::unmeasured(project, loaded)?.is_empty()
-        {
-            break;
-        }
+    let mut drift = current_drift()?;
+    if !drift.changed.is_empty()
+        || !has_current_cells(project, loaded, Size::Paper)
+        || !drift::unmeasured(project, loaded)?.is_empty()
+    {
         project.notice(&format!("{slug}: updating the reports"));
         project.run(&RunRequest::new(slug, Size::Quick))?;
-        let is_in_git = !committed_hash(&project.root, &format!("reports/paper/{slug}")).is_empty();
-        if loaded.model.race().is_some() || !is_in_git {
+        let in_git = |name| committed_text(&project.root, &format!("reports/paper/{slug}/{name}"));
+        if loaded.model.race().is_some() || in_git(PROVENANCE_FILE).is_none() {
             project.run(&RunRequest::new(slug, Size::Paper))?;
         } else {
+            // An update starts from `HEAD`, so it must repeat the reruns of an uncommitted one. They are cached.
+            let committed = in_git(SMOKE_FILE).and_then(|text| serde_json::from_str(&text).ok());
+            drift
+                .changed
+                .extend(fresh.drift_from(&committed.unwrap_or_default()).changed);
+            let mut update = UpdateRequest::new(slug);
             update.rerun.extend(drift.changed);
             project.update(&update)?;
         }

@@ -19,6 +19,7 @@ use crate::{FACTS, git};
 struct Noisy {
     x: u32,
     scale: u32,
+    shift: u32,
 }
 
 impl Experiment for Noisy {
@@ -29,7 +30,10 @@ impl Experiment for Noisy {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sum: f64 = cell.dataset("images")?.values.iter().sum();
         let noise = f64::from(cell.stream("noise")?.next_u32()) / f64::from(u32::MAX);
-        cell.scalar("y", sum + noise + f64::from(self.x * self.scale))?;
+        cell.scalar(
+            "y",
+            sum + noise + f64::from(self.x * self.scale + self.shift),
+        )?;
         cell.scalar("z", noise)?;
         Ok(Outcome::Done)
     }
@@ -41,11 +45,11 @@ paper.title = "Noise"
 [[experiment]]
 name = "noisy"
 datasets = "images"
-axes = { x = { smoke = [1, 2], quick = [3, 4], paper = [5, 6] } }
+axes = { shift = { smoke = [1, 2], quick = [3, 4], paper = [5, 6] } }
 defaults = { scale = 1 }
-cases = [{}, { scale = 7 }]
+cases = [{ x = 1 }, { x = 2, scale = 7 }]
 streams = { noise = ["x"] }
-replicates = 2
+replicates = 3
 scalars = { y = "output", z = "noise" }
 
 [[experiment]]
@@ -53,7 +57,7 @@ name = "large"
 runs = "noisy"
 from = "paper"
 datasets = "images"
-axes = { x = 100, scale = 3 }
+axes = { x = 100, scale = 3, shift = 0 }
 streams = { noise = ["scale"] }
 replicates = 1
 scalars = { y = "output", z = "noise" }
@@ -63,7 +67,7 @@ id = "C1"
 says = "The output is small."
 experiment = "noisy"
 estimand = "mean"
-all = [{ metric = "y", each = ["x", "scale"], at-most = 1000 }]
+all = [{ metric = "y", each = ["x", "scale", "shift"], at-most = 1000 }]
 "#;
 
 static PAPER: Paper = Paper {
@@ -77,12 +81,12 @@ static PAPER: Paper = Paper {
 const CHANGES: [(&str, &str); 8] = [
     (r#"noise = ["x"]"#, r#"noise = ["x", "scale"]"#),
     // No smoke cell shows this one.
-    (r#"noise = ["scale"]"#, "noise = []"),
+    (r#"noise = ["scale"]"#, r#"noise = "experiment""#),
     ("scale = 1 }", "scale = 2 }"),
     ("0.5,0", "0.75,0"),
     ("[3, 4]", "[3, 8]"),
     ("[5, 6]", "[5, 6, 9]"),
-    ("replicates = 2", "replicates = 3"),
+    ("replicates = 3", "replicates = 4"),
     (r#"metric = "y""#, r#"metric = "z""#),
 ];
 

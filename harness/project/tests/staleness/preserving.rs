@@ -3,8 +3,9 @@
 use std::fs;
 
 use harness_project::{RunRequest, Size};
+use harness_testkit::tempfile::tempdir;
 
-use super::{DATA, build, committed, files, write};
+use super::{DATA, MANIFEST, MANIFEST_FILE, META, build, committed, files, write};
 
 fn named(name: &str) -> RunRequest {
     let mut request = RunRequest::new("my-paper/kernel", Size::Quick);
@@ -96,4 +97,26 @@ fn the_page_of_a_paper_is_that_of_its_latest_run() {
     }
     let page = project.site_page(Some("my-paper/kernel")).expect("a page");
     assert!(page.ends_with("variant-mine/my-paper/index.html"));
+}
+
+#[test]
+fn the_first_complete_run_succeeds() {
+    for earlier_data in [None, Some("no table")] {
+        let folder = tempdir().expect("a folder");
+        let manifest = MANIFEST.replace("experiment = \"kernel\"", "experiment = \"pixels\"");
+        write(&folder, MANIFEST_FILE, &manifest);
+        write(&folder, "datasets/images/meta.toml", META);
+        if let Some(text) = earlier_data {
+            write(&folder, DATA, text);
+        }
+        let run = || {
+            let request = RunRequest::new("my-paper", Size::Paper);
+            build::<1, 1>(&folder, "first")
+                .run(&request)
+                .expect("it runs")
+        };
+        assert_eq!(run().papers[0].claims[0].verdict.name(), "untested");
+        write(&folder, DATA, "pixel,class\n0.5,0\n0.25,1\n");
+        assert!(run().is_success);
+    }
 }

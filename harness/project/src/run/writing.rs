@@ -95,8 +95,8 @@ impl Destination<'_> {
             anyhow::Ok((results.report, results.claims, answer, reference, is_kept))
         };
         let tables = || match model.study() {
-            // The user has these numbers as a table already.
-            Some(study) if study.is_imported() => Ok(()),
+            // The user has these numbers as a table already. A named run must outlast an edit of it.
+            Some(study) if study.is_imported() && self.request.name.is_none() => Ok(()),
             _ => {
                 let folder = self.tables_folder(slug);
                 write_parquet(&folder, table)?;

@@ -106,11 +106,16 @@ pub(crate) fn results(
     }
     let table = from_store(project, request, selected, root_seed)?;
     let is_foreign = record.is_some_and(|record| !record.is_owned_by(project));
-    if is_foreign && rows.is_some_and(|rows| !table.runs().iter().map(CellRow::of).eq(rows)) {
+    if rows.is_some_and(|rows| !table.runs().iter().map(CellRow::of).eq(rows)) {
         let report = reports(project, request).join(slug);
-        return usage_error(format!(
-            "the results of {} are no longer cached; run the command that its README.md shows",
-            report.display()
+        let problem = format!("the results of {} are no longer cached", report.display());
+        if is_foreign {
+            return usage_error(format!(
+                "{problem}; run the command that its README.md shows"
+            ));
+        }
+        project.warn(&format!(
+            "{problem}; an export has the current results, which differ from that earlier report"
         ));
     }
     Ok(table)

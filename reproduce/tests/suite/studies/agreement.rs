@@ -4,7 +4,7 @@ use std::fs;
 
 use super::isolation::write;
 use super::scripts::{calls, shell};
-use super::{assert_contains, page, read};
+use super::{assert_contains, page, read, study};
 use crate::own_programs::Folder;
 
 /// Runs a command on the study, checks its exit code, and returns all that it prints.
@@ -121,4 +121,22 @@ fn a_malformed_manifest_is_an_error_with_its_line() {
             );
         }
     }
+}
+
+#[test]
+fn a_named_run_outlasts_an_edit_of_its_table() {
+    let table = "method,seed,loss\na,0,0.125\na,1,0.25\nb,0,0.5\nb,1,0.75\n";
+    let folder = study(&[("runs.csv", table)], &["--results", "runs.csv"], &[]);
+    printed(&folder, "run --name first", 0);
+    folder.write("runs.csv", &table.replace("0.125", "0.375"));
+    assert_contains(
+        &printed(&folder, "export first old --format csv", 0),
+        &["`first` is an earlier run"],
+    );
+    assert_contains(&read(&folder, "old/values.csv"), &["0.125"]);
+    fs::remove_dir_all(folder.path().join("study/runs/tables")).expect("tables");
+    assert_contains(
+        &printed(&folder, "export first new", 0),
+        &["has the current results"],
+    );
 }

@@ -152,7 +152,8 @@ fn reuse_is_announced_with_what_was_checked() {
 #[ignore = "needs Python"]
 fn a_new_file_beside_the_script_is_noticed() {
     let listing = python("import glob; loss += 9 * len(glob.glob('part-*')) * (method == 'a')");
-    let unseen = python("os.system('ls part-* >/dev/null 2>&1')");
+    // The import makes Python list the folder too, even if a start-up file has loaded the other modules.
+    let unseen = python("import colorsys; os.system('ls part-* >/dev/null 2>&1')");
     for (folder, expected) in [
         (listing, "8 because `./` changed"),
         (unseen, "although `./` changed"),

@@ -129,9 +129,8 @@ fn no_cell_fails(table: &RunTable) {
 /// Prints the metrics that each runner records at its first grid point but that no experiment declares.
 fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
     for runner in paper.experiments {
-        let specs = manifest.experiments.iter();
-        let specs: Vec<_> = specs.filter(|spec| spec.runs == runner.name).collect();
-        let Some(first) = specs.first() else {
+        let mut specs = manifest.experiments.iter();
+        let Some(first) = specs.find(|spec| spec.runs == runner.name) else {
             continue;
         };
         let points = grid::points(first, Size::Smoke);
@@ -141,7 +140,8 @@ fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
         }
         let records = one::run_at(paper, &first.name, &points[0]).records;
         let is_declared = |name: &String| {
-            let mut declared = specs.iter().map(|spec| &spec.metrics);
+            // Runners share code, and each experiment selects only the metrics that it needs.
+            let mut declared = manifest.experiments.iter().map(|spec| &spec.metrics);
             declared.any(|metrics| metrics.scalars.contains(name) || metrics.curves.contains(name))
         };
         let recorded = records.scalars.keys().chain(records.curves.keys());

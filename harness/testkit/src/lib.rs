@@ -18,6 +18,12 @@ pub use one::run;
 pub use own_data::all_rows_are_used;
 pub use {proptest, statrs, tempfile};
 
+/// Makes the notes about users' files part of a test's own output, until the value is dropped. By default they bypass it.
+#[doc(hidden)]
+pub fn capture_file_notes() -> harness_core::user_file::EnteredScope {
+    harness_core::user_file::FileScope::new(|note| eprintln!("{note}")).enter()
+}
+
 /// The examples in the crates' READMEs, which are compiled and run with the documentation tests.
 #[cfg(doctest)]
 #[doc = include_str!("../../build/README.md")]

@@ -80,6 +80,7 @@ fn points_outside_the_cube_and_no_points_are_refused() {
 
 #[test]
 fn a_users_table_is_used_whole_or_not_at_all() {
+    let _notes = harness_testkit::capture_file_notes();
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let path = folder.path().join("own.csv");
     let row = |i: usize| format!("{},{}\n", i % 50, (i * 7) % 11);

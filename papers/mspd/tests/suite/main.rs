@@ -88,6 +88,7 @@ fn the_largest_coordinate_is_taken_of_those_that_there_are() {
 
 #[test]
 fn the_number_of_nodes_is_that_of_the_file() {
+    let _notes = harness_testkit::capture_file_notes();
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let path = folder.path().join("cycle.txt");
     // A byte-order mark is no part of the first node's name.

@@ -410,6 +410,7 @@ fn who_has_which_rows_does_not_change_the_average() {
 
 #[test]
 fn a_network_in_a_file_is_connected_and_has_the_said_nodes() {
+    let _notes = harness_testkit::capture_file_notes();
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let network = |name: &str, edges: &str| {
         let path = folder.path().join(name);

@@ -79,6 +79,7 @@ fn what_two_axes_make_impossible_is_refused() {
 /// A corpus is read back from a LIBSVM file exactly, and the step size applies to both methods.
 #[test]
 fn a_file_with_the_vocabulary_of_rcv1_is_trained_on() {
+    let _notes = harness_testkit::capture_file_notes();
     const TERMS: usize = 47_236;
     let (features, labels) = text_like(TERMS, 200, 73.0, &mut stream(1));
     let mut text = String::new();
@@ -114,6 +115,7 @@ fn a_file_with_the_vocabulary_of_rcv1_is_trained_on() {
 
 #[test]
 fn rows_of_the_libsvm_format() {
+    let _notes = harness_testkit::capture_file_notes();
     let folder = harness_testkit::tempfile::tempdir().expect("a folder");
     let path = folder.path().join("rows.txt").display().to_string();
     std::fs::write(&path, "2 1:0.5 4:-2e-1 # a comment\n\n1 2:1\n1\n").expect("written");

@@ -128,6 +128,7 @@ fn no_cell_fails(table: &RunTable) {
 
 /// Prints the metrics that each runner records at its first grid point but that no experiment declares.
 fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
+    let on_own_data = manifest::own_experiment(paper, None);
     for runner in paper.experiments {
         let mut specs = manifest.experiments.iter();
         let Some(first) = specs.find(|spec| spec.runs == runner.name) else {
@@ -141,7 +142,8 @@ fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
         let records = one::run_at(paper, &first.name, &points[0]).records;
         let is_declared = |name: &String| {
             // Runners share code, and each experiment selects only the metrics that it needs.
-            let mut declared = manifest.experiments.iter().map(|spec| &spec.metrics);
+            let specs = manifest.experiments.iter().chain(&on_own_data);
+            let mut declared = specs.map(|spec| &spec.metrics);
             declared.any(|metrics| metrics.scalars.contains(name) || metrics.curves.contains(name))
         };
         let recorded = records.scalars.keys().chain(records.curves.keys());

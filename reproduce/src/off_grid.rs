@@ -34,6 +34,12 @@ const IDENTICAL: &[Identical] = &[
         reason: "Only normalisation accepts both values, and it has no threshold.",
     },
     Identical {
+        experiment: "mspd/demo",
+        axis: "method",
+        values: &["journal", "mspd"],
+        reason: "`journal` is the released name of `mspd`.",
+    },
+    Identical {
         experiment: "nag-deep-linear/narrow",
         axis: "method",
         values: &["descent", "fixed-momentum", "recalled-momentum"],

@@ -253,7 +253,8 @@ fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
 
 /// Locks a folder against other writers until the value is dropped, so any temporary files in it are
 /// stale. Returns `None` if the file system has no locks.
-pub(crate) fn lock(folder: &Path) -> Result<Option<File>, ReportError> {
+#[doc(hidden)]
+pub fn lock(folder: &Path) -> Result<Option<File>, ReportError> {
     const PAUSE: Duration = Duration::from_millis(5);
     const PAUSES: u32 = 6000;
     let file = File::open(folder).map_err(ReportError::io("open", folder))?;

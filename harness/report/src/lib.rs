@@ -42,6 +42,8 @@ pub use export::{
 pub use figure::LARGEST_SVG;
 #[doc(hidden)]
 pub use figure::history_chart;
+#[doc(hidden)]
+pub use files::lock as lock_folder;
 pub use files::{Files, Synced, check_place, is_same_file, write_atomically};
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};

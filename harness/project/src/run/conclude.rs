@@ -40,16 +40,10 @@ pub(super) fn conclude(
     } = executed;
     let (size, summary) = (request.size, execution.summary);
     // Read them first: the new reports may replace them.
-    let committed = |paper: &Selected| match request.own_command() {
-        Some(_) => Baseline::default(),
-        None => match Baseline::read(project, size, paper.paper.slug) {
-            // A run that repairs failed cells has nothing valid to agree with.
-            baseline if summary.failed == 0 && baseline.has_failed_cells() => Baseline::default(),
-            baseline => baseline,
-        },
-    };
+    let committed = |paper: &Selected| baseline(destination, paper.paper.slug, summary.failed);
     let committed = par_map(&selection.papers, committed);
     let models = par_map(&selection.papers, |paper| model(destination, paper));
+    let _lock = destination.lock_variant();
     let write = |paper| destination.write(paper, selection.root_seed, &execution);
     let (revision, written) = join(
         || project.revision(),
@@ -138,6 +132,19 @@ pub(super) fn conclude(
     })
 }
 
+/// Reads the report with which a paper's run is compared.
+fn baseline(destination: &Destination<'_>, slug: &str, failed_cells: usize) -> Baseline {
+    if destination.request.own_command().is_some() {
+        return Baseline::default();
+    }
+    let baseline = Baseline::read(destination.project, destination.request.size, slug);
+    // A run that repairs failed cells has nothing valid to agree with.
+    if failed_cells == 0 && baseline.has_failed_cells() {
+        return Baseline::default();
+    }
+    baseline
+}
+
 /// Writes the files with which `check` and `update` tell whether a full-size report is current.
 fn record_full_size(
     destination: &Destination<'_>,
@@ -149,15 +156,20 @@ fn record_full_size(
     if loaded.model.race().is_none() {
         record_manifest(folder, loaded.paper.manifest)?;
     }
-    if !project.is_release() {
-        recorded::stamp(project, slug, Size::Paper)?;
+    if project.is_release() {
+        return Ok(provenance.write(folder)?);
     }
+    recorded::stamp(project, slug, Size::Paper)?;
     provenance.write(folder)?;
-    if !project.is_release() {
-        let digests = SmokeDigests::compute(project, &loaded, destination.request.jobs)?;
-        project.write_smoke_digests(slug, &digests)?;
+    let mut digests = SmokeDigests::compute(project, &loaded, destination.request.jobs)?;
+    // Results that were adopted from another build are no rerun, so they replace no digest that differs.
+    if destination.mixed.contains(&loaded.paper.slug) {
+        let committed = SmokeDigests::read(folder)?;
+        let mut drift = digests.drift_from(&committed);
+        drift.unknown.clear();
+        digests = digests.except(&drift, committed);
     }
-    Ok(())
+    project.write_smoke_digests(slug, &digests)
 }
 
 /// Compares the numbers of a paper's own cells with its baseline.

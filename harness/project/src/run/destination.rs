@@ -1,11 +1,12 @@
 //! Chooses the folder of a run's reports, and checks it before anything is computed.
 
 use std::collections::BTreeMap;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use harness_engine::Plan;
-use harness_report::{Provenance, Variant, check_place, is_same_file};
+use harness_report::{Provenance, Variant, check_place, is_same_file, lock_folder};
 
 use crate::error::usage_error;
 use crate::project::Project;
@@ -109,6 +110,16 @@ impl<'a> Destination<'a> {
                 ));
             }
         }
+    }
+
+    /// Keeps other runs from writing between a variant's report and the record of its inputs. Writing the report
+    /// names any problem with the folder.
+    pub(super) fn lock_variant(&self) -> Option<File> {
+        if !self.request.is_variant() {
+            return None;
+        }
+        fs::create_dir_all(&self.folder).ok()?;
+        lock_folder(&self.folder).ok()?
     }
 
     /// Returns the folder of a paper's Parquet tables.

@@ -26,7 +26,7 @@ const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kit
 /// The inputs of a report. An empty text is an input that the report does not record.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Inputs {
-    /// The options that can change results, each with its value.
+    /// The options that can change results, each with its value, and a race's entries.
     options: BTreeSet<String>,
     /// The digest of the sources.
     code: String,
@@ -117,8 +117,25 @@ pub(crate) fn record(
             digest(with.text.as_bytes()),
         );
     }
+    // These two are no options that a user types, and they hold local paths.
+    let mut typed = request.clone();
+    let (entries, generated) = (typed.entries.take(), typed.generated.take());
+    let mut options = options(&typed.flags());
+    if let Some(entries) = entries {
+        for entrant in entries.methods.iter().chain(&entries.problem) {
+            options.insert(entrant.name.clone());
+            files.insert(entrant.name.clone(), entrant.id.clone());
+        }
+        options.extend(
+            entries
+                .baselines
+                .as_ref()
+                .map(|names| format!("--baselines {}", names.join(","))),
+        );
+    }
+    let manifest = generated.as_ref().map_or(paper.manifest, |it| &it.text);
     let inputs = Inputs {
-        options: options(&request.flags()),
+        options,
         code: project.source_digest(paper.slug),
         toolchain: project.toolchain(paper.slug),
         files,
@@ -126,7 +143,7 @@ pub(crate) fn record(
         manifest: String::new(),
     };
     let json = serde_json::to_string(&inputs)?;
-    earlier::record_manifest(folder, &format!("{COMMENT}{json}\n{}", paper.manifest))
+    earlier::record_manifest(folder, &format!("{COMMENT}{json}\n{manifest}"))
 }
 
 /// Says how the code differs from that of the paper's own report, for a variant's page; `None` if it does not.

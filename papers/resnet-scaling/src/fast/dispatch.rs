@@ -11,7 +11,7 @@ use multiversion::target::match_target;
 /// Like [`vectorised_call`], but uses AVX-512 if the processor has it.
 #[inline]
 #[multiversion(targets("x86_64+avx512f"))]
-pub(super) fn widest_call<R, F: FnMut() -> R>(code: F) -> R {
+pub(crate) fn widest_call<R, F: FnMut() -> R>(code: F) -> R {
     match_target! {
         "x86_64+avx512f" => {
             let mut code = code;

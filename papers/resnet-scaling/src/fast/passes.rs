@@ -205,7 +205,7 @@ pub struct Passes<T, const D: usize, const P: usize> {
     g: Panel<T, D>,
     /// The gradient with respect to z, and z itself in the forward pass.
     u: Panel<T, D>,
-    /// The rows of `u`, interleaved in pairs. Only the first D/2 are used.
+    /// The rows of `u`, interleaved in pairs. Only the first ⌈D/2⌉ are used.
     pairs: [[[T; 2]; BATCH]; D],
     /// The transpose of `u`, with the neuron index innermost.
     rows: [[T; P]; BATCH],
@@ -360,12 +360,13 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         for (pairs, [first, second]) in self.pairs.iter_mut().zip(self.u.as_chunks::<2>().0) {
             interleave(first, second, pairs);
         }
+        // Copying the last row on its own would compile to a slow scatter.
+        if D % 2 == 1 {
+            interleave(&self.u[D - 1], &[T::ZERO; BATCH], &mut self.pairs[D / 2]);
+        }
         for (sample, row) in self.rows.iter_mut().enumerate() {
-            for j in 0..D / 2 {
+            for j in 0..D.div_ceil(2) {
                 row.as_chunks_mut::<2>().0[j] = self.pairs[j][sample];
-            }
-            if D % 2 == 1 {
-                row[D - 1] = self.u[D - 1][sample];
             }
         }
         for chunk in 0..P / LANES {

@@ -15,6 +15,7 @@ use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::fill_inverted;
 use rand::Rng;
 
+use crate::fast::dispatch::widest_call;
 use crate::fast::network::Activation;
 
 /// The number of paths that are simulated in SIMD lanes.
@@ -128,7 +129,7 @@ impl Paths {
     pub fn network<A: Activation>(&self, depth: usize, group: usize) -> Vec<[Lanes; 2]> {
         let stride = self.steps() / depth * group;
         let fraction = 1.0 / group as f64;
-        vectorised_call(
+        widest_call(
             #[inline(always)]
             || {
                 let mut h = [INPUT; LANES];

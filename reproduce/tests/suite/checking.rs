@@ -61,7 +61,7 @@ fn recorded_cells_of_other_sources_are_used_while_the_smoke_results_agree() {
         "the smoke digests belong to other sources"
     );
     edit("provenance.json", &|value| {
-        value["source_digest"] = "earlier".into()
+        value["source_digest"] = "earlier".into();
     });
     assert!(is_supplied("agreeing"));
     edit("smoke.json", &|value| {

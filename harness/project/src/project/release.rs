@@ -81,11 +81,11 @@ impl Installation {
         self.cache.join(SITE)
     }
 
-    /// Describes where reports and results go. `store` is the folder that the user chose, if any.
-    pub(crate) fn describe(&self, store: Option<&Path>) -> String {
+    /// Describes where reports and results go. `out` and `store` are the folders that the user chose, if any.
+    pub(crate) fn describe(&self, out: Option<&Path>, store: Option<&Path>) -> String {
         format!(
             "reports go to {}, cached results to {}",
-            self.reports.display(),
+            out.unwrap_or(&self.reports).display(),
             store.unwrap_or(&self.cache).display()
         )
     }

@@ -184,7 +184,9 @@ impl<'a> RequestRunner<'a> {
     fn report_store(&self) -> bool {
         let (project, store) = (self.project, self.engine.store());
         if let Some(installed) = &project.installed {
-            project.notice(&installed.describe(project.config.store.as_deref()));
+            project.notice(
+                &installed.describe(self.request.out.as_deref(), project.config.store.as_deref()),
+            );
         }
         for damage in store.damages() {
             project.notice(&damage.to_string());

@@ -79,8 +79,8 @@ fn what_two_axes_make_impossible_is_refused() {
 /// A corpus is read back from a LIBSVM file exactly, and the step size applies to both methods.
 #[test]
 fn a_file_with_the_vocabulary_of_rcv1_is_trained_on() {
-    let _notes = harness_testkit::capture_file_notes();
     const TERMS: usize = 47_236;
+    let _notes = harness_testkit::capture_file_notes();
     let (features, labels) = text_like(TERMS, 200, 73.0, &mut stream(1));
     let mut text = String::new();
     for (row, label) in labels.iter().enumerate() {

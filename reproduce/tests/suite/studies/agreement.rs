@@ -108,7 +108,7 @@ fn a_malformed_manifest_is_an_error_with_its_line() {
             ("study/below", "check"),
             ("several", "explain"),
         ] {
-            let mut command = folder.command(&Vec::from_iter(line.split(' ')));
+            let mut command = folder.command(&line.split(' ').collect::<Vec<_>>());
             let output = command
                 .current_dir(folder.path().join(place))
                 .output()

@@ -307,7 +307,7 @@ fn a_changed_package_stays_in_doubt_until_every_value_is_checked() {
                 &folder,
                 "../site-packages/library.py",
                 &format!("WORSE = '{worse}'"),
-            )
+            );
         };
         let run = || run_with(&folder, &[("PYTHONPATH", &packages)]);
         upgrade(on);

@@ -68,5 +68,6 @@ pub(super) fn read(node: Node<'_>, experiments: &[ExperimentDraft<'_>]) -> Optio
             .get("resolution-percent")
             .and_then(|node| Some(node.integer(1, 1000)? as u32)),
         handicapped: table.names("handicapped"),
+        optional_datasets: Vec::new(),
     })
 }

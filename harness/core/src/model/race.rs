@@ -27,6 +27,10 @@ pub struct Race {
     /// The baselines that the axis value `initialisation = "tuned"` puts at a disadvantage.
     #[serde(default)]
     pub handicapped: Vec<String>,
+    /// The optional datasets that a full-size run reads, which the project adds.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub optional_datasets: Vec<String>,
 }
 
 /// The runs on a user's problem at size quick, in a race that tunes once for all replicates.

@@ -71,6 +71,10 @@ impl Project {
         {
             model = model.annotate(|annotations| annotations.example = example);
         }
+        if let Some(mut race) = model.race().filter(|race| !race.is_recorded).cloned() {
+            race.optional_datasets = self.optional_datasets(&model);
+            model = model.annotate(|annotations| annotations.race = Some(race));
+        }
         let whole = Arc::new(confirmation::attach(&self.root, model));
         let model = match whole.on_request().next() {
             Some(_) => Arc::new(on_request::own_model(&self.root, &whole)),
@@ -84,6 +88,19 @@ impl Project {
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, parsed.clone());
         Ok(parsed)
+    }
+
+    fn optional_datasets(&self, manifest: &Manifest) -> Vec<String> {
+        let library = Datasets::new(self.datasets());
+        let is_read = |name: &String| {
+            manifest
+                .experiments
+                .iter()
+                .any(|spec| spec.datasets.contains(name))
+        };
+        let mut names = library.names();
+        names.retain(|name| is_read(name) && library.meta(name).is_ok_and(|meta| meta.optional));
+        names
     }
 
     fn known(&self, slug: &str) -> Option<ParsedPaper> {
@@ -184,6 +201,13 @@ impl Project {
         let leaked = &*text.leak();
         texts.push(leaked);
         leaked
+    }
+
+    /// Warns if a command takes all built-in papers, although the current folder has a manifest.
+    pub(crate) fn warn_of_ignored_manifest(&self, slugs: &[String]) {
+        if slugs.is_empty() && self.is_release() && fs::metadata("paper.toml").is_ok() {
+            self.warn("paper.toml is ignored, because it has neither [worker] nor [study]; the built-in papers are selected instead");
+        }
     }
 
     /// Returns the named papers, or all.

@@ -45,7 +45,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
     let claims = results.manifest.claims.iter().filter(reads);
     context! {
         name => &experiment.name,
-        fetch => super::text::optional_datasets([experiment], size),
+        rerun => super::commands::for_experiments(results, &[experiment]),
         question => escape_markdown(experiment.question.trim()),
         analysis => escape_markdown(&experiment.analysis),
         // Axes that take one value, and those that take several.

@@ -1,6 +1,7 @@
 //! The pages of one paper at one size: a summary, its evidence, one for each claim, one for each experiment.
 
 mod claim;
+mod commands;
 mod example;
 mod experiment;
 mod exponents;
@@ -267,12 +268,8 @@ fn draw_claim(
         }
         shown = Some(view);
     }
-    let experiments = claim
-        .tests
-        .iter()
-        .filter_map(|test| manifest.experiment(&test.experiment));
-    let fetch = text::optional_datasets(experiments, results.size);
-    Ok(context! { fetch, figure => shown, is_drawn => scene.is_some() })
+    let rerun = commands::for_claim(results, claim);
+    Ok(context! { rerun, figure => shown, is_drawn => scene.is_some() })
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.

@@ -1,9 +1,8 @@
 //! Verdicts, measurements and criteria in words.
 
-use harness_core::Size;
 use harness_core::axes::Axes;
 use harness_core::claims::{Basis, Claim, Estimand, Kind, Part, PartState, Verdict};
-use harness_core::manifest::{ExperimentSpec, Format, Manifest, Model};
+use harness_core::manifest::{Format, Manifest, Model};
 
 use super::words::format_criterion;
 use crate::figure::value_label;
@@ -64,24 +63,6 @@ pub(crate) fn basis(basis: &[Basis]) -> String {
     };
     let words: Vec<&str> = basis.iter().map(word).collect();
     words.join(", ")
-}
-
-/// Lists the optional datasets that these experiments read at a size, as the arguments of `data fetch`.
-pub(super) fn optional_datasets<'a>(
-    experiments: impl IntoIterator<Item = &'a ExperimentSpec>,
-    size: Size,
-) -> String {
-    let running = experiments
-        .into_iter()
-        .filter(|spec| spec.waits_for(size).is_none());
-    let mut names: Vec<&str> = running
-        .flat_map(|spec| spec.later.keys().map(String::as_str))
-        .collect();
-    // The empty name holds the experiment's own minimum size.
-    names.retain(|name| !name.is_empty());
-    names.sort_unstable();
-    names.dedup();
-    names.join(" ")
 }
 
 fn percent(fraction: f64) -> String {

@@ -1,0 +1,67 @@
+//! The size and the datasets that make the command on a page work when it is pasted.
+
+use std::collections::BTreeSet;
+
+use harness_core::manifest::{Claim, ExperimentSpec};
+use harness_core::size::Size;
+use minijinja::{Value, context};
+
+use crate::results::TypedResults;
+
+/// Describes how to run a claim; see [`for_experiments`].
+pub(super) fn for_claim(results: &TypedResults<'_>, claim: &Claim) -> Option<Value> {
+    let tests = claim.tests.iter();
+    let specs = tests.filter_map(|test| results.manifest.experiment(&test.experiment));
+    for_experiments(results, &specs.collect::<Vec<_>>())
+}
+
+/// Returns the first size, from the report's on, at which one of these experiments has cells, and the arguments of
+/// `data fetch` for it. Returns `None` if there is no experiment.
+pub(super) fn for_experiments(
+    results: &TypedResults<'_>,
+    specs: &[&ExperimentSpec],
+) -> Option<Value> {
+    let has_cells = |size| specs.iter().any(|spec| spec.waits_for(size).is_none());
+    let size = Size::ALL
+        .into_iter()
+        .find(|size| *size >= results.size && has_cells(*size))?;
+    Some(
+        context! { size => size.word(), fetch => optional_datasets(results, specs.iter().copied(), size) },
+    )
+}
+
+/// Lists the optional datasets that these experiments read at a size, as the arguments of `data fetch`.
+pub(super) fn optional_datasets<'a>(
+    results: &TypedResults<'_>,
+    specs: impl IntoIterator<Item = &'a ExperimentSpec>,
+    size: Size,
+) -> String {
+    let running = specs
+        .into_iter()
+        .filter(|spec| spec.waits_for(size).is_none());
+    let mut names: BTreeSet<String> = running
+        .flat_map(|spec| spec.later.keys().cloned())
+        .collect();
+    // The empty name holds the experiment's own minimum size.
+    names.remove("");
+    if let Some(race) = results.manifest.race()
+        && size >= Size::Paper
+    {
+        names.extend(race.optional_datasets.iter().cloned());
+    }
+    Vec::from_iter(names).join(" ")
+}
+
+/// Returns the id of the first claim that has cells at the report's size.
+pub(super) fn example_claim(results: &TypedResults<'_>) -> Option<String> {
+    let has_cells = |name: &str| {
+        results
+            .manifest
+            .experiment(name)
+            .is_some_and(|spec| spec.waits_for(results.size).is_none())
+    };
+    let (claim, _) = results
+        .judged()
+        .find(|(claim, _)| claim.tests.iter().any(|test| has_cells(&test.experiment)))?;
+    Some(claim.id.clone())
+}

@@ -23,7 +23,7 @@ def numbers(row: dict[str, str], columns: list[str]) -> list[float]:
 
 
 def product(first: list[float], second: list[float], power: int) -> list[float]:
-    """Returns `first` times `second` to the power of 1 or −1, for independent ratios with their intervals."""
+    """Returns the product or the quotient of two independent ratios, with its confidence interval."""
     spread = math.exp(math.hypot(math.log(first[2] / first[1]), math.log(second[2] / second[1])) / 2)
     return [first[0] * second[0] ** power * factor for factor in (1, 1 / spread, spread)]
 

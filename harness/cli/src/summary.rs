@@ -2,6 +2,8 @@
 
 use std::mem::take;
 
+use std::path::Path;
+
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Claim, Counts, Finding, Kind, Verdict};
@@ -27,7 +29,7 @@ const ON_YOUR_DATA: &str =
 /// A run with at most this many papers prints numbers and the path of the report for each.
 const FEW_PAPERS: usize = 5;
 
-fn as_json(paper: &PaperRun) -> Value {
+fn as_json(paper: &PaperRun, reports: &Path) -> Value {
     let claims = paper.claims.iter().map(|finding| {
         json!({
             "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
@@ -36,6 +38,10 @@ fn as_json(paper: &PaperRun) -> Value {
     });
     let mut value =
         json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() });
+    // An incomplete run is reported under `scratch`.
+    if !paper.folder.starts_with(reports) {
+        value["report"] = json!(paper.folder.display().to_string());
+    }
     if !paper.tables.is_empty() {
         value["table"] = paper.tables.iter().flat_map(SweepTable::json).collect();
     }
@@ -57,7 +63,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         });
         let value = json!({
             "schema": 1, "size": size.name(), "reports": folder.display().to_string(),
-            "cells": cells, "papers": papers.iter().map(as_json).collect::<Vec<_>>(),
+            "cells": cells, "papers": papers.iter().map(|paper| as_json(paper, folder)).collect::<Vec<_>>(),
         });
         return Ok(serde_json::to_string_pretty(&value)?);
     }

@@ -90,7 +90,7 @@ impl<'a> Merger<'a> {
 }
 
 /// Fails if a shard that has not ended has uncached cells. Cells that failed or lack data in a finished
-/// shard are reported by the run.
+/// shard are reported by the run. Warns if the inputs of finished cells have changed since.
 fn check_complete(project: &Project, engine: &Engine, submitted: &SubmittedPlan) -> Result<()> {
     let mut selection = select(project, &submitted.request)?;
     let cells = selection.take_cells();
@@ -115,6 +115,15 @@ fn check_complete(project: &Project, engine: &Engine, submitted: &SubmittedPlan)
     if cells > 0 {
         let shards = shards.join(", ");
         bail!("{cells} cells are missing from shards {shards}; submit again to run only these");
+    }
+    // This is no error, because a node may have other variables than this machine.
+    let checks_hits = !submitted.request.allow_mixed;
+    let mut outdated = plan.look_up_saved_runs(checks_hits);
+    outdated.retain(|index, _| !missing.contains(&id_prefix(&plan.jobs()[*index].cell)));
+    for reason in outdated.values().collect::<BTreeSet<_>>() {
+        project.observer().warning(&format!(
+            "the report shows earlier runs, and may be outdated: {reason}; submit again to renew them"
+        ));
     }
     Ok(())
 }

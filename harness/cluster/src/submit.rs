@@ -8,7 +8,7 @@ use std::{env, io};
 
 use anyhow::{Context as _, Result};
 use harness_engine::{Job, Plan};
-use harness_project::selection::{planned, recheck_workers, select};
+use harness_project::selection::{planned, recheck_workers, select, work};
 use harness_project::{Project, RunRequest, own_data, usage_error, variant};
 
 use super::jobs::JobSettings;
@@ -95,6 +95,12 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     let mut selection = select(project, &run)?;
     if !request.dry_run {
         recheck_workers(project, &mut engine, &selection, &run)?;
+    } else if !run.allow_mixed && !run.trust_cache {
+        // The printed script must not reuse outdated results either.
+        let cells = selection.papers.iter().map(|paper| paper.cells.clone());
+        for warning in engine.set_outdated_aside(work(&selection, cells.collect()))? {
+            project.observer().warning(&warning);
+        }
     }
     let cells = selection.take_cells();
     let plan = planned(project, &engine, &selection, cells, &run)?;

@@ -9,7 +9,7 @@ use std::iter::{once, repeat_n};
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
 use harness_core::grid;
-use harness_core::manifest::Manifest;
+use harness_core::manifest::{Control, Manifest};
 use harness_core::run::{Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
@@ -29,24 +29,35 @@ pub const VALUES_FILE: &str = "values.parquet";
 /// The maximum number of rows in a batch, unless a single cell has more.
 const MAX_BATCH_ROWS: usize = 1 << 16;
 
-/// The sorted grid points of each experiment that a claim reads.
-pub struct Grids<'a>(BTreeMap<&'a str, Vec<Axes>>);
+/// The sorted grid points of each experiment, and the controls of the claims that read it.
+pub struct Grids<'a>(BTreeMap<&'a str, (Vec<Axes>, Vec<&'a Control>)>);
 
 impl<'a> Grids<'a> {
     /// Lists the grids of a paper at one size.
     pub fn new(manifest: &'a Manifest, size: Size) -> Self {
-        // Only claims have controls. Elsewhere, a cell outside the grid is from a run with earlier defaults.
-        let tests = || manifest.claims.iter().flat_map(|claim| &claim.tests);
-        let experiments = manifest.experiments.iter();
-        let experiments = experiments.filter(|spec| tests().any(|it| it.experiment == spec.name));
-        let grids = experiments.map(|spec| (spec.name.as_str(), grid::points(spec, size)));
+        let grids = manifest.experiments.iter().map(|spec| {
+            let claims = manifest.claims.iter();
+            let readers =
+                claims.filter(|claim| claim.tests.iter().any(|it| it.experiment == spec.name));
+            let controls = readers.flat_map(|claim| &claim.controls).collect();
+            (spec.name.as_str(), (grid::points(spec, size), controls))
+        });
         Self(grids.collect())
     }
 
-    /// Returns whether a cell lies outside its experiment's grid, and so ran only for a control.
+    /// Returns whether a cell ran only for a control. Other cells outside the grid come from an earlier manifest.
     pub fn is_control(&self, cell: &Cell) -> bool {
-        let points = self.0.get(cell.experiment.as_str());
-        points.is_some_and(|points| points.binary_search(&cell.axes).is_err())
+        let Cell {
+            experiment, axes, ..
+        } = cell;
+        self.0
+            .get(experiment.as_str())
+            .is_some_and(|(points, controls)| {
+                points.binary_search(axes).is_err()
+                    && controls
+                        .iter()
+                        .any(|control| control.apply(experiment, axes) == *axes)
+            })
     }
 }
 

@@ -97,6 +97,25 @@ impl<P> Engine<P> {
         &mut self,
         work: impl IntoIterator<Item = Work<'a>>,
     ) -> Result<Vec<String>, EngineError> {
+        let repeats_sample = true;
+        self.recheck(work, repeats_sample)
+    }
+
+    /// Like [`Self::recheck_workers`], but compares only the files and variables that cells have read, and runs nothing.
+    #[doc(hidden)]
+    pub fn set_outdated_aside<'a>(
+        &mut self,
+        work: impl IntoIterator<Item = Work<'a>>,
+    ) -> Result<Vec<String>, EngineError> {
+        let repeats_sample = false;
+        self.recheck(work, repeats_sample)
+    }
+
+    fn recheck<'a>(
+        &mut self,
+        work: impl IntoIterator<Item = Work<'a>>,
+        repeats_sample: bool,
+    ) -> Result<Vec<String>, EngineError> {
         let external = work
             .into_iter()
             .filter(|work| work.manifest.worker.is_some());
@@ -104,7 +123,7 @@ impl<P> Engine<P> {
         let _files = plan.files.enter();
         let mut warnings = Vec::new();
         for program in &self.programs {
-            warnings.extend(program.recheck(&plan, &self.store, &self.datasets)?);
+            warnings.extend(program.recheck(&plan, &self.store, &self.datasets, repeats_sample)?);
         }
         self.add_worker_facts();
         Ok(warnings)

@@ -44,6 +44,11 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
         Outlook::New
     }
 
+    /// Returns the names and fingerprints of the files and variables that a cell's valid run has read.
+    fn tracked(&self, _task: &Task<'_>) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
     /// Removes the saved runs of earlier code from the folder `store`.
     fn remove_outdated(&self, _store: &Path) -> std::io::Result<()> {
         Ok(())

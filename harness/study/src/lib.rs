@@ -115,6 +115,10 @@ impl Source for Script {
         Self::outlook(self, task)
     }
 
+    fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
+        Self::tracked(self, task)
+    }
+
     fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
         Self::remove_outdated(self, store)
     }

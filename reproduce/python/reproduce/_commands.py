@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import tempfile
+import warnings
 from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import Any
@@ -143,7 +144,10 @@ def export(
     """Writes cached results into a new or empty folder, and returns the files.
 
     `source` is `PAPER`, `PAPER/EXPERIMENT` or the name of a run. `format` is `parquet`, `csv`, `json`, `latex`,
-    `junit` or `ro-crate`.
+    `junit` or `ro-crate`. Warns if the results are outdated or incomplete.
     """
     reply = call("export", options(format=format, size=size, root=root), [source, folder])
+    for line in reply.messages.splitlines():
+        if "may be outdated" in line or "no longer cached" in line or line.startswith("not cached"):
+            warnings.warn(line, stacklevel=2)
     return [Path(os.fspath(folder), name) for name in reply.document["files"]]

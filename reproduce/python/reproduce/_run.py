@@ -56,7 +56,10 @@ class Run:
 
     def export(self, folder: StrPath, format: str = "parquet") -> list[Path]:
         """Writes the results into a new or empty folder; see `reproduce.export`."""
-        return export(self.name, folder, format=format, size=self.size, root=self.root)
+        # A bare name may also be a paper's slug.
+        is_variant = self.report.parent.name == f"variant-{self.name}"
+        source = f"{self.name}/{self.paper}" if is_variant else self.name
+        return export(source, folder, format=format, size=self.size, root=self.root)
 
     def _verdicts(self) -> str:
         counts = Counter(self.claims["verdict"]).most_common()
@@ -120,9 +123,9 @@ def run(
         warnings.warn(reply.messages or "the run was incomplete; see its report", stacklevel=2)
     (judged,) = document["papers"]
     paper = judged["paper"]
-    report = Path(document["reports"], paper).absolute()
+    report = Path(judged.get("report") or Path(document["reports"], paper)).absolute()
     with tempfile.TemporaryDirectory() as folder:
-        files = export(name or paper, folder, size=size, root=root)
+        files = export(f"{name}/{paper}" if name else paper, folder, size=size, root=root)
         tables = {file.stem: pl.read_parquet(file.read_bytes()) for file in files}
     cells, curves, scalars = tidy(tables["cells"], tables["values"])
     ids = [claim["id"] for claim in judged["claims"]]

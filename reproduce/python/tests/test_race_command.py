@@ -66,6 +66,17 @@ def test_python_and_rust_give_the_same_bits(name: str, rust: str) -> None:
     assert 0 < min(curves[rust]) < 0.5
 
 
+def test_an_export_warns_once_an_imported_module_is_edited():
+    def export(folder):
+        return subprocess.run([PROGRAM, "export", "mine", folder], capture_output=True, text=True, check=True).stderr
+
+    write("shrinking.py", "FACTOR = 0.5\n", header="")
+    race(write("mine.py", "import shrinking\ndef method(problem):\n    return shrinking.FACTOR * problem.start\n"))
+    assert "earlier" not in export("before")
+    write("shrinking.py", "FACTOR = 0.25\n", header="")
+    assert "`shrinking.py` changed" in export("after")
+
+
 def test_a_baseline_under_another_name_ties_exactly() -> None:
     source = """
         TUNE = {"rate": ("log", 5e-3, 2)}

@@ -88,6 +88,22 @@ def test_own_data_can_have_a_comma_in_its_path() -> None:
     assert own.curves["value"].to_list() != shipped.curves["value"].to_list()
 
 
+def test_an_export_warns_once_its_table_is_edited():
+    rows = ["x,y,label", *(f"{index % 2 + 0.1 * (index % 5)},{index % 7},{index % 2}" for index in range(64))]
+    Path("mine.csv").write_text("\n".join(rows))
+    run = reproduce.run("sparsified-sgd/stationary", size="smoke", data={"breast-cancer": "mine.csv"}, jobs=1)
+    Path("mine.csv").write_text("\n".join(rows[:-1]))
+    with pytest.warns(UserWarning, match=r"`mine.csv` changed; .*breast-cancer=mine.csv"):
+        assert run.export("tables")
+
+
+def test_a_run_named_like_its_paper_has_its_own_frames(project):
+    own = reproduce.run("halving", root=project, jobs=1)
+    named = reproduce.run("halving", root=project, name="halving", replicates=1, jobs=1)
+    named.export("tables")
+    assert pl.read_parquet("tables/cells.parquet").height == named.cells.height < own.cells.height
+
+
 def test_progress_is_shown_only_if_asked_for(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
     reproduce.run("halving", root=project, seed=1, jobs=1, progress=False)
     assert capsys.readouterr().err == ""

@@ -42,19 +42,23 @@ pub fn execute(
 /// Reads the cached results of some cells. If only some are cached, the observer is warned that
 /// `command` runs the rest. If none is, that is an error.
 pub fn stored(project: &Project, work: &Work<'_>, command: &str) -> Result<RunTable> {
-    let engine = project.engine(project.store(), project.datasets())?;
-    stored_in(project, &engine, work, command)
+    let mut engine = project.engine(project.store(), project.datasets())?;
+    stored_in(project, &mut engine, work, command)
 }
 
 /// Like [`stored`], for an engine with other datasets.
 pub(crate) fn stored_in(
     project: &Project,
-    engine: &Engine,
+    engine: &mut Engine,
     work: &Work<'_>,
     command: &str,
 ) -> Result<RunTable> {
     let _files = project.enter_file_scope();
     let cached = Cached::look_up(project, engine, work)?;
+    if cached.only_lacks_saved_runs() {
+        engine.set_outdated_aside([work.clone()])?;
+        return read(project, engine, &engine.plan([work.clone()])?);
+    }
     for (origin, count) in &cached.other_processors {
         project.warn(&format!(
             "{count} results with native arithmetic come from {origin}"

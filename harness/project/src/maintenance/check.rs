@@ -7,7 +7,7 @@ use harness_report::{Context, Report, Results};
 use crate::maintenance::requirements;
 use crate::maintenance::smoke::listed;
 use crate::maintenance::stability::{self, TableState};
-use crate::maintenance::{confirm, drift};
+use crate::maintenance::{confirm, drift, measured};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
@@ -58,6 +58,7 @@ enum Staleness {
 
 fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
     let papers = project.parsed(slugs)?;
+    project.warn_of_ignored_manifest(slugs);
     let mut problems = dataset_problems(project);
     let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
     let has_requirements = requirements::apply_to(project);
@@ -100,6 +101,10 @@ fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked
                 TableState::Missing
                     if size == Size::Quick
                         && loaded.model.race().is_none()
+                        && !loaded
+                            .model
+                            .study()
+                            .is_some_and(manifest::Study::is_imported)
                         && !loaded.model.is_draft() =>
                 {
                     without_stability.push(slug);
@@ -225,13 +230,21 @@ fn stale_report(
     {
         return Ok(Some(format!("reports/paper/{slug} is stale: {reason}")));
     }
-    let changed = drift::of_quick_sample(project, loaded)?;
-    Ok((!changed.is_empty()).then(|| {
-        format!(
-            "reports/quick/{slug} is stale: the results of `{}` have changed; `{program} run {slug}` regenerates it",
-            listed(&changed)
-        )
+    Ok(quick_reason(project, loaded)?.map(|reason| {
+        format!("reports/quick/{slug} is stale: {reason}; `{program} run {slug}` regenerates it")
     }))
+}
+
+/// Returns why a quick report is stale.
+pub(super) fn quick_reason(project: &Project, loaded: &ParsedPaper) -> Result<Option<String>> {
+    let changed = drift::of_quick_sample(project, loaded)?;
+    if changed.is_empty() {
+        return measured::change(project, loaded, Size::Quick);
+    }
+    Ok(Some(format!(
+        "the results of `{}` have changed",
+        listed(&changed)
+    )))
 }
 
 /// Returns why a full-size report is stale, with the remedy.
@@ -267,11 +280,6 @@ fn stale_reason(
             listed(&drift.unknown)
         )));
     }
-    let unmeasured = drift::unmeasured(project, loaded)?;
-    Ok((!unmeasured.is_empty()).then(|| {
-        format!(
-            "a test, figure or table of `{}` has changed; {fix} measures it",
-            listed(&unmeasured)
-        )
-    }))
+    let change = measured::change(project, loaded, Size::Paper)?;
+    Ok(change.map(|change| format!("{change}; {fix} measures it")))
 }

@@ -1,17 +1,17 @@
 //! Runs the claims that decide a paper's statements again, at full size and under its `confirmation-seed`.
 
 use anyhow::{Result, bail};
+use harness_core::Size;
 use harness_core::claims::{self, Measurement};
 use harness_core::manifest::{Manifest, Model};
-use harness_core::{Outcome, Size};
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
 
 use super::stability::digest::{cells, digest, without_controls};
 use super::stability::operation::render_again;
-use super::stability::{FragileClaim, STORE, StabilityRequest};
+use super::stability::{FragileClaim, STORE, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::execution::{execute, threads};
+use crate::execution::{execute, missing_data, threads};
 use crate::project::confirmation::{FOLDER, frozen_digest, table_path};
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
@@ -82,18 +82,14 @@ fn confirm(
         project.warn(&warning);
     }
     let plan = engine.plan([work])?;
+    missing_data::warn(project, &engine, &plan);
     let (to_run, all) = (plan.misses().count(), plan.jobs().len());
     let notes = [format!("{slug}: {to_run} of {all} cells to run")];
     let jobs = threads(jobs);
     let mut executed = execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?;
     let runs = executed.execution.tables.remove(slug).unwrap_or_default();
-    for run in runs.runs() {
-        let problem = match &run.outcome {
-            Outcome::Failed { message } => format!("failed: {message}"),
-            Outcome::Skipped { reason } => format!("was skipped: {reason}"),
-            _ => continue,
-        };
-        bail!("{slug} is not confirmed, because {} {problem}", run.cell);
+    if let Some(problem) = runs.runs().iter().find_map(missing_result) {
+        bail!("{slug} is not confirmed, because {problem}");
     }
     let measured = claims::measure(&manifest, loaded.paper.checks, SIZE, &runs);
     let [first, second] =

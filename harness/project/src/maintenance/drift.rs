@@ -1,4 +1,4 @@
-//! Decides whether the current code, data and manifest still give the results of a committed report.
+//! Recomputes cheap cells, to decide whether the current code and data still give the results of a committed report.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,13 +7,12 @@ use std::sync::PoisonError;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_report::{Provenance, Report, write_atomically};
 
+use crate::maintenance::measured;
 use crate::maintenance::smoke::cells::one_per_named_value;
 use crate::maintenance::smoke::{Drift, SMOKE_FILE, SmokeDigests, has_result, run_uncached};
 use crate::maintenance::update::earlier;
-use crate::maintenance::update::reuse::ReusePlan;
 use crate::project::processor::processor;
 use crate::project::provenance::is_modified;
 use crate::project::{ParsedPaper, Project};
@@ -41,42 +40,13 @@ pub(crate) fn of_full_size(
         drift.unknown.retain(|name| committed.has_results_of(name));
     }
     // An expensive experiment has no smoke cells of its own, and neither has a worker.
-    if let Some(earlier) = earlier::if_edited(&folder, loaded) {
-        for spec in &loaded.model.experiments {
-            if spec.waits_for(Size::Paper).is_none() && runs_differently(spec, &earlier) {
-                drift.unknown.remove(&spec.name);
-                drift.changed.insert(spec.name.clone());
-            }
+    if let Some(earlier) = measured::earlier_manifest(project, loaded, Size::Paper) {
+        for name in measured::with_other_runs((&loaded.model, Size::Paper), &earlier) {
+            drift.unknown.remove(&name);
+            drift.changed.insert(name);
         }
     }
     Ok(drift)
-}
-
-/// Returns whether an experiment's cells have other code, checkpoints or seeds than under an earlier manifest.
-fn runs_differently(spec: &ExperimentSpec, earlier: &Manifest) -> bool {
-    earlier.experiment(&spec.name).is_some_and(|old| {
-        let mut streams = old.streams.iter();
-        let has_other_seeds =
-            streams.any(|(name, scope)| spec.streams.get(name).is_some_and(|new| new != scope));
-        has_other_seeds || old.runs != spec.runs || old.record != spec.record
-    })
-}
-
-/// Returns the experiments with a test, figure or table that the full-size report did not measure as it is now defined.
-pub(crate) fn unmeasured(project: &Project, loaded: &ParsedPaper) -> Result<BTreeSet<String>> {
-    let folder = committed_folder(project, Size::Paper, loaded.paper.slug);
-    let Some(earlier) = earlier::if_edited(&folder, loaded) else {
-        return Ok(BTreeSet::new());
-    };
-    let report = Report::read(&folder)?;
-    let missing =
-        |manifest| ReusePlan::new(manifest, (&earlier, &report), &BTreeSet::new()).unmeasured;
-    // A part without numbers, such as a figure of skipped cells, was missing before the edit too.
-    let (now, before) = (missing(&loaded.model), missing(&earlier));
-    Ok(now
-        .difference(&before)
-        .map(|cell| cell.experiment.to_string())
-        .collect())
 }
 
 /// Recomputes one quick cell for each method of each experiment. Returns the experiments that differ from the report.

@@ -5,6 +5,7 @@ pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod confirm;
 pub(crate) mod drift;
+mod measured;
 pub(crate) mod on_request;
 pub(crate) mod overview;
 pub(crate) mod pages;

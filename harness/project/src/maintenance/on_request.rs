@@ -6,6 +6,7 @@ use harness_core::claims::Measurement;
 use harness_report::{Files, Provenance, Report, write_atomically};
 
 use super::stability;
+use super::update::earlier;
 use crate::project::{ParsedPaper, Project, on_request};
 use crate::reports::committed::committed_folder;
 
@@ -52,7 +53,12 @@ pub(crate) fn take_out(project: &Project, loaded: &ParsedPaper, size: Size) -> R
         seconds.retain(|name, _| !whole.is_on_request(name));
         provenance.write(&folder)?;
     }
+    // The copy of the manifest names the report's data, which is about to change.
+    let measured_with = earlier::recorded(&folder);
     report.write_with(&folder, &Files::new())?;
+    if let Some(text) = measured_with {
+        earlier::record_manifest(&folder, &text)?;
+    }
     project.forget(slug);
     Ok(())
 }

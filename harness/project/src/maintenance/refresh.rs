@@ -6,7 +6,7 @@ use harness_report::PROVENANCE_FILE;
 
 use crate::maintenance::smoke::{SMOKE_FILE, SmokeDigests};
 use crate::maintenance::update::UpdateRequest;
-use crate::maintenance::{drift, recorded, stability};
+use crate::maintenance::{check, drift, measured, recorded, stability};
 use crate::project::layout::COMMITTED;
 use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};
@@ -23,7 +23,7 @@ impl Project {
         for loaded in self.parsed(slugs)? {
             let slug = loaded.paper.slug;
             if !has_current_cells(self, &loaded, Size::Quick)
-                || !drift::of_quick_sample(self, &loaded)?.is_empty()
+                || check::quick_reason(self, &loaded)?.is_some()
             {
                 self.run(&RunRequest::new(slug, Size::Quick))?;
             }
@@ -47,14 +47,18 @@ fn refresh_full_report(project: &Project, loaded: &ParsedPaper) -> Result<()> {
     let fresh = SmokeDigests::compute(project, loaded, None)?;
     let current_drift = || drift::of_full_size(project, loaded, &fresh);
     let mut drift = current_drift()?;
-    if !drift.changed.is_empty()
+    // No smoke cell tells which of a worker's experiments an edit affects.
+    let is_edited_worker = loaded.model.worker.is_some() && !drift::is_stamped(project, slug)?;
+    if is_edited_worker
+        || !drift.changed.is_empty()
         || !has_current_cells(project, loaded, Size::Paper)
-        || !drift::unmeasured(project, loaded)?.is_empty()
+        || measured::manifest_change(project, loaded, Size::Paper)?.is_some()
     {
         project.notice(&format!("{slug}: updating the reports"));
         project.run(&RunRequest::new(slug, Size::Quick))?;
         let in_git = |name| committed_text(&project.root, &format!("reports/paper/{slug}/{name}"));
-        if loaded.model.race().is_some() || in_git(PROVENANCE_FILE).is_none() {
+        let has_parts = loaded.model.race().is_none() && loaded.model.study().is_none();
+        if is_edited_worker || !has_parts || in_git(PROVENANCE_FILE).is_none() {
             project.run(&RunRequest::new(slug, Size::Paper))?;
         } else {
             // An update starts from `HEAD`, so it must repeat the reruns of an uncommitted one. They are cached.
@@ -66,6 +70,10 @@ fn refresh_full_report(project: &Project, loaded: &ParsedPaper) -> Result<()> {
             update.rerun.extend(drift.changed);
             project.update(&update)?;
         }
+        drift = current_drift()?;
+    }
+    if measured::change(project, loaded, Size::Paper)?.is_some() {
+        project.run(&RunRequest::new(slug, Size::Paper))?;
         drift = current_drift()?;
     }
     for name in std::mem::take(&mut drift.unknown) {

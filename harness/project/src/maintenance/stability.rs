@@ -9,19 +9,24 @@ use std::sync::PoisonError;
 use anyhow::{Result, bail};
 use harness_core::claims::{self, Kind, Verdict};
 use harness_core::manifest::Manifest;
-use harness_core::{RunTable, Size};
+use harness_core::{Outcome, Run, RunTable, Size};
 use harness_engine::Work;
 use harness_report::{
-    SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds, write_atomically,
+    Report, SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds,
+    write_atomically,
 };
 
 use self::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::error::usage_error;
-use crate::execution::{execute, threads};
+use crate::execution::{execute, missing_data, threads};
+use crate::maintenance::smoke::has_result;
+use crate::project::layout::COMMITTED;
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{judged_seeds, measurements, stability_table, write_or_check};
+use crate::reports::committed::{
+    committed_folder, judged_seeds, measurements, stability_table, write_or_check,
+};
 
 /// The store of the cells under other root seeds, which nothing else uses.
 pub(super) const STORE: &str = "scratch/stability/store";
@@ -111,12 +116,16 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
             project.warn(&warning);
         }
         let plan = engine.plan(work)?;
+        if seed == 0 {
+            missing_data::warn(project, &engine, &plan);
+        }
         let (to_run, all) = (plan.misses().count(), plan.jobs().len());
         let notes = [format!("seed {seed}: {to_run} of {all} cells to run")];
         let execution =
             execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?.execution;
         for ((loaded, stripped), measured) in papers.iter().zip(&stripped).zip(&mut measured) {
             let table = execution.tables.get(loaded.paper.slug).unwrap_or(&empty);
+            require_complete(project, (loaded.paper.slug, size), table)?;
             let rows = claims::measure(stripped, loaded.paper.checks, size, table);
             measured.seeds.push(rows);
         }
@@ -145,6 +154,34 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         }
     }
     Ok(fragile)
+}
+
+/// Fails if a table exists, and a cell with a reported result has failed or was skipped under another seed.
+fn require_complete(project: &Project, (slug, size): (&str, Size), table: &RunTable) -> Result<()> {
+    if table.runs().iter().all(|run| has_result(&run.outcome))
+        || !COMMITTED.contains(&size)
+        || !stability_table(project, size, slug).exists()
+    {
+        return Ok(());
+    }
+    let rows = Report::read(&committed_folder(project, size, slug))?.cells;
+    let reported = rows.iter().filter(|row| has_result(&row.outcome));
+    let mut runs = reported.filter_map(|row| table.get(&row.cell(slug)));
+    if let Some(problem) = runs.find_map(missing_result) {
+        bail!(
+            "reports/stability/{size}/{slug}.csv is unchanged, because {problem}; fix that, or delete the file to record it"
+        );
+    }
+    Ok(())
+}
+
+/// Says why a run has no result, if it has none.
+pub(super) fn missing_result(run: &Run) -> Option<String> {
+    match &run.outcome {
+        Outcome::Failed { message } => Some(format!("{} failed: {message}", run.cell)),
+        Outcome::Skipped { reason } => Some(format!("{} was skipped: {reason}", run.cell)),
+        _ => None,
+    }
 }
 
 /// Writes each size's page or, with `check`, only compares it. Returns the files that differ.

@@ -164,6 +164,11 @@ fn is_malformed(text: &str) -> bool {
     // These keys remain if their table's header is misspelt or missing.
     let mut tables = file
         .values()
+        .flat_map(|value| {
+            value
+                .as_array()
+                .map_or(std::slice::from_ref(value), Vec::as_slice)
+        })
         .filter_map(toml::Value::as_table)
         .chain([&file]);
     let has_source =
@@ -172,7 +177,7 @@ fn is_malformed(text: &str) -> bool {
         .get("paper")
         .is_some_and(|paper| paper.get("title").is_some());
     let has_experiments = file.contains_key("experiment") || file.contains_key("include");
-    file.is_empty() || has_source || has_title && !has_experiments
+    file.keys().all(|key| key == "schema") || has_source || has_title && !has_experiments
 }
 
 /// Rules out most manifests without parsing: in prose, the word follows another word.

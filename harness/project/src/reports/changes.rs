@@ -10,8 +10,10 @@ use harness_core::{Outcome, Size};
 use harness_formats::outcomes::{self, CellRow};
 use harness_report::write_atomically;
 
+use crate::maintenance::update::earlier;
 use crate::project::Project;
 use crate::project::provenance::{committed_text, is_modified};
+use crate::reports::inputs::Inputs;
 use crate::reports::verdicts::{Verdicts, parse_verdicts};
 
 /// The files that `compare` reads.
@@ -48,6 +50,8 @@ impl Changes {
 pub(crate) struct Baseline {
     /// The texts of [`FILES`]; empty if there is no report.
     texts: [String; 3],
+    /// The inputs of the previous run, if they are known.
+    inputs: Option<Inputs>,
     /// Whether it comes from Git or the release, and not from the files of an earlier run.
     pub(crate) is_committed: bool,
 }
@@ -67,11 +71,13 @@ impl Baseline {
                     .map(Option::unwrap_or_default);
                 Self {
                     texts: [verdicts, measurements, cells],
+                    inputs: None,
                     is_committed: true,
                 }
             }
             None => Self {
                 texts: read_texts(&project.reports(size).join(slug)),
+                inputs: Inputs::cached(project, &project.reports(size).join(slug)),
                 is_committed: project.is_release(),
             },
         }
@@ -138,6 +144,11 @@ impl Baseline {
                 // An older copy would show changes that this run did not make. Usually there is none.
                 drop(fs::remove_file(path));
             }
+        }
+        let copy = folder.join(slug);
+        match &self.inputs {
+            Some(inputs) if is_different => inputs.write(&copy, &copy)?,
+            _ => drop(fs::remove_file(copy.join(earlier::FILE))),
         }
         Ok(folder.display().to_string())
     }

@@ -1,11 +1,12 @@
 //! Warns before a command shows stored results that a new run may not give.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use anyhow::Result;
-use harness_core::{Cell, RunTable, Size};
+use harness_core::{Cell, Size};
 use harness_engine::{Engine, Reason, Work};
-use harness_report::{CellRow, Report};
+use harness_report::{CellRow, Provenance, Report, is_same_file};
 
 use crate::execution::cached::Cached;
 use crate::execution::read;
@@ -14,48 +15,83 @@ use crate::own_data;
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::{committed_folder, reported_work};
+use crate::reports::inputs::Inputs;
+use crate::reports::latest;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
+use crate::study::script::tracked_inputs;
 use crate::variant::{self, named};
 
 impl Project {
-    /// Warns if a named run, or the report of a study or a worker, is outdated. Without a name, checks all such reports.
+    /// Warns if the page of [`Self::site_page`] shows an outdated variant, or an outdated report of a study or a worker.
     #[doc(hidden)]
-    pub fn warn_if_earlier(&self, name: Option<&str>) {
+    pub fn warn_if_earlier(&self, target: Option<&str>) {
         let _files = self.enter_file_scope();
-        for paper in self.papers() {
-            if name.is_none_or(|name| name == paper.slug) {
-                for size in COMMITTED {
-                    warn_of_report(self, paper.slug, size);
+        let opened = latest::page(self, target).map(|(folder, _)| folder);
+        for slug in self.papers().iter().map(|paper| paper.slug) {
+            for size in COMMITTED {
+                let is_shown = match &opened {
+                    Some(folder) => is_same_file(folder, &committed_folder(self, size, slug)),
+                    None => target.is_none_or(|target| target.split('/').next() == Some(slug)),
+                };
+                if is_shown {
+                    warn_of_report(self, slug, size);
                 }
             }
         }
-        if let Some(name) = name
-            && let Ok(Some(record)) = named::find(self, name, Size::Quick)
+        let record = match (&opened, target) {
+            (Some(folder), _) => named::of_report(self, folder),
+            (None, Some(name)) => named::find(self, name, Size::Quick).ok().flatten(),
+            (None, None) => None,
+        };
+        if let Some(record) = record
             && let Ok(selection) = select(self, &record.request)
         {
-            let (request, seed) = (&record.request, selection.root_seed);
-            for mut selected in selection.papers {
-                if let Ok(table) = named::results(self, Some(&record), request, &mut selected, seed)
+            for selected in &selection.papers {
+                let (request, slug) = (&record.request, selected.paper.slug);
+                let folder = opened
+                    .clone()
+                    .unwrap_or_else(|| named::reports(self, request).join(slug));
+                if folder.ends_with(slug)
+                    && let Ok(report) = Report::read(&folder)
                 {
-                    warn_of_named_run(self, request, (&selected, seed), &table);
+                    warn_of_variant(
+                        self,
+                        request,
+                        (selected, selection.root_seed),
+                        (&folder, report.cells),
+                    );
                 }
             }
         }
     }
 }
 
+/// Returns the evidence that the report of a study or a worker is outdated; `None` for a compiled paper.
+pub(crate) fn why_outdated(project: &Project, slug: &str, size: Size) -> Option<String> {
+    project.papers.program(slug)?;
+    let folder = committed_folder(project, size, slug);
+    // A stamp is later evidence than the cached runs.
+    let stamp = Provenance::read(&folder).ok().and_then(|it| it.verified);
+    if stamp.is_some_and(|stamp| stamp.source_digest == project.source_digest(slug)) {
+        return None;
+    }
+    let report = Report::read(&folder).ok()?;
+    let loaded = project.parsed_one(slug).ok()?;
+    let work = reported_work(project, &loaded, size).ok()?;
+    let engine = project.engine(project.store(), project.datasets()).ok()?;
+    why_earlier(
+        project,
+        &engine,
+        &work,
+        (Inputs::cached(project, &folder), report.cells),
+    )
+    .ok()?
+}
+
 /// Warns if the committed report of a study or a worker is outdated. `check` covers those of compiled papers.
 pub(super) fn warn_of_report(project: &Project, slug: &str, size: Size) {
-    let cause = || {
-        project.papers.program(slug)?;
-        let report = Report::read(&committed_folder(project, size, slug)).ok()?;
-        let loaded = project.parsed_one(slug).ok()?;
-        let work = reported_work(project, &loaded, size).ok()?;
-        let engine = project.engine(project.store(), project.datasets()).ok()?;
-        why_earlier(project, &engine, &work, report.cells).ok()?
-    };
-    if let Some(cause) = cause() {
+    if let Some(cause) = why_outdated(project, slug, size) {
         let (call, size) = (project.call(), size.word());
         project.warn(&format!(
             "the {size} report of {slug} shows an earlier run, and may be outdated: {cause}; `{call} run {slug} --size {size}` renews it"
@@ -63,12 +99,13 @@ pub(super) fn warn_of_report(project: &Project, slug: &str, size: Size) {
     }
 }
 
-/// Warns if the results of a named run are outdated. They stay readable even if its cells can no longer be planned.
-pub(super) fn warn_of_named_run(
+/// Warns if the variant with this folder and these rows is outdated. It stays readable even if its cells can no longer
+/// be planned.
+pub(super) fn warn_of_variant(
     project: &Project,
     request: &RunRequest,
     (selected, root_seed): (&Selected, u64),
-    table: &RunTable,
+    (folder, rows): (&Path, Vec<CellRow>),
 ) {
     let cause = || {
         let store = project.store();
@@ -79,15 +116,27 @@ pub(super) fn warn_of_named_run(
             cells: selected.cells.clone(),
             root_seed,
         };
-        let rows = table.runs().iter().map(CellRow::of).collect();
-        why_earlier(project, &project.engine(&store, datasets)?, &work, rows)
+        why_earlier(
+            project,
+            &project.engine(&store, datasets)?,
+            &work,
+            (Inputs::of_variant(folder), rows),
+        )
     };
-    if let Some(name) = &request.name
-        && let Ok(Some(cause)) = cause()
-    {
+    if let Ok(Some(cause)) = cause() {
+        let slug = selected.paper.slug;
+        let name = request
+            .name
+            .as_ref()
+            .map_or_else(|| "this".to_owned(), |name| format!("`{name}`"));
+        // A recorded request names the cache's copies of the user's files.
+        let typed = Provenance::read(&named::tables_folder(project, request).join(slug));
+        let command = typed.map_or_else(
+            |_| variant::command(project, slug, request),
+            |it| it.command,
+        );
         project.warn(&format!(
-            "`{name}` is an earlier run, and may be outdated: {cause}; `{}` renews it",
-            variant::command(project, selected.paper.slug, request)
+            "{name} is an earlier run, and may be outdated: {cause}; `{command}` renews it"
         ));
     }
 }
@@ -97,8 +146,13 @@ fn why_earlier(
     project: &Project,
     engine: &Engine,
     work: &Work<'_>,
-    rows: Vec<CellRow>,
+    (inputs, rows): (Option<Inputs>, Vec<CellRow>),
 ) -> Result<Option<String>> {
+    if let Some(inputs) = &inputs
+        && let Some(cause) = inputs.changed_files(&tracked_inputs(project, work))
+    {
+        return Ok(Some(cause));
+    }
     let rows = rows.into_iter().map(|row| (row.cell(work.paper.slug), row));
     let rows: BTreeMap<Cell, CellRow> = rows.collect();
     let mut work = work.clone();
@@ -106,6 +160,11 @@ fn why_earlier(
     work.cells
         .retain(|cell| rows.get(cell).is_none_or(|row| has_result(&row.outcome)));
     let cached = Cached::look_up(project, engine, &work)?;
+    // After an edit is undone, the runs of this report are valid again, although the cache holds those of the edit.
+    let has_same_definition = inputs.is_some_and(|it| it.has_definition_of(project, work.paper));
+    if has_same_definition && cached.only_lacks_saved_runs() {
+        return Ok(None);
+    }
     if let Some(cause) = cached.cause() {
         return Ok(Some(cause));
     }

@@ -11,7 +11,8 @@ use harness_core::manifest::split_files;
 use harness_core::{Cell, RunTable, Size};
 use harness_engine::Work;
 use harness_report::{
-    Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
+    CellRow, Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as,
+    write_export,
 };
 
 use crate::error::usage_error;
@@ -23,8 +24,9 @@ use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
-use crate::reports::earlier::{warn_of_named_run, warn_of_report};
+use crate::reports::earlier::{warn_of_report, warn_of_variant};
 use crate::reports::full_size::with_full_size;
+use crate::reports::latest;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
 use crate::variant::{self, VariantRecord, named};
@@ -86,6 +88,14 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     } = request;
     if let Some(record) = named::find(project, paper, *size)? {
         return export_variant(project, request, Some(&record), &record.request);
+    }
+    if !project.has_paper(paper)
+        && let Some(folder) = variant::folders(project.scratch_parent(), paper).pop()
+    {
+        return usage_error(format!(
+            "the cache has no run named `{paper}`, so it cannot be exported; its report and CSV files are in {}",
+            folder.display()
+        ));
     }
     if paper.contains('/') {
         return export_variant(
@@ -180,8 +190,8 @@ fn export_variant(
     let target = &request.paper;
     let selection = select(project, run)?;
     let (name, slug) = target.split_once('/').unwrap_or((target, ""));
-    let is_requested =
-        |selected: &&Selected| slug.is_empty() || [name, slug].contains(&selected.paper.slug);
+    let wanted = if record.is_some() { slug } else { name };
+    let is_requested = |selected: &&Selected| wanted.is_empty() || wanted == selected.paper.slug;
     let chosen: Vec<&Selected> = selection.papers.iter().filter(is_requested).collect();
     let [selected] = chosen[..] else {
         let all = selection
@@ -200,7 +210,19 @@ fn export_variant(
     }
     let mut selected = selected.clone();
     let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
-    warn_of_named_run(project, run, (&selected, selection.root_seed), &table);
+    if let Some(name) = &run.name {
+        let slug = selected.paper.slug;
+        let folder = latest::named(project, &format!("{name}/{slug}"))
+            .filter(|_| record.is_some_and(|it| it.has_out))
+            .unwrap_or_else(|| named::reports(project, run).join(slug));
+        let rows = table.runs().iter().map(CellRow::of).collect();
+        warn_of_variant(
+            project,
+            run,
+            (&selected, selection.root_seed),
+            (&folder, rows),
+        );
+    }
     let Selected {
         paper,
         manifest,

@@ -1,11 +1,14 @@
-//! Remembers in the cache where the latest run of a paper wrote its report, for `open`.
+//! Remembers in the cache where the latest run of a paper wrote its report, for `open` and `compare`.
 
 use std::fs;
 use std::path::{Path, PathBuf, absolute};
 
+use harness_core::manifest::Manifest;
 use harness_report::write_atomically;
 
 use crate::project::Project;
+use crate::reports::inputs::Inputs;
+use crate::request::RunRequest;
 
 /// Returns the file that names the latest report of `PAPER` or `PAPER/EXPERIMENT`.
 pub(crate) fn note(project: &Project, target: &str) -> PathBuf {
@@ -15,13 +18,57 @@ pub(crate) fn note(project: &Project, target: &str) -> PathBuf {
     project.store().join("last-run").join(name)
 }
 
-pub(crate) fn record(project: &Project, slug: &str, experiment: Option<&str>, folder: &Path) {
-    let folder = absolute(folder).unwrap_or_default().display().to_string();
-    let experiment = experiment.map(|name| format!("{slug}/{name}"));
-    for target in experiment.as_deref().into_iter().chain([slug]) {
+pub(crate) fn record(project: &Project, request: &RunRequest, manifest: &Manifest, folder: &Path) {
+    let (slug, folder) = (
+        &manifest.paper.slug,
+        absolute(folder).unwrap_or_default().display().to_string(),
+    );
+    for spec in &manifest.experiments {
+        // This run supersedes those of single experiments. Usually there are none.
+        drop(fs::remove_file(note(
+            project,
+            &format!("{slug}/{}", spec.name),
+        )));
+    }
+    let mut targets = vec![slug.clone()];
+    targets.extend(
+        request
+            .experiment
+            .iter()
+            .map(|name| format!("{slug}/{name}")),
+    );
+    if let Some(name) = &request.name {
+        targets.extend([format!("--name {name}"), format!("--name {name}/{slug}")]);
+    }
+    for target in &targets {
         // With a read-only cache, `open` shows the committed report.
         drop(write_atomically(&note(project, target), folder.as_bytes()));
     }
+}
+
+/// Returns the page that `open` shows for a paper, an experiment or a name, as a report's absolute folder and a file
+/// in it. A project with one paper needs no target.
+pub(crate) fn page(project: &Project, target: Option<&str>) -> Option<(PathBuf, String)> {
+    let target = match (target, project.papers()) {
+        (None, [only]) => only.slug,
+        _ => target?,
+    };
+    let by_name = || (!project.has_paper(target)).then(|| named(project, target))?;
+    if let Some(folder) = folder(project, target).or_else(by_name) {
+        return Some((folder, "README.md".to_owned()));
+    }
+    let (slug, experiment) = target.split_once('/')?;
+    let (folder, file) = (
+        folder(project, slug)?,
+        format!("experiments/{experiment}.md"),
+    );
+    folder.join(&file).is_file().then_some((folder, file))
+}
+
+/// Returns the latest report of `NAME` or `NAME/PAPER`, unless another run has since written to the same `--out`.
+pub(crate) fn named(project: &Project, target: &str) -> Option<PathBuf> {
+    let folder = folder(project, &format!("--name {target}"))?;
+    (Inputs::of_variant(&folder)?.name.as_deref() == target.split('/').next()).then_some(folder)
 }
 
 /// Returns the absolute folder of the latest report, if it still exists.

@@ -3,10 +3,11 @@
 pub(crate) mod changes;
 pub(crate) mod committed;
 pub(crate) mod compare;
-mod earlier;
+pub(crate) mod earlier;
 pub(crate) mod export;
 pub(crate) mod frame;
 pub(crate) mod full_size;
+pub(crate) mod inputs;
 pub(crate) mod latest;
 pub(crate) mod render;
 mod site;

@@ -12,6 +12,7 @@ use crate::error::usage_error;
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
+use crate::reports::inputs::Inputs;
 use crate::request::RunRequest;
 use crate::request::selection::Selection;
 use crate::variant;
@@ -80,8 +81,26 @@ impl<'a> Destination<'a> {
         for slug in &self.slugs {
             let folder = self.folder.join(slug);
             check_place(&folder).or_else(|error| usage_error(error.to_string()))?;
+            if let Some(out) = &self.request.out
+                && self.replaces_other_report(slug)
+            {
+                return usage_error(format!(
+                    "--out {}: this run would replace the committed report of {slug} with other cells; omit --out, or choose another folder",
+                    out.display()
+                ));
+            }
         }
         Ok(())
+    }
+
+    /// Returns whether the folder holds a paper's committed report, although this run is a variant or has another size.
+    fn replaces_other_report(&self, slug: &str) -> bool {
+        let folder = self.folder.join(slug);
+        let is_replaced = |size| {
+            (self.request.is_variant() || size != self.request.size)
+                && is_same_file(&folder, &self.project.reports(size).join(slug))
+        };
+        COMMITTED.into_iter().any(is_replaced) && Inputs::of_variant(&folder).is_none()
     }
 
     /// Rejects folders that are read-only or full.
@@ -95,11 +114,18 @@ impl<'a> Destination<'a> {
         }
     }
 
-    /// Warns if a different variant of the same name is about to be replaced.
+    /// Warns if a different variant of the same name is about to be replaced, or if the name is a paper's too.
     pub(super) fn warn_replaced(&self) {
         let (Some(name), None) = (&self.request.name, &self.request.out) else {
             return;
         };
+        if self.project.has_paper(name)
+            && let Some(slug) = self.slugs.first()
+        {
+            self.project.warn(&format!(
+                "`{name}` is also a paper, so `open` and `export` know this run as `{name}/{slug}`"
+            ));
+        }
         for slug in &self.slugs {
             if let Ok(Provenance { command, .. }) = Provenance::read(&self.tables_folder(slug))
                 && command != variant::command(self.project, slug, self.request)

@@ -150,6 +150,7 @@ struct RequestRunner<'a> {
 impl<'a> RequestRunner<'a> {
     /// Opens the store and selects the cells, in parallel.
     fn open(project: &'a Project, request: &'a RunRequest) -> Result<(Self, Selection)> {
+        project.warn_of_ignored_manifest(&request.papers);
         let open = || {
             let store = project.store();
             let warn = |summary: &str| project.warn(summary);

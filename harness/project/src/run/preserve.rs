@@ -7,12 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{Model, Study};
 use harness_core::{Cell, Outcome, RunTable};
-use harness_report::{PROVENANCE_FILE, Report};
+use harness_report::{PROVENANCE_FILE, Report, Results, is_same_file};
 use walkdir::WalkDir;
 
 use super::destination::Destination;
 use crate::maintenance::smoke::has_result;
 use crate::reports::committed::committed_folder;
+use crate::reports::inputs::Inputs;
+use crate::reports::verdicts::verdicts;
 use crate::text::count;
 use crate::variant::{self, PREFIX};
 
@@ -25,7 +27,9 @@ impl Destination<'_> {
         let incomplete = runs.iter().filter(|run| !has_result(&run.outcome)).count();
         // A gap in a user's table is part of its data.
         let is_table = model.study().is_some_and(Study::is_imported) && incomplete < runs.len();
-        if incomplete == 0 || is_table || self.folder != project.own_reports(size) {
+        let own = project.own_reports(size);
+        let is_own = self.folder == own || is_same_file(&self.folder, &own);
+        if incomplete == 0 || is_table || !is_own {
             return folder;
         }
         let committed = Report::read(&committed_folder(project, size, slug));
@@ -48,21 +52,14 @@ impl Destination<'_> {
         folder
     }
 
-    /// Copies the report of a named run to `NAME.1`, `NAME.2` and so on, unless these runs repeat all its results.
-    pub(super) fn keep_named(&self, slug: &str, table: &RunTable) -> Result<()> {
-        let (Some(name), None) = (&self.request.name, &self.request.out) else {
+    /// Copies the report of a named run to `NAME.1`, `NAME.2` and so on, unless these results repeat it.
+    pub(super) fn keep_named(&self, slug: &str, results: &Results<'_>) -> Result<()> {
+        let (Some(name), folder) = (&self.request.name, self.folder.join(slug)) else {
             return Ok(());
         };
-        let folder = self.folder.join(slug);
-        let Ok(earlier) = Report::read(&folder) else {
-            return Ok(());
-        };
-        let mut results = earlier.cells.iter().filter(|row| has_result(&row.outcome));
-        let is_repeated = results.all(|row| {
-            let run = table.get(&row.cell(slug));
-            run.is_some_and(|run| run.records.digest(&run.outcome) == row.digest)
-        });
-        if is_repeated {
+        let has_this_name = self.request.out.is_none()
+            || Inputs::of_variant(&folder).is_some_and(|earlier| earlier.name == self.request.name);
+        if !has_this_name || is_repeated(slug, &folder, results) {
             return Ok(());
         }
         let mut number = 1;
@@ -75,8 +72,9 @@ impl Destination<'_> {
             number += 1;
         };
         let copy = self
-            .folder
-            .with_file_name(format!("{PREFIX}{kept}"))
+            .project
+            .scratch(self.request.size)
+            .join(format!("{PREFIX}{kept}"))
             .join(slug);
         copy_folder(&folder, &copy).with_context(|| format!("cannot write {}", copy.display()))?;
         // The cache may have been emptied, in which case `compare` only knows less.
@@ -91,6 +89,33 @@ impl Destination<'_> {
         ));
         Ok(())
     }
+}
+
+/// Returns whether new results have all numbers and verdicts of the report in a folder, or only fill its gaps.
+fn is_repeated(slug: &str, folder: &Path, results: &Results<'_>) -> bool {
+    let Ok(earlier) = Report::read(folder) else {
+        return true;
+    };
+    let digests = |report: &Report| -> BTreeSet<(Cell, String)> {
+        let finished = report.cells.iter().filter(|row| has_result(&row.outcome));
+        finished
+            .map(|row| (row.cell(slug), row.digest.clone()))
+            .collect()
+    };
+    let (before, now) = (digests(&earlier), digests(&results.report));
+    if before.len() < earlier.cells.len() {
+        return before.is_subset(&now);
+    }
+    let verdicts = verdicts(folder);
+    let mut claims = results.claims.iter();
+    let measurements = |report: &Report| harness_formats::claims::write(&report.measurements);
+    before == now
+        && measurements(&earlier) == measurements(&results.report)
+        && claims.all(|claim| {
+            verdicts
+                .get(&claim.claim)
+                .is_none_or(|old| old == claim.verdict.name())
+        })
 }
 
 /// Returns whether an experiment loses a reported result, and has a failed or skipped cell that the report lacks.

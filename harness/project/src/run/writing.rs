@@ -49,7 +49,6 @@ impl Destination<'_> {
         let empty = RunTable::default();
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let folder = self.report_folder(model, table);
-        self.keep_named(slug, table)?;
         let report = || {
             let context = if self.is_committed {
                 context(self.project, model, size)?
@@ -60,6 +59,7 @@ impl Destination<'_> {
                 }
             };
             let results = Results::measure(model, paper.checks, size, table, &context);
+            self.keep_named(slug, &results)?;
             let is_own = self.is_committed && folder.starts_with(&self.folder);
             let kept =
                 || native::confirmed(self.project, (model, &results), table, (&folder, &context));

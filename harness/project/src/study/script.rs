@@ -1,10 +1,12 @@
-//! The table with one row for each run of a study's script.
+//! Describes the runs of a study's script: a table with one row for each, and the inputs that they read.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use harness_core::RunTable;
-use harness_engine::source::Task;
+use harness_engine::Work;
+use harness_engine::source::{Source, Task};
 use harness_report::ReportError;
 
 use crate::project::Project;
@@ -31,9 +33,7 @@ pub(crate) fn write_runs(
 ) -> Result<(), ReportError> {
     let (store, file) = (project.store(), folder.join(RUNS_FILE));
     let list = || {
-        let source = (**project.papers.program(selected.paper.slug)?)
-            .as_ref()
-            .source()?;
+        let source = source(project, selected.paper.slug)?;
         let experiment = selected.manifest.experiments.first()?;
         let model = project.model_of(&selected.manifest);
         let runs = table.runs().iter().map(|run| {
@@ -46,4 +46,39 @@ pub(crate) fn write_runs(
     list().map_or(Ok(()), |bytes| {
         fs::write(&file, bytes).map_err(ReportError::io("write", &file))
     })
+}
+
+/// Returns a digest of each file and variable that the valid runs of some cells have read; empty for other papers.
+pub(crate) fn tracked_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<String, String> {
+    // Enough to see a change, and too few to identify the value of a secret variable.
+    const DIGITS: usize = 5;
+    let (Some(source), Some(experiment)) = (
+        source(project, work.paper.slug),
+        work.manifest.experiments.first(),
+    ) else {
+        return BTreeMap::new();
+    };
+    let (store, model) = (project.store(), project.model_of(work.manifest));
+    let mut inputs = BTreeMap::new();
+    for cell in &work.cells {
+        let mut task = Task::new(cell, experiment, &store, work.root_seed);
+        task.study = model.study();
+        inputs.extend(source.tracked(&task));
+    }
+    let entry = |(name, fingerprint): (String, String)| {
+        // A report names no folder of this machine.
+        let name = match Path::new(&name).file_name() {
+            Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
+            _ => name,
+        };
+        (
+            name,
+            blake3::hash(fingerprint.as_bytes()).to_hex()[..DIGITS].to_owned(),
+        )
+    };
+    inputs.into_iter().map(entry).collect()
+}
+
+fn source<'a>(project: &'a Project, slug: &str) -> Option<&'a dyn Source> {
+    (**project.papers.program(slug)?).as_ref().source()
 }

@@ -8,7 +8,7 @@
 
 mod change;
 mod description;
-pub(crate) mod inputs;
+pub(crate) mod edited;
 pub(crate) mod named;
 pub(crate) mod page;
 mod record;
@@ -16,6 +16,7 @@ pub(crate) mod refusal;
 mod sweep;
 mod unknown;
 
+pub(crate) use self::record::files;
 pub(crate) use change::{ManifestChange, apply_changes, check_experiment};
 pub(crate) use description::mark_as_variant;
 pub use record::record;

@@ -6,18 +6,19 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::{Cell, RunTable, Size};
 use harness_engine::Work;
-use harness_report::{CellRow, Provenance, Report, read_runs};
+use harness_report::{CellRow, Provenance, Report, is_same_file, read_runs};
 
 use super::record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
 use crate::error::usage_error;
 use crate::execution::stored_in;
 use crate::own_data;
 use crate::project::Project;
+use crate::reports::inputs::Inputs;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
 
@@ -40,12 +41,20 @@ pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf 
 /// Returns the record of this folder's variant `NAME` or `NAME/PAPER`, preferring this size. Returns
 /// `None` for a paper's slug or an unknown name.
 pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option<VariantRecord>> {
-    let name = target.split('/').next().unwrap_or(target);
+    let (name, slug) = target.split_once('/').unwrap_or((target, ""));
     if project.has_paper(name) {
-        return Ok(None);
+        let names_a_run =
+            project.has_paper(slug) && project.parsed_one(name)?.whole.experiment(slug).is_none();
+        if !names_a_run {
+            return Ok(None);
+        }
     }
     let mut named = recorded(&project.store())?;
     named.retain(|record| record.request.name.as_deref() == Some(name));
+    // Separate runs of several papers may share a name.
+    if project.has_paper(slug) && named.iter().any(|record| record.may_have_run(slug)) {
+        named.retain(|record| record.may_have_run(slug));
+    }
     let has_no_reports = folders(project.scratch_parent(), name).is_empty();
     let (mut records, others): (Vec<VariantRecord>, Vec<VariantRecord>) =
         named.into_iter().partition(|record| {
@@ -78,6 +87,24 @@ pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option
     let reported =
         (records.len() > 1 && !latest.has_out).then(|| records.iter().position(is_reported));
     Ok(Some(records.swap_remove(reported.flatten().unwrap_or(0))))
+}
+
+/// Returns the record of the variant, named or not, whose report is in a folder.
+pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecord> {
+    let (inputs, parent) = (Inputs::of_variant(folder)?, folder.parent()?);
+    let is_parent =
+        |record: &VariantRecord| is_same_file(&reports(project, &record.request), parent);
+    let record = recorded(&project.store()).ok()?.into_iter().find(is_parent);
+    let Some(name) = inputs.name else {
+        return record;
+    };
+    let size = record.map_or(Size::Quick, |record| record.request.size);
+    find(
+        project,
+        &format!("{name}/{}", folder.file_name()?.display()),
+        size,
+    )
+    .ok()?
 }
 
 /// Returns the results of one paper of a run, without running anything. If the run was sequential,
@@ -122,7 +149,7 @@ pub(crate) fn results(
 }
 
 /// Returns the parent of a variant's reports in this folder.
-fn reports(project: &Project, request: &RunRequest) -> PathBuf {
+pub(crate) fn reports(project: &Project, request: &RunRequest) -> PathBuf {
     let name = folder_name(request).unwrap_or_default();
     project.scratch(request.size).join(name)
 }
@@ -183,7 +210,7 @@ fn from_store(
     root_seed: u64,
 ) -> Result<RunTable> {
     let store = project.store();
-    let engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
+    let mut engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
     let command = command(project, selected.paper.slug, request);
     // A sequential run is replayed, because only its results say how many looks it took.
     loop {
@@ -193,7 +220,7 @@ fn from_store(
             cells: selected.cells.clone(),
             root_seed,
         };
-        let table = stored_in(project, &engine, &work, &command)?;
+        let table = stored_in(project, &mut engine, &work, &command)?;
         let has_more = if request.until_decided {
             selected.next_look(request, &table)
         } else {

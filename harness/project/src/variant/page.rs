@@ -9,7 +9,6 @@ use harness_core::manifest::{Manifest, ManifestKind};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
-use super::inputs::edited_code;
 use super::sweep::sweep;
 use crate::own_data::{Descriptions, reads_any};
 use crate::project::Project;
@@ -40,7 +39,6 @@ pub(crate) fn describe(
     if variant.changes.is_empty() && files.is_empty() && request.experiment.is_none() {
         return Ok(None);
     }
-    variant.edited_code = edited_code(project, paper.slug, request.size);
     for (name, file) in files {
         let mut specs = manifest.experiments.iter();
         let is_read = specs.any(|spec| reads_any(paper, spec, request.size, from_ref(name)));

@@ -176,7 +176,7 @@ fn touch(path: &Path) -> std::io::Result<()> {
 }
 
 /// Returns the digests of the files that axes name as `file:PATH`.
-pub(super) fn files(request: &RunRequest) -> BTreeMap<String, String> {
+pub(crate) fn files(request: &RunRequest) -> BTreeMap<String, String> {
     let texts = request.set.iter().chain(&request.case);
     let values = texts.flat_map(|text| split(text));
     let paths = values.filter_map(|value| Some(value.split_once("file:")?.1.to_owned()));

@@ -12,7 +12,7 @@ use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use sha2::{Digest as _, Sha256};
 
-use super::{DATA, MANIFEST_FILE, META, files, write};
+use super::{DATA, MANIFEST_FILE, META, assert_problems, files, write};
 use crate::{FACTS, git};
 
 #[derive(serde::Deserialize)]
@@ -51,6 +51,7 @@ cases = [{ x = 1 }, { x = 2, scale = 7 }]
 streams = { noise = ["x"] }
 replicates = 3
 scalars = { y = "output", z = "noise" }
+tables = [{ id = "outputs", title = "Outputs", metrics = "y" }]
 
 [[experiment]]
 name = "large"
@@ -77,8 +78,11 @@ static PAPER: Paper = Paper {
     checks: &[],
 };
 
+/// The manifest, the dataset and the sources before any edit.
+const FIRST: [&str; 3] = [MANIFEST, "pixel,class\n0.5,0\n0.25,1\n", "first build"];
+
 /// Replacements in the manifest or the dataset that change a result or a committed grid.
-const CHANGES: [(&str, &str); 8] = [
+const CHANGES: [(&str, &str); 11] = [
     (r#"noise = ["x"]"#, r#"noise = ["x", "scale"]"#),
     // No smoke cell shows this one.
     (r#"noise = ["scale"]"#, r#"noise = "experiment""#),
@@ -88,6 +92,10 @@ const CHANGES: [(&str, &str); 8] = [
     ("[5, 6]", "[5, 6, 9]"),
     ("replicates = 3", "replicates = 4"),
     (r#"metric = "y""#, r#"metric = "z""#),
+    // A report stores its numbers under these names.
+    (r#"id = "C1""#, r#"id = "C9""#),
+    (r#"id = "outputs""#, r#"id = "values""#),
+    (r#"metrics = "y""#, r#"metrics = "z""#),
 ];
 
 /// Replacements that change neither. The last one stands for an edit of the code.
@@ -154,8 +162,7 @@ fn check_fails_only_for_edits_that_change_results() {
     for seed in 0..3 {
         let mut edits = [&CHANGES[..], &HARMLESS].concat();
         edits.shuffle(&mut ChaCha8Rng::seed_from_u64(seed));
-        let mut inputs =
-            [MANIFEST, "pixel,class\n0.5,0\n0.25,1\n", "first build"].map(str::to_owned);
+        let mut inputs = FIRST.map(str::to_owned);
         let folder = from_an_empty_cache(&inputs);
         git(&folder, "init -q");
         for (index, edit @ (from, to)) in edits.into_iter().enumerate() {
@@ -194,4 +201,43 @@ fn check_fails_only_for_edits_that_change_results() {
             }
         }
     }
+}
+
+#[test]
+fn a_current_full_size_report_does_not_hide_a_stale_quick_one() {
+    for has_cache in [true, false] {
+        let folder = from_an_empty_cache(&FIRST.map(str::to_owned));
+        if !has_cache {
+            for command in ["init -q", "add papers reports", "commit -qm reports"] {
+                git(&folder, command);
+            }
+            fs::remove_dir_all(folder.path().join("runs")).expect("a cache");
+        }
+        let project = open(
+            &folder,
+            &FIRST.map(|text| text.replace(r#"metric = "y""#, r#"metric = "z""#)),
+        );
+        project
+            .run(&RunRequest::new("my-paper", Size::Paper))
+            .expect("it runs");
+        assert_problems(&project, &["reports/quick/my-paper is stale: a test"]);
+        project.refresh(&[]).expect("it refreshes");
+        assert_problems(&project, &[]);
+    }
+}
+
+#[test]
+fn an_edited_test_is_found_after_an_experiment_has_left_the_report() {
+    let folder = from_an_empty_cache(&FIRST.map(str::to_owned));
+    let inputs =
+        FIRST.map(|text| text.replace(r#"from = "paper""#, "from = \"paper\"\non-request = true"));
+    open(&folder, &inputs)
+        .render(&[], None, false)
+        .expect("it renders");
+    assert_problems(&open(&folder, &inputs), &[]);
+    let edited = inputs.map(|text| text.replace(r#"metric = "y""#, r#"metric = "z""#));
+    assert_problems(
+        &open(&folder, &edited),
+        &["reports/paper/my-paper is stale: a test"],
+    );
 }

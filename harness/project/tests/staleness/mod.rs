@@ -305,3 +305,22 @@ fn a_paper_with_only_a_quick_report_is_compared_too() {
     changed.refresh(&[]).expect("it refreshes");
     assert_problems(&changed, &[]);
 }
+
+#[test]
+fn a_quick_page_names_the_size_and_the_data_that_its_command_needs() {
+    let folder = committed();
+    write(&folder, MANIFEST_FILE, &[MANIFEST, FULL_SIZE_ONLY].concat());
+    build::<1, 1>(&folder, "first")
+        .run(&RunRequest::new("my-paper", Size::Quick))
+        .expect("it runs");
+    for (page, command) in [
+        ("claims/C1.md", "--size quick --claim C1\n"),
+        ("claims/C2.md", "--size full --claim C2\n"),
+        ("experiments/pixels.md", "data fetch images\n"),
+        ("experiments/pixels.md", "--size full --experiment pixels\n"),
+    ] {
+        let text = fs::read_to_string(folder.path().join("reports/quick/my-paper").join(page))
+            .expect("a page");
+        assert!(text.contains(command), "{text}");
+    }
+}

@@ -95,8 +95,10 @@ fn the_page_of_a_paper_is_that_of_its_latest_run() {
             page.display()
         );
     }
-    let page = project.site_page(Some("my-paper/kernel")).expect("a page");
-    assert!(page.ends_with("variant-mine/my-paper/index.html"));
+    let page = || project.site_page(Some("my-paper/kernel")).expect("a page");
+    assert!(page().ends_with("reports/paper/my-paper/experiments/kernel.html"));
+    project.run(&named("mine")).expect("it runs");
+    assert!(page().ends_with("variant-mine/my-paper/index.html"));
 }
 
 #[test]
@@ -119,4 +121,18 @@ fn the_first_complete_run_succeeds() {
         write(&folder, DATA, "pixel,class\n0.5,0\n0.25,1\n");
         assert!(run().is_success);
     }
+}
+
+#[test]
+fn out_does_not_replace_a_committed_report_with_other_cells() {
+    let folder = committed();
+    let before = files(&folder.path().join("reports"));
+    for mut request in [named("mine"), RunRequest::new("my-paper", Size::Smoke)] {
+        request.out = Some(folder.path().join("reports/quick/../paper"));
+        let error = build::<1, 1>(&folder, "first")
+            .run(&request)
+            .expect_err("refused");
+        assert!(error.to_string().contains("omit --out"), "{error}");
+    }
+    assert!(files(&folder.path().join("reports")) == before);
 }

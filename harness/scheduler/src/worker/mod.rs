@@ -168,13 +168,14 @@ impl Program {
         Some(generation::applied(store, *self.facts().ok()?))
     }
 
-    /// Runs some of the plan's cached cells again, and changes [`Self::facts_in`] if a result differs. Returns the
-    /// warnings for the user.
+    /// Changes [`Self::facts_in`] if the inputs of the plan's cached cells have changed, or if a repeated sample of them
+    /// differs. Returns the warnings for the user.
     pub(crate) fn recheck(
         &self,
         plan: &Plan<'_>,
         store: &Store,
         datasets: &Datasets,
+        repeats_sample: bool,
     ) -> Result<Vec<String>, StoreError> {
         let jobs = plan.of_paper(self.slug);
         let (Ok((sources, _)), false) = (&self.sources, jobs.is_empty()) else {
@@ -185,7 +186,8 @@ impl Program {
             mut warnings,
         } = match &self.study {
             Some(study) => {
-                let tasks = jobs.iter().map(|job| plan.point(job).task(&job.cell));
+                let candidates = if repeats_sample { jobs } else { &[] };
+                let tasks = candidates.iter().map(|job| plan.point(job).task(&job.cell));
                 study.recheck(
                     store.directory(),
                     &tasks.collect::<Vec<_>>(),
@@ -193,7 +195,7 @@ impl Program {
                 )
             }
             None => match unlisted::changed(store, self.slug, &self.folder, sources) {
-                None => recheck(self, plan, store, datasets),
+                None if repeats_sample => recheck(self, plan, store, datasets),
                 changed => Recheck {
                     changed,
                     warnings: Vec::new(),

@@ -46,7 +46,7 @@ impl Reused {
     }
 }
 
-/// What the repeated runs have confirmed.
+/// The axis values and changed hints that the repeated runs cover.
 #[derive(Default)]
 struct Confirmed<'a> {
     runs: usize,

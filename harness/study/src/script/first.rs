@@ -8,16 +8,14 @@ use std::time::Duration;
 use harness_core::{Axes, Size, grid};
 use harness_scheduler::source::Task;
 
-use super::baseline::SHARED;
 use super::check::UNTRACKED;
-use super::inputs::display_name;
+use super::inputs::named_inputs;
 use super::recheck::saved_runs;
 use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::listed;
 use crate::reading::Reading;
 use crate::run_folder::{POLL_INTERVAL, RunFolder, RunRecord, Stop};
-use crate::workspace::{is_lookup, variable_name};
 
 /// How long the other jobs wait for the first run. Those that start before it ends are kept, so they are not lost.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -170,13 +168,8 @@ impl Script {
 
 /// Says which files a run has read, and which reads cannot be seen.
 fn tracked(record: &RunRecord, root: &Path) -> String {
-    let inputs = record.inputs.iter().filter(|(name, old)| {
-        variable_name(name, old).is_some()
-            || old.starts_with(SHARED)
-            || !is_lookup(old) && root.join(name).exists()
-    });
-    let (variables, files): (Vec<_>, Vec<_>) = inputs
-        .map(|(name, fingerprint)| display_name(name, fingerprint))
+    let (variables, files): (Vec<_>, Vec<_>) = named_inputs(&record.inputs, root)
+        .map(|(name, _)| name)
         .partition(|name| name.starts_with('$'));
     let [variables, files] = [variables, files].map(|names| {
         if names.is_empty() {

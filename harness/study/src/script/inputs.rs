@@ -166,6 +166,21 @@ impl Script {
     }
 }
 
+/// Returns the names and fingerprints of the inputs that users know: variables, and files and folders that were read.
+pub(super) fn named_inputs<'a>(
+    inputs: &'a Inputs,
+    root: &'a Path,
+) -> impl Iterator<Item = (String, &'a str)> {
+    inputs
+        .iter()
+        .filter(|(name, fingerprint)| {
+            variable_name(name, fingerprint).is_some()
+                || fingerprint.starts_with(SHARED)
+                || !is_lookup(fingerprint) && root.join(name).exists()
+        })
+        .map(|(name, fingerprint)| (display_name(name, fingerprint), fingerprint.as_str()))
+}
+
 /// Formats an input's name. That of a listed folder ends with a slash.
 pub(super) fn display_name(name: &Path, fingerprint: &str) -> String {
     match name.to_string_lossy() {

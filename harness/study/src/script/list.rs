@@ -4,6 +4,7 @@ use harness_core::Run;
 use harness_formats::csv;
 use harness_scheduler::source::{Outlook, Task};
 
+use super::inputs::named_inputs;
 use super::{Script, is_repeated};
 use crate::run_folder::RunFolder;
 
@@ -31,6 +32,16 @@ impl Script {
             None if saved.0 != run.0 => Outlook::SetAside(record.duration),
             None => Outlook::Saved(record.duration),
         }
+    }
+
+    pub(crate) fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
+        let Some((None, _, record)) = self.nearest(&self.run_folder(task)) else {
+            return Vec::new();
+        };
+        let inputs = named_inputs(&record.inputs, &self.listing.root);
+        inputs
+            .map(|(name, fingerprint)| (name, fingerprint.to_owned()))
+            .collect()
     }
 
     /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the

@@ -9,7 +9,7 @@ use crate::own_programs::Folder;
 
 /// Runs a command on the study, checks its exit code, and returns all that it prints.
 #[track_caller]
-fn printed(folder: &Folder, line: &str, code: i32) -> String {
+pub(super) fn printed(folder: &Folder, line: &str, code: i32) -> String {
     let mut command = folder.command(&["--root", "study"]);
     let output = command
         .args(line.split(' '))
@@ -22,7 +22,7 @@ fn printed(folder: &Folder, line: &str, code: i32) -> String {
 }
 
 /// Returns a study whose results depend on the file `level`.
-fn with_level() -> Folder {
+pub(super) fn with_level() -> Folder {
     let folder = shell("echo loss $(cat level)$loss", &[]);
     folder.write("level", "1");
     folder
@@ -33,6 +33,7 @@ fn no_command_takes_outdated_runs_for_current_ones() {
     let folder = with_level();
     page(&folder);
     assert!(!printed(&folder, "open study", 0).contains("earlier"));
+    printed(&folder, "export study ../first --format csv", 0);
     folder.write("level", "22");
     let before = calls(&folder);
     for (line, code, expected) in [
@@ -41,6 +42,7 @@ fn no_command_takes_outdated_runs_for_current_ones() {
         ("export study ../tables", 2, "not cached: 10 cells"),
         ("export study/runs ../tables", 2, "not cached: 10 cells"),
         ("open study", 0, "an earlier run"),
+        ("check", 1, "reports/quick/study is stale"),
     ] {
         assert_contains(
             &printed(&folder, line, code),
@@ -53,14 +55,36 @@ fn no_command_takes_outdated_runs_for_current_ones() {
     page(&folder);
     folder.write("level", "1");
     assert_contains(&printed(&folder, "explain", 0), &["10 cached"]);
-    assert_contains(
-        &printed(&folder, "export study ../tables", 2),
-        &["read again"],
+    let before = calls(&folder);
+    printed(&folder, "export study ../undone --format csv", 0);
+    assert_eq!(calls(&folder), before);
+    assert_eq!(
+        read(&folder, "../undone/values.csv"),
+        read(&folder, "../first/values.csv")
     );
+    assert_contains(&printed(&folder, "open study", 0), &["`level` changed"]);
+}
+
+#[test]
+fn cluster_jobs_do_not_take_outdated_runs_for_current_ones() {
+    let folder = with_level();
     page(&folder);
+    folder.write("level", "22");
+    let before = calls(&folder);
     assert_contains(
-        &printed(&folder, "export study ../tables", 0),
-        &["wrote 10 cells"],
+        &printed(&folder, "submit slurm --shards 1 --plan", 0),
+        &["sbatch"],
+    );
+    assert_eq!(calls(&folder), before);
+    let mut plans = fs::read_dir(folder.path().join("study/runs/shards")).expect("a plan");
+    let name = plans.next().expect("a plan").expect("an entry").file_name();
+    let plan = format!("--plan study/runs/shards/{}", name.display());
+    printed(&folder, &format!("work {plan} --shard 1/1"), 0);
+    assert_eq!(calls(&folder), 2 * before);
+    folder.write("level", "333");
+    assert_contains(
+        &printed(&folder, &format!("merge {plan}"), 0),
+        &["may be outdated: `level` changed"],
     );
 }
 
@@ -78,8 +102,10 @@ fn an_earlier_named_run_is_exported_with_a_warning() {
     page(&folder);
     assert_contains(
         &export("rerun"),
-        &["`first` is an earlier run", "other results"],
+        &["`first` is an earlier run", "`level` changed"],
     );
+    folder.write("level", "1");
+    assert!(!export("undone").contains("earlier"));
     assert_eq!(
         read(&folder, "../current/values.csv"),
         read(&folder, "../rerun/values.csv")
@@ -96,6 +122,7 @@ fn a_malformed_manifest_is_an_error_with_its_line() {
         ("[study]", "<<<<<<< HEAD\n[study]"),
         ("[study]", "[Study]"),
         ("[study]", "[stduy]"),
+        ("[study]", "[[studies]]"),
         ("[study]", ""),
     ] {
         let text = valid.replace(from, to);

@@ -8,11 +8,13 @@ mod files;
 mod first_run;
 mod isolation;
 mod json;
+mod names;
 mod observer;
 mod observing;
 mod proposals;
 mod remedies;
 mod scripts;
+mod stale;
 mod tables;
 mod tasks;
 

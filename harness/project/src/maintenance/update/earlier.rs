@@ -1,17 +1,17 @@
-//! The manifest that a full-size report was measured with.
+//! The manifest that a report was measured with.
 
 use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::manifest::{self, Manifest, join_files};
+use harness_core::manifest::{self, Manifest, Study, join_files};
 use harness_report::write_atomically;
 
 use crate::error::usage_error;
 use crate::project::{ParsedPaper, git};
 
 /// The copy of the manifest, beside the report's provenance.
-const FILE: &str = "measured-with.toml";
+pub(crate) const FILE: &str = "measured-with.toml";
 
 /// Returns the copy's first line. It names the data, which a release that knows no such copy may have replaced.
 fn heading(folder: &Path) -> String {
@@ -26,14 +26,24 @@ fn heading(folder: &Path) -> String {
 
 /// Records the text of a manifest in the report that was just measured with it.
 pub(crate) fn record_manifest(folder: &Path, manifest: &str) -> Result<()> {
+    record_in(folder, folder, manifest)
+}
+
+/// Like [`record_manifest`], but writes the copy into `directory`.
+pub(crate) fn record_in(directory: &Path, folder: &Path, manifest: &str) -> Result<()> {
     let text = format!("{}\n{manifest}", heading(folder)).replace("\r\n", "\n");
-    write_atomically(&folder.join(FILE), text.as_bytes())?;
+    write_atomically(&directory.join(FILE), text.as_bytes())?;
     Ok(())
 }
 
 /// Returns the manifest that the report in a folder records, if it does.
 pub(crate) fn recorded(folder: &Path) -> Option<String> {
-    let text = fs::read_to_string(folder.join(FILE))
+    recorded_in(folder, folder)
+}
+
+/// Returns the copy in `directory`, if it belongs to the report in `folder`.
+pub(crate) fn recorded_in(directory: &Path, folder: &Path) -> Option<String> {
+    let text = fs::read_to_string(directory.join(FILE))
         .ok()?
         .replace("\r\n", "\n");
     let (first, manifest) = text.split_once('\n')?;
@@ -46,14 +56,13 @@ pub(super) fn parse(slug: &str, text: &str) -> Option<Manifest> {
     manifest::parse(&format!("{slug}/paper.toml"), text).ok()
 }
 
-/// Returns the manifest that the report in a folder records, if the paper's text differs from it. A study has none,
-/// because its manifest is completed from its runs.
-pub(crate) fn if_edited(folder: &Path, loaded: &ParsedPaper) -> Option<Manifest> {
-    let text = recorded(folder)?;
-    if text == loaded.paper.manifest || loaded.model.study().is_some() {
+/// Parses an earlier manifest if the paper's text differs from it. A study of a table has none, because its manifest is
+/// completed from its rows.
+pub(crate) fn if_edited(text: &str, loaded: &ParsedPaper) -> Option<Manifest> {
+    if text == loaded.paper.manifest || loaded.model.study().is_some_and(Study::is_imported) {
         return None;
     }
-    parse(loaded.paper.slug, &text)
+    parse(loaded.paper.slug, text)
 }
 
 /// Returns `manifest` as of the last commit that changed a report's data. Both paths are relative to `root`.
@@ -70,10 +79,15 @@ pub(super) fn from_history(root: &Path, report: &str, manifest: &Path) -> Result
             "{report} does not record its manifest, and this shallow clone lacks the history; run `git fetch --unshallow`"
         ));
     }
+    at_commit(root, commit, manifest).map(Some)
+}
+
+/// Returns the text of a manifest and its included files at a commit.
+pub(crate) fn at_commit(root: &Path, commit: &str, manifest: &Path) -> Result<String> {
     let read = |path: &Path| {
         let object = format!("{commit}:./{}", path.display());
         git::text(root, "cat-file blob", &[&object]).map(Option::unwrap_or_default)
     };
     let included = |name: &str| read(&manifest.with_file_name(name));
-    join_files(read(manifest)?, included).map(Some)
+    join_files(read(manifest)?, included)
 }

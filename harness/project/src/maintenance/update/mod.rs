@@ -84,7 +84,7 @@ impl Project {
         drop(plan);
         let (slug, manifest) = (update.loaded.paper.slug, &update.loaded.model);
         let runs = executed.execution.tables.remove(slug).unwrap_or_default();
-        update.check(&runs)?;
+        update.check(self, &runs)?;
         let smoke = SmokeDigests::compute(self, &update.loaded, request.jobs)?;
         let mut drift = smoke.drift_from(&update.smoke);
         drift.clear_covered(manifest, runs.runs());
@@ -205,7 +205,7 @@ impl Update {
         let stale: BTreeSet<String> = stale.map(|spec| spec.name.clone()).collect();
         Ok(Self {
             engine: project.engine(project.store(), project.datasets())?,
-            reuse: ReusePlan::new(manifest, (&earlier, &committed), &stale),
+            reuse: ReusePlan::new((manifest, SIZE), (&earlier, &committed), &stale),
             loaded,
             committed,
             provenance,
@@ -241,7 +241,7 @@ impl Update {
     }
 
     /// Refuses runs that would lose a committed result, or that show the kept ones to be outdated.
-    fn check(&self, runs: &RunTable) -> Result<()> {
+    fn check(&self, project: &Project, runs: &RunTable) -> Result<()> {
         let rows = self.committed.cells.iter();
         let rows: BTreeMap<_, _> = rows
             .map(|row| (row.cell(self.loaded.paper.slug), row))
@@ -260,7 +260,11 @@ impl Update {
                 Outcome::Failed { message } => format!("failed: {message}"),
                 Outcome::Skipped { reason } if is_changed => format!("was skipped: {reason}"),
                 _ if is_changed && !self.stale.contains(name) => {
-                    format!("differs from its committed result; add `--rerun {name}`")
+                    format!(
+                        "differs from its committed result; add `--rerun {name}` to `{} update {}`",
+                        project.call(),
+                        cell.paper
+                    )
                 }
                 _ => continue,
             };

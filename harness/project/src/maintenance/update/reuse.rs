@@ -4,16 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{self, Measurement};
 use harness_core::manifest::{ExperimentSpec, Manifest, Selection};
-use harness_core::{Axes, Cell, grid};
+use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
-
-use super::SIZE;
 
 /// The claim, test, group and control of a series of measurements.
 type MeasurementSeries = (String, String, Axes, Option<String>);
 
 /// The name under which a report stores a part.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 enum PartName {
     Measurements(MeasurementSeries),
     Figure(String),
@@ -34,19 +32,19 @@ pub(crate) struct ReusePlan {
     /// The kept parts, under their current names.
     kept: Report,
     pub(super) needed: BTreeSet<Cell>,
-    /// The needed cells that the report lacks, or that a new or changed test, figure or table reads.
+    /// The cells of the tests, figures and tables that are new, changed or renamed.
     pub(crate) unmeasured: BTreeSet<Cell>,
 }
 
 impl ReusePlan {
     /// Compares `manifest` with the one that produced `report`. No result of a `stale` experiment is kept.
     pub(crate) fn new(
-        manifest: &Manifest,
+        (manifest, size): (&Manifest, Size),
         (earlier, report): (&Manifest, &Report),
         stale: &BTreeSet<String>,
     ) -> Self {
         let slug = &manifest.paper.slug;
-        let planned: BTreeSet<Cell> = grid::cells(manifest, SIZE).into_iter().collect();
+        let planned: BTreeSet<Cell> = grid::cells(manifest, size).into_iter().collect();
         let is_valid = |cell: &Cell| !stale.contains(&*cell.experiment);
         let mut kept = Report::default();
         let mut needed = planned.clone();
@@ -62,22 +60,33 @@ impl ReusePlan {
         for row in &report.measurements {
             measured.entry(series(row)).or_default().push(row);
         }
-        let mut stored_parts: BTreeMap<(String, Vec<Cell>), PartName> = BTreeMap::new();
-        for part in parts(earlier) {
+        let mut stored_parts: BTreeMap<(String, Vec<Cell>), Vec<PartName>> = BTreeMap::new();
+        for part in parts(earlier, size) {
             let is_stored = match &part.name {
                 PartName::Measurements(series) => measured.contains_key(series),
                 PartName::Figure(stem) => report.figures.contains_key(stem),
                 PartName::Table(stem) => report.tables.contains_key(stem),
             };
             if is_stored {
-                stored_parts.insert((part.reduction, part.cells), part.name);
+                stored_parts
+                    .entry((part.reduction, part.cells))
+                    .or_default()
+                    .push(part.name);
             }
         }
 
-        for part in parts(manifest) {
+        let mut unmeasured = BTreeSet::new();
+        for part in parts(manifest, size) {
             let key = (part.reduction, part.cells);
             let is_complete = !key.1.iter().any(|cell| missing.contains(cell));
-            match (stored_parts.get(&key).filter(|_| is_complete), part.name) {
+            let names = match stored_parts.get(&key) {
+                Some(names) if is_complete => names.as_slice(),
+                _ => &[],
+            };
+            if !names.contains(&part.name) {
+                unmeasured.extend(key.1.iter().filter(|cell| planned.contains(cell)).cloned());
+            }
+            match (names.last(), part.name) {
                 (Some(PartName::Measurements(from)), PartName::Measurements(to)) => {
                     let rows = measured[from].iter();
                     kept.measurements.extend(rows.map(|row| renamed(row, &to)));
@@ -91,7 +100,6 @@ impl ReusePlan {
                 _ => needed.extend(key.1.into_iter().filter(|cell| planned.contains(cell))),
             }
         }
-        let unmeasured = needed.clone();
         // A table of failed runs covers its whole experiment.
         for (stem, table) in &report.tables {
             let Some(spec) = stem
@@ -100,7 +108,7 @@ impl ReusePlan {
             else {
                 continue;
             };
-            let all = cells(manifest, spec, grid::points(spec, SIZE));
+            let all = cells(manifest, size, spec, grid::points(spec, size));
             if earlier.experiment(&spec.name) == Some(spec)
                 && !all.iter().any(|cell| missing.contains(cell))
             {
@@ -153,11 +161,11 @@ fn renamed(row: &Measurement, to: &MeasurementSeries) -> Measurement {
 }
 
 /// Returns every part of a manifest's report.
-fn parts(manifest: &Manifest) -> Vec<ReportPart> {
+fn parts(manifest: &Manifest, size: Size) -> Vec<ReportPart> {
     let mut parts = Vec::new();
-    for inputs in claims::inputs(manifest, SIZE) {
+    for inputs in claims::inputs(manifest, size) {
         let experiment = manifest.experiment(&inputs.experiment);
-        let cells = experiment.map(|experiment| cells(manifest, experiment, inputs.points));
+        let cells = experiment.map(|experiment| cells(manifest, size, experiment, inputs.points));
         parts.push(ReportPart {
             name: PartName::Measurements((inputs.claim, inputs.test, inputs.group, inputs.control)),
             reduction: inputs.reduction,
@@ -165,9 +173,9 @@ fn parts(manifest: &Manifest) -> Vec<ReportPart> {
         });
     }
     let selected = |experiment: &ExperimentSpec, select: &Selection| {
-        let mut points = grid::points(experiment, SIZE);
+        let mut points = grid::points(experiment, size);
         points.retain(|point| select.takes(point));
-        cells(manifest, experiment, points)
+        cells(manifest, size, experiment, points)
     };
     for experiment in &manifest.experiments {
         for figure in &experiment.figures {
@@ -195,9 +203,14 @@ fn parts(manifest: &Manifest) -> Vec<ReportPart> {
 }
 
 /// Returns every replicate of some grid points.
-fn cells(manifest: &Manifest, experiment: &ExperimentSpec, points: Vec<Axes>) -> Vec<Cell> {
+fn cells(
+    manifest: &Manifest,
+    size: Size,
+    experiment: &ExperimentSpec,
+    points: Vec<Axes>,
+) -> Vec<Cell> {
     let replicates = |axes: Axes| {
-        (0..*experiment.replicates.at(SIZE)).map(move |replicate| Cell {
+        (0..*experiment.replicates.at(size)).map(move |replicate| Cell {
             paper: manifest.paper.slug.as_str().into(),
             experiment: experiment.name.as_str().into(),
             axes: axes.clone(),

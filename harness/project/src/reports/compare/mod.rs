@@ -14,7 +14,7 @@ pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
 use crate::project::Project;
-use crate::variant::inputs::Inputs;
+use crate::reports::inputs::Inputs;
 
 /// The differences between two sets of reports.
 #[derive(Clone, Debug)]

@@ -13,8 +13,9 @@ use crate::project::Project;
 use crate::project::git;
 use crate::project::layout::COMMITTED;
 use crate::project::scratch::Scratch;
+use crate::reports::inputs::Inputs;
+use crate::reports::latest;
 use crate::reports::verdicts::verdicts;
-use crate::variant::inputs::Inputs;
 use crate::variant::{self, PREFIX};
 
 /// A paper and a size.
@@ -127,7 +128,20 @@ fn folders(project: &Project, name: &str) -> Option<Vec<PathBuf>> {
     if Path::new(name).is_dir() {
         return Some(vec![name.into()]);
     }
-    let variants = variant::folders(project.scratch_parent(), name);
+    let latest = latest::named(project, name);
+    if name.contains('/')
+        && let Some(folder) = latest::folder(project, name).or_else(|| latest.clone())
+    {
+        return Some(vec![folder]);
+    }
+    let mut variants = variant::folders(project.scratch_parent(), name);
+    // A run with `--out` is elsewhere. It comes last, so that it overrides an earlier run of this name.
+    if latest.is_some() {
+        let papers = project.papers().iter();
+        variants.extend(
+            papers.filter_map(|paper| latest::named(project, &format!("{name}/{}", paper.slug))),
+        );
+    }
     if !variants.is_empty() {
         return Some(variants);
     }

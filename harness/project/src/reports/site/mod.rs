@@ -33,16 +33,11 @@ impl Project {
     /// Returns the absolute path of the page of a paper's latest run or of a variant, or of the start page. A project
     /// with one paper starts at that paper. Builds the outdated parts of the website first.
     pub fn site_page(&self, name: Option<&str>) -> Result<PathBuf> {
-        let target = match (name, self.papers()) {
-            (None, [only]) => Some(only.slug),
-            _ => name,
-        };
-        let latest = target.and_then(|target| latest::folder(self, target));
-        let page = match (latest, name) {
-            (Some(folder), _) => match page_in_site(self, &folder) {
-                Some(page) => page,
+        let page = match (latest::page(self, name), name) {
+            (Some((folder, file)), _) => match folder_in_site(self, &folder) {
+                Some(folder) => format!("{folder}/{file}"),
                 // A report under `--out` is no part of the website.
-                None => return Ok(folder.join("README.md")),
+                None => return Ok(folder.join(file)),
             },
             (None, None) => "README.md".to_owned(),
             (None, Some(name)) => match variant_page(self.scratch_parent(), name) {
@@ -151,8 +146,8 @@ fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
     Ok(pictures)
 }
 
-/// Returns the page of the report in an absolute folder, if that is under `reports` or `scratch`.
-fn page_in_site(project: &Project, folder: &Path) -> Option<String> {
+/// Returns the relative path of a report's absolute folder, if that is under `reports` or `scratch`.
+fn folder_in_site(project: &Project, folder: &Path) -> Option<String> {
     let below = |parent: PathBuf| {
         folder
             .strip_prefix(std::path::absolute(parent).ok()?)
@@ -163,7 +158,7 @@ fn page_in_site(project: &Project, folder: &Path) -> Option<String> {
         let scratch = below(project.scratch(size)).map(|path| ("scratch", path));
         let (top, path) =
             scratch.or_else(|| Some(("reports", below(project.own_reports(size))?)))?;
-        Some(format!("{top}/{size}/{path}/README.md"))
+        Some(format!("{top}/{size}/{path}"))
     })
 }
 

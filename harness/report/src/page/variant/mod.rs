@@ -35,9 +35,6 @@ pub struct Variant {
     pub files: Vec<(String, String)>,
     /// The other changes, as phrases with code spans.
     pub changes: Vec<String>,
-    /// A sentence with code spans, if the code differs from that of the paper's own report.
-    #[doc(hidden)]
-    pub edited_code: Option<String>,
     /// The experiments that cannot use the user's data, with the reason.
     pub refused: BTreeMap<String, String>,
     /// The experiments that ran without reading the user's data.
@@ -298,7 +295,6 @@ impl<'a> Page<'a> {
             size => results.size.word(),
             failed => failed.count(),
             files => files.map(|(name, it)| (code(name), escape_outside_code(it))).collect::<Value>(),
-            edited_code => variant.edited_code.as_deref().map(escape_outside_code),
             changes => changes.map(|change| escape_outside_code(change)).collect::<Value>(),
             holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),

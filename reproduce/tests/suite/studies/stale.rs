@@ -1,0 +1,73 @@
+//! `check` finds a study's stale reports without starting a run, and no failed run replaces a table.
+
+use std::fs;
+
+use super::agreement::{printed, with_level};
+use super::scripts::{calls, shell};
+use super::{CLAIM, assert_contains, edit, page, read, study};
+
+#[test]
+fn an_edited_claim_outdates_the_full_size_report() {
+    let folder = shell("echo loss: -$loss; echo loss: $loss", &[]);
+    page(&folder);
+    printed(&folder, "run --size full", 0);
+    let full = || read(&folder, "study/reports/paper/study/README.md");
+    assert_contains(&full(), &["hold? Yes"]);
+    fs::remove_dir_all(folder.path().join("study/runs")).expect("a cache");
+    let before = calls(&folder);
+    edit(&folder, "schema = 2", "# A comment.\nschema = 2");
+    printed(&folder, "check", 0);
+    edit(&folder, "\"a beats b\"", "\"a beats b\"\nat = { step = 1 }");
+    assert_contains(
+        &printed(&folder, "check", 1),
+        &["reports/paper/study is stale"],
+    );
+    assert_eq!(calls(&folder), before);
+    printed(&folder, "check --fix", 0);
+    assert_contains(&full(), &["hold? No"]);
+}
+
+#[test]
+fn fixing_reruns_both_sizes_after_an_edit_of_a_script_or_its_data() {
+    let folder = with_level();
+    page(&folder);
+    printed(&folder, "run --size full", 0);
+    let script = read(&folder, "train.sh").replace("loss $(", "loss 3$(");
+    for (name, text) in [("level", "22"), ("train.sh", &script)] {
+        folder.write(name, text);
+        printed(&folder, "check", 1);
+        printed(&folder, "check --fix", 0);
+        printed(&folder, "verify", 0);
+        printed(&folder, "verify --size full", 0);
+    }
+}
+
+#[test]
+fn a_table_is_compared_by_its_numbers() {
+    let table = "method,seed,loss\na,0,0.125\na,1,0.25\nb,0,0.5\nb,1,0.75\n";
+    let folder = study(&[("runs.csv", table)], &["--results", "runs.csv"], &[CLAIM]);
+    page(&folder);
+    fs::remove_dir_all(folder.path().join("study/runs")).expect("a cache");
+    folder.write("runs.csv", &table.replace("0.125", "0.1250"));
+    assert!(!printed(&folder, "check", 0).contains("stability"));
+    folder.write("runs.csv", &table.replace("0.125", "0.375"));
+    assert_contains(
+        &printed(&folder, "check", 1),
+        &["reports/quick/study is stale"],
+    );
+}
+
+#[test]
+fn failed_runs_do_not_replace_a_stability_table() {
+    let folder = with_level();
+    page(&folder);
+    printed(&folder, "stability --seeds 1", 0);
+    let table = || read(&folder, "study/reports/stability/quick/study.csv");
+    let before = table();
+    folder.write("train.sh", "exit 1");
+    assert_contains(
+        &printed(&folder, "stability --seeds 1", 1),
+        &["study.csv is unchanged"],
+    );
+    assert_eq!(table(), before);
+}

@@ -93,17 +93,21 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
         );
     }
     let mut selection = select(project, &run)?;
+    let checks_hits = !run.allow_mixed && !run.trust_cache;
     if !request.dry_run {
         recheck_workers(project, &mut engine, &selection, &run)?;
-    } else if !run.allow_mixed && !run.trust_cache {
-        // The printed script must not reuse outdated results either.
+    } else if checks_hits {
+        // The printed script must not reuse a study's outdated runs either.
         let cells = selection.papers.iter().map(|paper| paper.cells.clone());
         for warning in engine.set_outdated_aside(work(&selection, cells.collect()))? {
             project.observer().warning(&warning);
         }
     }
     let cells = selection.take_cells();
-    let plan = planned(project, &engine, &selection, cells, &run)?;
+    let mut plan = planned(project, &engine, &selection, cells, &run)?;
+    if request.dry_run {
+        plan.look_up_saved_runs(checks_hits);
+    }
     let shards = balanced_shards(&plan, request.shards as usize);
     if shards.is_empty() {
         return Ok(Submission::Cached);

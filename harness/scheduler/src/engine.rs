@@ -101,7 +101,7 @@ impl<P> Engine<P> {
         self.recheck(work, repeats_sample)
     }
 
-    /// Like [`Self::recheck_workers`], but compares only the files and variables that cells have read, and runs nothing.
+    /// Sets aside the runs of studies whose inputs have changed. Unlike [`Self::recheck_workers`], it runs nothing.
     #[doc(hidden)]
     pub fn set_outdated_aside<'a>(
         &mut self,

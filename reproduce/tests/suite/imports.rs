@@ -167,8 +167,8 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("project", "request request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
     ("project", "execution"),
-    // Prepare the user's data, estimate a race's time and list a script's runs.
-    ("project", "run run/conclude run/writing"),
+    // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
+    ("project", "run run/conclude run/inputs run/writing"),
     // Look up the cached results of a run on the user's data.
     ("project", "explain reports/earlier"),
     // Collect, store and compare their tables.

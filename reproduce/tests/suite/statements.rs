@@ -214,6 +214,7 @@ fn a_page_fetches_the_optional_datasets_of_its_command() {
         });
         let fetch = "```sh\njust reproduce data fetch ";
         assert_contains(&full, &[fetch, " rcv1-sample\njust reproduce run "]);
-        assert!(!quick.contains(fetch), "{quick}");
+        // The claim and the experiment have no quick cells, so their pages give the full-size command.
+        assert_eq!(quick.contains(fetch), name.contains('/'), "{quick}");
     }
 }

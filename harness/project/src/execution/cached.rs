@@ -35,11 +35,6 @@ impl<'a> Cached<'a> {
         })
     }
 
-    /// Returns whether there are misses, and all of them are a script's valid runs whose output only has to be read.
-    pub(crate) fn only_lacks_saved_runs(&self) -> bool {
-        self.plan.misses().next().is_some() && self.plan.misses().all(Job::is_reused)
-    }
-
     /// Says why cells that a script or a worker has run are not among the hits.
     pub(crate) fn cause(&self) -> Option<String> {
         if self.reasons.is_empty() {

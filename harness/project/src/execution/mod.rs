@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 
 use anyhow::Result;
 use harness_core::RunTable;
-use harness_engine::{Engine, Plan, Work};
+use harness_engine::{Engine, Job, Plan, Work};
 
 use self::cached::Cached;
 pub use self::executor::Executed;
@@ -54,11 +54,7 @@ pub(crate) fn stored_in(
     command: &str,
 ) -> Result<RunTable> {
     let _files = project.enter_file_scope();
-    let cached = Cached::look_up(project, engine, work)?;
-    if cached.only_lacks_saved_runs() {
-        engine.set_outdated_aside([work.clone()])?;
-        return read(project, engine, &engine.plan([work.clone()])?);
-    }
+    let cached = with_saved_runs(project, engine, work)?;
     for (origin, count) in &cached.other_processors {
         project.warn(&format!(
             "{count} results with native arithmetic come from {origin}"
@@ -81,7 +77,23 @@ pub(crate) fn stored_in(
     read(project, engine, &cached.only_hits(engine, work)?)
 }
 
-/// Reads the results of one paper's plan, whose cells are all cached.
+/// Looks up cached results. If all others are a script's valid runs, as after an edit is undone, their output is read
+/// into the cache first. The script does not start.
+pub(crate) fn with_saved_runs<'a>(
+    project: &Project,
+    engine: &mut Engine,
+    work: &Work<'a>,
+) -> Result<Cached<'a>> {
+    let cached = Cached::look_up(project, engine, work)?;
+    if cached.plan.misses().next().is_none() || !cached.plan.misses().all(Job::is_reused) {
+        return Ok(cached);
+    }
+    engine.set_outdated_aside([work.clone()])?;
+    read(project, engine, &engine.plan([work.clone()])?)?;
+    Cached::look_up(project, engine, work)
+}
+
+/// Reads the results of one paper's plan, whose cells are all cached or saved.
 pub(crate) fn read(project: &Project, engine: &Engine, plan: &Plan<'_>) -> Result<RunTable> {
     let executed = execute(project, engine, plan, threads(None), Purpose::Read, &[])?;
     Ok(executed

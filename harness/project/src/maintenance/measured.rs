@@ -1,21 +1,20 @@
 //! Finds outdated reports without running a cell, from the manifest and the runs that they were measured with.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use anyhow::Result;
-use harness_core::Size;
 use harness_core::manifest::{ExperimentSpec, Manifest, Model, Study};
+use harness_core::{RunTable, Size};
 use harness_report::{Context, Report, Results, read_runs};
 
 use crate::execution::read;
 use crate::maintenance::smoke::listed;
 use crate::maintenance::update::earlier;
 use crate::maintenance::update::reuse::ReusePlan;
-use crate::project::provenance::is_modified;
-use crate::project::{ParsedPaper, Project, git};
+use crate::project::provenance::{committed_hash, is_modified};
+use crate::project::{ParsedPaper, Project, edits};
 use crate::reports::committed::{committed_folder, has_current_cells, reported_work};
-use crate::reports::earlier::why_outdated;
+use crate::reports::earlier::{Evidence, evidence_for_report, warn_of_report};
 use crate::reports::inputs::{Inputs, tables_folder};
 
 /// Returns the manifest that a report was measured with, if it is known and has been edited since.
@@ -32,40 +31,19 @@ pub(super) fn earlier_manifest(
         earlier::recorded(&folder)?
     } else if let Some(inputs) = Inputs::cached(project, &folder) {
         inputs.manifest
-    } else {
-        edited_since_quick_report(project, slug, &["**/*.toml".to_owned()])?;
+    } else if !edits::of_manifest(project, slug).is_empty() && has_results_of_head(project, slug) {
         earlier::at_commit(&project.root, "HEAD", project.manifest_name(slug).as_ref()).ok()?
+    } else {
+        return None;
     };
     earlier::if_edited(&text, loaded)
 }
 
-/// Returns a file of a paper that matches a pattern and differs from `HEAD`, provided that the quick results do not.
-fn edited_since_quick_report(project: &Project, slug: &str, patterns: &[String]) -> Option<String> {
-    if project.is_release() || patterns.is_empty() {
-        return None;
-    }
-    let manifest = project.manifest_name(slug);
-    let pathspec = |pattern| {
-        format!(
-            ":(glob){}",
-            Path::new(&manifest).with_file_name(pattern).display()
-        )
-    };
-    let pathspecs: Vec<String> = patterns.iter().map(pathspec).collect();
-    let pathspecs: Vec<&str> = pathspecs
-        .iter()
-        .map(String::as_str)
-        .chain([":!reports"])
-        .collect();
-    let names = git::text(
-        &project.root,
-        "diff --relative --name-only HEAD --",
-        &pathspecs,
-    )
-    .ok()??;
-    let name = names.lines().next()?;
-    let results = format!(":(glob)reports/quick/{slug}/**/*.csv");
-    (!is_modified(&project.root, &results)).then(|| name.to_owned())
+/// Returns whether a paper's quick results are those in Git, so that they precede its uncommitted edits.
+fn has_results_of_head(project: &Project, slug: &str) -> bool {
+    let folder = format!("reports/quick/{slug}");
+    !committed_hash(&project.root, &folder).is_empty()
+        && !is_modified(&project.root, &format!(":(glob){folder}/**/*.csv"))
 }
 
 /// Returns the experiments whose cells have other code, checkpoints or seeds than under an earlier manifest.
@@ -73,25 +51,12 @@ pub(super) fn with_other_runs(
     (model, size): (&Model<'_>, Size),
     earlier: &Manifest,
 ) -> BTreeSet<String> {
-    let reading = |it: &Study| {
-        (
-            it.patterns.clone(),
-            it.results.clone(),
-            it.step.clone(),
-            it.seeds.clone(),
-        )
-    };
-    let is_read_differently =
-        model.study().map(reading) != Model::new(earlier).study().map(reading);
     let differs = |spec: &&ExperimentSpec| {
         earlier.experiment(&spec.name).is_some_and(|old| {
             let mut streams = old.streams.iter();
             let has_other_seeds =
                 streams.any(|(name, scope)| spec.streams.get(name).is_some_and(|new| new != scope));
-            is_read_differently
-                || has_other_seeds
-                || old.runs != spec.runs
-                || old.record != spec.record
+            has_other_seeds || old.runs != spec.runs || old.record != spec.record
         })
     };
     let running = model
@@ -113,29 +78,48 @@ pub(super) fn manifest_change(
     let Some(earlier) = earlier_manifest(project, loaded, size) else {
         return Ok(None);
     };
-    let names = with_other_runs((&loaded.model, size), &earlier);
-    if !names.is_empty() {
-        return Ok(Some(format!(
-            "the results of `{}` have changed",
-            listed(&names)
-        )));
-    }
     let report = Report::read(&committed_folder(project, size, loaded.paper.slug))?;
-    let missing = |manifest| {
-        ReusePlan::new((manifest, size), (&earlier, &report), &BTreeSet::new()).unmeasured
-    };
+    let current = (&*loaded.model, size);
+    Ok(change_of_runs(current, &earlier).or_else(|| change_of_parts(current, &earlier, &report)))
+}
+
+fn change_of_runs((model, size): (&Model<'_>, Size), earlier: &Manifest) -> Option<String> {
+    if let (Some(now), Some(old)) = (model.study(), Model::new(earlier).study()) {
+        let keys = [
+            // The stamp of a full-size report covers its command.
+            ("command", size == Size::Quick && now.command != old.command),
+            ("pattern", now.patterns != old.patterns),
+            ("results", now.results != old.results),
+            ("step", now.step != old.step),
+            ("seeds", now.seeds != old.seeds),
+        ];
+        if let Some((key, _)) = keys.iter().find(|(_, differs)| *differs) {
+            return Some(format!("`{key}` in [study] has changed"));
+        }
+    }
+    let names = with_other_runs((model, size), earlier);
+    (!names.is_empty()).then(|| format!("the results of `{}` have changed", listed(&names)))
+}
+
+fn change_of_parts(
+    (model, size): (&Model<'_>, Size),
+    earlier: &Manifest,
+    report: &Report,
+) -> Option<String> {
+    let missing =
+        |manifest| ReusePlan::new((manifest, size), (earlier, report), &BTreeSet::new()).unmeasured;
     // A part without numbers, such as a figure of skipped cells, was missing before the edit too.
-    let (now, before) = (missing(&loaded.model), missing(&earlier));
+    let (now, before) = (missing(model), missing(earlier));
     let names: BTreeSet<String> = now
         .difference(&before)
         .map(|cell| cell.experiment.to_string())
         .collect();
-    Ok((!names.is_empty()).then(|| {
+    (!names.is_empty()).then(|| {
         format!(
             "a test, figure or table of `{}` has changed",
             listed(&names)
         )
-    }))
+    })
 }
 
 /// Returns why a report is outdated; `None` if nothing shows that, or if its grid has changed.
@@ -147,53 +131,87 @@ pub(super) fn change(
     if project.is_release() || !has_current_cells(project, loaded, size) {
         return Ok(None);
     }
-    if let Some(change) = manifest_change(project, loaded, size)? {
-        return Ok(Some(change));
-    }
     let (slug, model) = (loaded.paper.slug, &loaded.model);
     let folder = committed_folder(project, size, slug);
-    let is_table = model.study().is_some_and(Study::is_imported);
-    // The cache says nothing about a report that was written elsewhere.
     let is_from_cache = Inputs::cached(project, &folder).is_some();
-    if !is_table && !is_from_cache {
-        let edited = match &model.worker {
-            Some(worker) if size == Size::Quick => {
-                edited_since_quick_report(project, slug, &worker.sources)
-            }
-            _ => None,
-        };
-        return Ok(edited.map(|name| format!("`{name}` changed")));
-    }
-    let report = Report::read(&folder)?;
-    let runs = if is_table {
+    if model.study().is_some_and(Study::is_imported) {
         let engine = project.engine(project.store(), project.datasets())?;
-        Some(read(
-            project,
-            &engine,
-            &engine.plan([reported_work(project, loaded, size)?])?,
-        )?)
-    } else if let Some(cause) = why_outdated(project, slug, size) {
-        return Ok(Some(cause));
-    } else {
-        tables_folder(project, &folder).and_then(|tables| read_runs(&tables, slug, &report.cells))
-    };
-    // This also finds an edit of the code that evaluates claims, which changes no cell.
-    let fresh = runs.map(|runs| {
-        Results::measure(model, loaded.paper.checks, size, &runs, &Context::default()).report
-    });
-    let Some(mut fresh) = fresh else {
-        return Ok(None);
-    };
-    if !is_from_cache {
-        // An earlier release may have written the report, with other tables and figures.
-        fresh.tables.clear();
-        fresh.figures.clear();
+        let plan = engine.plan([reported_work(project, loaded, size)?])?;
+        let mut fresh = measure(loaded, size, &read(project, &engine, &plan)?);
+        if !is_from_cache {
+            // An earlier release may have written the report, with other tables and figures.
+            fresh.tables.clear();
+            fresh.figures.clear();
+        }
+        return Ok(change_of_numbers(&fresh, &Report::read(&folder)?));
     }
-    Ok(with_new_rows(&fresh, &report).map(|name| format!("the numbers in {name} have changed")))
+    // A full-size report's copy of the manifest must stay current, because other clones have nothing else.
+    if (size == Size::Paper || !is_from_cache)
+        && let Some(change) = manifest_change(project, loaded, size)?
+    {
+        return Ok(Some(change));
+    }
+    if is_from_cache {
+        return change_since_cached_run(project, loaded, size);
+    }
+    if size == Size::Quick && model.worker.is_some() && has_results_of_head(project, slug) {
+        return Ok(edits::of_code(project, model, [])
+            .pop()
+            .map(|name| format!("`{name}` changed")));
+    }
+    Ok(None)
 }
 
-/// Returns the first file of `fresh` with a row that `report` lacks. Removing or reordering claims outdates no number.
-fn with_new_rows(fresh: &Report, report: &Report) -> Option<String> {
+/// Like [`change`], for a report that a run with this cache wrote.
+fn change_since_cached_run(
+    project: &Project,
+    loaded: &ParsedPaper,
+    size: Size,
+) -> Result<Option<String>> {
+    let slug = loaded.paper.slug;
+    match evidence_for_report(project, slug, size) {
+        Some(Evidence::Current) => {}
+        Some(Evidence::Outdated(cause)) if !names_only_variables(&cause) => return Ok(Some(cause)),
+        evidence => {
+            // This shell's variables are no part of the project, so they are no reason to fail or to replace a report.
+            if matches!(evidence, Some(Evidence::Outdated(_))) {
+                warn_of_report(project, slug, size);
+            }
+            if let Some(earlier) = earlier_manifest(project, loaded, size)
+                && let Some(change) = change_of_runs((&loaded.model, size), &earlier)
+            {
+                return Ok(Some(change));
+            }
+        }
+    }
+    let folder = committed_folder(project, size, slug);
+    let report = Report::read(&folder)?;
+    match tables_folder(project, &folder).and_then(|tables| read_runs(&tables, slug, &report.cells))
+    {
+        // This also finds an edit of the code that evaluates claims, which changes no cell.
+        Some(runs) => Ok(change_of_numbers(&measure(loaded, size, &runs), &report)),
+        None => manifest_change(project, loaded, size),
+    }
+}
+
+fn names_only_variables(cause: &str) -> bool {
+    let mut code_spans = cause.split('`').skip(1).step_by(2);
+    cause.starts_with("`$") && code_spans.all(|name| name.starts_with('$'))
+}
+
+fn measure(loaded: &ParsedPaper, size: Size, runs: &RunTable) -> Report {
+    Results::measure(
+        &loaded.model,
+        loaded.paper.checks,
+        size,
+        runs,
+        &Context::default(),
+    )
+    .report
+}
+
+/// Names the first file of `fresh` with a row that `report` lacks. Removing or reordering claims outdates no number.
+fn change_of_numbers(fresh: &Report, report: &Report) -> Option<String> {
     fn rows(bytes: &[u8]) -> BTreeSet<&[u8]> {
         bytes.split(|byte| *byte == b'\n').collect()
     }
@@ -202,6 +220,6 @@ fn with_new_rows(fresh: &Report, report: &Report) -> Option<String> {
         let is_known = stored
             .get(&name)
             .is_some_and(|old| *old == bytes || rows(&bytes).is_subset(&rows(old)));
-        (!is_known).then_some(name)
+        (!is_known).then(|| format!("the numbers in {name} have changed"))
     })
 }

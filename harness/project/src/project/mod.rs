@@ -3,6 +3,7 @@
 pub(crate) mod config;
 pub(crate) mod confirmation;
 mod datasets;
+pub(crate) mod edits;
 mod engine;
 pub(crate) mod featured;
 pub(crate) mod git;

@@ -8,19 +8,28 @@ use harness_core::{Cell, Size};
 use harness_engine::{Engine, Reason, Work};
 use harness_report::{CellRow, Provenance, Report, is_same_file};
 
-use crate::execution::cached::Cached;
-use crate::execution::read;
+use crate::execution::{read, with_saved_runs};
 use crate::maintenance::smoke::has_result;
 use crate::own_data;
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::{committed_folder, reported_work};
-use crate::reports::inputs::Inputs;
+use crate::reports::inputs::{Inputs, describe_changes};
 use crate::reports::latest;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
 use crate::study::script::tracked_inputs;
 use crate::variant::{self, named};
+
+/// The result of comparing a report's cells with the cache.
+pub(crate) enum Evidence {
+    /// The current inputs give all of them.
+    Current,
+    /// A new run may give other results, for this reason.
+    Outdated(String),
+    /// The cache lacks some of them.
+    Unknown,
+}
 
 impl Project {
     /// Warns if the page of [`Self::site_page`] shows an outdated variant, or an outdated report of a study or a worker.
@@ -67,31 +76,30 @@ impl Project {
     }
 }
 
-/// Returns the evidence that the report of a study or a worker is outdated; `None` for a compiled paper.
-pub(crate) fn why_outdated(project: &Project, slug: &str, size: Size) -> Option<String> {
+/// Compares the report of a study or a worker with the cache; `None` for a compiled paper or an unreadable report.
+pub(crate) fn evidence_for_report(project: &Project, slug: &str, size: Size) -> Option<Evidence> {
     project.papers.program(slug)?;
-    let folder = committed_folder(project, size, slug);
-    // A stamp is later evidence than the cached runs.
-    let stamp = Provenance::read(&folder).ok().and_then(|it| it.verified);
-    if stamp.is_some_and(|stamp| stamp.source_digest == project.source_digest(slug)) {
-        return None;
+    let (folder, sources) = (
+        committed_folder(project, size, slug),
+        project.source_digest(slug),
+    );
+    // The cached runs are older than a stamp for edited sources.
+    if Provenance::read(&folder)
+        .is_ok_and(|it| it.source_digest != sources && it.stands_for(&sources))
+    {
+        return Some(Evidence::Unknown);
     }
     let report = Report::read(&folder).ok()?;
     let loaded = project.parsed_one(slug).ok()?;
     let work = reported_work(project, &loaded, size).ok()?;
     let engine = project.engine(project.store(), project.datasets()).ok()?;
-    why_earlier(
-        project,
-        &engine,
-        &work,
-        (Inputs::cached(project, &folder), report.cells),
-    )
-    .ok()?
+    let inputs = Inputs::cached(project, &folder).unwrap_or_default();
+    evidence(project, engine, &work, (&inputs, report.cells)).ok()
 }
 
 /// Warns if the committed report of a study or a worker is outdated. `check` covers those of compiled papers.
-pub(super) fn warn_of_report(project: &Project, slug: &str, size: Size) {
-    if let Some(cause) = why_outdated(project, slug, size) {
+pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
+    if let Some(Evidence::Outdated(cause)) = evidence_for_report(project, slug, size) {
         let (call, size) = (project.call(), size.word());
         project.warn(&format!(
             "the {size} report of {slug} shows an earlier run, and may be outdated: {cause}; `{call} run {slug} --size {size}` renews it"
@@ -107,7 +115,7 @@ pub(super) fn warn_of_variant(
     (selected, root_seed): (&Selected, u64),
     (folder, rows): (&Path, Vec<CellRow>),
 ) {
-    let cause = || {
+    let compare = || {
         let store = project.store();
         let datasets = own_data::converted(project, &store, request, |_| ())?;
         let work = Work {
@@ -116,14 +124,15 @@ pub(super) fn warn_of_variant(
             cells: selected.cells.clone(),
             root_seed,
         };
-        why_earlier(
+        let inputs = Inputs::of_variant(folder).unwrap_or_default();
+        evidence(
             project,
-            &project.engine(&store, datasets)?,
+            project.engine(&store, datasets)?,
             &work,
-            (Inputs::of_variant(folder), rows),
+            (&inputs, rows),
         )
     };
-    if let Ok(Some(cause)) = cause() {
+    if let Ok(Evidence::Outdated(cause)) = compare() {
         let slug = selected.paper.slug;
         let name = request
             .name
@@ -141,17 +150,16 @@ pub(super) fn warn_of_variant(
     }
 }
 
-/// Returns the evidence that running `work` may not give these rows. An empty cache is no such evidence.
-fn why_earlier(
+/// Finds out, without running it, whether `work` still gives the rows that a run with these inputs reported.
+fn evidence(
     project: &Project,
-    engine: &Engine,
+    mut engine: Engine,
     work: &Work<'_>,
-    (inputs, rows): (Option<Inputs>, Vec<CellRow>),
-) -> Result<Option<String>> {
-    if let Some(inputs) = &inputs
-        && let Some(cause) = inputs.changed_files(&tracked_inputs(project, work))
-    {
-        return Ok(Some(cause));
+    (inputs, rows): (&Inputs, Vec<CellRow>),
+) -> Result<Evidence> {
+    let outdated = |cause: &str| Ok(Evidence::Outdated(cause.to_owned()));
+    if let Some(cause) = inputs.changed_files() {
+        return outdated(&cause);
     }
     let rows = rows.into_iter().map(|row| (row.cell(work.paper.slug), row));
     let rows: BTreeMap<Cell, CellRow> = rows.collect();
@@ -159,33 +167,39 @@ fn why_earlier(
     // Failed and skipped cells are never cached.
     work.cells
         .retain(|cell| rows.get(cell).is_none_or(|row| has_result(&row.outcome)));
-    let cached = Cached::look_up(project, engine, &work)?;
-    // After an edit is undone, the runs of this report are valid again, although the cache holds those of the edit.
-    let has_same_definition = inputs.is_some_and(|it| it.has_definition_of(project, work.paper));
-    if has_same_definition && cached.only_lacks_saved_runs() {
-        return Ok(None);
-    }
+    let cached = with_saved_runs(project, &mut engine, &work)?;
     if let Some(cause) = cached.cause() {
-        return Ok(Some(cause));
+        return outdated(&cause);
     }
     if work.cells.iter().any(|cell| !rows.contains_key(cell)) {
-        return Ok(Some("it lacks cells that are now defined".to_owned()));
+        return outdated("it lacks cells that are now defined");
     }
     for explanation in engine.explain(&cached.plan) {
         if let Reason::Changed { components } = explanation.reason
             && !components.is_empty()
         {
             let names: Vec<String> = components.iter().map(ToString::to_string).collect();
-            return Ok(Some(format!(
-                "its inputs have changed ({})",
-                names.join(", ")
-            )));
+            return outdated(&format!("its inputs have changed ({})", names.join(", ")));
         }
     }
-    let current = read(project, engine, &cached.only_hits(engine, &work)?)?;
-    let differs = current
-        .runs()
+    let current = read(project, &engine, &cached.only_hits(&engine, &work)?)?;
+    let runs = current.runs();
+    if runs
         .iter()
-        .any(|run| rows.get(&run.cell) != Some(&CellRow::of(run)));
-    Ok(differs.then(|| "the same cells now have other results".to_owned()))
+        .any(|run| rows.get(&run.cell) != Some(&CellRow::of(run)))
+    {
+        let cause = describe_changes(&inputs.tracked, &tracked_inputs(project, &work));
+        return outdated(
+            cause
+                .as_deref()
+                .unwrap_or("the same cells now have other results"),
+        );
+    }
+    if runs.len() == work.cells.len() {
+        return Ok(Evidence::Current);
+    }
+    if !inputs.code.is_empty() && inputs.code != project.source_digest(work.paper.slug) {
+        return outdated("its sources have changed");
+    }
+    Ok(Evidence::Unknown)
 }

@@ -4,28 +4,19 @@
 //! paper's own report this file is in the cache, so that an edit that keeps the results changes no committed file.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::diagnostics::listed;
-use harness_core::{Paper, Size, user_file};
-use harness_engine::Work;
+use harness_core::{Size, user_file};
 use harness_report::{Provenance, code};
-use kit_race::Entry;
 use serde::{Deserialize, Serialize};
 
 use crate::maintenance::update::earlier;
-use crate::project::{Project, git};
-use crate::request::RunRequest;
-use crate::study::script::tracked_inputs;
+use crate::project::Project;
 use crate::text::quoted;
-use crate::{own_data, variant};
 
 const COMMENT: &str = "# Inputs: ";
-
-/// The folders with code that all Rust papers share.
-const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kits"];
 
 /// The inputs of a report. An empty text is an input that the report does not record.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -34,14 +25,14 @@ pub(crate) struct Inputs {
     /// The value of `--name`.
     pub(crate) name: Option<String>,
     /// The options that can change results, each with its value, and a race's entries.
-    options: BTreeSet<String>,
+    pub(crate) options: BTreeSet<String>,
     /// The digest of the sources.
-    code: String,
-    toolchain: String,
+    pub(crate) code: String,
+    pub(crate) toolchain: String,
     /// The digests of the files that the options name.
-    files: BTreeMap<String, String>,
+    pub(crate) files: BTreeMap<String, String>,
     /// The fingerprints of a race's entries, and of the files and variables that a study read.
-    tracked: BTreeMap<String, String>,
+    pub(crate) tracked: BTreeMap<String, String>,
     /// The digests of the sources with uncommitted edits.
     pub(crate) edits: BTreeMap<String, String>,
     #[serde(skip)]
@@ -49,48 +40,6 @@ pub(crate) struct Inputs {
 }
 
 impl Inputs {
-    /// Collects the inputs of a run that has just ended.
-    pub(crate) fn of_run(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<Self> {
-        let slug = work.paper.slug;
-        // These two are no options that a user types, and they hold local paths.
-        let mut typed = request.clone();
-        let (entries, generated) = (typed.entries.take(), typed.generated.take());
-        let mut inputs = Self {
-            name: request.name.clone(),
-            options: options(&typed.flags()),
-            code: project.source_digest(slug),
-            toolchain: project.toolchain(slug),
-            files: named_files(project, request)?,
-            tracked: tracked_inputs(project, work),
-            edits: BTreeMap::new(),
-            manifest: generated.map_or_else(|| work.paper.manifest.to_owned(), |it| it.text),
-        };
-        if request.is_variant() {
-            inputs.edits = edits(project, slug);
-        }
-        if let Some(entries) = entries {
-            for entrant in entries.all() {
-                inputs.options.insert(entrant.name.clone());
-                inputs
-                    .tracked
-                    .insert(entrant.name.clone(), entrant.id.clone());
-            }
-            if let Some(names) = entries.baselines {
-                inputs
-                    .options
-                    .insert(format!("--baselines {}", names.join(",")));
-            }
-        }
-        if let Some(study) = project.model_of(work.manifest).study()
-            && study.is_imported()
-        {
-            // A table is its study's only source.
-            let table = std::mem::take(&mut inputs.code);
-            inputs.tracked.insert(study.results.clone(), table);
-        }
-        Ok(inputs)
-    }
-
     /// Writes the inputs of the report in `folder` into `directory`.
     pub(crate) fn write(&self, directory: &Path, folder: &Path) -> Result<()> {
         let json = serde_json::to_string(self)?;
@@ -152,6 +101,7 @@ impl Inputs {
             let paths: BTreeSet<&String> = before.edits.keys().chain(now.edits.keys()).collect();
             let edited = paths
                 .into_iter()
+                .filter(|path| !now.tracked.contains_key(*path))
                 .filter(|path| before.edits.get(*path) != now.edits.get(*path));
             found.extend(edited.map(|path| format!("uncommitted edits of {}", code(path))));
         }
@@ -171,22 +121,31 @@ impl Inputs {
         let names =
             changed(&self.files, &other.files).chain(changed(&self.tracked, &other.tracked));
         found.extend(names.map(|name| format!("the contents of {name}")));
+        // Other options may read other files, and are named already.
+        if self.options == other.options && !self.tracked.is_empty() && !other.tracked.is_empty() {
+            let [own, others] = [self, other].map(|it| it.tracked.keys().collect::<BTreeSet<_>>());
+            found.extend(
+                own.symmetric_difference(&others)
+                    .map(|name| format!("the use of {}", code(name))),
+            );
+        }
         found
     }
 
-    /// Returns whether a paper still has the manifest and the sources of this run.
-    pub(crate) fn has_definition_of(&self, project: &Project, paper: &Paper) -> bool {
-        self.code == project.source_digest(paper.slug) && !differs(&self.manifest, paper.manifest)
+    /// Says which of the files that the options name have changed since the run.
+    pub(crate) fn changed_files(&self) -> Option<String> {
+        let current = self.files.keys().cloned().filter_map(with_digest).collect();
+        describe_changes(&self.files, &current)
     }
+}
 
-    /// Says which files and variables have changed since the run, given those that a script's valid runs have read.
-    pub(crate) fn changed_files(&self, tracked: &BTreeMap<String, String>) -> Option<String> {
-        let files = self.files.keys().cloned().filter_map(with_digest).collect();
-        let names: Vec<String> = changed(&self.files, &files)
-            .chain(changed(&self.tracked, tracked))
-            .collect();
-        (!names.is_empty()).then(|| format!("{} changed", listed(names.into_iter(), 5, ", ")))
-    }
+/// Says which names have different digests, if any have.
+pub(crate) fn describe_changes(
+    before: &BTreeMap<String, String>,
+    now: &BTreeMap<String, String>,
+) -> Option<String> {
+    let names: Vec<String> = changed(before, now).collect();
+    (!names.is_empty()).then(|| format!("{} changed", listed(names.into_iter(), 5, ", ")))
 }
 
 fn differs(before: &str, now: &str) -> bool {
@@ -204,40 +163,13 @@ fn changed<'a>(
         .map(|(name, _)| code(name))
 }
 
-/// Returns the digests of the files that a request names, and of those that its entries import.
-fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<String, String>> {
-    let data = own_data::arguments(project, request)?.into_iter();
-    let mut paths: Vec<PathBuf> = data.map(|argument| argument.path.into()).collect();
-    paths.extend(request.with.iter().map(|with| with.path.clone()));
-    let current = std::env::current_dir().unwrap_or_default();
-    let entrants = request.entries.iter().flat_map(crate::race::Entrants::all);
-    for entry in entrants.filter_map(|entrant| Entry::find(&entrant.id)) {
-        let imported = entry.traits().files.keys().map(Path::new);
-        for path in imported.chain([entry.file()]) {
-            // A report names no folder of this machine.
-            paths.extend(
-                current
-                    .join(path)
-                    .strip_prefix(&current)
-                    .map(Path::to_owned),
-            );
-        }
-    }
-    let mut files = variant::files(request);
-    files.extend(
-        paths
-            .iter()
-            .filter_map(|path| with_digest(path.display().to_string())),
-    );
-    Ok(files)
-}
-
-fn with_digest(path: String) -> Option<(String, String)> {
+/// Pairs the path of a regular file with the digest of its contents.
+pub(crate) fn with_digest(path: String) -> Option<(String, String)> {
     // Reading a pipe again could block.
     let bytes = Path::new(&path)
         .is_file()
         .then(|| user_file::bytes(&path))?;
-    Some((path, digest(&bytes.ok()?)))
+    Some((path, blake3::hash(&bytes.ok()?).to_string()))
 }
 
 /// Reads the provenance of the report in a folder, which the cache holds for all but full-size reports.
@@ -263,35 +195,8 @@ pub(crate) fn tables_folder(project: &Project, folder: &Path) -> Option<PathBuf>
     })
 }
 
-/// Returns the digests of the sources and manifests of a paper that differ from Git's `HEAD`.
-fn edits(project: &Project, slug: &str) -> BTreeMap<String, String> {
-    if project.is_release() {
-        return BTreeMap::new();
-    }
-    let manifest = project.manifest_name(slug);
-    let own = manifest.strip_suffix("/paper.toml").unwrap_or(".");
-    let folders = [
-        &[own, ":!reports", ":!*/tests/*", ":!*/benches/*", ":!*.md"],
-        &SHARED_CODE[..],
-    ]
-    .concat();
-    let names = git::text(
-        &project.root,
-        "diff --relative --name-only -z HEAD --",
-        &folders,
-    );
-    let names = names.ok().flatten().unwrap_or_default();
-    let entry = |path: &str| {
-        Some((
-            path.to_owned(),
-            digest(&fs::read(project.root.join(path)).ok()?),
-        ))
-    };
-    names.split('\0').filter_map(entry).collect()
-}
-
 /// Groups the words of a command into options. Those that only name a run or select its parts are left out.
-fn options(words: &[String]) -> BTreeSet<String> {
+pub(crate) fn options(words: &[String]) -> BTreeSet<String> {
     const IGNORED: [&str; 4] = ["--name", "--out", "--size", "--experiment"];
     let groups = words.chunk_by(|_, word| !word.starts_with("--"));
     groups
@@ -304,8 +209,4 @@ fn options(words: &[String]) -> BTreeSet<String> {
                 .join(" ")
         })
         .collect()
-}
-
-fn digest(bytes: &[u8]) -> String {
-    blake3::hash(bytes).to_string()
 }

@@ -7,10 +7,11 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{RunTable, Size, claims};
-use harness_engine::{Work, join, par_map};
-use harness_report::{Provenance, is_same_file};
+use harness_engine::{join, par_map};
+use harness_report::Provenance;
 
 use super::destination::Destination;
+use super::inputs::record_inputs;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
 use crate::execution::{Executed, threads};
@@ -22,7 +23,6 @@ use crate::own_data;
 use crate::project::provenance::cpu;
 use crate::reports::changes::{Baseline, Changes};
 use crate::reports::full_size::with_full_size;
-use crate::reports::inputs::Inputs;
 use crate::reports::latest;
 use crate::request::selection::{Selected, Selection};
 use crate::variant;
@@ -148,45 +148,6 @@ fn baseline(destination: &Destination<'_>, slug: &str, failed_cells: usize) -> B
         return Baseline::default();
     }
     baseline
-}
-
-/// Records what produced the report in a folder.
-fn record_inputs(
-    destination: &Destination<'_>,
-    (selected, root_seed): (&Selected, u64),
-    runs: &RunTable,
-    folder: &Path,
-) -> Result<()> {
-    let (project, request, slug) = (
-        destination.project,
-        destination.request,
-        selected.paper.slug,
-    );
-    let mut work = Work {
-        paper: &selected.paper,
-        manifest: &selected.manifest,
-        cells: Vec::new(),
-        root_seed,
-    };
-    // Only a script's cells have inputs of their own, and other papers may have millions.
-    if project
-        .model_of(&selected.manifest)
-        .study()
-        .is_some_and(|study| !study.is_imported())
-    {
-        work.cells
-            .extend(runs.runs().iter().map(|run| run.cell.clone()));
-    }
-    let inputs = Inputs::of_run(project, request, &work)?;
-    if request.is_variant() {
-        variant::edited::add_to_page(project, (slug, request), &inputs, folder)?;
-        return inputs.write(folder, folder);
-    }
-    if is_same_file(folder, &project.own_reports(request.size).join(slug)) {
-        // With a read-only cache, `check` and `compare` only know less.
-        drop(inputs.write(&destination.tables_folder(slug), folder));
-    }
-    Ok(())
 }
 
 /// Writes the files with which `check` and `update` tell whether a full-size report is current.

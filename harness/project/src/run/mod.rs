@@ -2,6 +2,7 @@
 
 mod conclude;
 mod destination;
+mod inputs;
 mod last;
 pub(crate) mod outcome;
 mod preserve;

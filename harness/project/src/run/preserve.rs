@@ -7,14 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{Model, Study};
 use harness_core::{Cell, Outcome, RunTable};
-use harness_report::{PROVENANCE_FILE, Report, Results, is_same_file};
+use harness_report::{JudgedClaim, PROVENANCE_FILE, Report, Results, is_same_file, json_number};
+use serde_json::Value;
 use walkdir::WalkDir;
 
 use super::destination::Destination;
 use crate::maintenance::smoke::has_result;
 use crate::reports::committed::committed_folder;
-use crate::reports::inputs::Inputs;
-use crate::reports::verdicts::verdicts;
+use crate::reports::latest;
 use crate::text::count;
 use crate::variant::{self, PREFIX};
 
@@ -54,14 +54,16 @@ impl Destination<'_> {
 
     /// Copies the report of a named run to `NAME.1`, `NAME.2` and so on, unless these results repeat it.
     pub(super) fn keep_named(&self, slug: &str, results: &Results<'_>) -> Result<()> {
-        let (Some(name), folder) = (&self.request.name, self.folder.join(slug)) else {
+        let Some(name) = &self.request.name else {
             return Ok(());
         };
-        let has_this_name = self.request.out.is_none()
-            || Inputs::of_variant(&folder).is_some_and(|earlier| earlier.name == self.request.name);
-        if !has_this_name || is_repeated(slug, &folder, results) {
+        let previous = match self.request.out {
+            Some(_) => latest::named(self.project, &format!("{name}/{slug}")),
+            None => Some(self.folder.join(slug)),
+        };
+        let Some(folder) = previous.filter(|folder| !is_repeated(slug, folder, results)) else {
             return Ok(());
-        }
+        };
         let mut number = 1;
         let kept = loop {
             let kept = format!("{name}.{number}");
@@ -106,16 +108,26 @@ fn is_repeated(slug: &str, folder: &Path, results: &Results<'_>) -> bool {
     if before.len() < earlier.cells.len() {
         return before.is_subset(&now);
     }
-    let verdicts = verdicts(folder);
-    let mut claims = results.claims.iter();
-    let measurements = |report: &Report| harness_formats::claims::write(&report.measurements);
-    before == now
-        && measurements(&earlier) == measurements(&results.report)
-        && claims.all(|claim| {
-            verdicts
-                .get(&claim.claim)
-                .is_none_or(|old| old == claim.verdict.name())
-        })
+    let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
+    let document: Value = serde_json::from_str(&text).unwrap_or_default();
+    let mut claims = document["claims"].as_array().into_iter().flatten();
+    before == now && claims.all(|old| results.claims.iter().any(|new| is_same_claim(old, new)))
+}
+
+/// Returns whether an entry of `claims.json` has the id, the verdict and the estimates of a claim.
+fn is_same_claim(old: &Value, new: &JudgedClaim) -> bool {
+    let parts = old["parts"].as_array().into_iter().flatten();
+    // serde_json can misread the last bit of a number, so both sides pass through its parser.
+    let as_read = |value| {
+        json_number(value)
+            .to_string()
+            .parse()
+            .unwrap_or(Value::Null)
+    };
+    let estimates = new.parts.iter().map(|part| as_read(part.estimate));
+    old["id"] == new.claim
+        && old["verdict"] == new.verdict.name()
+        && parts.map(|part| part["value"].clone()).eq(estimates)
 }
 
 /// Returns whether an experiment loses a reported result, and has a failed or skipped cell that the report lacks.

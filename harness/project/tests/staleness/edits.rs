@@ -220,7 +220,7 @@ fn a_current_full_size_report_does_not_hide_a_stale_quick_one() {
         project
             .run(&RunRequest::new("my-paper", Size::Paper))
             .expect("it runs");
-        assert_problems(&project, &["reports/quick/my-paper is stale: a test"]);
+        assert_problems(&project, &["reports/quick/my-paper is stale"]);
         project.refresh(&[]).expect("it refreshes");
         assert_problems(&project, &[]);
     }

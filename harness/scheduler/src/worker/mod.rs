@@ -194,8 +194,10 @@ impl Program {
                     jobs.iter().any(Job::is_hit),
                 )
             }
+            // Unlike a study, a worker cannot restore its results when an edit is undone.
+            None if !repeats_sample => Recheck::default(),
             None => match unlisted::changed(store, self.slug, &self.folder, sources) {
-                None if repeats_sample => recheck(self, plan, store, datasets),
+                None => recheck(self, plan, store, datasets),
                 changed => Recheck {
                     changed,
                     warnings: Vec::new(),

@@ -1,6 +1,7 @@
 //! A name means one run in every command, and that run says what produced it.
 
 use super::agreement::{printed, with_level};
+use super::scripts::shell;
 use super::{assert_contains, edit, page, read};
 
 #[test]
@@ -22,7 +23,7 @@ fn pages_and_comparisons_name_the_file_that_changed() {
         assert_contains(
             &printed(&folder, &format!("compare {sides}"), 0),
             &["`level`"],
-        )
+        );
     };
     compare("first second");
     compare("quick second");
@@ -43,6 +44,13 @@ fn a_reused_name_keeps_a_report_with_other_estimates_or_verdicts() {
     assert_contains(
         &printed(&folder, "run --name mine --replicates 6", 0),
         &["kept as `mine.2`"],
+    );
+    // The runs and the verdict stay the same, but the estimate changes its sign.
+    edit(&folder, "\"higher\" }", "\"lower\" }");
+    edit(&folder, "\"a beats b\"", "\"b beats a\"");
+    assert_contains(
+        &printed(&folder, "run --name mine --replicates 6", 0),
+        &["kept as `mine.3`"],
     );
     assert_contains(
         &printed(&folder, "export mine.1 ../kept", 2),
@@ -67,7 +75,7 @@ fn a_name_follows_its_run_to_another_folder() {
             "run --name mine --replicates 6 --out ../elsewhere",
             0,
         ),
-        &["kept as `mine.1`"],
+        &["kept as `mine.2`"],
     );
 }
 
@@ -101,5 +109,17 @@ fn the_cells_of_an_earlier_grid_are_no_controls() {
             .matches("false")
             .count(),
         15
+    );
+}
+
+#[test]
+fn a_comparison_names_a_file_that_only_one_run_read() {
+    let folder = shell("echo loss $(cat level* 2>/dev/null)$loss", &[]);
+    printed(&folder, "run --name first", 0);
+    folder.write("level", "1");
+    printed(&folder, "run --name second", 0);
+    assert_contains(
+        &printed(&folder, "compare first second", 0),
+        &["the use of `level`"],
     );
 }

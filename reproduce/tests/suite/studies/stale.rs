@@ -1,6 +1,7 @@
 //! `check` finds a study's stale reports without starting a run, and no failed run replaces a table.
 
 use std::fs;
+use std::process::Command;
 
 use super::agreement::{printed, with_level};
 use super::scripts::{calls, shell};
@@ -32,6 +33,7 @@ fn fixing_reruns_both_sizes_after_an_edit_of_a_script_or_its_data() {
     let folder = with_level();
     page(&folder);
     printed(&folder, "run --size full", 0);
+    printed(&folder, "verify --size full --stamp", 0);
     let script = read(&folder, "train.sh").replace("loss $(", "loss 3$(");
     for (name, text) in [("level", "22"), ("train.sh", &script)] {
         folder.write(name, text);
@@ -70,4 +72,55 @@ fn failed_runs_do_not_replace_a_stability_table() {
         &["study.csv is unchanged"],
     );
     assert_eq!(table(), before);
+}
+
+#[test]
+fn changes_that_keep_the_results_pass() {
+    let folder = with_level();
+    page(&folder);
+    folder.write("level", "1\n");
+    page(&folder);
+    let before = calls(&folder);
+    folder.write("level", "1");
+    printed(&folder, "check", 0);
+    // The script reads this variable, but it belongs to the shell and not to the project.
+    let output = folder
+        .command(&["--root", "study", "check"])
+        .env("EMPTY", "/")
+        .output()
+        .expect("the program starts");
+    assert_contains(
+        &String::from_utf8_lossy(&output.stderr),
+        &["`$EMPTY` changed"],
+    );
+    assert!(output.status.success());
+    edit(
+        &folder,
+        "[study]",
+        "[study]\nfailures = \"diverged\"\npattern = \"loss {loss}\"",
+    );
+    printed(&folder, "check", 0);
+    assert_eq!(calls(&folder), before);
+}
+
+#[test]
+fn without_a_cache_git_shows_an_edit_of_the_script() {
+    let folder = with_level();
+    page(&folder);
+    fs::remove_dir_all(folder.path().join("study/runs")).expect("a cache");
+    for line in [
+        "init -q",
+        "add .",
+        "-c user.name=test -c user.email=test@localhost commit -qm study",
+    ] {
+        let status = Command::new("git")
+            .args(line.split(' '))
+            .current_dir(folder.path())
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+            .status();
+        assert!(status.expect("git starts").success());
+    }
+    printed(&folder, "check", 0);
+    folder.write("train.sh", "echo loss 1");
+    assert_contains(&printed(&folder, "check", 1), &["`../train.sh` changed"]);
 }

@@ -1,0 +1,81 @@
+//! Lists a paper's files that differ from Git's `HEAD`, by their paths from the project's root.
+
+use std::path::{Path, PathBuf};
+
+use harness_core::manifest::Model;
+
+use super::{Project, git};
+
+/// The folders with code that all Rust papers share.
+const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kits"];
+
+/// Returns the edited TOML files in a paper's folder.
+pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
+    edited(project, &[folder(project, slug).join("**/*.toml")], &[])
+}
+
+/// Returns the edited sources. Those of a study include the files that its command names, and the `tracked` ones.
+pub(crate) fn of_code<'a>(
+    project: &Project,
+    model: &'a Model<'_>,
+    tracked: impl IntoIterator<Item = &'a String>,
+) -> Vec<String> {
+    let mut folder = folder(project, &model.paper.slug);
+    let Some(worker) = &model.worker else {
+        let mut patterns = vec![folder.join("**")];
+        patterns.extend(SHARED_CODE.map(PathBuf::from));
+        return edited(
+            project,
+            &patterns,
+            &[":!*/tests/*", ":!*/benches/*", ":!*.md"],
+        );
+    };
+    let mut patterns = Vec::new();
+    if let Some(study) = model.study() {
+        folder.push(&study.folder);
+        patterns.extend(
+            study
+                .command
+                .iter()
+                .chain(tracked)
+                .map(|name| folder.join(name)),
+        );
+        patterns.retain(|path| path.is_relative() && project.root.join(path).is_file());
+    }
+    patterns.extend(worker.sources.iter().map(|pattern| folder.join(pattern)));
+    edited(project, &patterns, &[])
+}
+
+fn folder(project: &Project, slug: &str) -> PathBuf {
+    Path::new(&project.manifest_name(slug)).with_file_name("")
+}
+
+/// Returns the edited files that match one of the patterns, and none of the excluding pathspecs.
+fn edited(project: &Project, patterns: &[PathBuf], excluded: &[&str]) -> Vec<String> {
+    if project.is_release() || patterns.is_empty() {
+        return Vec::new();
+    }
+    let globs: Vec<String> = patterns
+        .iter()
+        .map(|path| format!(":(glob){}", path.display()))
+        .collect();
+    let mut pathspecs: Vec<&str> = globs.iter().map(String::as_str).collect();
+    pathspecs.extend([":!reports"].iter().chain(excluded));
+    let ask = |command, arguments: &[&str]| {
+        git::text(&project.root, command, arguments)
+            .ok()
+            .flatten()
+            .unwrap_or_default()
+    };
+    let names = ask("diff --name-only -z HEAD --", &pathspecs);
+    if names.is_empty() {
+        return Vec::new();
+    }
+    // A study's script may lie above the project's root, and `--relative` would omit it.
+    let prefix = ask("rev-parse --show-prefix", &[]);
+    let from_root = |name: &str| match name.strip_prefix(&prefix) {
+        Some(below) => below.to_owned(),
+        None => "../".repeat(prefix.matches('/').count()) + name,
+    };
+    names.split_terminator('\0').map(from_root).collect()
+}

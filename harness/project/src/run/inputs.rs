@@ -1,0 +1,134 @@
+//! Collects and records the inputs of a run that has just written its report.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use harness_core::RunTable;
+use harness_engine::Work;
+use harness_report::is_same_file;
+use kit_race::Entry;
+
+use super::destination::Destination;
+use crate::project::{Project, edits};
+use crate::race::entries::Entrants;
+use crate::reports::inputs::{Inputs, options, with_digest};
+use crate::request::RunRequest;
+use crate::request::selection::Selected;
+use crate::study::script::tracked_inputs;
+use crate::{own_data, variant};
+
+/// Records what produced the report in a folder.
+pub(super) fn record_inputs(
+    destination: &Destination<'_>,
+    (selected, root_seed): (&Selected, u64),
+    runs: &RunTable,
+    folder: &Path,
+) -> Result<()> {
+    let (project, request, slug) = (
+        destination.project,
+        destination.request,
+        selected.paper.slug,
+    );
+    let mut work = Work {
+        paper: &selected.paper,
+        manifest: &selected.manifest,
+        cells: Vec::new(),
+        root_seed,
+    };
+    // Only a script's cells have inputs of their own, and other papers may have millions.
+    if project
+        .model_of(&selected.manifest)
+        .study()
+        .is_some_and(|study| !study.is_imported())
+    {
+        work.cells
+            .extend(runs.runs().iter().map(|run| run.cell.clone()));
+    }
+    let inputs = collect(project, request, &work)?;
+    if request.is_variant() {
+        variant::edited::add_to_page(project, (slug, request), &inputs, folder)?;
+        return inputs.write(folder, folder);
+    }
+    if is_same_file(folder, &project.own_reports(request.size).join(slug)) {
+        // With a read-only cache, `check` and `compare` only know less.
+        drop(inputs.write(&destination.tables_folder(slug), folder));
+    }
+    Ok(())
+}
+
+fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<Inputs> {
+    let slug = work.paper.slug;
+    // These two are no options that a user types, and they hold local paths.
+    let mut typed = request.clone();
+    let (entries, generated) = (typed.entries.take(), typed.generated.take());
+    let mut inputs = Inputs {
+        name: request.name.clone(),
+        options: options(&typed.flags()),
+        code: project.source_digest(slug),
+        toolchain: project.toolchain(slug),
+        files: named_files(project, request)?,
+        tracked: tracked_inputs(project, work),
+        edits: BTreeMap::new(),
+        manifest: generated.map_or_else(|| work.paper.manifest.to_owned(), |it| it.text),
+    };
+    if request.is_variant() {
+        let model = project.model_of(work.manifest);
+        let mut paths = edits::of_code(project, &model, inputs.tracked.keys());
+        paths.extend(edits::of_manifest(project, slug));
+        for path in paths {
+            if let Some((_, digest)) = with_digest(project.root.join(&path).display().to_string()) {
+                inputs.edits.insert(path, digest);
+            }
+        }
+    }
+    if let Some(entries) = entries {
+        for entrant in entries.all() {
+            inputs.options.insert(entrant.name.clone());
+            inputs
+                .tracked
+                .insert(entrant.name.clone(), entrant.id.clone());
+        }
+        if let Some(names) = entries.baselines {
+            inputs
+                .options
+                .insert(format!("--baselines {}", names.join(",")));
+        }
+    }
+    if let Some(study) = project.model_of(work.manifest).study()
+        && study.is_imported()
+    {
+        // A table is its study's only source.
+        let table = std::mem::take(&mut inputs.code);
+        inputs.tracked.insert(study.results.clone(), table);
+    }
+    Ok(inputs)
+}
+
+/// Returns the digests of the files that a request names, and of those that its entries import.
+fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<String, String>> {
+    let data = own_data::arguments(project, request)?.into_iter();
+    let mut paths: Vec<PathBuf> = data.map(|argument| argument.path.into()).collect();
+    paths.extend(request.with.iter().map(|with| with.path.clone()));
+    let current = std::env::current_dir().unwrap_or_default();
+    let entrants = request.entries.iter().flat_map(Entrants::all);
+    for entry in entrants.filter_map(|entrant| Entry::find(&entrant.id)) {
+        let imported = entry.traits().files.keys().map(Path::new);
+        for path in imported.chain([entry.file()]) {
+            // A report names no folder of this machine.
+            paths.extend(
+                current
+                    .join(path)
+                    .strip_prefix(&current)
+                    .map(Path::to_owned),
+            );
+        }
+    }
+    let mut files = variant::files(request);
+    files.extend(
+        paths
+            .iter()
+            .filter_map(|path| with_digest(path.display().to_string())),
+    );
+    Ok(files)
+}

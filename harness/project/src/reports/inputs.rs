@@ -22,8 +22,6 @@ const COMMENT: &str = "# Inputs: ";
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Inputs {
-    /// The value of `--name`.
-    pub(crate) name: Option<String>,
     /// The options that can change results, each with its value, and a race's entries.
     pub(crate) options: BTreeSet<String>,
     /// The digest of the sources.

@@ -18,7 +18,31 @@ pub(crate) fn note(project: &Project, target: &str) -> PathBuf {
     project.store().join("last-run").join(name)
 }
 
+/// Returns the file with the `--name` of the variant in a folder. The variant's own data does not depend on its name.
+fn name_note(project: &Project, folder: &Path) -> PathBuf {
+    note(
+        project,
+        &folder.canonicalize().unwrap_or_default().to_string_lossy(),
+    )
+}
+
+/// Returns the `--name` of the variant in a folder, if it has one.
+pub(crate) fn name_of(project: &Project, folder: &Path) -> Option<String> {
+    Inputs::of_variant(folder)?;
+    fs::read_to_string(name_note(project, folder))
+        .ok()
+        .filter(|name| !name.is_empty())
+}
+
+/// Notes a run's report. With a read-only cache this does nothing, and `open` shows the committed report.
 pub(crate) fn record(project: &Project, request: &RunRequest, manifest: &Manifest, folder: &Path) {
+    if request.is_variant() {
+        let name = request.name.as_deref().unwrap_or_default();
+        drop(write_atomically(
+            &name_note(project, folder),
+            name.as_bytes(),
+        ));
+    }
     let (slug, folder) = (
         &manifest.paper.slug,
         absolute(folder).unwrap_or_default().display().to_string(),
@@ -41,7 +65,6 @@ pub(crate) fn record(project: &Project, request: &RunRequest, manifest: &Manifes
         targets.extend([format!("--name {name}"), format!("--name {name}/{slug}")]);
     }
     for target in &targets {
-        // With a read-only cache, `open` shows the committed report.
         drop(write_atomically(&note(project, target), folder.as_bytes()));
     }
 }
@@ -68,7 +91,7 @@ pub(crate) fn page(project: &Project, target: Option<&str>) -> Option<(PathBuf, 
 /// Returns the latest report of `NAME` or `NAME/PAPER`, unless another run has since written to the same `--out`.
 pub(crate) fn named(project: &Project, target: &str) -> Option<PathBuf> {
     let folder = folder(project, &format!("--name {target}"))?;
-    (Inputs::of_variant(&folder)?.name.as_deref() == target.split('/').next()).then_some(folder)
+    (name_of(project, &folder).as_deref() == target.split('/').next()).then_some(folder)
 }
 
 /// Returns the absolute folder of the latest report, if it still exists.

@@ -63,7 +63,6 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
     let mut typed = request.clone();
     let (entries, generated) = (typed.entries.take(), typed.generated.take());
     let mut inputs = Inputs {
-        name: request.name.clone(),
         options: options(&typed.flags()),
         code: project.source_digest(slug),
         toolchain: project.toolchain(slug),

@@ -18,7 +18,7 @@ use crate::error::usage_error;
 use crate::execution::stored_in;
 use crate::own_data;
 use crate::project::Project;
-use crate::reports::inputs::Inputs;
+use crate::reports::latest;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
 
@@ -91,11 +91,11 @@ pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option
 
 /// Returns the record of the variant, named or not, whose report is in a folder.
 pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecord> {
-    let (inputs, parent) = (Inputs::of_variant(folder)?, folder.parent()?);
+    let parent = folder.parent()?;
     let is_parent =
         |record: &VariantRecord| is_same_file(&reports(project, &record.request), parent);
     let record = recorded(&project.store()).ok()?.into_iter().find(is_parent);
-    let Some(name) = inputs.name else {
+    let Some(name) = latest::name_of(project, folder) else {
         return record;
     };
     let size = record.map_or(Size::Quick, |record| record.request.size);

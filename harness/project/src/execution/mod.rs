@@ -89,7 +89,11 @@ pub(crate) fn with_saved_runs<'a>(
         return Ok(cached);
     }
     engine.set_outdated_aside([work.clone()])?;
-    read(project, engine, &engine.plan([work.clone()])?)?;
+    // That can change the cache keys. A former hit whose log is gone would then start the script.
+    let plan = Cached::look_up(project, engine, work)?.plan;
+    if plan.misses().all(Job::is_reused) {
+        read(project, engine, &plan)?;
+    }
     Cached::look_up(project, engine, work)
 }
 

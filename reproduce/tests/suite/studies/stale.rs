@@ -124,3 +124,33 @@ fn without_a_cache_git_shows_an_edit_of_the_script() {
     folder.write("train.sh", "echo loss 1");
     assert_contains(&printed(&folder, "check", 1), &["`../train.sh` changed"]);
 }
+
+#[test]
+fn reading_saved_runs_never_starts_one_whose_log_is_gone() {
+    let folder = shell("[ $1 = b ] || cat level; echo; echo loss $loss", &[]);
+    for level in ["1", "22"] {
+        folder.write("level", level);
+        page(&folder);
+    }
+    // The first runs of `a` are valid again, and those of `b` remain only as cached results.
+    folder.write("level", "1");
+    let entries = |path| {
+        fs::read_dir(path)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|entry| entry.path())
+    };
+    for run in entries(folder.path().join("study/runs/script-runs")).flat_map(entries) {
+        if run.is_dir() && run.to_string_lossy().contains("method-b") {
+            fs::remove_dir_all(run).expect("a run");
+        }
+    }
+    let before = calls(&folder);
+    let output = folder
+        .command(&["--root", "study", "export", "study", "../tables"])
+        .output()
+        .expect("the program starts");
+    assert_eq!(calls(&folder), before);
+    assert_contains(&String::from_utf8_lossy(&output.stderr), &["not cached"]);
+}

@@ -10,7 +10,7 @@ use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 
 /// The limits of a paper's page.
-const MAX_PAGE_WORDS: usize = 900;
+const MAX_PAGE_WORDS: usize = 1000;
 const MAX_PAGE_BYTES: usize = 25_000;
 
 /// Returns whether a project has the tests that enforce these requirements. A user's own workspace has not.

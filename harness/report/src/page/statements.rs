@@ -238,8 +238,7 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
 
 /// Returns each of a statement's phrases, or `None` where its numbers were not measured.
 ///
-/// Beside a published value, those of a tested statement name their criteria, because an interval can exclude that
-/// value and still pass.
+/// Those of a tested statement name their criteria, so that a reader sees what would have failed.
 fn phrases(
     results: &TypedResults<'_>,
     statement: &Statement,
@@ -252,8 +251,7 @@ fn phrases(
     let annotations = results.manifest.annotations();
     let claims = statement.claims.iter();
     let mut claims: Vec<&str> = claims.flat_map(|id| annotations.lineage(id)).collect();
-    let has_criteria = is_tested && !statement.published.is_empty();
-    claims.retain(|id| has_criteria && !annotations.withdrawn.contains_key(*id));
+    claims.retain(|id| is_tested && !annotations.withdrawn.contains_key(*id));
     let mut previous = String::new();
     let fill = |phrase| {
         let mut text = fill_in_intervals(results, phrase)?;

@@ -88,12 +88,12 @@ impl Runner {
                 check_last_step(axes, schedule)
             },
             datasets: |axes, schedule| {
-                let filled = axes.fill_beside::<E>(schedule);
-                filled.map(|cell| cell.datasets()).unwrap_or_default()
+                axes.fill_beside::<E>(schedule)
+                    .map(|experiment| experiment.datasets())
+                    .unwrap_or_default()
             },
             run: |axes, cell| {
-                let filled = axes.fill_beside::<E>(cell.schedule_axis());
-                filled
+                axes.fill_beside::<E>(cell.schedule_axis())
                     .map_err(|error| CellError::Bug(error.to_string()))?
                     .run(cell)
             },
@@ -122,6 +122,7 @@ impl Runner {
                 error
             })
         }
+
         Self {
             name,
             validate: |axes, schedule| {
@@ -130,13 +131,12 @@ impl Runner {
                 check_last_step(axes, schedule)
             },
             datasets: |axes, schedule| {
-                let setup = axes.fill_part::<S>().map(|setup| setup.datasets());
-                let own = fill::<S, E>(axes, schedule).map(|cell| cell.datasets());
-                [setup.unwrap_or_default(), own.unwrap_or_default()].concat()
+                let of_setup = axes.fill_part::<S>().map(|setup| setup.datasets());
+                let of_cell = fill::<S, E>(axes, schedule).map(|cell| cell.datasets());
+                [of_setup.unwrap_or_default(), of_cell.unwrap_or_default()].concat()
             },
             run: |axes, cell| {
-                let filled = fill::<S, E>(axes, cell.schedule_axis());
-                filled
+                fill::<S, E>(axes, cell.schedule_axis())
                     .map_err(|error| CellError::Bug(error.to_string()))?
                     .run(cell)
             },
@@ -165,13 +165,15 @@ fn check_last_step(axes: &Axes, schedule: Option<&str>) -> Result<(), AxisError>
     let Some((axis, value)) = schedule.and_then(|axis| Some((axis, axes.get(axis)?))) else {
         return Ok(());
     };
-    let last = match value {
-        Value::Int(last) => u64::try_from(*last).ok().and_then(AtLeastOne::new),
-        _ => None,
-    };
-    let range = format!("{value} is not {}", AtLeastOne::range());
-    last.map(|_| ())
-        .ok_or_else(|| AxisError::invalid(axis, range))
+
+    if let Value::Int(last) = value
+        && let Ok(last) = u64::try_from(*last)
+        && AtLeastOne::new(last).is_some()
+    {
+        return Ok(());
+    }
+    let message = format!("{value} is not {}", AtLeastOne::range());
+    Err(AxisError::invalid(axis, message))
 }
 
 impl fmt::Debug for Runner {

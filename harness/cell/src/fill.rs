@@ -23,15 +23,15 @@ pub(crate) enum Extra<'a> {
 
 impl Extra<'_> {
     fn is_ignored(self, axis: &str, fields: &[&str]) -> bool {
-        !fields.contains(&axis)
-            && match self {
-                Self::Rejected => false,
-                Self::Only(name) => name == Some(axis),
-                Self::ReadBySetup(name, setup_axes) => {
-                    name == Some(axis) || setup_axes.contains(&axis)
-                }
-                Self::Ignored => true,
-            }
+        if fields.contains(&axis) {
+            return false;
+        }
+        match self {
+            Self::Rejected => false,
+            Self::Only(name) => name == Some(axis),
+            Self::ReadBySetup(name, setup_axes) => name == Some(axis) || setup_axes.contains(&axis),
+            Self::Ignored => true,
+        }
     }
 }
 
@@ -53,10 +53,12 @@ impl<'de> de::Deserializer<'de> for AxesDeserializer<'_> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, AxisError> {
-        let extra = self.1;
-        let seen = self.0.iter();
+        let Self(axes, extra) = self;
+        let kept = axes
+            .iter()
+            .filter(move |(axis, _)| !extra.is_ignored(axis, fields));
         visitor.visit_map(AxesAccess {
-            rest: Box::new(seen.filter(move |(axis, _)| !extra.is_ignored(axis, fields))),
+            rest: Box::new(kept),
             value: None,
         })
     }

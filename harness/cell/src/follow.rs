@@ -91,6 +91,7 @@ impl CellContext<'_> {
             done = at;
             *state = saved;
         }
+
         let mut steps = StepLoop {
             done,
             state,
@@ -120,6 +121,7 @@ impl<S> StepLoop<'_, '_, S> {
             if checkpoint < self.done || (checkpoint == self.done && self.done > 0) {
                 continue;
             }
+
             while self.done < checkpoint {
                 self.cell.check_stop()?;
                 let end = step(self).end();
@@ -131,6 +133,7 @@ impl<S> StepLoop<'_, '_, S> {
                     save(self)?;
                 }
             }
+
             let metrics = measure(self.state, checkpoint);
             self.cell.at(checkpoint, metrics.as_ref())?;
             if self.done > 0 {

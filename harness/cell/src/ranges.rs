@@ -182,11 +182,11 @@ impl<'de, const MIN: u64, const MAX: u64> Deserialize<'de> for BoundedInt<MIN, M
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = number(deserializer, &Self::range())?;
         // Reject non-integers and values too large to be represented exactly.
-        let integer =
-            (value.fract().abs().to_bits() == 0 && value >= 0.0).then(|| Self::new(value as u64));
-        integer
-            .flatten()
-            .ok_or_else(|| out_of_range(value, &Self::range()))
+        let is_natural = value.fract().abs().to_bits() == 0 && value >= 0.0;
+        if is_natural && let Some(integer) = Self::new(value as u64) {
+            return Ok(integer);
+        }
+        Err(out_of_range(value, &Self::range()))
     }
 }
 

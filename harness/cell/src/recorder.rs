@@ -66,6 +66,7 @@ impl<'a> Recorder<'a> {
                     return Err(CellError::Bug(message));
                 }
             }
+
             let Some(curve) = self.records.curves.get_mut(*metric) else {
                 continue;
             };

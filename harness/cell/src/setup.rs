@@ -159,8 +159,9 @@ fn key<S: Shared>(axes: &Axes, streams: &Streams<'_>) -> SetupKey {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims set-up v1");
     hash_text(&mut hasher, type_name::<S>());
     hash_text(&mut hasher, &streams.cell.paper);
-    let own = axes.only(fields_of::<S>().iter().copied());
-    hash_text(&mut hasher, &own.to_string());
+    let setup_axes = axes.only(fields_of::<S>().iter().copied());
+    hash_text(&mut hasher, &setup_axes.to_string());
+
     hasher.update(&streams.root.to_le_bytes());
     for label in S::STREAMS {
         // An undeclared label is reported later, when its stream is requested.
@@ -181,23 +182,27 @@ impl CellContext<'_> {
         if !self.shares().iter().flatten().any(SetupRunner::is_of::<S>) {
             return Err(bug("the experiment's runner is not `sharing` it"));
         }
-        let axes = &self.streams().cell.axes;
-        let mut make = || -> Result<Made, CellError> {
-            let setup: S = axes
-                .fill_part()
-                .map_err(|error| CellError::Bug(error.to_string()))?;
-            let value = setup.make(&Setup {
-                cell: self,
-                streams: S::STREAMS,
-            })?;
-            let bytes = S::bytes(&value);
-            Ok((Arc::new(value), bytes))
-        };
-        let value = self
-            .sharing()
-            .get(key::<S>(axes, self.streams()), &mut make)?;
+
+        let key = key::<S>(&self.streams().cell.axes, self.streams());
+        let value = self.sharing().get(key, &mut || self.make_setup::<S>())?;
+
         value
             .downcast()
             .map_err(|_| bug("its cache key belongs to another type"))
+    }
+
+    /// Builds the set-up `S` from this cell's axes.
+    fn make_setup<S: Shared>(&self) -> Result<Made, CellError> {
+        let axes = &self.streams().cell.axes;
+        let setup: S = axes
+            .fill_part()
+            .map_err(|error| CellError::Bug(error.to_string()))?;
+
+        let value = setup.make(&Setup {
+            cell: self,
+            streams: S::STREAMS,
+        })?;
+        let bytes = S::bytes(&value);
+        Ok((Arc::new(value), bytes))
     }
 }

@@ -47,6 +47,7 @@ impl LeastSquares {
         if index >= self.rows {
             return false;
         }
+
         let mut image = column.to_vec();
         self.reflect(&mut image);
         let residual = kernels::squared_norm(&image[index..]).sqrt();
@@ -54,6 +55,8 @@ impl LeastSquares {
         if residual.is_nan() || residual <= self.tolerance * column_norm {
             return false;
         }
+
+        // Reflect the rest of the column onto one axis, with the sign that avoids cancellation.
         let pivot = if image[index] > 0.0 {
             -residual
         } else {
@@ -65,6 +68,7 @@ impl LeastSquares {
         let length = kernels::squared_norm(&normal).sqrt();
         self.normals
             .extend(normal.iter().map(|entry| entry / length));
+
         image.truncate(index);
         image.push(pivot);
         self.triangle.push(image);
@@ -76,6 +80,7 @@ impl LeastSquares {
         let mut image = target.to_vec();
         self.reflect(&mut image);
         image.truncate(self.columns());
+
         for index in (0..self.columns()).rev() {
             let solved = image[index] / self.triangle[index][index];
             image[index] = solved;
@@ -93,6 +98,7 @@ impl LeastSquares {
             let known = kernels::dot(&column[..index], &solution[..index]);
             solution[index] = (value - known) / column[index];
         }
+
         for normal in self.normals.chunks_exact(self.rows).rev() {
             let projection = kernels::dot(normal, &solution);
             kernels::axpy(-2.0 * projection, normal, &mut solution);
@@ -109,6 +115,7 @@ impl LeastSquares {
             let known = kernels::dot(&column[..index], &solution[..index]);
             solution[index] = (solution[index] - known) / column[index];
         }
+
         for index in (0..count).rev() {
             let solved = solution[index] / self.triangle[index][index];
             solution[index] = solved;
@@ -166,6 +173,7 @@ pub fn solve_positive_definite(matrix: &[f64], values: &mut [f64]) -> bool {
     let Some(factor) = cholesky(matrix, order) else {
         return false;
     };
+
     solve_lower(&factor, values);
     for row in (0..order).rev() {
         let solved = values[row] / factor[row * order + row];
@@ -183,12 +191,13 @@ pub fn solve_square(matrix: &mut [f64], values: &mut [f64]) -> bool {
     let order = values.len();
     for column in 0..order {
         let size = |row: usize| matrix[row * order + column].abs();
-        let pivot = (column..order).fold(
-            column,
-            |best, row| {
-                if size(row) > size(best) { row } else { best }
-            },
-        );
+        let mut pivot = column;
+        for row in column + 1..order {
+            if size(row) > size(pivot) {
+                pivot = row;
+            }
+        }
+
         let diagonal = matrix[pivot * order + column];
         if diagonal.is_nan() || diagonal == 0.0 {
             return false;
@@ -199,6 +208,7 @@ pub fn solve_square(matrix: &mut [f64], values: &mut [f64]) -> bool {
             }
             values.swap(pivot, column);
         }
+
         for row in column + 1..order {
             let factor = matrix[row * order + column] / diagonal;
             for index in column..order {
@@ -207,6 +217,8 @@ pub fn solve_square(matrix: &mut [f64], values: &mut [f64]) -> bool {
             values[row] -= factor * values[column];
         }
     }
+
+    // The matrix is now upper triangular.
     for row in (0..order).rev() {
         let entries = &matrix[row * order..(row + 1) * order];
         let known = kernels::dot(&entries[row + 1..], &values[row + 1..]);

@@ -59,6 +59,7 @@ fn small_exp_m1(r: f64) -> f64 {
         2.762_013_871_973_399_4e-7,
         2.510_042_415_700_506_7e-8,
     ];
+
     let r2 = r * r;
     let r4 = r2 * r2;
     let low = (C[0] + C[1] * r) + (C[2] + C[3] * r) * r2;
@@ -131,6 +132,7 @@ pub fn ln(x: f64) -> f64 {
     let biased = f64::from_bits(TWO_TO_52.to_bits() | (shifted >> 52)) - TWO_TO_52;
     let k = biased - if subnormal { 1077.0 } else { 1023.0 };
     let f = f64::from_bits((shifted & 0x000f_ffff_ffff_ffff) + SQRT_HALF_BITS) - 1.0;
+
     let half_square = 0.5 * f * f;
     let s = f / (2.0 + f);
     let z = s * s;
@@ -139,6 +141,7 @@ pub fn ln(x: f64) -> f64 {
     let odd = z * (L[0] + w * (L[2] + w * (L[4] + w * L[6])));
     let tail = s * (half_square + (odd + even)) + k * LN2_LOW;
     let value = k * LN2_HIGH - ((half_square - tail) - f);
+
     let value = if x < f64::INFINITY { value } else { x };
     let value = if x == 0.0 { f64::NEG_INFINITY } else { value };
     if x < 0.0 { f64::NAN } else { value }
@@ -235,7 +238,9 @@ pub(crate) fn in_stages<T: Copy + Default>(
                 }
                 return;
             }
-            let (mut powers, mut terms) = ([T::default(); BLOCK], [T::default(); BLOCK]);
+
+            let mut powers = [T::default(); BLOCK];
+            let mut terms = [T::default(); BLOCK];
             // With blocks of a constant length, the compiler would unroll the loops and merge them again.
             for block in values.chunks_mut(BLOCK) {
                 let (powers, terms) = (&mut powers[..block.len()], &mut terms[..block.len()]);

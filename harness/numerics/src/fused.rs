@@ -36,8 +36,10 @@ pub fn sigmoid(x: f64) -> f64 {
     // At these bounds, 2ᵏ is infinite or negligible.
     let x = x.clamp(-710.0, 64.0);
     let shifted = mul_add(x, -LOG2_E, ROUNDER);
-    let (k, power) = (shifted - ROUNDER, f64::from_bits(shifted.to_bits() << 52));
+    let k = shifted - ROUNDER;
+    let power = f64::from_bits(shifted.to_bits() << 52);
     let r = mul_add(k, -LN2_LOW, mul_add(k, -LN_2, -x));
+
     let square = r * r;
     let even = mul_add(mul_add(EVEN[1], square, EVEN[0]), square, 1.0);
     let odd = mul_add(mul_add(ODD[1], square, ODD[0]), square, 0.5);

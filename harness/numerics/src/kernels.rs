@@ -105,6 +105,7 @@ pub mod inlined {
         if columns == 0 {
             return out.fill(0.0);
         }
+
         let (pairs, rest) = out.as_chunks_mut::<2>();
         let (first, last) = matrix.split_at((2 * pairs.len() * columns).min(matrix.len()));
         for (pair, rows) in pairs.iter_mut().zip(first.chunks_exact(2 * columns)) {
@@ -123,6 +124,7 @@ pub mod inlined {
         let (upper_blocks, upper_rest) = upper.as_chunks::<LANES>();
         let (lower_blocks, lower_rest) = lower.as_chunks::<LANES>();
         let (x_blocks, x_rest) = x.as_chunks::<LANES>();
+
         let (mut a, mut b) = ([0.0; LANES], [0.0; LANES]);
         for ((upper, lower), x) in upper_blocks.iter().zip(lower_blocks).zip(x_blocks) {
             for lane in 0..LANES {
@@ -151,16 +153,18 @@ pub mod inlined {
         let columns = out.len().max(1);
         let (blocks, rest) = y.as_chunks::<ROWS>();
         let (first, last) = matrix.split_at((blocks.len() * ROWS * columns).min(matrix.len()));
+
         for ([a, b, c, d], rows) in blocks.iter().zip(first.chunks_exact(ROWS * columns)) {
             let (upper, lower) = rows.split_at(2 * columns);
-            let ((first, second), (third, fourth)) =
-                (upper.split_at(columns), lower.split_at(columns));
+            let (first, second) = upper.split_at(columns);
+            let (third, fourth) = lower.split_at(columns);
             let upper = first.iter().zip(second);
             let lower = third.iter().zip(fourth);
             for (out, ((p, q), (r, s))) in out.iter_mut().zip(upper.zip(lower)) {
                 *out = (((*out + a * p) + b * q) + c * r) + d * s;
             }
         }
+
         for (y, row) in rest.iter().zip(last.chunks_exact(columns)) {
             axpy(*y, row, out);
         }

@@ -24,12 +24,14 @@ pub fn fit_line(points: &[(f64, f64)]) -> Option<Line> {
     if !finite || !differ {
         return None;
     }
+
     let mean_x = points.iter().map(|(x, _)| x).sum::<f64>() / n;
     let mean_y = points.iter().map(|(_, y)| y).sum::<f64>() / n;
     let centred = || points.iter().map(|(x, y)| (x - mean_x, y - mean_y));
     let square_x: f64 = centred().map(|(x, _)| x * x).sum();
     let product: f64 = centred().map(|(x, y)| x * y).sum();
     let slope = product / square_x;
+
     let residual: f64 = centred()
         .map(|(x, y)| y - slope * x)
         .map(|error| error * error)

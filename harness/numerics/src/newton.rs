@@ -6,6 +6,12 @@ use crate::kernels::norm;
 
 /// The iteration limit. Quadratic convergence needs about ten iterations.
 const MAX_ITERATIONS: usize = 100;
+/// The step norm, relative to the point's, at which the iteration has converged.
+const STEP_TOLERANCE: f64 = 1e-14;
+/// The smallest fraction of a Newton step that backtracking tries.
+const MIN_DAMPING: f64 = 1e-6;
+/// The relative increase of the value that counts as a rounding error.
+const VALUE_TOLERANCE: f64 = 4.0 * f64::EPSILON;
 
 /// A twice-differentiable function.
 pub trait Smooth {
@@ -39,6 +45,7 @@ pub fn minimise_with(
     let mut step = point.clone();
     let mut hessian = vec![0.0; point.len() * point.len()];
     let mut value = function.value(&point);
+
     for _ in 0..MAX_ITERATIONS {
         function.gradient(&point, &mut gradient);
         function.hessian(&point, &mut hessian);
@@ -46,30 +53,39 @@ pub fn minimise_with(
         if !solve(&hessian, &mut step) {
             return None;
         }
-        let length = norm(&step);
-        let mut damping = 1.0;
+
         // Rounding can make the last tiny step look like an increase, which ends the iteration.
-        let improved = loop {
-            for (trial, (point, step)) in trial.iter_mut().zip(point.iter().zip(&step)) {
-                *trial = point - damping * step;
-            }
-            let next = function.value(&trial);
-            if next <= value + 4.0 * f64::EPSILON * value.abs() {
-                value = next;
-                break true;
-            }
-            damping *= 0.5;
-            if damping < 1e-6 {
-                break false;
-            }
+        let Some(next_value) = backtrack(function, &point, value, &step, &mut trial) else {
+            break;
         };
-        if !improved {
-            return Some(point);
-        }
+        value = next_value;
         std::mem::swap(&mut point, &mut trial);
-        if length <= 1e-14 * (1.0 + norm(&point)) {
+
+        if norm(&step) <= STEP_TOLERANCE * (1.0 + norm(&point)) {
             break;
         }
     }
     Some(point)
+}
+
+/// Halves the step until the value does not increase. Writes that point to `trial`, and returns its value.
+fn backtrack(
+    function: &mut impl Smooth,
+    point: &[f64],
+    value: f64,
+    step: &[f64],
+    trial: &mut [f64],
+) -> Option<f64> {
+    let mut damping = 1.0;
+    while damping >= MIN_DAMPING {
+        for (trial, (point, step)) in trial.iter_mut().zip(point.iter().zip(step)) {
+            *trial = point - damping * step;
+        }
+        let next = function.value(trial);
+        if next <= value + VALUE_TOLERANCE * value.abs() {
+            return Some(next);
+        }
+        damping *= 0.5;
+    }
+    None
 }

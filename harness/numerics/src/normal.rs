@@ -73,6 +73,7 @@ pub fn fill_normal(rng: &mut impl Rng, deviation: f64, out: &mut [f64]) {
         *slot = point;
         filled += usize::from(is_inside);
     }
+
     to_scaled_normals(pairs, deviation);
     if let [last] = rest {
         *last = deviation * pair(rng)[0];
@@ -124,8 +125,11 @@ const FAR_TAIL: f64 = 5.0;
 /// about 1e-16).
 fn invert(centred: &mut [f64]) {
     const BLOCK: usize = 64;
-    let (mut indices, mut tails) = ([0; BLOCK], [0.0; BLOCK]);
-    let (mut roots, mut sizes) = ([0.0; BLOCK], [0.0; BLOCK]);
+    let mut indices = [0; BLOCK];
+    let mut tails = [0.0; BLOCK];
+    let mut roots = [0.0; BLOCK];
+    let mut sizes = [0.0; BLOCK];
+
     for block in centred.chunks_mut(BLOCK) {
         // Collect the tail values without branching: the next value overwrites a central one.
         let mut count = 0;
@@ -133,6 +137,7 @@ fn invert(centred: &mut [f64]) {
             (indices[count], tails[count]) = (index, q);
             count += usize::from(q.abs() > CENTRE);
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -146,6 +151,7 @@ fn invert(centred: &mut [f64]) {
                 }
             },
         );
+
         for k in 0..count {
             let size = if roots[k] > FAR_TAIL {
                 far_tail(roots[k])

@@ -212,6 +212,7 @@ fn tanh_argument(x: f32) -> (f32, f32) {
     /// remainder.
     const LN2_HIGH: f32 = 0.693_359_4;
     const LN2_LOW: f32 = -2.121_944_4e-4;
+
     // Above 9.02 the result rounds to exactly 1.
     let size = if x.abs() > 10.0 { 10.0 } else { x.abs() };
     let y = size + size;
@@ -235,6 +236,7 @@ fn small_exp_m1(r: f32) -> f32 {
         0.001_393_364_2,
         0.000_198_909_81,
     ];
+
     let r2 = r * r;
     let low = C[0] + C[1] * r;
     let middle = C[2] + C[3] * r;

@@ -32,6 +32,7 @@ pub enum SpectrumError {
 fn view(matrix: &[f64], rows: usize, columns: usize) -> Result<MatRef<'_, f64>, SpectrumError> {
     static SEQUENTIAL: Once = Once::new();
     SEQUENTIAL.call_once(|| faer::set_global_parallelism(Par::Seq));
+
     if matrix.len() == rows * columns {
         Ok(MatRef::from_row_major_slice(matrix, rows, columns))
     } else {
@@ -92,6 +93,7 @@ fn rounded(values: &[f64]) -> Vec<f64> {
         .fold(0.0_f64, |max, value| max.max(value.abs()));
     // Round first, so that noise cannot move the largest value across a power of ten.
     let highest = decimal_exponent(round_significant(largest, DIGITS));
+
     let digits = |value: f64| DIGITS as i32 - (highest - decimal_exponent(value));
     values
         .iter()

@@ -9,11 +9,13 @@ pub fn quantile(values: &[f64], p: f64) -> f64 {
     if values.is_empty() || p.is_nan() || values.iter().any(|value| value.is_nan()) {
         return f64::NAN;
     }
+
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     let position = (sorted.len() - 1) as f64 * p.clamp(0.0, 1.0);
     let below = position.floor();
     let fraction = position - below;
+
     let low = sorted[below as usize];
     let high = sorted[(below as usize + 1).min(sorted.len() - 1)];
     if fraction <= 0.0 || low.total_cmp(&high).is_eq() {

@@ -106,7 +106,9 @@ impl<T: Vectors> Factors<'_, T> {
     #[inline(always)]
     fn strip<S: Simd, const ROWS: usize>(self, simd: S, row: usize, out: &mut [T]) {
         let (down, across) = (self.left.row_stride, self.left.column_stride);
-        let (entries, inner) = (self.left.entries, self.right.len() / self.columns);
+        let entries = self.left.entries;
+        let inner = self.right.len() / self.columns;
+
         if across == 1 && ROWS == 1 {
             // A single row is also column-major, and that loop is several times faster for it.
             let strip = ColumnMajor {
@@ -176,7 +178,8 @@ impl<T: Vectors> Factors<'_, T> {
         out: &mut [T],
         left: impl Strip<T>,
     ) -> usize {
-        let (lanes, columns) = (lanes::<T, S>(), self.columns);
+        let lanes = lanes::<T, S>();
+        let columns = self.columns;
         let last = (column + (VECTORS - 1) * lanes).min(columns - lanes);
         let start = |vector: usize| {
             if vector + 1 < VECTORS {
@@ -187,6 +190,7 @@ impl<T: Vectors> Factors<'_, T> {
         };
         // Hoists the bounds checks out of the loops.
         assert!(column < columns && (VECTORS - 1) * lanes <= columns - column && lanes <= columns);
+
         let mut sums = [[T::Vector::<S>::zeroed(); VECTORS]; ROWS];
         for (row, sums) in sums.iter_mut().enumerate() {
             let line = &out[(FIRST + row) * columns..][..columns];
@@ -194,6 +198,7 @@ impl<T: Vectors> Factors<'_, T> {
                 *sum = cast_slice(&line[start(vector)..][..lanes])[0];
             }
         }
+
         left.zip::<FIRST, ROWS>(
             self.right,
             columns,
@@ -213,6 +218,7 @@ impl<T: Vectors> Factors<'_, T> {
                 }
             },
         );
+
         for (row, sums) in sums.iter().enumerate() {
             let line = &mut out[(FIRST + row) * columns..][..columns];
             for (vector, sum) in sums.iter().enumerate() {

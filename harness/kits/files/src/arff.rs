@@ -4,8 +4,14 @@ use crate::options::Separator;
 use crate::rows::{Quotes, Rows, is_comment};
 use crate::text::lines;
 
-/// The attribute names, the indices of the nominal attributes, and the data section.
-pub(crate) type Arff<'a> = (Vec<String>, Vec<usize>, Rows<'a>);
+/// The header and the data section of an ARFF text.
+pub(crate) struct Arff<'a> {
+    /// The names of the attributes.
+    pub(crate) names: Vec<String>,
+    /// The indices of the nominal attributes.
+    pub(crate) nominal: Vec<usize>,
+    pub(crate) rows: Rows<'a>,
+}
 
 /// Returns whether a text starts with an ARFF header.
 pub(crate) fn is_arff(text: &str) -> bool {
@@ -18,25 +24,18 @@ pub(crate) fn is_arff(text: &str) -> bool {
 /// # Errors
 /// Sparse or relational ARFF, or an incomplete header.
 pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
-    let unsupported = |line: usize, kind: &str| {
-        format!(
-            "line {line}: {kind} ARFF is not supported; convert it with \
-             `java weka.core.converters.CSVSaver -i FILE -o mine.csv`"
-        )
-    };
-    let (mut names, mut nominal) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut nominal = Vec::new();
     let mut content = content(text);
     while let Some((number, line)) = content.next() {
         if let Some(attribute) = strip_keyword(line, "@attribute") {
-            let (name, kind) = match attribute.chars().next() {
-                Some(quote @ ('\'' | '"')) => attribute[1..].split_once(quote),
-                _ => attribute.split_once([' ', '\t', '{']),
-            }
-            .unwrap_or((attribute, ""));
+            let (name, kind) = split_attribute(attribute);
             if kind.trim().eq_ignore_ascii_case("relational") {
                 return Err(unsupported(number, "relational"));
             }
-            nominal.extend(kind.contains('}').then_some(names.len()));
+            if kind.contains('}') {
+                nominal.push(names.len());
+            }
             names.push(name.to_owned());
         } else if strip_keyword(line, "@data").is_some() && !names.is_empty() {
             let Some((first_line, first)) = content.next() else {
@@ -45,27 +44,50 @@ pub(crate) fn split(text: &str) -> Result<Arff<'_>, String> {
             if first.starts_with('{') {
                 return Err(unsupported(first_line, "sparse"));
             }
-            let rows = Rows {
-                text: &text[first.as_ptr().addr() - text.as_ptr().addr()..],
-                first_line,
-                separator: Separator::Comma,
-                quotes: Quotes::Both,
-            };
+
             // Weka also accepts blanks between values.
             let separator = if names.len() > 1 && !first.contains(',') {
                 Separator::Spaces
             } else {
-                rows.separator
+                Separator::Comma
             };
-            return Ok((names, nominal, Rows { separator, ..rows }));
+            let rows = Rows {
+                text: &text[first.as_ptr().addr() - text.as_ptr().addr()..],
+                first_line,
+                separator,
+                quotes: Quotes::Both,
+            };
+            return Ok(Arff {
+                names,
+                nominal,
+                rows,
+            });
         }
     }
     Err("this ARFF file needs `@attribute` lines, then `@data`, then rows".to_owned())
 }
 
+/// Splits the declaration of an attribute into its name, which may be quoted, and its type.
+fn split_attribute(attribute: &str) -> (&str, &str) {
+    let parts = match attribute.chars().next() {
+        Some(quote @ ('\'' | '"')) => attribute[1..].split_once(quote),
+        _ => attribute.split_once([' ', '\t', '{']),
+    };
+    parts.unwrap_or((attribute, ""))
+}
+
+fn unsupported(line: usize, kind: &str) -> String {
+    format!(
+        "line {line}: {kind} ARFF is not supported; convert it with \
+         `java weka.core.converters.CSVSaver -i FILE -o mine.csv`"
+    )
+}
+
+/// Returns the numbered lines that are neither blank nor comments.
 fn content(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let lines = lines(text).map(|(number, line)| (number, line.trim()));
-    lines.filter(|(_, line)| !line.is_empty() && !is_comment(line))
+    lines(text)
+        .map(|(number, line)| (number, line.trim()))
+        .filter(|(_, line)| !line.is_empty() && !is_comment(line))
 }
 
 /// Returns the rest of a line that starts with a keyword, in any case.

@@ -28,6 +28,7 @@ pub struct Numbers {
 pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
     check_table_file(path, &Options::default())?;
     let bytes = shared_file(path)?;
+
     let options = Options {
         rows: usize::try_from(rows).ok(),
         ..Options::default()
@@ -44,12 +45,13 @@ pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
 /// The problem, with its line.
 pub fn numbers_in(text: &str, options: &Options) -> Result<(Numbers, Vec<String>), String> {
     let table = Table::read(text, options)?;
-    let columns = (0..table.columns.len()).map(|column| table.numbers(column));
-    let columns: Vec<&[f64]> = columns.collect::<Result<_, _>>()?;
+    let columns: Vec<&[f64]> = (0..table.columns.len())
+        .map(|column| table.numbers(column))
+        .collect::<Result<_, _>>()?;
     let bytes = table.rows() * columns.len() * size_of::<f64>();
     check_memory("a second copy of its numbers", bytes, 1)?;
-    let rows = 0..table.rows();
-    let values = rows.flat_map(|row| columns.iter().map(move |column| column[row]));
+
+    let values = (0..table.rows()).flat_map(|row| columns.iter().map(move |column| column[row]));
     let numbers = Numbers {
         width: columns.len(),
         values: values.collect(),
@@ -58,9 +60,10 @@ pub fn numbers_in(text: &str, options: &Options) -> Result<(Numbers, Vec<String>
 }
 
 fn describe_shape(numbers: &Numbers) -> String {
-    let (width, rows) = (numbers.width, numbers.values.len() / numbers.width.max(1));
-    let s = if width == 1 { "" } else { "s" };
-    format!("{rows} rows of {width} number{s}")
+    let width = numbers.width;
+    let rows = numbers.values.len() / width.max(1);
+    let plural = if width == 1 { "" } else { "s" };
+    format!("{rows} rows of {width} number{plural}")
 }
 
 /// Returns the path in the text after `file:`, without any network options.
@@ -73,18 +76,21 @@ pub fn path_of(file: &str) -> &str {
 /// # Errors
 /// Every problem of the file, with the options that resolve them.
 pub fn network(path: &str) -> Result<Network, String> {
-    let (file, (path, options)) = (path, NetworkOptions::split(path));
+    let path_with_options = path;
+    let (path, options) = NetworkOptions::split(path_with_options);
     let options = NetworkOptions::parse(options)?;
     let bytes = shared_file(path)?;
     check_edge_list(&bytes)?;
     let text = decode(&*bytes, &Options::default())?;
+
     let network = Network::read_with(&text.text, &options).map_err(|obstacles| {
         if obstacles.options().is_empty() {
             return obstacles.to_string();
         }
-        let value = format!("file:{file}:{}", obstacles.options().join(":"));
+        let value = format!("file:{path_with_options}:{}", obstacles.options().join(":"));
         format!("{obstacles}\n  To read it, use: {}", shell_quoted(&value))
     })?;
+
     let counts = format!(
         "{} nodes, {} edges",
         network.names.len(),

@@ -6,11 +6,13 @@ use std::collections::BTreeMap;
 use harness_cell::user_file::excerpt;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::number::{equals, is_missing, number, parse_error, word_marker};
-use crate::obstacles::list;
+use crate::names::shown_name;
+use crate::number::{are_row_numbers, is_missing, number, parse_error, word_marker};
 
 /// The values of a column with more distinct ones than this are not stored.
 const MAX_LEVELS: usize = 10_000;
+/// Numbers and text in one column may be categories if there are at most this many distinct values.
+const MAX_MIXED_LEVELS: usize = 20;
 
 /// A column of a table.
 #[derive(Debug, Default)]
@@ -52,6 +54,14 @@ struct Marker {
     first_line: usize,
     /// The indices of the rows.
     rows: Vec<u32>,
+}
+
+/// Returns the line and content of the first cell that holds one of these markers.
+fn first_cell(markers: &[&Marker]) -> Option<(usize, String)> {
+    markers
+        .iter()
+        .map(|marker| (marker.first_line, marker.word.to_owned()))
+        .min()
 }
 
 /// A missing value is NaN among numbers and the empty string among words.
@@ -143,12 +153,12 @@ impl Column {
     /// Remembers how the next cell, a missing value, is written.
     fn note_marker(&mut self, cell: &str, line: usize) {
         let Some(word) = word_marker(cell) else {
-            let is_later = |first: &(usize, String)| line < first.0;
-            if self.first_blank.as_ref().is_none_or(is_later) {
+            if self.first_blank.as_ref().is_none_or(|first| line < first.0) {
                 self.first_blank = Some((line, cell.to_owned()));
             }
             return;
         };
+
         let row = self.rows() as u32;
         match self.markers.iter_mut().find(|marker| marker.word == word) {
             Some(marker) => {
@@ -171,29 +181,35 @@ impl Column {
     /// Returns the markers that must be classes if this column holds the labels: with them it has
     /// two classes, and without them it has fewer.
     pub(crate) fn implied_classes(&self) -> Vec<&'static str> {
-        let others = self.distinct(1).filter(|_| self.numeric == 0);
-        let are_classes = others.is_some_and(|others| others + self.markers.len() == 2);
-        self.markers().filter(|_| are_classes).collect()
+        if self.numeric == 0
+            && let Some(others) = self.distinct(1)
+            && others + self.markers.len() == 2
+        {
+            self.markers().collect()
+        } else {
+            Vec::new()
+        }
     }
 
     /// Returns a copy in which these markers are ordinary text, or `None` if none of them occurs.
     pub(crate) fn with_markers_as_classes(&self, classes: &[&str]) -> Option<Self> {
-        let markers = self.markers.iter();
-        let (chosen, others): (Vec<_>, Vec<_>) =
-            markers.partition(|marker| classes.contains(&marker.word));
-        let first = |markers: &[&Marker]| {
-            let cells = markers.iter();
-            let cells = cells.map(|marker| (marker.first_line, marker.word.to_owned()));
-            cells.min()
-        };
-        let first_chosen = first(&chosen)?;
+        let (chosen, others): (Vec<_>, Vec<_>) = self
+            .markers
+            .iter()
+            .partition(|marker| classes.contains(&marker.word));
+        let first_chosen = first_cell(&chosen)?;
+
         let (codes, names) = self.classes()?;
         let mut cells: Vec<&str> = codes.iter().map(|code| &*names[*code as usize]).collect();
         for marker in &chosen {
-            let rows = marker.rows.iter();
-            rows.for_each(|row| cells[*row as usize] = marker.word);
+            for row in &marker.rows {
+                cells[*row as usize] = marker.word;
+            }
         }
-        let first_missing = first(&others).into_iter().chain(self.first_blank.clone());
+
+        let first_missing = first_cell(&others)
+            .into_iter()
+            .chain(self.first_blank.clone());
         let mut column = Self {
             place: self.place,
             name: self.name.clone(),
@@ -204,7 +220,9 @@ impl Column {
             numeric: self.numeric,
             ..Self::default()
         };
-        cells.into_iter().for_each(|cell| column.push_word(cell));
+        for cell in cells {
+            column.push_word(cell);
+        }
         Some(column)
     }
 
@@ -230,10 +248,13 @@ impl Column {
         match &mut self.cells {
             Cells::Numbers(_) => {}
             Cells::Words(codes, words) => {
-                let (existing_code, next) = (words.get(word).copied(), words.len() as u32);
-                codes.push(
-                    existing_code.unwrap_or_else(|| *words.entry(word.to_owned()).or_insert(next)),
-                );
+                if let Some(code) = words.get(word) {
+                    codes.push(*code);
+                } else {
+                    let code = words.len() as u32;
+                    words.insert(word.to_owned(), code);
+                    codes.push(code);
+                }
                 if words.len() > MAX_LEVELS {
                     self.cells = Cells::TooManyWords(codes.len());
                 }
@@ -244,26 +265,25 @@ impl Column {
 
     /// Treats the numbers as names of categories.
     pub(crate) fn convert_to_categories(&mut self) {
-        let first = self
-            .values()
-            .into_iter()
-            .flatten()
-            .copied()
-            .find(|value| !value.is_nan());
-        self.first_text = self
-            .first_text
-            .take()
-            .or(first.map(|value| (0, number_as_word(value))));
+        if self.first_text.is_none() {
+            let values = self.values().unwrap_or_default();
+            let first = values.iter().find(|value| !value.is_nan());
+            self.first_text = first.map(|value| (0, number_as_word(*value)));
+        }
+
         self.convert_to_words();
         self.numeric = 0;
     }
 
     /// Inserts a cell before all others.
     pub(crate) fn push_first(&mut self, cell: &str, value: Option<f64>, line: usize) {
-        let later = (self.first_text.take(), self.first_missing.take());
+        let later_text = self.first_text.take();
+        let later_missing = self.first_missing.take();
         self.push(cell, value, line);
-        self.first_text = self.first_text.take().or(later.0);
-        self.first_missing = self.first_missing.take().or(later.1);
+        self.first_text = self.first_text.take().or(later_text);
+        self.first_missing = self.first_missing.take().or(later_missing);
+
+        // Rotate the new cell from the end to the front.
         let rows = self.rows() as u32;
         for row in self.markers.iter_mut().flat_map(|marker| &mut marker.rows) {
             *row = (*row + 1) % rows;
@@ -280,6 +300,7 @@ impl Column {
         let Cells::Words(codes, words) = &self.cells else {
             return;
         };
+
         let mut values = vec![f64::NAN; words.len()];
         for (word, code) in words {
             values[*code as usize] = match word.to_ascii_lowercase().as_str() {
@@ -289,9 +310,11 @@ impl Column {
                 _ => return,
             };
         }
+
         self.numeric = codes.len() - self.missing;
         self.cells = Cells::Numbers(codes.iter().map(|code| values[*code as usize]).collect());
-        (self.is_boolean, self.first_text) = (true, None);
+        self.is_boolean = true;
+        self.first_text = None;
     }
 
     /// Returns the number of cells.
@@ -305,13 +328,18 @@ impl Column {
 
     /// Returns the cells if all are numbers.
     pub fn numbers(&self) -> Option<&[f64]> {
-        self.values().filter(|_| self.missing == 0)
+        if self.missing > 0 {
+            return None;
+        }
+        self.values()
     }
 
     /// Returns the cells if all are numbers.
     pub fn into_numbers(self) -> Option<Vec<f64>> {
-        let is_complete = self.missing == 0;
-        self.into_values().filter(|_| is_complete)
+        if self.missing > 0 {
+            return None;
+        }
+        self.into_values()
     }
 
     /// Returns the cells if none is text, with NaN for missing values.
@@ -331,9 +359,12 @@ impl Column {
 
     /// Returns the indices of the rows without a value.
     pub(crate) fn missing_rows(&self) -> Vec<usize> {
+        if self.missing == 0 {
+            return Vec::new();
+        }
+
         let rows = 0..self.rows();
         match &self.cells {
-            _ if self.missing == 0 => Vec::new(),
             Cells::Numbers(numbers) => rows.filter(|row| numbers[*row].is_nan()).collect(),
             Cells::Words(codes, words) => {
                 let missing = words.get("");
@@ -357,8 +388,9 @@ impl Column {
     /// rather than like numbers with a typing error.
     pub(crate) fn is_mostly_text_or_repeats(&self) -> bool {
         let text = self.rows() - self.numeric - self.missing;
-        let is_few = matches!(&self.cells, Cells::Words(_, words) if words.len() <= 20);
-        text >= self.numeric || text > 1 && is_few && !self.are_decimals
+        let is_few =
+            matches!(&self.cells, Cells::Words(_, words) if words.len() <= MAX_MIXED_LEVELS);
+        text >= self.numeric || (text > 1 && is_few && !self.are_decimals)
     }
 
     /// Returns whether every cell is empty.
@@ -385,14 +417,30 @@ impl Column {
             Cells::Words(_, words) => words.len(),
             Cells::TooManyWords(_) | Cells::Unreadable(..) => return None,
         };
-        Some(count - missing).filter(|count| *count <= limit)
+        let present = count - missing;
+        (present <= limit).then_some(present)
+    }
+
+    /// Returns whether it has from two to `max_classes` distinct values.
+    pub(crate) fn has_classes(&self, max_classes: usize) -> bool {
+        self.distinct(max_classes).is_some_and(|count| count >= 2)
+    }
+
+    /// Returns the names of [`Self::classes`], unless there are more than `limit` distinct values.
+    pub(crate) fn class_names(&self, limit: usize) -> Option<Vec<String>> {
+        self.distinct(limit)?;
+        self.classes().map(|(_, names)| names)
     }
 
     /// Returns whether a cell would be the only value of the column that occurs once.
     pub(crate) fn would_be_unique(&self, cell: &str) -> bool {
-        let Some((codes, levels)) = self.classes().filter(|_| !is_missing(cell)) else {
+        if is_missing(cell) {
+            return false;
+        }
+        let Some((codes, levels)) = self.classes() else {
             return false;
         };
+
         let mut counts = vec![0_usize; levels.len()];
         for code in codes {
             counts[code as usize] += 1;
@@ -405,6 +453,7 @@ impl Column {
         if numbers.iter().any(|value| value.fract() != 0.0) {
             return None;
         }
+
         let mut sorted = numbers.to_vec();
         sorted.sort_by(f64::total_cmp);
         Some(1 + sorted.windows(2).filter(|pair| pair[0] < pair[1]).count())
@@ -421,18 +470,14 @@ impl Column {
 
     /// Returns whether the cells are integers of which at least 90 % are distinct.
     pub(crate) fn are_mostly_distinct_integers(&self) -> bool {
-        let distinct = self.distinct_integers();
-        distinct.is_some_and(|distinct| 10 * distinct >= 9 * self.rows())
+        self.distinct_integers()
+            .is_some_and(|distinct| 10 * distinct >= 9 * self.rows())
     }
 
     /// Returns whether the cells are 0, 1, 2 … or 1, 2, 3 …
     pub(crate) fn counts_rows(&self) -> bool {
         let numbers = self.numbers().unwrap_or_default();
-        let counts = |from: usize| {
-            let mut rows = numbers.iter().zip(from..);
-            rows.all(|(value, row)| equals(*value, row))
-        };
-        !numbers.is_empty() && (counts(0) || counts(1))
+        !numbers.is_empty() && are_row_numbers(numbers.iter())
     }
 
     /// Returns each cell's index into the sorted distinct values, and those values. A missing value
@@ -442,8 +487,10 @@ impl Column {
             Cells::TooManyWords(_) | Cells::Unreadable(..) => None,
             Cells::Numbers(numbers) => {
                 let (codes, mut names) = different(numbers)?;
-                for name in names.iter_mut().filter(|_| self.is_boolean) {
-                    *name = name.replace('0', "false").replace('1', "true");
+                if self.is_boolean {
+                    for name in &mut names {
+                        *name = name.replace('0', "false").replace('1', "true");
+                    }
                 }
                 Some((codes, names))
             }
@@ -458,6 +505,11 @@ impl Column {
         }
     }
 
+    /// Returns its name, which is empty if the file has no header.
+    pub(crate) fn name_or_empty(&self) -> &str {
+        self.name.as_deref().unwrap_or_default()
+    }
+
     /// Returns its name or number, for messages.
     pub fn shown(&self) -> String {
         shown_name(self.place, self.name.as_deref())
@@ -466,18 +518,23 @@ impl Column {
     /// Returns the value that selects it in an option: its name if that needs no quoting, otherwise
     /// its number.
     pub(crate) fn selector(&self) -> String {
-        let is_plain = |name: &&String| {
-            let is_plain = |c: char| c.is_alphanumeric() || "_-.".contains(c);
-            !name.is_empty() && name.chars().all(is_plain)
-        };
-        let name = self.name.as_ref().filter(is_plain);
-        name.map_or_else(|| self.place.to_string(), Clone::clone)
+        let name = self.name_or_empty();
+        let is_plain = name
+            .chars()
+            .all(|c| c.is_alphanumeric() || "_-.".contains(c));
+        if is_plain && !name.is_empty() {
+            name.to_owned()
+        } else {
+            self.place.to_string()
+        }
     }
 
     /// Explains why a cell is not a number. `unit` is "line" or "row".
-    pub(crate) fn parse_error(&self, unit: &str, (line, cell): &(usize, String)) -> String {
-        let name = self.name.as_deref().filter(|name| !name.is_empty());
-        let name = name.map_or_else(String::new, |name| format!(" ({})", excerpt(name)));
+    pub(crate) fn parse_error(&self, unit: &str, line: usize, cell: &str) -> String {
+        let name = match self.name_or_empty() {
+            "" => String::new(),
+            name => format!(" ({})", excerpt(name)),
+        };
         format!(
             "{unit} {line}, column {}{name}: {}",
             self.place,
@@ -506,81 +563,10 @@ fn sorted_levels(numbers: &[f64], limit: usize) -> Option<Vec<f64>> {
 /// `None` for more than 10,000 distinct values.
 pub fn different(numbers: &[f64]) -> Option<(Vec<u32>, Vec<String>)> {
     let levels = sorted_levels(numbers, MAX_LEVELS)?;
-    let code = |value: &f64| {
-        let found = levels.binary_search_by(|other| other.total_cmp(&(value + 0.0)));
-        found.unwrap_or_default() as u32
-    };
+    let codes = numbers.iter().map(|value| {
+        let index = levels.binary_search_by(|level| level.total_cmp(&(value + 0.0)));
+        index.unwrap_or_default() as u32
+    });
     let names = levels.iter().map(|value| number_as_word(*value));
-    Some((numbers.iter().map(code).collect(), names.collect()))
-}
-
-/// Refuses class names that differ only in case or in a final full stop.
-pub(crate) fn check_spelling<'a>(names: impl Iterator<Item = &'a str>) -> Result<(), String> {
-    let plain = |name: &str| name.to_lowercase().trim_end_matches('.').to_owned();
-    let mut spellings = BTreeMap::new();
-    for name in names {
-        let other = spellings.insert(plain(name), name);
-        if let Some(other) = other.filter(|other| *other != name) {
-            return Err(format!(
-                "`{}` and `{}` could be one class or two; spell them alike, or rename one",
-                excerpt(other),
-                excerpt(name)
-            ));
-        }
-    }
-    Ok(())
-}
-
-/// Splits a name such as `patient_id` or `PatientID` into lower-case words.
-pub(crate) fn name_parts(name: &str) -> Vec<String> {
-    let (mut spaced, mut follows_lower_case) = (String::new(), false);
-    for c in name.chars() {
-        if c.is_uppercase() && follows_lower_case {
-            spaced.push(' ');
-        }
-        spaced.push(if c.is_alphanumeric() { c } else { ' ' });
-        follows_lower_case = c.is_lowercase();
-    }
-    spaced.split_whitespace().map(str::to_lowercase).collect()
-}
-
-/// Finds a column by its name, in any case, or by its number. `names` yields the number and name of
-/// every column. Returns the number.
-///
-/// # Errors
-/// No such column, or two. `option` is the option that named it.
-pub(crate) fn find<'a>(
-    names: impl Iterator<Item = (usize, Option<&'a str>)> + Clone,
-    wanted: &str,
-    option: &str,
-) -> Result<usize, String> {
-    let is_wanted = |name: &str| name.eq_ignore_ascii_case(wanted);
-    let mut matches = names
-        .clone()
-        .filter(|(_, name)| name.is_some_and(is_wanted));
-    let shown = excerpt(wanted);
-    match (matches.next(), matches.next()) {
-        (Some((number, _)), None) => return Ok(number),
-        (Some((a, _)), Some((b, _))) => {
-            return Err(format!(
-                "two columns are named `{shown}`; pass `{option}={a}` or `{option}={b}`"
-            ));
-        }
-        (None, _) => {}
-    }
-    let wanted = wanted.parse().ok();
-    if let Some((number, _)) = names.clone().find(|(number, _)| Some(*number) == wanted) {
-        return Ok(number);
-    }
-    let names = list(names.map(|(number, name)| shown_name(number, name)));
-    Err(format!(
-        "there is no column `{shown}`; `{option}=COLUMN` takes one of {names}"
-    ))
-}
-
-fn shown_name(number: usize, name: Option<&str>) -> String {
-    match name.filter(|name| !name.is_empty()) {
-        Some(name) => format!("`{}`", excerpt(name)),
-        None => number.to_string(),
-    }
+    Some((codes.collect(), names.collect()))
 }

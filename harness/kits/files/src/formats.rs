@@ -3,6 +3,14 @@
 use crate::rows::is_comment;
 use crate::text::lines;
 
+/// A zip archive names its first members within this many bytes.
+const ZIP_HEAD_BYTES: usize = 4096;
+/// The offset of `ustar` in the header of a tar archive.
+const TAR_MAGIC_OFFSET: usize = 257;
+/// The part of a text from which its format is recognised.
+const HEAD_BYTES: usize = 1 << 16;
+const HEAD_LINES: usize = 40;
+
 /// The first bytes of binary formats, with the remedy.
 const BINARY: [(&[u8], &str); 19] = [
     (
@@ -59,64 +67,65 @@ const BINARY: [(&[u8], &str); 19] = [
 /// Returns the name and remedy of a binary format.
 pub(crate) fn binary(bytes: &[u8]) -> Option<&'static str> {
     if bytes.starts_with(b"PK\x03\x04") {
-        let start = &bytes[..bytes.len().min(4096)];
-        let holds = |name: &[u8]| start.windows(name.len()).any(|part| part == name);
-        return Some(if holds(b"xl/") || holds(b"opendocument.spreadsheet") {
-            "is a workbook; save the sheet as CSV"
-        } else if holds(b"word/") || holds(b"opendocument.text") {
-            "is a word processor document; save it as plain text"
-        } else if holds(b".npy") {
-            "is a NumPy archive; save its array with `numpy.savetxt(\"mine.csv\", array, delimiter=\",\")`"
-        } else {
-            "is a zip archive; unpack it"
-        });
+        return Some(zip_remedy(bytes));
     }
-    if bytes
-        .get(257..263)
-        .is_some_and(|magic| magic == b"ustar\0" || magic == b"ustar ")
-        && bytes[..257].contains(&0)
-    {
+    if is_tar(bytes) {
         return Some("is a tar archive; unpack it");
     }
-    let found = BINARY.iter().find(|(start, _)| bytes.starts_with(start));
-    found.map(|(_, remedy)| *remedy)
+    BINARY
+        .iter()
+        .find(|(start, _)| bytes.starts_with(start))
+        .map(|(_, remedy)| *remedy)
+}
+
+/// Tells the formats that are zip archives apart by the names of their members.
+fn zip_remedy(bytes: &[u8]) -> &'static str {
+    let start = &bytes[..bytes.len().min(ZIP_HEAD_BYTES)];
+    let holds = |name: &[u8]| start.windows(name.len()).any(|part| part == name);
+    if holds(b"xl/") || holds(b"opendocument.spreadsheet") {
+        "is a workbook; save the sheet as CSV"
+    } else if holds(b"word/") || holds(b"opendocument.text") {
+        "is a word processor document; save it as plain text"
+    } else if holds(b".npy") {
+        "is a NumPy archive; save its array with `numpy.savetxt(\"mine.csv\", array, delimiter=\",\")`"
+    } else {
+        "is a zip archive; unpack it"
+    }
+}
+
+fn is_tar(bytes: &[u8]) -> bool {
+    let Some((fields, magic)) = bytes.split_at_checked(TAR_MAGIC_OFFSET) else {
+        return false;
+    };
+    (magic.starts_with(b"ustar\0") || magic.starts_with(b"ustar ")) && fields.contains(&0)
 }
 
 /// Refuses text formats that are neither tables nor edge lists. `remedy` is for formats that could
 /// hold either.
 pub(crate) fn check_text(text: &str, remedy: &str) -> Result<(), String> {
-    let text = &text[..text.floor_char_boundary(1 << 16)];
-    let content = lines(text).map(|(_, line)| line.trim());
-    let content = content.filter(|line| !line.is_empty() && !is_comment(line));
-    let head = content.take(40).collect::<Vec<_>>().join("\n");
-    let head = head.to_ascii_lowercase();
+    let head = lower_case_head(text);
     let dense: String = head.split_whitespace().collect();
     let starts = |marks: &[&str]| marks.iter().any(|mark| dense.starts_with(mark));
     let has_line = |start: &str| head.lines().any(|line| line.starts_with(start));
-    let network = |name: &str, reader: &str| {
-        format!(
-            "is a network in {name} format; convert it to an edge list in Python with \
-             `networkx.write_edgelist(networkx.{reader}, \"net.csv\", delimiter=\",\", data=False)`"
-        )
-    };
+
     let is_markup = starts(&["<?xml", "<!", "<html", "<graphml", "<gexf"]);
-    Err(if is_markup && dense.contains("<graphml") {
-        network("GraphML", "read_graphml(FILE)")
+    let problem = if is_markup && dense.contains("<graphml") {
+        network_remedy("GraphML", "read_graphml(FILE)")
     } else if is_markup && dense.contains("<gexf") {
-        network("GEXF", "read_gexf(FILE)")
+        network_remedy("GEXF", "read_gexf(FILE)")
     } else if is_markup {
         format!("is XML or HTML markup; {remedy}")
     } else if starts(&["{\"", "[{", "[["]) {
         format!("is JSON; {remedy}")
     } else if starts(&["graph[", "creator"]) && dense.contains("graph[") {
-        network("GML", "read_gml(FILE, label=\"id\")")
+        network_remedy("GML", "read_gml(FILE, label=\"id\")")
     } else if has_line("*vertices") {
-        network("Pajek", "read_pajek(FILE)")
+        network_remedy("Pajek", "read_pajek(FILE)")
     } else if starts(&["graph", "digraph", "strict"])
         && head.lines().take(2).any(|line| line.contains('{'))
         && (dense.contains("--") || dense.contains("->"))
     {
-        network("Graphviz DOT", "nx_pydot.read_dot(FILE)")
+        network_remedy("Graphviz DOT", "nx_pydot.read_dot(FILE)")
     } else if starts(&["c", "p"]) && (has_line("p edge ") || has_line("p sp ")) {
         "is a network in DIMACS format; convert it to an edge list with \
          `awk '/^[ea] / { print $2, $3 }' FILE`"
@@ -125,5 +134,23 @@ pub(crate) fn check_text(text: &str, remedy: &str) -> Result<(), String> {
         "is a Git LFS pointer, not the data; run `git lfs pull`".to_owned()
     } else {
         return Ok(());
-    })
+    };
+    Err(problem)
+}
+
+/// Returns the first lines that are neither blank nor comments, in lower case.
+fn lower_case_head(text: &str) -> String {
+    let head: Vec<&str> = lines(&text[..text.floor_char_boundary(HEAD_BYTES)])
+        .map(|(_, line)| line.trim())
+        .filter(|line| !line.is_empty() && !is_comment(line))
+        .take(HEAD_LINES)
+        .collect();
+    head.join("\n").to_ascii_lowercase()
+}
+
+fn network_remedy(name: &str, reader: &str) -> String {
+    format!(
+        "is a network in {name} format; convert it to an edge list in Python with \
+         `networkx.write_edgelist(networkx.{reader}, \"net.csv\", delimiter=\",\", data=False)`"
+    )
 }

@@ -1,6 +1,9 @@
 //! Finds the column that holds the class labels.
 
-use crate::column::{Column, name_parts};
+use std::collections::BTreeSet;
+
+use crate::column::Column;
+use crate::names::has_part;
 use crate::obstacles::list;
 
 /// A column with more distinct values than this is unlikely to hold classes.
@@ -27,82 +30,121 @@ pub(crate) fn is_label_name(name: &str) -> bool {
         .any(|label_name| name.eq_ignore_ascii_case(label_name))
 }
 
+pub(crate) fn has_label_name(column: &Column) -> bool {
+    is_label_name(column.name_or_empty())
+}
+
 pub(crate) fn has_label_hint(column: &Column) -> bool {
-    let parts = name_parts(column.name.as_deref().unwrap_or_default());
-    parts
-        .iter()
-        .any(|part| LABEL_HINTS.contains(&part.as_str()))
+    has_part(column.name_or_empty(), &LABEL_HINTS)
 }
 
 /// Returns whether a column's name suggests a feature that has two values, as labels do.
 pub(crate) fn is_attribute(column: &Column) -> bool {
-    let parts = name_parts(column.name.as_deref().unwrap_or_default());
-    parts.iter().any(|part| part == "sex" || part == "gender")
+    has_part(column.name_or_empty(), &["sex", "gender"])
+}
+
+fn is_named(column: &Column, name: &str) -> bool {
+    column.name_or_empty().eq_ignore_ascii_case(name)
+}
+
+fn is_discrete(column: &Column) -> bool {
+    column.distinct(FEW_CLASSES).is_some()
 }
 
 /// Returns the indices of the columns that could hold the labels, the likeliest first. A single
 /// index is certain enough to use without asking.
 pub(crate) fn candidates(columns: &[Column]) -> Vec<usize> {
     let last = columns.len().saturating_sub(1);
-    let indices = || 0..columns.len();
-    let name = |index: usize| columns[index].name.as_deref().unwrap_or_default();
-    let is_named = |index: usize, wanted: &str| name(index).eq_ignore_ascii_case(wanted);
-    let is_discrete = |index: usize| columns[index].distinct(FEW_CLASSES).is_some();
+    let mut text = text_candidates(columns);
+    let named = named_candidates(columns, !text.is_empty());
 
-    // A column of mostly distinct words names the rows.
-    let may_be_classes = |column: &Column| {
-        let limit = FEW_CLASSES.max(column.rows() / 2);
-        column.is_text() && column.distinct(limit).is_some()
-    };
-    let mut text: Vec<usize> = indices().filter(|i| may_be_classes(&columns[*i])).collect();
-    let booleans: Vec<usize> = indices().filter(|i| columns[*i].is_boolean).collect();
-    if text.is_empty() && booleans.len() == 1 {
-        text = booleans;
-    }
-    let has_x = indices().any(|index| is_named(index, "x"));
-    let rank = |index: usize| {
-        if let Some(rank) = LABEL_NAMES
-            .iter()
-            .position(|label_name| is_named(index, label_name))
-        {
-            let is_plausible =
-                index == last || text.is_empty() || columns[index].is_text() || is_discrete(index);
-            return is_plausible.then_some(rank);
-        }
-        let has_hint = has_label_hint(&columns[index]) || !has_x && is_named(index, "y");
-        (has_hint && is_discrete(index)).then_some(LABEL_NAMES.len())
-    };
-    let mut named: Vec<usize> = indices().filter(|index| rank(*index).is_some()).collect();
-    named.sort_by_cached_key(|index| (rank(*index), *index != last));
-
-    let mut found = match (text.as_slice(), named.as_slice()) {
+    let mut candidates = match (text.as_slice(), named.as_slice()) {
+        // Without text columns, the names compete with the convention that labels come last.
         ([], []) => vec![last],
-        ([], [best, ..]) if *best == last || is_label_name(name(*best)) && !is_discrete(last) => {
-            vec![*best]
+        ([], &[best, ..]) => {
+            if best == last || (has_label_name(&columns[best]) && !is_discrete(&columns[last])) {
+                vec![best]
+            } else {
+                [&named[..], &[last]].concat()
+            }
         }
-        ([], _) => [&named[..], &[last]].concat(),
+        // The only text column competes with a last column of 0 and 1.
         (&[only], []) => {
-            let is_kind = is_named(only, "kind") || is_named(only, "type");
+            let is_kind = is_named(&columns[only], "kind") || is_named(&columns[only], "type");
             if !is_kind && is_binary(&columns[last]) {
                 vec![last, only]
             } else {
                 vec![only]
             }
         }
+        // A name decides if the position or the type agrees with it.
         (_, &[only]) if only == last || text == [only] => vec![only],
-        ([_, _, ..], &[only]) if is_label_name(name(only)) && !is_binary(&columns[last]) => {
+        // Several text columns are probably categorical features.
+        ([_, _, ..], &[only]) if has_label_name(&columns[only]) && !is_binary(&columns[last]) => {
             vec![only]
         }
         ([_, _, ..], []) if columns[last].distinct(2).is_some() => vec![last],
         _ => {
-            text.sort_by_cached_key(|index| !is_discrete(*index));
-            let last = Some(last).filter(|last| is_discrete(*last) || columns[*last].is_numeric());
-            named.into_iter().chain(last).chain(text).collect()
+            let mut all = named;
+            if is_discrete(&columns[last]) || columns[last].is_numeric() {
+                all.push(last);
+            }
+            text.sort_by_cached_key(|index| !is_discrete(&columns[*index]));
+            all.extend(text);
+            all
         }
     };
-    let mut seen = vec![false; last + 1];
-    found.retain(|index| !std::mem::replace(&mut seen[*index], true));
-    found
+
+    let mut seen = BTreeSet::new();
+    candidates.retain(|index| seen.insert(*index));
+    candidates
+}
+
+/// Returns the text columns whose values recur, or else the only boolean column.
+fn text_candidates(columns: &[Column]) -> Vec<usize> {
+    let mut text = Vec::new();
+    let mut booleans = Vec::new();
+    for (index, column) in columns.iter().enumerate() {
+        // A column of mostly distinct words names the rows.
+        let limit = FEW_CLASSES.max(column.rows() / 2);
+        if column.is_text() && column.distinct(limit).is_some() {
+            text.push(index);
+        }
+        if column.is_boolean {
+            booleans.push(index);
+        }
+    }
+
+    if text.is_empty() && booleans.len() == 1 {
+        booleans
+    } else {
+        text
+    }
+}
+
+/// Returns the columns whose names suggest labels, the most reliable name first. The last column
+/// wins a tie.
+fn named_candidates(columns: &[Column], has_text_candidates: bool) -> Vec<usize> {
+    let last = columns.len().saturating_sub(1);
+    // Beside `x`, the name `y` is a coordinate.
+    let has_x = columns.iter().any(|column| is_named(column, "x"));
+
+    let mut ranked = Vec::new();
+    for (index, column) in columns.iter().enumerate() {
+        if let Some(rank) = LABEL_NAMES.iter().position(|name| is_named(column, name)) {
+            if index == last || !has_text_candidates || column.is_text() || is_discrete(column) {
+                ranked.push((rank, index));
+            }
+        } else {
+            let has_hint = has_label_hint(column) || (!has_x && is_named(column, "y"));
+            if has_hint && is_discrete(column) {
+                ranked.push((LABEL_NAMES.len(), index));
+            }
+        }
+    }
+
+    ranked.sort_by_key(|&(rank, index)| (rank, index != last));
+    ranked.into_iter().map(|(_, index)| index).collect()
 }
 
 /// Returns whether the first column is likelier to hold the labels than the last, as in many UCI
@@ -112,47 +154,57 @@ pub(crate) fn are_labels_first(columns: &[Column], max_classes: usize) -> bool {
     let [first, second, .., last] = columns else {
         return false;
     };
-    let fits = |column: &Column| {
-        let implied = column.implied_classes().len();
-        column.distinct(max_classes).map(|count| count + implied) >= Some(2)
-    };
-    let values = |column: &Column| {
-        let (_, mut names) = column
-            .distinct(max_classes)
-            .and_then(|_| column.classes())?;
-        names.retain(|name| !name.is_empty());
-        Some(names)
-    };
-    let has_name = |column: &Column, names: &[&str]| {
-        let parts = name_parts(column.name.as_deref().unwrap_or_default());
-        parts.iter().any(|part| names.contains(&part.as_str()))
-    };
-    if !fits(first) || is_attribute(first) {
+    if !has_suitable_classes(first, max_classes) || is_attribute(first) {
         return false;
     }
-    if last.distinct(1).is_some() && !fits(last) {
+
+    let is_last_suitable = has_suitable_classes(last, max_classes);
+    if last.distinct(1).is_some() && !is_last_suitable {
         return !has_label_hint(last);
     }
-    let is_named = has_label_hint(last) || has_name(last, &LABEL_NAMES) || has_name(last, &["y"]);
-    let is_like_features = values(last) == values(&columns[columns.len() - 2]);
-    let is_word_after_numbers =
-        last.is_text() && !columns[columns.len() - 2].is_text() && !first.is_text();
-    !is_named
-        && !is_word_after_numbers
-        && values(first) != values(second)
-        && (!fits(last) || is_like_features)
+
+    let name = last.name_or_empty();
+    let before_last = &columns[columns.len() - 2];
+    let is_last_named =
+        has_label_hint(last) || has_part(name, &LABEL_NAMES) || has_part(name, &["y"]);
+    let is_word_after_numbers = last.is_text() && !before_last.is_text() && !first.is_text();
+    if is_last_named || is_word_after_numbers {
+        return false;
+    }
+
+    !have_same_classes(first, second, max_classes)
+        && (!is_last_suitable || have_same_classes(last, before_last, max_classes))
+}
+
+/// Like [`Column::has_classes`], but also counts the markers that must be classes.
+fn has_suitable_classes(column: &Column, max_classes: usize) -> bool {
+    column
+        .distinct(max_classes)
+        .is_some_and(|count| count + column.implied_classes().len() >= 2)
+}
+
+/// Returns whether two columns have the same values, or both have more than `max_classes`.
+fn have_same_classes(a: &Column, b: &Column, max_classes: usize) -> bool {
+    let [a, b] = [a, b].map(|column| {
+        let mut names = column.class_names(max_classes)?;
+        names.retain(|name| !name.is_empty());
+        Some(names)
+    });
+    a == b
 }
 
 /// Returns whether a column holds 0 and 1, or −1 and 1.
 fn is_binary(column: &Column) -> bool {
-    let classes = column.distinct(2).and_then(|_| column.classes());
-    classes.is_some_and(|(_, names)| names == ["0", "1"] || names == ["-1", "1"])
+    column
+        .class_names(2)
+        .is_some_and(|names| names == ["0", "1"] || names == ["-1", "1"])
 }
 
 /// Asks the user to choose among several candidates.
 pub(crate) fn ambiguity(columns: &[Column], candidates: &[usize]) -> String {
     let described = candidates.iter().map(|index| {
-        let (column, shown) = (&columns[*index], columns[*index].shown());
+        let column = &columns[*index];
+        let shown = column.shown();
         match column.distinct(FEW_CLASSES) {
             Some(1) => format!("{shown} (1 value)"),
             Some(count) => format!("{shown} ({count} values)"),

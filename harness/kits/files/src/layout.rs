@@ -8,6 +8,11 @@ use crate::rows::{Quotes, Row, Rows, mode};
 use crate::text::lines;
 use crate::{arff, formats};
 
+/// A row of words is a header if one of this many rows below it has other cells.
+const HEADER_LOOKAHEAD: usize = 5;
+/// What the wanted names add to a separator's score. The rest of the score is at most as large.
+const NAMES_BONUS: f64 = 2.0;
+
 /// A table's text and its layout.
 #[derive(Debug)]
 pub(crate) struct Layout<'a> {
@@ -53,18 +58,21 @@ impl<'a> Layout<'a> {
         wanted: &[&str],
     ) -> Result<Self, String> {
         if arff::is_arff(text) {
-            let (names, nominal, rows) = arff::split(text)?;
-            let mut layout = Self::new(rows, names.len());
-            (layout.preamble, layout.nominal) = (Preamble::Names(names), nominal);
+            let arff = arff::split(text)?;
+            let mut layout = Self::new(arff.rows, arff.names.len());
+            layout.preamble = Preamble::Names(arff.names);
+            layout.nominal = arff.nominal;
             layout.remarks.push("ARFF format".to_owned());
             return Ok(layout);
         }
+
         formats::check_text(text, "save the table as CSV")?;
         if text.starts_with("%%MatrixMarket") {
             return Err("is a Matrix Market file; convert it in Python with \
                         `numpy.savetxt(\"mine.csv\", scipy.io.mmread(FILE).toarray(), delimiter=\",\")`"
                 .to_owned());
         }
+
         let separator = options
             .separator
             .unwrap_or_else(|| detect_separator(text, wanted));
@@ -74,24 +82,26 @@ impl<'a> Layout<'a> {
             let remark = "quotes are part of the texts, because some are never closed";
             layout.remarks.push(remark.to_owned());
         }
+
         let mut sample = layout.rows.sample();
         let Some(width) = mode(data_rows(&sample).map(Row::width)) else {
+            // The sample hides errors, so look for one that explains why it is empty.
             layout.rows.for_each_row(|_| Ok(()))?;
             return Err("there are no rows".to_owned());
         };
         layout.width = width;
+
         // A `#` in the last cell of every row is part of the values, unless it follows a number.
-        let has_plain_end = |row: &Row| {
-            let last = row.cells.get(width - 1).unwrap_or_default();
-            let value = last.split_once('#').map(|(value, _)| value.trim());
-            value.is_none_or(|value| number(value).is_some())
-        };
-        layout.cuts_comments = wanted.is_empty() && data_rows(&sample).skip(1).any(has_plain_end);
-        for row in &mut sample {
-            if layout.cuts_comments && !row.is_comment {
+        layout.cuts_comments = wanted.is_empty()
+            && data_rows(&sample)
+                .skip(1)
+                .any(|row| has_plain_end(row, width));
+        if layout.cuts_comments {
+            for row in sample.iter_mut().filter(|row| !row.is_comment) {
                 row.cut_comment(width);
             }
         }
+
         layout.find_start(&sample, wanted)?;
         let mut below = sample.iter().filter(|row| row.line > layout.start);
         layout.keeps_marked_rows = below.all(|row| row.is_comment);
@@ -118,40 +128,46 @@ impl<'a> Layout<'a> {
 
     /// Finds the first row, and interprets the lines above it.
     fn find_start(&mut self, sample: &[Row], wanted: &[&str]) -> Result<(), String> {
-        let (mut above, mut has_header) = (Vec::new(), false);
+        let mut above = Vec::new();
+        let mut has_header = false;
         for (index, row) in sample.iter().enumerate() {
             if let Some(counts) = parse_counts(row, self.width) {
                 self.preamble = counts;
                 above.clear();
                 continue;
             }
+
             let below = &sample[index + 1..];
             if row.is_comment || !self.starts_table(row, below) {
                 above.push(row);
                 continue;
             }
+
             // The last column may be empty in most rows.
             let alike = data_rows(below).filter(|other| other.cells.len() == row.cells.len());
             self.width = alike.map(Row::width).fold(row.width(), usize::max);
             self.start = row.line;
             has_header = is_all_words(row)
-                && (data_rows(below).take(5).any(|next| !is_all_words(next))
+                && (data_rows(below)
+                    .take(HEADER_LOOKAHEAD)
+                    .any(|next| !is_all_words(next))
                     || has_names(row, wanted));
             break;
         }
-        if let Some(last) = above.last() {
-            let names = names(last, self.width);
-            if !has_header && names.iter().all(|name| is_word(name)) {
-                if last.is_comment && names.len() == self.width {
-                    self.preamble = Preamble::Names(names);
-                    above.pop();
-                } else if !last.is_comment && names.len() + 1 == self.width {
-                    self.preamble = Preamble::NamesAfterIndex(names);
-                    above.pop();
-                }
-            }
+
+        if !has_header
+            && let Some(last) = above.last()
+            && let Some(preamble) = parse_names(last, self.width)
+        {
+            self.preamble = preamble;
+            above.pop();
         }
-        for row in above.into_iter().filter(|row| !row.is_comment) {
+        self.skip_titles(&above)
+    }
+
+    /// Notes the titles above the table, and refuses a line that looks like a short row of data.
+    fn skip_titles(&mut self, above: &[&Row]) -> Result<(), String> {
+        for row in above.iter().filter(|row| !row.is_comment) {
             if is_data(row) && row.width() < self.width {
                 return Err(format!(
                     "line {} has {} columns; the rows below have {}",
@@ -170,14 +186,19 @@ impl<'a> Layout<'a> {
         if row.width() < self.width {
             return row.cells.len() >= self.width && is_data(row);
         }
+        if row.width() == self.width {
+            return true;
+        }
+
         // A title can contain the separator, and then has more cells than the rows.
-        let numbers = row.cells.iter().filter(|cell| number(cell).is_some());
-        let is_title = |next: &Row| {
-            next.cells.len() < row.width()
-                && 2 * numbers.count() < row.width()
-                && (self.rows.separator == Separator::Spaces || is_all_words(next))
+        let Some(next) = data_rows(below).next() else {
+            return true;
         };
-        row.width() == self.width || !data_rows(below).next().is_some_and(is_title)
+        let numbers = row.cells.iter().filter(|cell| number(cell).is_some());
+        let is_title = next.cells.len() < row.width()
+            && 2 * numbers.count() < row.width()
+            && (self.rows.separator == Separator::Spaces || is_all_words(next));
+        !is_title
     }
 
     /// Visits every row from the first one on, and checks its width. Returns notes on the comments
@@ -186,39 +207,52 @@ impl<'a> Layout<'a> {
         &self,
         mut visit: impl FnMut(&Row) -> Result<(), String>,
     ) -> Result<Vec<String>, String> {
-        let (mut commented, mut annotated) = (Tally::default(), Tally::default());
+        let mut commented = Tally::default();
+        let mut annotated = Tally::default();
         self.rows.for_each_row(|row| {
             if row.line < self.start {
                 return Ok(());
             }
             if row.is_comment {
                 let is_full = self.width > 1 && row.width() == self.width;
-                if !(is_full && self.keeps_marked_rows) {
-                    if is_full {
-                        commented.add(row.line);
-                    }
+                if !is_full {
+                    return Ok(());
+                }
+                if !self.keeps_marked_rows {
+                    commented.add(row.line);
                     return Ok(());
                 }
             }
+
             if self.cuts_comments && row.cut_comment(self.width) {
                 annotated.add(row.line);
             }
-            if row.cells.len() < self.width && !self.allows_short_rows || row.width() > self.width {
-                let (line, found, width) = (row.line, row.cells.len(), self.width);
-                return Err(format!(
-                    "line {line}: expected {width} columns, found {found}"
-                ));
-            }
+            self.check_width(row)?;
             visit(row)
         })?;
-        let remarks = [
-            (commented, "commented-out row"),
-            (annotated, "trailing comment"),
+
+        let ignored = [
+            commented.describe("commented-out row"),
+            annotated.describe("trailing comment"),
         ];
-        let remarks = remarks
-            .iter()
-            .filter_map(|(tally, noun)| tally.describe(noun));
-        Ok(remarks.map(|what| format!("ignored {what}")).collect())
+        Ok(ignored
+            .into_iter()
+            .flatten()
+            .map(|what| format!("ignored {what}"))
+            .collect())
+    }
+
+    fn check_width(&self, row: &Row) -> Result<(), String> {
+        let is_too_short = row.cells.len() < self.width && !self.allows_short_rows;
+        if is_too_short || row.width() > self.width {
+            return Err(format!(
+                "line {}: expected {} columns, found {}",
+                row.line,
+                self.width,
+                row.cells.len()
+            ));
+        }
+        Ok(())
     }
 }
 
@@ -251,8 +285,14 @@ impl Tally {
 /// Returns the note on a skipped title. Excel's `sep=` line needs none.
 pub(crate) fn title_remark(row: &Row) -> Option<String> {
     let first = row.cells.iter().find(|cell| !cell.is_empty())?;
-    let (line, shown) = (row.line, excerpt(first));
-    (!first.starts_with("sep=")).then(|| format!("ignored the title on line {line} (`{shown}`)"))
+    if first.starts_with("sep=") {
+        return None;
+    }
+    Some(format!(
+        "ignored the title on line {} (`{}`)",
+        row.line,
+        excerpt(first)
+    ))
 }
 
 /// Returns whether a cell could be a name: it is neither a number nor a missing value.
@@ -275,8 +315,31 @@ fn is_data(row: &Row) -> bool {
 }
 
 fn has_names(row: &Row, wanted: &[&str]) -> bool {
-    let has = |name: &&str| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(name));
-    !wanted.is_empty() && wanted.iter().all(has)
+    !wanted.is_empty()
+        && wanted
+            .iter()
+            .all(|name| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case(name)))
+}
+
+/// Returns whether a row's last cell has no `#`, or has it after a number.
+fn has_plain_end(row: &Row, width: usize) -> bool {
+    let last = row.cells.get(width - 1).unwrap_or_default();
+    last.split_once('#')
+        .is_none_or(|(value, _)| number(value.trim()).is_some())
+}
+
+/// Parses the line above the table as column names, if it has the right number of words.
+fn parse_names(row: &Row, width: usize) -> Option<Preamble> {
+    let names = names(row, width);
+    if !names.iter().all(|name| is_word(name)) {
+        None
+    } else if row.is_comment && names.len() == width {
+        Some(Preamble::Names(names))
+    } else if !row.is_comment && names.len() + 1 == width {
+        Some(Preamble::NamesAfterIndex(names))
+    } else {
+        None
+    }
 }
 
 /// Returns the cells of a line above the table, without the comment marker.
@@ -302,6 +365,7 @@ fn parse_counts(row: &Row, width: usize) -> Option<Preamble> {
     let [rows, features, classes @ ..] = cells.as_slice() else {
         return None;
     };
+
     let is_match = features.parse().ok() == width.checked_sub(1)
         && classes.len() > 1
         && classes.iter().all(|class| is_word(class));
@@ -317,37 +381,48 @@ pub(crate) fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
     if is_one_column_of_decimal_commas(&Rows::new(text, Separator::Semicolon).sample()) {
         return Separator::Semicolon;
     }
-    let mut best = (0.0, Separator::Comma);
+
+    let mut best = Separator::Comma;
+    let mut best_score = 0.0;
     let mut has_tabs = false;
     for separator in Separator::ALL {
         let sample = Rows::new(text, separator).sample();
-        let rows = data_rows(&sample);
         if sample.is_empty() {
             // The text is empty or its first row exceeds a limit; reading it reports which.
             return separator;
         }
-        let Some(width) = mode(rows.clone().map(Row::width)).filter(|width| *width > 1) else {
+        let Some(width @ 2..) = mode(data_rows(&sample).map(Row::width)) else {
             continue;
         };
         if separator == Separator::Spaces && has_tabs {
             continue;
         }
         has_tabs |= separator == Separator::Tab;
-        // Empty cells at the end of a row are missing values.
-        let length = mode(rows.clone().map(|row| row.cells.len()));
-        let is_alike = |row: &&Row| row.width() == width || Some(row.cells.len()) == length;
-        let alike = rows.clone().filter(is_alike);
-        let cells = alike.clone().flat_map(|row| row.cells.iter().take(width));
-        let numbers = cells.clone().filter(|cell| is_one_number(cell));
-        let numbers = numbers.count() as f64 / cells.count() as f64;
-        let has_names = sample.iter().any(|row| has_names(row, wanted));
-        let fraction = alike.count() as f64 / rows.count() as f64;
-        let score = fraction * (1.0 + numbers) + f64::from(u8::from(has_names)) * 2.0;
-        if score > best.0 {
-            best = (score, separator);
+
+        let score = separator_score(&sample, width, wanted);
+        if score > best_score {
+            best = separator;
+            best_score = score;
         }
     }
-    best.1
+    best
+}
+
+/// Rates how well a separator has split the sample into rows of the most common `width`.
+fn separator_score(sample: &[Row], width: usize, wanted: &[&str]) -> f64 {
+    // Empty cells at the end of a row are missing values.
+    let length = mode(data_rows(sample).map(|row| row.cells.len()));
+    let alike =
+        data_rows(sample).filter(|row| row.width() == width || Some(row.cells.len()) == length);
+    let alike_fraction = alike.clone().count() as f64 / data_rows(sample).count() as f64;
+
+    let cells = alike.flat_map(|row| row.cells.iter().take(width));
+    let numbers = cells.clone().filter(|cell| is_one_number(cell));
+    let number_fraction = numbers.count() as f64 / cells.count() as f64;
+
+    let has_names = sample.iter().any(|row| has_names(row, wanted));
+    let bonus = if has_names { NAMES_BONUS } else { 0.0 };
+    alike_fraction * (1.0 + number_fraction) + bonus
 }
 
 /// Returns whether a cell is a number even if spaces separate the columns, which `2 464` is not.
@@ -361,8 +436,9 @@ fn is_one_column_of_decimal_commas(sample: &[Row]) -> bool {
         1 => &row.cells[0],
         _ => "",
     });
-    let is_name = |cell: &str| is_word(cell) && !cell.contains(',');
-    cells.next().is_some_and(is_name)
+    cells
+        .next()
+        .is_some_and(|name| is_word(name) && !name.contains(','))
         && cells.clone().all(is_one_number)
         && cells.any(|cell| cell.contains(','))
 }
@@ -373,19 +449,26 @@ fn has_stray_quotes(rows: &Rows<'_>) -> bool {
     if !rows.text.contains('"') || !lines(rows.text).any(|(_, line)| is_odd(line)) {
         return false;
     }
+
     let mut spans_lines = false;
     let _ = rows.for_each_row(|row| {
         spans_lines |= row.cells.as_slice().contains(['\n', '\r']);
         Ok(())
     });
+
     let unquoted = Rows {
         quotes: Quotes::None,
         ..*rows
     };
-    let (mut width, mut is_uniform) = (None, true);
+    let mut width = None;
+    let mut is_uniform = true;
     let _ = unquoted.for_each_row(|row| {
-        is_uniform &= row.is_comment || *width.get_or_insert(row.cells.len()) == row.cells.len();
+        if !row.is_comment {
+            let first_width = *width.get_or_insert(row.cells.len());
+            is_uniform &= row.cells.len() == first_width;
+        }
         Ok(())
     });
+
     spans_lines && is_uniform && width.is_some_and(|width| width > 1)
 }

@@ -17,6 +17,7 @@ mod label;
 mod layout;
 pub mod limits;
 pub mod memory;
+mod names;
 pub mod network;
 pub mod number;
 pub mod obstacles;

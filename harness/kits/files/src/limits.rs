@@ -24,6 +24,8 @@ pub(crate) const MAX_CELL_BYTES: usize = 64 << 20;
 
 /// A text up to this size is parsed quickly, and measured after that.
 const SMALL_FILE_BYTES: u64 = 16 << 20;
+/// The size of the blocks in which a stream is scanned.
+const BLOCK_BYTES: usize = 1 << 17;
 
 /// Checks the shape of a table.
 ///
@@ -58,40 +60,50 @@ pub(crate) fn check_table(rows: usize, columns: usize) -> Result<(), String> {
 /// # Errors
 /// As soon as the stream passes a limit.
 pub fn check_table_file(path: &str, options: &Options) -> Result<(), String> {
-    let size = std::fs::metadata(path)
-        .ok()
-        .filter(std::fs::Metadata::is_file);
-    let size = size
-        .map(|found| found.len())
-        .filter(|size| *size <= LARGEST);
-    let Some((size, Ok(mut file))) = size.map(|size| (size, File::open(path))) else {
+    let Some((mut file, size)) = open_with_size(path) else {
         return Ok(());
     };
+
     let magic = prefix(&mut file, GZIP.len());
     let is_gzip = magic == GZIP;
-    if size * if is_gzip { GZIP_RATIO } else { 1 } <= SMALL_FILE_BYTES {
+    let max_unpacked_size = if is_gzip { size * GZIP_RATIO } else { size };
+    if max_unpacked_size <= SMALL_FILE_BYTES {
         return Ok(());
     }
-    let mut stream = unpacking(magic.as_slice().chain(file), is_gzip);
+
+    let mut stream = unpack(magic.as_slice().chain(file), is_gzip);
     let start = prefix(&mut stream, SAMPLE_BYTES);
-    let end = start.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
-    let Ok(sample) = decode(&start[..end.unwrap_or(start.len())], options) else {
+    let Some(width) = detect_width(&start, options) else {
         return Ok(());
     };
-    let width = if is_sparse(&sample.text) {
-        SparseRows::read(&sample.text).map(|rows| rows.width)
-    } else {
-        Layout::detect(&sample.text, options, &[]).map(|layout| layout.width)
-    };
-    let Ok(width) = width else { return Ok(()) };
     scan(start.as_slice().chain(stream), |lines| {
         check_shape(lines.saturating_sub(1), width)
     })
 }
 
+/// Opens a regular file that is within the size limit.
+fn open_with_size(path: &str) -> Option<(File, u64)> {
+    let metadata = std::fs::metadata(path).ok()?;
+    if !metadata.is_file() || metadata.len() > LARGEST {
+        return None;
+    }
+    Some((File::open(path).ok()?, metadata.len()))
+}
+
+/// Returns the number of columns in the complete lines at the start of a file.
+fn detect_width(start: &[u8], options: &Options) -> Option<usize> {
+    let end = start.iter().rposition(|byte| matches!(byte, b'\n' | b'\r'));
+    let sample = decode(&start[..end.unwrap_or(start.len())], options).ok()?;
+    if is_sparse(&sample.text) {
+        Some(SparseRows::read(&sample.text).ok()?.width)
+    } else {
+        Some(Layout::detect(&sample.text, options, &[]).ok()?.width)
+    }
+}
+
 /// Checks the length of an edge list, gzipped or not, in constant memory.
 pub(crate) fn check_edge_list(bytes: &[u8]) -> Result<(), String> {
-    scan(unpacking(bytes, bytes.starts_with(GZIP)), |lines| {
+    scan(unpack(bytes, bytes.starts_with(GZIP)), |lines| {
         if lines > MOST_EDGES {
             return Err(format!(
                 "the limit for an edge list is {MOST_EDGES} lines, so use a subgraph"
@@ -117,7 +129,7 @@ pub(crate) fn count(bytes: &[u8], wanted: u8) -> usize {
     bytes.chunks(128).map(in_chunk).map(usize::from).sum()
 }
 
-fn unpacking<'a>(source: impl Read + 'a, is_gzip: bool) -> Box<dyn Read + 'a> {
+fn unpack<'a>(source: impl Read + 'a, is_gzip: bool) -> Box<dyn Read + 'a> {
     if is_gzip {
         Box::new(MultiGzDecoder::new(source))
     } else {
@@ -134,7 +146,9 @@ fn prefix(source: &mut impl Read, length: usize) -> Vec<u8> {
 
 /// Calls `check` with the number of lines so far after every block of a stream.
 fn scan(mut stream: impl Read, check: impl Fn(usize) -> Result<(), String>) -> Result<(), String> {
-    let (mut buffer, mut bytes, mut lines) = (vec![0; 1 << 17], 0, 0);
+    let mut buffer = vec![0; BLOCK_BYTES];
+    let mut bytes = 0;
+    let mut lines = 0;
     while let Ok(length @ 1..) = stream.read(&mut buffer) {
         bytes += length as u64;
         lines += count_lines(&buffer[..length]);

@@ -19,13 +19,18 @@ pub fn check_memory(task: &str, bytes: usize, copies: usize) -> Result<(), Strin
     if needed < MIN_CHECKED_BYTES {
         return Ok(());
     }
+
     // The system grants more address space than it has memory, and kills the process that uses it.
-    let available = match capacity().filter(|capacity| *capacity < needed) {
-        Some(capacity) => format!("only {} are available", amount(capacity)),
-        None if can_reserve(bytes, copies) => return Ok(()),
-        None => return Err(out_of_memory(task, needed)),
-    };
-    Err(refusal(task, needed, &available))
+    if let Some(capacity) = capacity()
+        && capacity < needed
+    {
+        let available = format!("only {} are available", amount(capacity));
+        return Err(refusal(task, needed, &available));
+    }
+    if !can_reserve(bytes, copies) {
+        return Err(out_of_memory(task, needed));
+    }
+    Ok(())
 }
 
 /// Reads a user's file if it fits in memory.
@@ -66,8 +71,10 @@ fn refusal(task: &str, needed: usize, available: &str) -> String {
 fn can_reserve(bytes: usize, copies: usize) -> bool {
     let mut blocks = vec![Vec::<u8>::new(); copies];
     // Without `black_box`, the compiler may remove allocations that are never used.
-    let mut blocks = blocks.iter_mut().map(black_box);
-    blocks.all(|block| block.try_reserve_exact(bytes).is_ok())
+    blocks
+        .iter_mut()
+        .map(black_box)
+        .all(|block| block.try_reserve_exact(bytes).is_ok())
 }
 
 /// Returns the smallest of the machine's memory and the limits of the control groups, on Linux.
@@ -90,19 +97,26 @@ fn machine_bytes(meminfo: &str) -> Option<usize> {
 
 /// Returns the lowest memory limit of the listed control groups (version 1 or 2) and their ancestors.
 fn group_limit(groups: &str, mount: &Path) -> Option<usize> {
-    let limit = |line: &str| {
-        let (controllers, group) = line.split_once(':')?.1.split_once(":/")?;
-        let file = match controllers {
-            "" => "memory.max",
-            "memory" => "memory.limit_in_bytes",
-            _ => return None,
-        };
-        let files = Path::new(group).ancestors();
-        let files = files.map(|group| mount.join(controllers).join(group).join(file));
-        let limits = files.filter_map(|file| read_to_string(file).ok()?.trim().parse().ok());
-        limits.min()
+    groups
+        .lines()
+        .filter_map(|line| hierarchy_limit(line, mount))
+        .min()
+}
+
+/// Returns the lowest limit for one line of `/proc/self/cgroup`, which is `ID:CONTROLLERS:/PATH`.
+fn hierarchy_limit(line: &str, mount: &Path) -> Option<usize> {
+    let (controllers, group) = line.split_once(':')?.1.split_once(":/")?;
+    let file = match controllers {
+        "" => "memory.max",
+        "memory" => "memory.limit_in_bytes",
+        _ => return None,
     };
-    groups.lines().filter_map(limit).min()
+
+    Path::new(group)
+        .ancestors()
+        .map(|group| mount.join(controllers).join(group).join(file))
+        .filter_map(|file| read_to_string(file).ok()?.trim().parse().ok())
+        .min()
 }
 
 fn amount(bytes: usize) -> String {

@@ -27,10 +27,10 @@ pub fn is_missing(cell: &str) -> bool {
 
 /// Returns the marker of a missing value that could also be the name of a class, such as `None`.
 pub(crate) fn word_marker(cell: &str) -> Option<&'static str> {
-    let is_word = cell.starts_with(|c: char| c.is_ascii_alphabetic());
-    MISSING
-        .into_iter()
-        .find(|marker| is_word && *marker == cell)
+    if !cell.starts_with(|c: char| c.is_ascii_alphabetic()) {
+        return None;
+    }
+    MISSING.into_iter().find(|marker| *marker == cell)
 }
 
 /// Explains why a missing value is not a label.
@@ -60,58 +60,57 @@ pub fn range_error(number: &str) -> String {
 pub(crate) fn from_typeset(cell: &str) -> Option<String> {
     let has_full_width_digits = !cell.is_ascii() && cell.contains(|c| matches!(c, '０'..='９'));
     if has_full_width_digits {
-        // Normalising other characters would turn `10²` into 102.
-        let narrow = |c: char| match c {
-            '＋'..='９' => c.nfkc().next().unwrap_or(c),
-            _ => c,
-        };
         return Some(cell.chars().map(narrow).collect());
     }
+
     let unsigned = cell
         .trim_start_matches(['-', '+'])
         .trim_start_matches(MINUS_SIGNS);
     if !unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
         return None;
     }
+
     let integer = unsigned.split(['.', ',']).next()?;
     let mark = integer.chars().find(|c| GROUP_MARKS.contains(c));
     match mark {
-        Some(mark) => may_group_thousands(integer, mark).then(|| {
+        Some(mark) if may_group_thousands(integer, mark) => {
             let marks = integer.matches(mark).count();
-            cell.replacen(mark, "", marks).replace(MINUS_SIGNS, "-")
-        }),
-        None => cell
-            .contains(MINUS_SIGNS)
-            .then(|| cell.replace(MINUS_SIGNS, "-")),
+            Some(cell.replacen(mark, "", marks).replace(MINUS_SIGNS, "-"))
+        }
+        None if cell.contains(MINUS_SIGNS) => Some(cell.replace(MINUS_SIGNS, "-")),
+        _ => None,
+    }
+}
+
+/// Converts a full-width digit or sign to ASCII. Normalising other characters would turn `10²` into 102.
+fn narrow(c: char) -> char {
+    match c {
+        '＋'..='９' => c.nfkc().next().unwrap_or(c),
+        _ => c,
     }
 }
 
 /// Names the notation of a number that is not read, and says how to write it instead.
 #[doc(hidden)]
 pub fn unsupported_notation(cell: &str) -> Option<String> {
-    let is_number = |text: &&str| {
-        let signs = [DecimalSign::Comma, DecimalSign::Point];
-        signs
-            .into_iter()
-            .any(|sign| ungrouped(text, sign).is_some())
-    };
-    let before = |marks: &[char]| cell.strip_suffix(marks).map(str::trim).filter(is_number);
-    let enclosed = cell
-        .strip_prefix('(')
-        .and_then(|rest| rest.strip_suffix(')'));
-    if let Some(digits) = enclosed.filter(is_number) {
+    if let Some(rest) = cell.strip_prefix('(')
+        && let Some(digits) = rest.strip_suffix(')')
+        && is_formatted_number(digits)
+    {
         return Some(format!(
             "is in parentheses; write a negative number as `-{digits}`"
         ));
     }
-    if let Some(digits) = before(&['-']).or_else(|| before(&MINUS_SIGNS)) {
+    if let Some(digits) = number_before(cell, &['-']).or_else(|| number_before(cell, &MINUS_SIGNS))
+    {
         return Some(format!(
             "has a trailing minus sign; write it as `-{digits}`"
         ));
     }
-    if let Some(digits) = before(&['%']) {
+    if let Some(digits) = number_before(cell, &['%']) {
         return Some(format!("has a percent sign; write it as `{digits}`"));
     }
+
     let compact = cell.replace(' ', "");
     let powers = ["×10^", "x10^", "*10^", "D", "d"];
     let (mantissa, exponent) = powers
@@ -121,6 +120,26 @@ pub fn unsupported_notation(cell: &str) -> Option<String> {
     // `3D5` is more likely a code than Fortran's exponent.
     (cell.contains(['.', ',', '^']) && number(&plain).is_some())
         .then(|| format!("has an exponent without `e`; write it as `{plain}`"))
+}
+
+/// Returns whether a text is a number, if either sign may group thousands.
+fn is_formatted_number(text: &str) -> bool {
+    ungrouped(text, DecimalSign::Comma).is_some() || ungrouped(text, DecimalSign::Point).is_some()
+}
+
+/// Returns the number in a cell that consists of a number and one of these marks.
+fn number_before<'a>(cell: &'a str, marks: &[char]) -> Option<&'a str> {
+    let digits = cell.strip_suffix(marks)?.trim();
+    is_formatted_number(digits).then_some(digits)
+}
+
+/// Returns whether the values are 0, 1, 2 … or 1, 2, 3 …
+pub(crate) fn are_row_numbers<'a>(values: impl Iterator<Item = &'a f64> + Clone) -> bool {
+    values
+        .clone()
+        .zip(0..)
+        .all(|(value, row)| equals(*value, row))
+        || values.zip(1..).all(|(value, row)| equals(*value, row))
 }
 
 /// Returns whether a number equals an integer.
@@ -170,6 +189,12 @@ impl SignEvidence {
             self.first.get_or_insert_with(|| (line, cell.to_owned()));
         }
     }
+
+    /// Quotes the first number with this sign, for messages.
+    fn example(&self) -> Option<String> {
+        let (line, cell) = self.first.as_ref()?;
+        Some(format!("`{}` (line {line})", excerpt(cell)))
+    }
 }
 
 /// Returns true for 1.234 and 1.234.567, but not for 0.123 or 12.3.
@@ -189,6 +214,7 @@ pub fn ungrouped(cell: &str, thousands: DecimalSign) -> Option<String> {
         DecimalSign::Point => ('.', ','),
         DecimalSign::Comma => (',', '.'),
     };
+
     let bare = cell
         .replacen(['$', '€', '£', '¥', '₹'], "", 1)
         .replace(MINUS_SIGNS, "-");
@@ -237,24 +263,22 @@ impl DecimalSigns {
         obstacles: &mut Obstacles,
     ) -> Result<DecimalSign, String> {
         const REMEDY: &str = "remove thousands separators";
-        let shown = |(line, cell): &(usize, String)| format!("`{}` (line {line})", excerpt(cell));
-        let (sign, seen) = match (&self.point.first, &self.comma.first) {
+
+        let (sign, evidence, first) = match (self.point.example(), self.comma.example()) {
             (Some(point), Some(comma)) => {
-                let (point, comma) = (shown(point), shown(comma));
                 let option =
                     options.or_option("name them with `thousands=comma` or `thousands=point`");
                 return Err(format!(
                     "{point} and {comma} have different decimal signs; {REMEDY}{option}"
                 ));
             }
-            (None, Some(_)) => (DecimalSign::Comma, &self.comma),
-            _ => (DecimalSign::Point, &self.point),
+            (None, Some(first)) => (DecimalSign::Comma, &self.comma, first),
+            (Some(first), None) => (DecimalSign::Point, &self.point, first),
+            (None, None) => return Ok(DecimalSign::Point),
         };
-        let Some(first) = seen.first.as_ref().map(shown) else {
-            return Ok(sign);
-        };
+
         // Comma-separated files normally use a decimal point.
-        let is_usual = (sign, separator) == (DecimalSign::Point, Separator::Comma);
+        let is_usual = sign == DecimalSign::Point && separator == Separator::Comma;
         let name = sign.name();
         match options.decimal {
             Some(given) if given != sign => {
@@ -263,7 +287,7 @@ impl DecimalSigns {
                     "{first} has a {name}, but `decimal={given}` was passed; {REMEDY}"
                 ));
             }
-            None if !seen.is_certain && !is_usual && self.thousands.is_none() => {
+            None if !evidence.is_certain && !is_usual && self.thousands.is_none() => {
                 let problem = format!(
                     "the {name} in {first} could be a decimal sign or group thousands; {REMEDY}{}",
                     options.or_option(&format!("pass `decimal={name}`"))

@@ -78,9 +78,11 @@ impl fmt::Display for Obstacles {
                 write!(f, "\n  - {problem}")?;
             }
         }
-        self.note
-            .iter()
-            .try_for_each(|note| write!(f, "\n  {note}"))
+
+        if let Some(note) = &self.note {
+            write!(f, "\n  {note}")?;
+        }
+        Ok(())
     }
 }
 

@@ -1,7 +1,7 @@
 //! Sanity checks for the strict `csv` and `documents` dataset formats. They never change what is read.
 
 use crate::layout::is_word;
-use crate::number::{equals, number};
+use crate::number::{are_row_numbers, equals, number};
 use crate::options::Options;
 use crate::row_numbers::is_index_name;
 use crate::text::decode;
@@ -23,15 +23,13 @@ pub fn is_plain(text: &str, values: &[f64]) -> Result<(), String> {
     if first.len() != columns || columns < 2 {
         return Ok(());
     }
-    let numbers: Vec<f64> = first.iter().filter_map(|cell| number(cell)).collect();
-    let counts = |from: usize| {
-        let mut column = values.iter().step_by(columns).zip(from..);
-        column.all(|(value, row)| equals(*value, row))
-    };
+
     let is_unnamed = first[0].is_empty() && first[1..].iter().all(|name| is_word(name));
-    if is_index_name(first[0]) || is_unnamed && (counts(0) || counts(1)) {
+    if is_index_name(first[0]) || (is_unnamed && are_row_numbers(values.iter().step_by(columns))) {
         return Err("the first column only numbers the rows".to_owned());
     }
+
+    let numbers: Vec<f64> = first.iter().filter_map(|cell| number(cell)).collect();
     // pandas names unnamed columns 0, 1, 2 …
     let are_names = numbers
         .iter()
@@ -49,6 +47,7 @@ pub fn other_letter(text: &[u8]) -> Option<char> {
         return None;
     }
     let text = decode(text, &Options::default()).ok()?;
-    let is_other = |c: &char| !c.is_ascii() && c.is_alphabetic();
-    text.text.chars().find(is_other)
+    text.text
+        .chars()
+        .find(|c| !c.is_ascii() && c.is_alphabetic())
 }

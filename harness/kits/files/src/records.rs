@@ -51,6 +51,7 @@ impl<'a> Records<'a> {
         };
         let mut layout = Layout::detect(text, &options, &[])?;
         layout.allows_short_rows = true;
+
         let sample = layout.rows.sample_of(HEAD_LINES);
         let sample: Vec<&Row> = sample.iter().filter(|row| !row.is_comment).collect();
         let (above, rows) = sample.split_at(sample.partition_point(|row| row.line < layout.start));
@@ -61,15 +62,17 @@ impl<'a> Records<'a> {
                 ([&[String::new()], names.as_slice()].concat(), Vec::new())
             }
             (_, [first, below @ ..]) if !is_data(first, below, !above.is_empty()) => {
-                header(above.last().copied(), first, below, layout.width)
+                read_header(above.last().copied(), first, below, layout.width)
             }
             _ => {
-                let (line, width) = (layout.start.max(1), layout.width);
+                let line = layout.start.max(1);
+                let width = layout.width;
                 return Err(format!(
                     "line {line}: expected a header above this row, with a name for each of its {width} columns"
                 ));
             }
         };
+
         Ok(Self {
             separator: layout.rows.separator,
             layout,
@@ -86,19 +89,26 @@ impl<'a> Records<'a> {
         &self,
         mut visit: impl FnMut(Record<'_>) -> Result<(), String>,
     ) -> Result<Vec<String>, String> {
-        let (text, width) = (self.layout.rows.text, self.layout.width);
-        let (mut short_rows, mut last_line, mut last_width) = (0, 0, width);
-        let mut is_open = false;
+        let text = self.layout.rows.text;
+        let width = self.layout.width;
+
+        let mut short_rows = 0;
+        let mut last_line = 0;
+        let mut last_width = width;
+        let mut last_cell_spans_lines = false;
         let remarks = self.layout.for_each_row(|row| {
             if is_rule(row) || self.header.iter().any(|header| header.cells == row.cells) {
                 return Ok(());
             }
-            (last_line, last_width) = (row.line, row.cells.len());
+            last_line = row.line;
+            last_width = row.cells.len();
             short_rows += usize::from(last_width < width);
-            is_open = row.cells[last_width - 1].contains(['\n', '\r']);
+            last_cell_spans_lines = row.cells[last_width - 1].contains(['\n', '\r']);
             visit(Record(row))
         })?;
-        if is_open && text.matches('"').count() % 2 == 1 {
+
+        // The last row shows whether the file was cut off.
+        if last_cell_spans_lines && text.matches('"').count() % 2 == 1 {
             return Err(format!("line {last_line}: a quote is never closed"));
         }
         if short_rows == 1 && last_width < width && !text.ends_with(['\n', '\r']) {
@@ -112,35 +122,52 @@ impl<'a> Records<'a> {
 
 /// Returns the separator that Excel's `sep=` line names, or else the likeliest.
 fn separator(text: &str) -> Separator {
-    let named = text.trim_start_matches('"').strip_prefix("sep=");
-    let is_named = |separator: &Separator| {
-        named.and_then(|rest| rest.bytes().next()) == Some(separator.byte())
-    };
-    if let Some(separator) = Separator::ALL.into_iter().find(is_named) {
+    if let Some(separator) = declared_separator(text) {
         return separator;
     }
-    let mut content = lines(text).filter(|(_, line)| !line.is_empty() && !is_comment(line));
-    let end = content
+
+    let end = lines(text)
+        .filter(|(_, line)| !line.is_empty() && !is_comment(line))
         .nth(HEAD_LINES)
         .map(|(_, line)| line.as_ptr().addr() - text.as_ptr().addr());
     let head = &text[..end.unwrap_or(text.len())];
     let likeliest = detect_separator(head, &[]);
+
     // Cells such as `0.9 ± 0.1` or `1,5` split more evenly than a header does, so the header decides.
-    let fits_header = |separator: &Separator| {
-        let sample = Rows::new(head, *separator).sample();
-        let rows = sample.iter().filter(|row| !row.is_comment);
-        let mut rows = rows.skip_while(|row| row.width() < 2);
-        rows.next().is_some_and(|first| {
-            let fits = |row: &Row| row.cells.len() == first.cells.len() || is_rule(row);
-            !has_number(first) && rows.clone().next().is_some() && rows.all(fits)
-        })
-    };
-    let first = (likeliest != Separator::Spaces).then_some(likeliest);
-    first
+    if likeliest != Separator::Spaces && fits_header(head, likeliest) {
+        return likeliest;
+    }
+    Separator::ALL
         .into_iter()
-        .chain(Separator::ALL)
-        .find(fits_header)
+        .find(|separator| fits_header(head, *separator))
         .unwrap_or(likeliest)
+}
+
+fn declared_separator(text: &str) -> Option<Separator> {
+    let declaration = text.trim_start_matches('"').strip_prefix("sep=")?;
+    let byte = declaration.bytes().next()?;
+    Separator::ALL
+        .into_iter()
+        .find(|separator| separator.byte() == byte)
+}
+
+/// Returns whether a separator gives a header without numbers, above rows of the same length.
+fn fits_header(text: &str, separator: Separator) -> bool {
+    let sample = Rows::new(text, separator).sample();
+    let rows: Vec<&Row> = sample
+        .iter()
+        .filter(|row| !row.is_comment)
+        .skip_while(|row| row.width() < 2)
+        .collect();
+    let [first, below @ ..] = rows.as_slice() else {
+        return false;
+    };
+
+    !has_number(first)
+        && !below.is_empty()
+        && below
+            .iter()
+            .all(|row| row.cells.len() == first.cells.len() || is_rule(row))
 }
 
 fn has_number(row: &Row) -> bool {
@@ -150,7 +177,7 @@ fn has_number(row: &Row) -> bool {
 /// Returns whether a row only draws a line or a code fence, as in Markdown.
 fn is_rule(row: &Row) -> bool {
     let text = row.cells.as_slice();
-    text.bytes().all(|byte| b"-:=+ ".contains(&byte)) && text.len() > 2 || text == "```"
+    (text.bytes().all(|byte| b"-:=+ ".contains(&byte)) && text.len() > 2) || text == "```"
 }
 
 /// Returns whether the first cells are all different, as R's row names are.
@@ -161,66 +188,101 @@ fn has_row_names(rows: &[&Row]) -> bool {
 
 /// Returns whether the first row is data. Numbers alone do not tell: seeds and step sizes can name columns.
 fn is_data(first: &Row, below: &[&Row], has_title: bool) -> bool {
-    let cells = || first.cells.iter().enumerate();
-    let recurs = |(index, cell): (usize, &str)| {
+    if has_number(first) && has_recurring_word(first, below) {
+        return true;
+    }
+    let has_fraction = first
+        .cells
+        .iter()
+        .filter_map(number)
+        .any(|x| x.fract() != 0.0);
+    let is_named = first
+        .cells
+        .iter()
+        .any(|cell| is_word(cell) || cell.is_empty());
+    has_fraction && (has_title || !is_named)
+}
+
+/// Returns whether a word of the first row recurs in its column, other than in a copy of that row.
+fn has_recurring_word(first: &Row, below: &[&Row]) -> bool {
+    first.cells.iter().enumerate().any(|(index, cell)| {
         let mut others = below.iter().filter(|row| row.cells != first.cells);
         is_word(cell) && others.any(|row| row.cells.get(index) == Some(cell))
-    };
-    let has_fraction = cells().any(|(_, cell)| number(cell).is_some_and(|x| x.fract() != 0.0));
-    let is_named = cells().any(|(_, cell)| is_word(cell) || cell.is_empty());
-    has_number(first) && cells().any(recurs) || has_fraction && (has_title || !is_named)
+    })
 }
 
 /// Returns the column names, and the rows that hold them or their units.
-fn header(
+fn read_header(
     above: Option<&Row>,
     first: &Row,
     below: &[&Row],
     width: usize,
 ) -> (Vec<String>, Vec<Row>) {
-    let cells = |row: &Row| -> Vec<String> {
-        let cell = |index| row.cells.get(index).unwrap_or_default().to_owned();
-        (0..width).map(cell).collect()
-    };
-    let (mut names, mut rows) = (cells(first), vec![first.clone()]);
-    let is_numeric = |index: usize| {
-        let mut column = below.iter().filter_map(|row| row.cells.get(index));
-        column.any(|cell| number(cell).is_some())
-    };
-    for row in below
-        .iter()
-        .take(2)
-        .take_while(|row| !has_number(row) && !is_rule(row))
-    {
-        let lower = cells(row);
+    let mut names = padded_cells(first, width);
+    let mut rows = vec![first.clone()];
+
+    // Up to two more rows can complete the names, or give their units.
+    for row in below.iter().take(2) {
+        if has_number(row) || is_rule(row) {
+            break;
+        }
+        let lower = padded_cells(row, width);
+        let is_numeric: Vec<bool> = (0..width)
+            .map(|index| has_number_at(below, index))
+            .collect();
+
         // A failed run, such as `adam,OOM`, names its setting and leaves no header cell to complete.
-        let is_unit =
-            |cell: &String| cell.starts_with(['(', '[']) || ["", "-", "%"].contains(&cell.as_str());
-        let has_label = (0..width).any(|index| !is_numeric(index) && !is_unit(&lower[index]));
-        let has_name = (0..width)
-            .any(|index| is_numeric(index) && is_word(&lower[index]) && !is_unit(&lower[index]));
-        let fills_gaps = rows.len() > 1
-            && (0..width).all(|index| names[index].is_empty() != lower[index].is_empty());
-        if fills_gaps || has_name && (has_repeats(&names) || names[1..].contains(&String::new())) {
-            let is_enough =
-                !has_repeats(&names) && !has_repeats(&lower) && !lower.contains(&String::new());
+        let has_label = (0..width).any(|i| !is_numeric[i] && !is_unit(&lower[i]));
+        let has_name =
+            (0..width).any(|i| is_numeric[i] && is_word(&lower[i]) && !is_unit(&lower[i]));
+        let is_data = !lower.iter().all(|cell| is_unit(cell))
+            && (has_label || !has_name || !is_numeric.contains(&false));
+
+        let fills_gaps =
+            rows.len() > 1 && (0..width).all(|i| names[i].is_empty() != lower[i].is_empty());
+        if fills_gaps || (has_name && (has_repeats(&names) || has_gaps(&names[1..]))) {
+            let is_enough = !has_repeats(&names) && !has_repeats(&lower) && !has_gaps(&lower);
             names = if is_enough {
                 lower
             } else {
-                joined(&names, &lower)
+                join_names(&names, &lower)
             };
-        } else if !lower.iter().all(is_unit)
-            && (has_label || !has_name || (0..width).all(is_numeric))
-        {
+        } else if is_data {
             break;
         }
         rows.push((*row).clone());
     }
+
     // A row of groups that ends in merged cells was taken for a title.
-    if let Some(groups) = above.filter(|row| has_repeats(&names) && row.cells.len() >= width) {
-        names = joined(&cells(groups), &names);
+    if let Some(groups) = above
+        && has_repeats(&names)
+        && groups.cells.len() >= width
+    {
+        names = join_names(&padded_cells(groups, width), &names);
     }
     (names, rows)
+}
+
+/// Returns exactly `width` cells of a row.
+fn padded_cells(row: &Row, width: usize) -> Vec<String> {
+    (0..width)
+        .map(|index| row.cells.get(index).unwrap_or_default().to_owned())
+        .collect()
+}
+
+fn has_number_at(rows: &[&Row], column: usize) -> bool {
+    rows.iter()
+        .filter_map(|row| row.cells.get(column))
+        .any(|cell| number(cell).is_some())
+}
+
+/// Returns whether a cell could be in a row of units, such as `(s)`.
+fn is_unit(cell: &str) -> bool {
+    cell.starts_with(['(', '[']) || ["", "-", "%"].contains(&cell)
+}
+
+fn has_gaps(names: &[String]) -> bool {
+    names.iter().any(String::is_empty)
 }
 
 fn has_repeats(names: &[String]) -> bool {
@@ -231,13 +293,14 @@ fn has_repeats(names: &[String]) -> bool {
 }
 
 /// Joins two header rows. An empty upper cell continues the group on its left, as a merged cell does.
-fn joined(upper: &[String], lower: &[String]) -> Vec<String> {
+fn join_names(upper: &[String], lower: &[String]) -> Vec<String> {
+    let mut names = Vec::new();
     let mut group = "";
-    let names = upper.iter().zip(lower).map(|(own, name)| {
-        if !own.is_empty() || name.is_empty() {
-            group = own;
+    for (heading, name) in upper.iter().zip(lower) {
+        if !heading.is_empty() || name.is_empty() {
+            group = heading;
         }
-        format!("{group} {name}").trim().to_owned()
-    });
-    names.collect()
+        names.push(format!("{group} {name}").trim().to_owned());
+    }
+    names
 }

@@ -2,11 +2,30 @@
 
 use harness_cell::user_file::excerpt;
 
-use crate::column::{Column, name_parts};
+use crate::column::Column;
+use crate::names::has_part;
 use crate::options::Options;
 
 /// With fewer rows, a feature could be 1, 2, 3 by chance.
 const FEW_ROWS: usize = 5;
+
+/// Words in a name that mark an identifier.
+const ID_WORDS: [&str; 5] = ["id", "uid", "uuid", "guid", "identifier"];
+/// Words in a name that an identifier or a feature could have.
+const ID_HINTS: [&str; 8] = ["no", "nr", "num", "number", "key", "code", "index", "idx"];
+/// Names of a column that counts the rows.
+const COUNTER_NAMES: [&str; 7] = ["no", "no.", "nr", "nr.", "row", "obs", "#"];
+
+/// What the rest of the table says about a column.
+#[derive(Clone, Copy)]
+pub(crate) struct ColumnContext {
+    /// Whether no column before it was kept.
+    pub(crate) is_first: bool,
+    /// Whether the table has a header.
+    pub(crate) has_names: bool,
+    /// Whether a column is named `Y`.
+    pub(crate) has_y: bool,
+}
 
 /// The treatment of a column.
 #[derive(Debug, PartialEq, Eq)]
@@ -28,16 +47,13 @@ pub(crate) fn is_index_name(name: &str) -> bool {
         || name.starts_with("__index_level_")
 }
 
-/// Decides on one column. `is_first` says that no column before it was kept, `has_names` that the
-/// table has a header, and `has_y` that a column is named `Y`.
+/// Decides whether a column is a feature, or only numbers or identifies the rows.
 pub(crate) fn decide_column(
     column: &Column,
-    is_first: bool,
-    has_names: bool,
-    has_y: bool,
+    context: ColumnContext,
     options: &Options,
 ) -> ColumnDecision {
-    let name = column.name.as_deref().unwrap_or_default();
+    let name = column.name_or_empty();
     let number = column.place;
     let shown = if name.is_empty() {
         format!("unnamed column {number}")
@@ -48,46 +64,45 @@ pub(crate) fn decide_column(
     let counts = has_rows && column.counts_rows();
     let what = if counts { "numbers" } else { "identifies" };
     let drop = || ColumnDecision::Drop(format!("ignored {shown}, which {what} the rows"));
+
     match options.row_numbers {
         Some(true) if number == 1 => return drop(),
         Some(_) => return ColumnDecision::Keep,
         None if is_index_name(name) => return drop(),
         None => {}
     }
-    if name.is_empty() && is_first {
-        if has_names && (counts || column.is_text() || column.are_all_different()) {
+
+    if name.is_empty() && context.is_first {
+        if context.has_names && (counts || column.is_text() || column.are_all_different()) {
             return drop();
         }
-        if has_names || counts {
+        if context.has_names || counts {
             return ColumnDecision::Ask(format!(
                 "{shown} could be row numbers or a feature; delete it or name it{}",
                 options.or_option("pass `row-numbers=yes` or `row-numbers=no`")
             ));
         }
     }
-    let parts = name_parts(name);
-    let has_part = |wanted: &[&str]| parts.iter().any(|part| wanted.contains(&part.as_str()));
-    let is_named = |names: &[&str]| names.iter().any(|other| name.eq_ignore_ascii_case(other));
-    let is_id =
-        has_part(&["id", "uid", "uuid", "guid", "identifier"]) || is_named(&["index", "idx"]);
+
+    let lower_case = name.to_ascii_lowercase();
+    let is_id = has_part(name, &ID_WORDS) || lower_case == "index" || lower_case == "idx";
     // R reads an unnamed column as `X`.
-    let is_counter =
-        name == "X" && !has_y || is_named(&["no", "no.", "nr", "nr.", "row", "obs", "#"]);
-    if is_id && has_rows && column.are_all_different() || is_counter && counts {
+    let is_counter = (name == "X" && !context.has_y) || COUNTER_NAMES.contains(&&*lower_case);
+    if (is_id && has_rows && column.are_all_different()) || (is_counter && counts) {
         return drop();
     }
-    let may_be_id = is_first
-        || name.to_ascii_lowercase().ends_with("id")
-        || has_part(&["no", "nr", "num", "number", "key", "code", "index", "idx"]);
+
+    let may_be_id = context.is_first || lower_case.ends_with("id") || has_part(name, &ID_HINTS);
     let doubt = if counts {
         "numbers the rows"
-    } else if is_id && column.is_numeric()
-        || may_be_id && column.rows() >= 2 * FEW_ROWS && column.are_mostly_distinct_integers()
+    } else if (is_id && column.is_numeric())
+        || (may_be_id && column.rows() >= 2 * FEW_ROWS && column.are_mostly_distinct_integers())
     {
         "may be an identifier"
     } else {
         return ColumnDecision::Keep;
     };
+
     let remedy = if options.can_be_given {
         format!(" (`without={}` drops it)", column.selector())
     } else {

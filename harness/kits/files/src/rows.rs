@@ -35,9 +35,9 @@ pub(crate) struct Row {
 impl Row {
     /// Returns the number of cells, without trailing empty ones.
     pub(crate) fn width(&self) -> usize {
-        let mut indices = (0..self.cells.len()).rev();
-        let last = indices.find(|index| !self.cells[*index].is_empty());
-        last.map_or(0, |last| last + 1)
+        (0..self.cells.len())
+            .rfind(|index| !self.cells[*index].is_empty())
+            .map_or(0, |last| last + 1)
     }
 
     /// Removes a comment that follows the first `width` cells. Returns whether there was one.
@@ -45,14 +45,11 @@ impl Row {
         let Some(last) = self.cells.get(width - 1) else {
             return false;
         };
-        // `Room #1` and `C#` are values.
-        let starts_comment = |offset: &usize| {
-            let (before, after) = (&last[..*offset], &last[offset + 1..]);
-            before.ends_with([' ', '\t']) && !after.starts_with(|c: char| c.is_ascii_digit())
-                || number(before.trim_end()).is_some()
-        };
-        if let Some(offset) = last.find('#').filter(starts_comment) {
-            let value = last[..offset].trim_end().to_owned();
+
+        if let Some((before, after)) = last.split_once('#')
+            && hash_starts_comment(before, after)
+        {
+            let value = before.trim_end().to_owned();
             self.cells.truncate(width - 1);
             self.cells.push_field(&value);
         } else if self.cells.get(width).is_some_and(is_comment) {
@@ -62,6 +59,12 @@ impl Row {
         }
         true
     }
+}
+
+/// Returns whether a `#` between these parts of a cell starts a comment. `Room #1` and `C#` are values.
+fn hash_starts_comment(before: &str, after: &str) -> bool {
+    (before.ends_with([' ', '\t']) && !after.starts_with(|c: char| c.is_ascii_digit()))
+        || number(before.trim_end()).is_some()
 }
 
 /// The quotes that may enclose a cell.
@@ -97,10 +100,14 @@ impl<'a> Rows<'a> {
         &self,
         mut visit: impl FnMut(&mut Row) -> Result<(), String>,
     ) -> Result<(), String> {
-        let (mut rest, mut line, mut row) = (self.text, self.first_line, Row::default());
+        let mut rest = self.text;
+        let mut line = self.first_line;
+        let mut row = Row::default();
         while !rest.is_empty() {
             rest = self.skip_blanks(rest);
-            (row.line, row.is_comment) = (line, is_comment(rest));
+            row.line = line;
+            row.is_comment = is_comment(rest);
+
             // A quote in a comment must not swallow the following lines.
             let end = if row.is_comment {
                 line_end(rest)
@@ -108,6 +115,7 @@ impl<'a> Rows<'a> {
                 rest.len()
             };
             let unread = self.split(&rest[..end], &mut row, &mut line)?.len();
+
             rest = &rest[end - unread..];
             rest = rest.strip_prefix('\r').unwrap_or(rest);
             rest = rest.strip_prefix('\n').unwrap_or(rest);
@@ -131,12 +139,18 @@ impl<'a> Rows<'a> {
             let start = text.floor_char_boundary(SAMPLE_BYTES);
             text = &text[..start + line_end(&text[start..])];
         }
-        let (mut rows, mut count) = (Vec::new(), 0);
+
+        let mut rows = Vec::new();
+        let mut count = 0;
         // An error ends the sample. Real ones are reported when the whole text is read.
         let _ = Rows { text, ..*self }.for_each_row(|row| {
             count += usize::from(!row.is_comment);
             rows.push(row.clone());
-            (count < size).then_some(()).ok_or_else(String::new)
+            if count < size {
+                Ok(())
+            } else {
+                Err(String::new())
+            }
         });
         rows
     }
@@ -147,14 +161,16 @@ impl<'a> Rows<'a> {
         row.cells.clear();
         loop {
             rest = self.skip_blanks(rest);
-            if self.separator == Separator::Spaces
-                && (rest.is_empty()
-                    || rest.starts_with(['\r', '\n'])
-                    || row.cells.len() > 1 && !row.is_comment && rest.starts_with("# "))
-            {
-                return Ok(&rest[line_end(rest)..]);
+            if self.separator == Separator::Spaces {
+                let starts_comment =
+                    row.cells.len() > 1 && !row.is_comment && rest.starts_with("# ");
+                if starts_comment || rest.is_empty() || rest.starts_with(['\r', '\n']) {
+                    return Ok(&rest[line_end(rest)..]);
+                }
             }
-            let (quoted, after) = self.quoted(rest).unwrap_or(("", rest));
+
+            // A cell is a quoted part and a plain part, either of which may be empty.
+            let (quoted, after) = self.split_quoted(rest).unwrap_or(("", rest));
             let end = after.bytes().position(|byte| self.ends_cell(byte));
             let (plain, after) = after.split_at(end.unwrap_or(after.len()));
             if row.cells.len() == MOST_COLUMNS || quoted.len() + plain.len() > MAX_CELL_BYTES {
@@ -164,6 +180,7 @@ impl<'a> Rows<'a> {
                     MAX_CELL_BYTES >> 20
                 ));
             }
+
             let cell = if quoted.is_empty() {
                 Cow::Borrowed(plain)
             } else if plain.is_empty() && !quoted.contains(['"', '\r', '\n']) {
@@ -173,6 +190,7 @@ impl<'a> Rows<'a> {
                 Cow::Owned(quoted.replace("\"\"", "\"") + plain)
             };
             row.cells.push_field(cell.trim());
+
             if after.is_empty() || after.starts_with(['\r', '\n']) {
                 return Ok(after);
             }
@@ -181,43 +199,52 @@ impl<'a> Rows<'a> {
     }
 
     /// Splits a text that starts with a quoted cell into the cell's content and the rest.
-    fn quoted<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
+    fn split_quoted<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
         if self.quotes == Quotes::None {
             return None;
         }
         if let Some(inner) = text.strip_prefix('"') {
-            let mut end = 0;
-            while let Some(found) = inner[end..].find('"') {
-                end += found;
-                if !inner[end + 1..].starts_with('"') {
-                    return Some((&inner[..end], &inner[end + 1..]));
-                }
-                end += 2;
-            }
-            return Some((inner, ""));
+            return Some(split_at_closing_quote(inner));
         }
+
+        // A single quote must close on its line, and a backslash escapes it.
         let inner = text.strip_prefix('\'')?;
-        let mut delimiters = inner.match_indices(['\'', '\r', '\n']);
-        let (end, _) =
-            delimiters.find(|(offset, end)| *end != "'" || !inner[..*offset].ends_with('\\'))?;
-        let (cell, rest) = (&inner[..end], inner[end..].strip_prefix('\'')?);
+        let (end, _) = inner
+            .match_indices(['\'', '\r', '\n'])
+            .find(|(offset, mark)| *mark != "'" || !inner[..*offset].ends_with('\\'))?;
+        let cell = &inner[..end];
+        let rest = inner[end..].strip_prefix('\'')?;
+
         let ends_cell = |byte| self.ends_cell(byte);
         let is_quoted = self.quotes == Quotes::Both
-            || rest.bytes().next().is_none_or(ends_cell) && cell.bytes().any(ends_cell);
+            || (rest.bytes().next().is_none_or(ends_cell) && cell.bytes().any(ends_cell));
         is_quoted.then_some((cell, rest))
     }
 
     fn ends_cell(&self, byte: u8) -> bool {
         byte == self.separator.byte()
             || matches!(byte, b'\r' | b'\n')
-            || byte == b' ' && self.separator == Separator::Spaces
+            || (byte == b' ' && self.separator == Separator::Spaces)
     }
 
     fn skip_blanks<'t>(&self, text: &'t str) -> &'t str {
         let is_blank =
-            |byte: &u8| *byte == b' ' || *byte == b'\t' && self.separator != Separator::Tab;
+            |byte: &u8| *byte == b' ' || (*byte == b'\t' && self.separator != Separator::Tab);
         &text[text.bytes().take_while(is_blank).count()..]
     }
+}
+
+/// Splits a text at the first `"` that is not doubled, or else at its end.
+fn split_at_closing_quote(text: &str) -> (&str, &str) {
+    let mut end = 0;
+    while let Some(offset) = text[end..].find('"') {
+        end += offset;
+        if !text[end + 1..].starts_with('"') {
+            return (&text[..end], &text[end + 1..]);
+        }
+        end += 2;
+    }
+    (text, "")
 }
 
 fn line_end(text: &str) -> usize {
@@ -227,12 +254,14 @@ fn line_end(text: &str) -> usize {
 
 /// Returns whether a text starts with a comment marker.
 pub(crate) fn is_comment(text: &str) -> bool {
-    let is_error = |error: &&str| {
-        let rest = text.strip_prefix(error);
-        rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
-    };
-    COMMENT_MARKERS.iter().any(|mark| text.starts_with(mark))
-        && !SPREADSHEET_ERRORS.iter().any(is_error)
+    COMMENT_MARKERS.iter().any(|mark| text.starts_with(mark)) && !is_spreadsheet_error(text)
+}
+
+fn is_spreadsheet_error(text: &str) -> bool {
+    SPREADSHEET_ERRORS
+        .iter()
+        .filter_map(|error| text.strip_prefix(error))
+        .any(|rest| !rest.starts_with(char::is_alphanumeric))
 }
 
 /// Returns the most common value; the largest one in a tie.

@@ -46,45 +46,56 @@ impl SparseRows {
         }
         let task = format!("storing {entries} entries");
         check_memory(&task, entries * size_of::<(u32, f64)>(), 1)?;
+
         let mut rows = Self::default();
         rows.entries.reserve_exact(entries);
         for (line, text) in lines(text) {
-            let mut words = content(text).split_whitespace();
-            let Some(label) = words.next() else {
-                continue;
-            };
-            let invalid =
-                |word: &str, reason: &str| format!("line {line}: `{}` {reason}", excerpt(word));
-            let label = finite(label)
-                .ok_or_else(|| invalid(label, "is not a label; expected a finite number"))?;
-            let mut last = 0;
-            for word in words {
-                let (index, value) = entry(word).map_err(|reason| invalid(word, reason))?;
-                if index <= last {
-                    return Err(invalid(word, "is out of order; indices must increase"));
-                }
-                rows.entries.push((index - 1, value));
-                last = index;
-            }
-            if last as usize > rows.width {
-                (rows.width, rows.widest_line) = (last as usize, line);
-            }
-            rows.ends.push(rows.entries.len());
-            rows.labels.push(label);
+            rows.push_line(line, text)?;
         }
+
         if rows.labels.is_empty() {
             return Err("there are no rows; a row is `label index:value …`".to_owned());
         }
         Ok(rows)
     }
+
+    /// Appends the row on a line, unless the line is blank or a comment.
+    fn push_line(&mut self, line: usize, text: &str) -> Result<(), String> {
+        let mut words = content(text).split_whitespace();
+        let Some(label) = words.next() else {
+            return Ok(());
+        };
+        let invalid =
+            |word: &str, reason: &str| format!("line {line}: `{}` {reason}", excerpt(word));
+        let label = finite(label)
+            .ok_or_else(|| invalid(label, "is not a label; expected a finite number"))?;
+
+        let mut last = 0;
+        for word in words {
+            let (index, value) = entry(word).map_err(|reason| invalid(word, reason))?;
+            if index <= last {
+                return Err(invalid(word, "is out of order; indices must increase"));
+            }
+            self.entries.push((index - 1, value));
+            last = index;
+        }
+
+        if last as usize > self.width {
+            self.width = last as usize;
+            self.widest_line = line;
+        }
+        self.ends.push(self.entries.len());
+        self.labels.push(label);
+        Ok(())
+    }
 }
 
 /// Returns a line without its comment.
 fn content(line: &str) -> &str {
-    let content = line.split('#').next();
-    content
-        .filter(|_| !is_comment(line.trim_start()))
-        .unwrap_or_default()
+    if is_comment(line.trim_start()) {
+        return "";
+    }
+    line.split('#').next().unwrap_or_default()
 }
 
 fn finite(word: &str) -> Option<f64> {
@@ -109,18 +120,18 @@ fn entry(word: &str) -> Result<(u32, f64), &'static str> {
 
 /// Returns whether the first row is a label followed only by `index:value` pairs.
 pub fn is_sparse(text: &str) -> bool {
-    let contents = lines(text).map(|(_, line)| content(line));
-    let mut rows = contents.map(str::split_whitespace);
-    let is_entry = |word: &str| {
-        let index = word.split_once(':').map(|(index, _)| index);
-        index.is_some_and(|index| index == "qid" || index.parse::<u32>().is_ok())
-    };
-    rows.find_map(|mut words| {
-        let label = words.next()?;
-        let first = words.next()?;
-        Some(finite(label).is_some() && is_entry(first) && words.all(is_entry))
-    })
-    .unwrap_or(false)
+    for (_, line) in lines(text) {
+        let mut words = content(line).split_whitespace();
+        if let (Some(label), Some(first)) = (words.next(), words.next()) {
+            return finite(label).is_some() && is_entry(first) && words.all(is_entry);
+        }
+    }
+    false
+}
+
+fn is_entry(word: &str) -> bool {
+    word.split_once(':')
+        .is_some_and(|(index, _)| index == "qid" || index.parse::<u32>().is_ok())
 }
 
 #[cfg(test)]

@@ -1,19 +1,22 @@
 //! Tables of numbers and classes, as spreadsheets, pandas, R and Weka write them.
 
+mod checks;
+
 use std::io::{self, BufWriter, Write};
 use std::marker::PhantomData;
 
 use harness_cell::user_file::excerpt;
 
-use crate::column::{Column, check_spelling, find};
+use crate::column::Column;
 use crate::header::is_header;
 use crate::label;
 use crate::layout::{Layout, Preamble, is_word};
 use crate::limits::{check_table, count_lines};
+use crate::names::{check_spelling, find};
 use crate::number::{DecimalSigns, is_in_range, no_label};
 use crate::obstacles::Obstacles;
 use crate::options::{DecimalSign, Options, Separator};
-use crate::row_numbers::{ColumnDecision, decide_column};
+use crate::row_numbers::{ColumnContext, ColumnDecision, decide_column};
 use crate::rows::Row;
 use crate::sparse::SparseRows;
 
@@ -38,11 +41,8 @@ pub fn write_csv(names: &str, columns: &[Vec<f64>], out: &mut dyn Write) -> io::
     for row in 0..columns.first().map_or(0, Vec::len) {
         for (index, column) in columns.iter().enumerate() {
             write!(out, "{}", column[row])?;
-            out.write_all(if index + 1 < columns.len() {
-                b","
-            } else {
-                b"\n"
-            })?;
+            let is_last = index + 1 == columns.len();
+            out.write_all(if is_last { b"\n" } else { b"," })?;
         }
     }
     out.flush()
@@ -85,7 +85,8 @@ impl ColumnSink<'_> {
 
     /// Appends a cell, which is interpreted as in a text file.
     pub fn text(&mut self, cell: &str) {
-        let (cell, row) = (cell.trim(), self.column.rows() + 1);
+        let cell = cell.trim();
+        let row = self.column.rows() + 1;
         self.column.push(cell, self.signs.number(cell, row), row);
     }
 }
@@ -125,35 +126,33 @@ impl<'a> Table<'a> {
         let mut layout = Layout::detect(text, options, &[])?;
         let lines = count_lines(text.as_bytes());
         check_table(lines.saturating_sub(1), layout.width)?;
+
         let columns = (1..=layout.width).map(|number| Column::new(number, lines + 1));
         let mut table = Self::new(columns.collect(), "line", options);
         for index in &layout.nominal {
             table.columns[*index].is_nominal = true;
         }
+
+        // The first row is held back until the rows below show whether it is a header.
+        let mut first: Option<Row> = None;
+        let mut may_repeat = false;
+        let mut repeats = 0;
         let mut signs = DecimalSigns::new(thousands);
-        let (mut first, mut repeats) = (None::<(Row, bool)>, 0);
         let comments = layout.for_each_row(|row| {
             match &first {
                 None if layout.preamble == Preamble::None => {
-                    let may_repeat = options.header != Some(false)
-                        && row
-                            .cells
-                            .iter()
-                            .all(|cell| cell.is_empty() || is_word(cell));
-                    first = Some((row.clone(), may_repeat));
+                    may_repeat = options.header != Some(false) && has_only_names(row);
+                    first = Some(row.clone());
                 }
                 // Concatenated files repeat their header.
-                Some((header, true)) if header.cells == row.cells => repeats += 1,
-                _ => {
-                    for (column, cell) in table.columns.iter_mut().zip(&row.cells) {
-                        column.push(cell, signs.number(cell, row.line), row.line);
-                    }
-                }
+                Some(header) if may_repeat && header.cells == row.cells => repeats += 1,
+                _ => table.push_row(row, &mut signs),
             }
             Ok(())
         })?;
         table.remarks = [std::mem::take(&mut layout.remarks), comments].concat();
-        if let Some((first, _)) = first {
+
+        if let Some(first) = first {
             if is_header(&first.cells, &table.columns, options, &mut table.obstacles) {
                 table.set_names(first.cells.iter().map(str::to_owned));
             } else if repeats > 0 {
@@ -162,12 +161,11 @@ impl<'a> Table<'a> {
                 options.header = Some(false);
                 return Self::read_grouped(text, &options, thousands);
             } else {
-                for (column, cell) in table.columns.iter_mut().zip(&first.cells) {
-                    column.push_first(cell, signs.number(cell, first.line), first.line);
-                }
+                table.push_first_row(&first, &mut signs);
             }
         }
-        table.apply(layout.preamble)?;
+
+        table.apply_preamble(layout.preamble)?;
         if repeats > 0 {
             let remark = format!("ignored {repeats} repeats of the header");
             table.remarks.push(remark);
@@ -191,7 +189,9 @@ impl<'a> Table<'a> {
         mut fill: impl FnMut(usize, &mut ColumnSink<'_>) -> Result<(), String>,
     ) -> Result<Self, String> {
         check_table(rows, names.len())?;
-        let (mut columns, mut signs) = (Vec::new(), DecimalSigns::default());
+
+        let mut columns = Vec::new();
+        let mut signs = DecimalSigns::default();
         for index in 0..names.len() {
             let mut column = Column::new(index + 1, rows);
             let mut sink = ColumnSink {
@@ -208,6 +208,7 @@ impl<'a> Table<'a> {
             }
             columns.push(column);
         }
+
         let mut table = Self::new(columns, "row", options);
         table.set_names(names);
         table.finish(&signs, Separator::Comma, options)
@@ -218,8 +219,10 @@ impl<'a> Table<'a> {
     /// # Errors
     /// A table that exceeds a limit, or an unknown column in `options.without`.
     pub fn from_sparse(rows: &SparseRows, width: usize, options: &Options) -> Result<Self, String> {
-        let (count, width) = (rows.labels.len(), rows.width.max(width));
+        let count = rows.labels.len();
+        let width = rows.width.max(width);
         check_table(count, width)?;
+
         let mut columns = vec![vec![0.0; count]; width];
         for (row, entries) in rows.rows().enumerate() {
             for (column, value) in entries {
@@ -227,8 +230,10 @@ impl<'a> Table<'a> {
             }
         }
         columns.push(rows.labels.clone());
-        let columns = (1..).zip(columns);
-        let columns = columns.map(|(number, numbers)| Column::from_numbers(number, numbers));
+
+        let columns = (1..)
+            .zip(columns)
+            .map(|(number, numbers)| Column::from_numbers(number, numbers));
         let mut table = Self::new(columns.collect(), "row", options);
         table.columns[width].name = Some("label".to_owned());
         table.drop_named(options)?;
@@ -244,6 +249,18 @@ impl<'a> Table<'a> {
         }
     }
 
+    fn push_row(&mut self, row: &Row, signs: &mut DecimalSigns) {
+        for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
+            column.push(cell, signs.number(cell, row.line), row.line);
+        }
+    }
+
+    fn push_first_row(&mut self, row: &Row, signs: &mut DecimalSigns) {
+        for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
+            column.push_first(cell, signs.number(cell, row.line), row.line);
+        }
+    }
+
     fn set_names(&mut self, names: impl IntoIterator<Item = String>) {
         for (column, name) in self.columns.iter_mut().zip(names) {
             column.name = Some(name);
@@ -251,14 +268,15 @@ impl<'a> Table<'a> {
     }
 
     /// Takes column or class names from the lines above the table.
-    fn apply(&mut self, preamble: Preamble) -> Result<(), String> {
+    fn apply_preamble(&mut self, preamble: Preamble) -> Result<(), String> {
         match preamble {
             Preamble::None => {}
             Preamble::Names(names) => self.set_names(names),
             Preamble::NamesAfterIndex(names) => {
                 let first = &self.columns[0];
-                let (shown, width) = (excerpt(&names.join(" ")), self.columns.len());
-                if first.counts_rows() || first.is_text() && first.are_all_different() {
+                let shown = excerpt(&names.join(" "));
+                let width = self.columns.len();
+                if first.counts_rows() || (first.is_text() && first.are_all_different()) {
                     self.set_names([String::new()].into_iter().chain(names));
                 } else if width > 2 {
                     return Err(format!(
@@ -273,10 +291,10 @@ impl<'a> Table<'a> {
                 rows,
                 classes,
             } => {
-                let found = self.rows();
-                if rows != found {
+                let actual = self.rows();
+                if rows != actual {
                     return Err(format!(
-                        "line {line} says {rows} rows, but there are {found}"
+                        "line {line} says {rows} rows, but there are {actual}"
                     ));
                 }
                 self.classes = classes;
@@ -298,35 +316,12 @@ impl<'a> Table<'a> {
         if signs.decide(separator, options, &mut self.obstacles)? == DecimalSign::Comma {
             self.remarks.push("decimal commas".to_owned());
         }
+
         self.drop_named(options)?;
         self.drop_identifiers(options);
         self.check_totals();
         self.columns.iter_mut().for_each(Column::convert_booleans);
         Ok(self)
-    }
-
-    /// Detects decimal commas that were taken for separators, as in `0,05` without a header.
-    fn check_split_decimals(&mut self, options: &Options) {
-        let has_integers = |column: &Column| {
-            let mut numbers = column.values().unwrap_or_default().iter();
-            column.name.is_none() && !numbers.any(|value| value.fract().abs() > 0.0)
-        };
-        let is_split = |pair: &[Column]| {
-            let is_zero = |numbers: &[f64]| numbers.iter().all(|value| *value == 0.0);
-            pair.iter().all(Column::is_numeric)
-                && (pair[1].is_padded || self.rows() > 1 && pair[0].numbers().is_some_and(is_zero))
-        };
-        if options.decimal != Some(DecimalSign::Point)
-            && self.columns.len().is_multiple_of(2)
-            && self.columns.iter().all(has_integers)
-            && self.columns.chunks_exact(2).any(is_split)
-        {
-            let problem = format!(
-                "the commas could be decimal signs; use decimal points, or add a header{}",
-                options.or_option("pass `decimal=point` if they separate columns")
-            );
-            self.obstacles.add(problem, ["decimal=point"]);
-        }
     }
 
     fn drop_named(&mut self, options: &Options) -> Result<(), String> {
@@ -340,17 +335,25 @@ impl<'a> Table<'a> {
 
     /// Drops unnamed empty columns, and columns that only identify the rows.
     fn drop_identifiers(&mut self, options: &Options) {
-        let is_unnamed = |column: &Column| column.name.as_deref().unwrap_or_default().is_empty();
+        let is_unnamed = |column: &Column| column.name_or_empty().is_empty();
         self.columns
             .retain(|column| !(column.is_empty() && is_unnamed(column)));
         if self.columns.len() == 1 {
             return;
         }
+
         let has_names = !self.columns.iter().all(is_unnamed);
-        let is_y = |column: &Column| column.name.as_deref() == Some("Y");
-        let has_y = self.columns.iter().any(is_y);
+        let has_y = self
+            .columns
+            .iter()
+            .any(|column| column.name_or_empty() == "Y");
         for column in std::mem::take(&mut self.columns) {
-            match decide_column(&column, self.columns.is_empty(), has_names, has_y, options) {
+            let context = ColumnContext {
+                is_first: self.columns.is_empty(),
+                has_names,
+                has_y,
+            };
+            match decide_column(&column, context, options) {
                 ColumnDecision::Keep => self.columns.push(column),
                 ColumnDecision::Warn(remark) => {
                     self.remarks.push(remark);
@@ -369,30 +372,6 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Detects a last row that is the sum or the mean of the others.
-    fn check_totals(&mut self) {
-        let mut numbers = self.columns.iter().filter_map(Column::numbers);
-        // A constant column equals its mean, and a single column can end on it by chance.
-        let varies = |column: &&[f64]| {
-            let mut values = column.iter();
-            values.any(|value| value.to_bits() != column[0].to_bits())
-        };
-        let varying = numbers.clone().filter(varies).count();
-        let is_total = |column: &[f64]| {
-            let Some((last, above)) = column.split_last() else {
-                return false;
-            };
-            let sum: f64 = above.iter().sum();
-            let size: f64 = above.iter().map(|value| value.abs()).sum();
-            let is = |value: f64| (value - last).abs() <= 1e-9 * size;
-            *last != 0.0 && (is(sum) || is(sum / above.len() as f64))
-        };
-        if self.rows() > 5 && varying > 1 && numbers.all(is_total) {
-            let problem = "the last row is the sum or the mean of the others; delete it";
-            self.obstacles.add_problem(problem.to_owned());
-        }
-    }
-
     /// Returns the number of rows.
     pub fn rows(&self) -> usize {
         self.columns.first().map_or(0, Column::rows)
@@ -403,8 +382,10 @@ impl<'a> Table<'a> {
     /// # Errors
     /// No such column, or two. `option` is the option that named it.
     pub fn place_of(&self, wanted: &str, option: &str) -> Result<usize, String> {
-        let names = self.columns.iter();
-        let names = names.map(|column| (column.place, column.name.as_deref()));
+        let names = self
+            .columns
+            .iter()
+            .map(|column| (column.place, column.name.as_deref()));
         let number = find(names, wanted, option)?;
         Ok(self.columns.partition_point(|column| column.place < number))
     }
@@ -422,11 +403,11 @@ impl<'a> Table<'a> {
     }
 
     pub(crate) fn label_candidates(&self, wanted: Option<&str>) -> Result<Vec<usize>, String> {
-        let mut names = self
+        let named = self
             .columns
             .iter()
-            .filter_map(|column| column.name.as_deref());
-        let named = names.find(|name| name.eq_ignore_ascii_case("label"));
+            .map(Column::name_or_empty)
+            .find(|name| name.eq_ignore_ascii_case("label"));
         match wanted.or(named) {
             Some(wanted) => Ok(vec![self.place_of(wanted, "label")?]),
             None if self.columns.is_empty() => Err("no column is left".to_owned()),
@@ -440,18 +421,24 @@ impl<'a> Table<'a> {
     /// The first cell that is not a number.
     pub fn numbers(&self, index: usize) -> Result<&[f64], String> {
         let column = &self.columns[index];
-        column.numbers().ok_or_else(|| {
-            let first = column.first_text.iter().chain(&column.first_missing).min();
-            let Some(first) = first.filter(|_| !column.is_empty()) else {
-                let problem = column.unreadable().unwrap_or("has no values");
-                return format!("column {} {problem}", column.shown());
-            };
-            let problem = column.parse_error(self.unit, first);
+        column.numbers().ok_or_else(|| self.numbers_error(column))
+    }
+
+    /// Explains why a column is not a complete column of numbers.
+    fn numbers_error(&self, column: &Column) -> String {
+        let first = column.first_text.iter().chain(&column.first_missing).min();
+        if let Some((line, cell)) = first
+            && !column.is_empty()
+        {
+            let problem = column.parse_error(self.unit, *line, cell);
             if column.is_text() && self.has_options {
                 return format!("{problem}; `without={}` drops the column", column.place);
             }
-            problem
-        })
+            return problem;
+        }
+
+        let problem = column.unreadable().unwrap_or("has no values");
+        format!("column {} {problem}", column.shown())
     }
 
     /// Returns each row's index into the sorted class names, and those names.
@@ -465,6 +452,7 @@ impl<'a> Table<'a> {
         if let Some((line, cell)) = &column.first_missing {
             return Err(format!("{} {line}: {}", self.unit, no_label(cell)));
         }
+
         let (codes, names) = column.classes().ok_or_else(|| {
             let shown = column.shown();
             format!("column {shown} has too many distinct values to be the labels; choose another with `label=COLUMN`")
@@ -472,6 +460,12 @@ impl<'a> Table<'a> {
         check_spelling(names.iter().map(String::as_str))?;
         Ok((codes, names))
     }
+}
+
+fn has_only_names(row: &Row) -> bool {
+    row.cells
+        .iter()
+        .all(|cell| cell.is_empty() || is_word(cell))
 }
 
 /// Keeps the items whose index satisfies `is_kept`.

@@ -18,6 +18,8 @@ pub(crate) const GZIP: &[u8] = b"\x1f\x8b";
 pub(crate) const GZIP_RATIO: u64 = 1032;
 /// A gzip stream longer than this is measured before memory is allocated for it.
 const MAX_UNMEASURED_BYTES: u64 = 128 << 20;
+/// The number of bytes from which UTF-16 without a byte-order mark is recognised.
+const UTF16_SAMPLE_BYTES: usize = 4096;
 
 /// The text of a file.
 #[derive(Debug, PartialEq, Eq)]
@@ -40,24 +42,23 @@ pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>, options: &Options) -> Result<
     if let Some(problem) = formats::binary(&bytes) {
         return Err(problem.to_owned());
     }
+
     let (encoding, remark) = match &options.encoding {
-        Some(name) => {
-            let named_encoding = Encoding::for_label(name.as_bytes());
-            let unknown = || format!("unknown encoding `{}`", excerpt(name));
-            (named_encoding.ok_or_else(unknown)?, None)
-        }
+        Some(name) => match Encoding::for_label(name.as_bytes()) {
+            Some(encoding) => (encoding, None),
+            None => return Err(format!("unknown encoding `{}`", excerpt(name))),
+        },
         None => encoding_of(&bytes, options)?,
     };
     let text = if encoding == UTF_8 {
         utf8(bytes)?
     } else {
         check_memory("converting it to UTF-8", bytes.len(), 2)?;
-        let text = match Encoding::for_bom(&bytes) {
-            Some((_, mark)) => encoding.decode_without_bom_handling(&bytes[mark..]).0,
-            None => encoding.decode_without_bom_handling(&bytes).0,
-        };
+        let mark_length = Encoding::for_bom(&bytes).map_or(0, |(_, length)| length);
+        let (text, _) = encoding.decode_without_bom_handling(&bytes[mark_length..]);
         Cow::Owned(text.into_owned())
     };
+
     if let Some(offset) = text.find('\0') {
         let line = lines(&text[..offset]).count();
         return Err(format!(
@@ -69,19 +70,20 @@ pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>, options: &Options) -> Result<
 
 /// Returns the lines with their numbers from 1. LF, CRLF and CR all end a line.
 pub fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let lines = text.split('\n');
-    let lines = lines.flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'));
+    let lines = text
+        .split('\n')
+        .flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'));
     (1..).zip(lines)
 }
 
 /// Validates UTF-8 without copying.
 fn utf8(bytes: Cow<'_, [u8]>) -> Result<Cow<'_, str>, String> {
     const MARK: char = '\u{feff}';
-    let refused = |error: std::str::Utf8Error| {
-        let line = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n');
-        format!("line {}: not valid UTF-8", line.count())
-    };
-    std::str::from_utf8(&bytes).map_err(refused)?;
+    if let Err(error) = std::str::from_utf8(&bytes) {
+        let valid_lines = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n');
+        return Err(format!("line {}: not valid UTF-8", valid_lines.count()));
+    }
+
     Ok(match bytes {
         Cow::Borrowed(bytes) => {
             let text = std::str::from_utf8(bytes).unwrap_or_default();
@@ -118,26 +120,51 @@ fn gunzip(bytes: &[u8]) -> Result<Vec<u8>, String> {
     if (LARGEST + 1..=bytes.len() as u64 * GZIP_RATIO).contains(&stated.into()) {
         return Err(too_large_unpacked());
     }
-    let (mut decoder, mut unpacked) = (MultiGzDecoder::new(bytes), Vec::new());
-    let start = decoder
+
+    // Keep the start, and only measure the rest.
+    let mut decoder = MultiGzDecoder::new(bytes);
+    let mut unpacked = Vec::new();
+    let kept = decoder
         .by_ref()
         .take(MAX_UNMEASURED_BYTES)
-        .read_to_end(&mut unpacked);
-    let start = start.map_err(damaged)? as u64;
-    let rest = io::copy(&mut decoder.take(LARGEST + 1 - start), &mut io::sink());
-    let length = start + rest.map_err(damaged)?;
+        .read_to_end(&mut unpacked)
+        .map_err(damaged)? as u64;
+    let rest = io::copy(&mut decoder.take(LARGEST + 1 - kept), &mut io::sink()).map_err(damaged)?;
+    let length = kept + rest;
     if length > LARGEST {
         return Err(too_large_unpacked());
     }
-    if length > start {
+
+    // A longer stream is unpacked again, into a buffer of the right size.
+    if rest > 0 {
         unpacked = Vec::new();
         check_memory("unpacking it", length as usize, 1)?;
-        let reserved = unpacked.try_reserve_exact(length as usize);
-        reserved.map_err(|_| out_of_memory("unpacking it", length as usize))?;
-        let read = MultiGzDecoder::new(bytes).read_to_end(&mut unpacked);
-        read.map_err(damaged)?;
+        unpacked
+            .try_reserve_exact(length as usize)
+            .map_err(|_| out_of_memory("unpacking it", length as usize))?;
+        MultiGzDecoder::new(bytes)
+            .read_to_end(&mut unpacked)
+            .map_err(damaged)?;
     }
     Ok(unpacked)
+}
+
+/// Recognises UTF-16 without a byte-order mark by the zero byte in each ASCII character.
+fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
+    let start = &bytes[..bytes.len().min(UTF16_SAMPLE_BYTES)];
+    let zeros = [0, 1].map(|parity| {
+        start
+            .iter()
+            .skip(parity)
+            .step_by(2)
+            .filter(|byte| **byte == 0)
+            .count()
+    });
+    match zeros {
+        [0, odd] if odd > start.len() / 4 => Some(UTF_16LE),
+        [even, 0] if even > start.len() / 4 => Some(UTF_16BE),
+        _ => None,
+    }
 }
 
 /// Returns the encoding, and a note if it was guessed.
@@ -148,13 +175,10 @@ fn encoding_of(
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return Ok((encoding, None));
     }
-    let start = &bytes[..bytes.len().min(4096)];
-    let zeros = |first: usize| start.iter().skip(first).step_by(2).filter(|b| **b == 0);
-    match [0, 1].map(|first| zeros(first).count()) {
-        [0, odd] if odd > start.len() / 4 => return Ok((UTF_16LE, None)),
-        [even, 0] if even > start.len() / 4 => return Ok((UTF_16BE, None)),
-        _ => {}
+    if let Some(encoding) = detect_utf16(bytes) {
+        return Ok((encoding, None));
     }
+
     let Err(error) = std::str::from_utf8(bytes) else {
         return Ok((UTF_8, None));
     };
@@ -165,6 +189,7 @@ fn encoding_of(
             "line {line}: not valid UTF-8, though the lines above are"
         ));
     }
+
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(rest, true);
     let guess = detector.guess(None, Utf8Detection::Deny);

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use harness_cell::user_file::excerpt;
 
-use crate::column::{check_spelling, find, word};
+use crate::column::word;
 use crate::layout::{Layout, Preamble, Tally};
 use crate::memory::{check_memory, read_file};
+use crate::names::{check_spelling, find};
 use crate::number::{is_missing, no_label, word_marker};
 use crate::options::Options;
 use crate::text::decode;
@@ -35,39 +36,31 @@ pub type Documents = (Vec<Document>, Vec<String>);
 pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
     let mut skipped = Vec::new();
     let files = files(path, &mut skipped)?;
-    let mut classes: Vec<&str> = files
-        .keys()
-        .filter_map(|name| Some(name.split_once('/')?.0))
-        .collect();
-    classes.dedup();
-    if !classes.is_empty() && classes.iter().all(|class| SPLITS.contains(class)) {
-        let classes = classes.join("` and `");
-        return Err(format!(
-            "`{classes}` are splits, not classes; pass the folder of one split"
-        ));
-    }
+    check_not_splits(&files)?;
     let sizes = files.values().filter_map(|file| fs::metadata(file).ok());
-    check_words_fit(sizes.map(|found| found.len() as usize).sum())?;
-    let (mut documents, mut guessed) = (Vec::new(), Vec::new());
+    check_words_fit(sizes.map(|metadata| metadata.len() as usize).sum())?;
+
+    let mut documents = Vec::new();
+    let mut guessed = Vec::new();
     for (name, path) in &files {
         let Some((class, _)) = name.split_once('/') else {
             return Err(format!(
                 "`{name}` is not in a class folder; move it to a path such as `sport/{name}`"
             ));
         };
-        let with_file_name = |problem: String| match problem.strip_prefix("line ") {
-            Some(problem) => format!("`{name}`, line {problem}"),
-            None => format!("`{name}` {problem}"),
-        };
-        let bytes = read_file(&path.to_string_lossy()).map_err(with_file_name)?;
-        let text = decode(bytes, options).map_err(with_file_name)?;
-        guessed.extend(text.remark.map(|_| name));
+        let text = read_file(&path.to_string_lossy())
+            .and_then(|bytes| decode(bytes, options))
+            .map_err(|problem| with_file_name(name, &problem))?;
+        if text.remark.is_some() {
+            guessed.push(name);
+        }
         documents.push(Document {
             place: format!("`{name}`"),
             class: class.to_owned(),
             words: words(&text.text),
         });
     }
+
     let mut remarks = Vec::new();
     if let Some(first) = skipped.first() {
         remarks.push(format!("ignored system and editor files such as `{first}`"));
@@ -80,6 +73,31 @@ pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
     Ok((documents, remarks))
 }
 
+/// Refuses a folder whose subfolders are all splits, such as `train` and `test`.
+fn check_not_splits(files: &BTreeMap<String, PathBuf>) -> Result<(), String> {
+    let mut classes: Vec<&str> = files
+        .keys()
+        .filter_map(|name| Some(name.split_once('/')?.0))
+        .collect();
+    classes.dedup();
+
+    if !classes.is_empty() && classes.iter().all(|class| SPLITS.contains(class)) {
+        let classes = classes.join("` and `");
+        return Err(format!(
+            "`{classes}` are splits, not classes; pass the folder of one split"
+        ));
+    }
+    Ok(())
+}
+
+fn with_file_name(name: &str, problem: &str) -> String {
+    if problem.starts_with("line ") {
+        format!("`{name}`, {problem}")
+    } else {
+        format!("`{name}` {problem}")
+    }
+}
+
 /// Checks that the word counts of this much text fit in memory. Those of prose take at least three
 /// times as much as the text.
 fn check_words_fit(bytes: usize) -> Result<(), String> {
@@ -87,10 +105,7 @@ fn check_words_fit(bytes: usize) -> Result<(), String> {
 }
 
 /// Returns the files below a folder by relative path.
-fn files(
-    path: &Path,
-    skipped: &mut Vec<String>,
-) -> Result<BTreeMap<String, std::path::PathBuf>, String> {
+fn files(path: &Path, skipped: &mut Vec<String>) -> Result<BTreeMap<String, PathBuf>, String> {
     let mut files = BTreeMap::new();
     let mut folders = vec![(path.to_owned(), String::new())];
     while let Some((folder, prefix)) = folders.pop() {
@@ -138,6 +153,7 @@ pub fn in_table(
         return Err("columns given by number need `header=yes` or `header=no`".to_owned());
     }
     check_words_fit(text.len())?;
+
     let mut layout = Layout::detect(text, options, if are_numbers { &[] } else { &wanted })?;
     let mut names = match std::mem::replace(&mut layout.preamble, Preamble::None) {
         Preamble::Names(names) => Some(names),
@@ -147,29 +163,34 @@ pub fn in_table(
     if options.header == Some(false) {
         names = Some(vec![String::new(); layout.width]);
     }
+
     // A text may contain `#` anywhere, so comments are recognised here, once the columns are known.
     let has_marked_labels = layout.keeps_marked_rows;
-    (layout.keeps_marked_rows, layout.cuts_comments) = (true, false);
-    let (mut columns, mut repeats, mut commented) = (None, 0, Tally::default());
+    layout.keeps_marked_rows = true;
+    layout.cuts_comments = false;
+
+    let mut columns = None;
+    let mut repeats = 0;
+    let mut commented = Tally::default();
     let mut documents = Vec::new();
     layout.for_each_row(|row| {
-        let (line, cells) = (row.line, || row.cells.iter().take(layout.width));
-        let is_first = names.is_none();
-        let names = names.get_or_insert_with(|| cells().map(str::to_owned).collect());
-        let [text, class] = if let Some(columns) = columns {
-            columns
-        } else {
-            let names = (1..).zip(names.iter().map(|name| Some(name.as_str())));
-            let at_line = |problem| format!("line {line}: {problem}");
-            let text = find(names.clone(), wanted[0], "text").map_err(at_line)?;
-            let class = find(names, wanted[1], "label").map_err(at_line)?;
-            *columns.insert([text - 1, class - 1])
+        let line = row.line;
+        let cells = row.cells.iter().take(layout.width);
+        let is_header = names.is_none();
+        let names = names.get_or_insert_with(|| cells.clone().map(str::to_owned).collect());
+        let [text, class] = match columns {
+            Some(columns) => columns,
+            None => *columns.insert(find_columns(names, wanted, line)?),
         };
-        if is_first || cells().eq(names.iter().map(String::as_str)) {
-            repeats += usize::from(!is_first);
+        if is_header {
+            return Ok(());
+        }
+
+        if cells.eq(names.iter().map(String::as_str)) {
+            repeats += 1;
         } else if row.is_comment && text > 0 && !has_marked_labels {
             commented.add(line);
-        } else if is_missing(&row.cells[class]) && word_marker(&row.cells[class]).is_none() {
+        } else if is_unlabelled(&row.cells[class]) {
             return Err(format!("line {line}: {}", no_label(&row.cells[class])));
         } else {
             documents.push(Document {
@@ -181,16 +202,33 @@ pub fn in_table(
         Ok(())
     })?;
     check_classes(&documents)?;
+
     let mut remarks = layout.remarks;
-    remarks.extend(
-        commented
-            .describe("commented-out row")
-            .map(|rows| format!("ignored {rows}")),
-    );
+    if let Some(rows) = commented.describe("commented-out row") {
+        remarks.push(format!("ignored {rows}"));
+    }
     if repeats > 0 {
         remarks.push(format!("ignored {repeats} repeats of the header"));
     }
     Ok((documents, remarks))
+}
+
+/// Returns the indices of the text and label columns, given the header on this line.
+fn find_columns(names: &[String], wanted: [&str; 2], line: usize) -> Result<[usize; 2], String> {
+    let at_line = |problem| format!("line {line}: {problem}");
+    let text = column_index(names, wanted[0], "text").map_err(at_line)?;
+    let class = column_index(names, wanted[1], "label").map_err(at_line)?;
+    Ok([text, class])
+}
+
+fn column_index(names: &[String], wanted: &str, option: &str) -> Result<usize, String> {
+    let numbered = (1..).zip(names.iter().map(|name| Some(name.as_str())));
+    Ok(find(numbered, wanted, option)? - 1)
+}
+
+/// Returns whether a label is missing. A word such as `None` may still turn out to be a class.
+fn is_unlabelled(cell: &str) -> bool {
+    is_missing(cell) && word_marker(cell).is_none()
 }
 
 /// Reads one text per row of a columnar format. `read` returns the cells of the column with this index.
@@ -202,17 +240,19 @@ pub fn in_columns(
     [text_column, class_column]: [Option<&str>; 2],
     mut read: impl FnMut(usize) -> Result<Vec<String>, String>,
 ) -> Result<Documents, String> {
-    let mut column = |wanted: Option<&str>, option: &str| {
-        let numbered = (1..).zip(names.iter().map(|name| Some(name.as_str())));
-        let index = find(numbered, wanted.unwrap_or(option), option)? - 1;
+    let mut read_column = |wanted: Option<&str>, option: &str| {
+        let index = column_index(names, wanted.unwrap_or(option), option)?;
         read(index).map_err(|problem| format!("column `{}` {problem}", excerpt(&names[index])))
     };
-    let (texts, classes) = (column(text_column, "text")?, column(class_column, "label")?);
+    let texts = read_column(text_column, "text")?;
+    let classes = read_column(class_column, "label")?;
     check_words_fit(texts.iter().map(String::len).sum())?;
+
     let mut documents = Vec::new();
     for (row, (text, class)) in (1_usize..).zip(texts.iter().zip(&classes)) {
-        let (place, class) = (format!("row {row}"), class.trim());
-        if is_missing(class) && word_marker(class).is_none() {
+        let place = format!("row {row}");
+        let class = class.trim();
+        if is_unlabelled(class) {
             return Err(format!("{place}: {}", no_label(class)));
         }
         documents.push(Document {
@@ -221,6 +261,7 @@ pub fn in_columns(
             words: words(text),
         });
     }
+
     check_classes(&documents)?;
     Ok((documents, Vec::new()))
 }
@@ -229,8 +270,9 @@ pub fn in_columns(
 fn check_classes(documents: &[Document]) -> Result<(), String> {
     // One of only two values is a class, even if it is called `None`.
     let classes: BTreeSet<&str> = documents.iter().map(|text| &*text.class).collect();
-    let unlabelled = documents.iter().find(|text| is_missing(&text.class));
-    if let Some(text) = unlabelled.filter(|_| classes.len() != 2) {
+    if classes.len() != 2
+        && let Some(text) = documents.iter().find(|text| is_missing(&text.class))
+    {
         return Err(format!("{}: {}", text.place, no_label(&text.class)));
     }
     check_spelling(documents.iter().map(|document| document.class.as_str()))
@@ -248,6 +290,7 @@ pub fn read(
     if Path::new(path).is_dir() {
         return in_folder(Path::new(path), options);
     }
+
     let bytes = read_file(path)?;
     let text = decode(bytes, options)?;
     let (documents, mut remarks) = in_table(&text.text, options, columns)?;

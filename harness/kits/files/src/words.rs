@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
+/// The fewest letters in a word of an alphabetic script.
+const MIN_LETTERS: usize = 2;
+
 /// A text as a bag of words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Document {
@@ -33,32 +36,36 @@ pub struct Counts {
 /// form. Each Chinese character or hiragana is a word of its own.
 pub fn words(text: &str) -> BTreeMap<String, u32> {
     let mut counts = BTreeMap::new();
-    let mut add = |run: &str, shortest: usize| {
-        if run.chars().take(shortest).count() == shortest {
-            let word = run.to_lowercase().nfkc().collect();
-            *counts.entry(word).or_default() += 1;
-        }
-    };
     if text.is_ascii() {
-        let runs = text.split(|c: char| !c.is_ascii_alphabetic());
-        runs.for_each(|run| add(run, 2));
+        for run in text.split(|c: char| !c.is_ascii_alphabetic()) {
+            add_word(&mut counts, run, MIN_LETTERS);
+        }
         return counts;
     }
+
     let mut run = String::new();
     for c in text.nfkc().filter(|c| !is_invisible(*c)) {
         if is_whole_word(c) {
-            add(&run, 2);
+            add_word(&mut counts, &run, MIN_LETTERS);
             run.clear();
-            add(c.encode_utf8(&mut [0; 4]), 1);
+            add_word(&mut counts, c.encode_utf8(&mut [0; 4]), 1);
         } else if c.is_alphabetic() || is_combining_mark(c) {
             run.push(c);
         } else {
-            add(&run, 2);
+            add_word(&mut counts, &run, MIN_LETTERS);
             run.clear();
         }
     }
-    add(&run, 2);
+    add_word(&mut counts, &run, MIN_LETTERS);
     counts
+}
+
+/// Counts a run of letters as a word if it is long enough.
+fn add_word(counts: &mut BTreeMap<String, u32>, run: &str, min_length: usize) {
+    if run.chars().take(min_length).count() == min_length {
+        let word = run.to_lowercase().nfkc().collect();
+        *counts.entry(word).or_default() += 1;
+    }
 }
 
 /// Soft hyphens and zero-width joiners.
@@ -82,16 +89,19 @@ pub fn count(documents: &[Document]) -> Counts {
     }
     documents_with.retain(|_, documents| *documents > 1);
     let terms: BTreeMap<&str, u32> = documents_with.into_keys().zip(0..).collect();
-    let shares_a_word = |document: &&Document| {
-        let mut words = document.words.keys();
-        words.any(|word| terms.contains_key(word.as_str()))
-    };
-    let (kept, alone): (Vec<&Document>, Vec<&Document>) = documents.iter().partition(shares_a_word);
+
+    let (kept, alone): (Vec<&Document>, Vec<&Document>) = documents.iter().partition(|document| {
+        document
+            .words
+            .keys()
+            .any(|word| terms.contains_key(word.as_str()))
+    });
     let classes: BTreeSet<&str> = kept
         .iter()
         .map(|document| document.class.as_str())
         .collect();
     let numbers: BTreeMap<&str, u32> = classes.iter().copied().zip(0..).collect();
+
     let mut rows = Vec::new();
     for (document, number) in kept.iter().zip(0..) {
         let class = numbers[document.class.as_str()];
@@ -101,6 +111,7 @@ pub fn count(documents: &[Document]) -> Counts {
             }
         }
     }
+
     Counts {
         rows,
         documents: kept.len(),

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::edge_list::{Line, integer};
-use crate::column::name_parts;
+use super::line::{Line, are_numbered, integer};
 use crate::layout::is_word;
+use crate::names::name_parts;
 
 /// With fewer edges, the first nodes could be 1, 2, 3 by chance.
 const FEW_EDGES: usize = 5;
@@ -26,11 +26,7 @@ pub(super) fn have_header(first: &Line, rest: &[Line]) -> bool {
 
 /// Returns whether the first of at least three columns counts from 0 or 1.
 fn counts_lines(lines: &[Line]) -> bool {
-    let counts = |from: i64| {
-        let mut rows = lines.iter().zip(from..);
-        rows.all(|(line, row)| line.cells.len() > 2 && integer(&line.cells[0]) == Some(row))
-    };
-    lines.len() >= FEW_EDGES && (counts(0) || counts(1))
+    lines.len() >= FEW_EDGES && lines.iter().all(|line| line.cells.len() > 2) && are_numbered(lines)
 }
 
 /// Refuses a list that is a network both with and without its first column.
@@ -38,10 +34,9 @@ pub(super) fn check_absent(lines: &[Line]) -> Result<(), String> {
     if !counts_lines(lines) {
         return Ok(());
     }
-    let column = |index: usize| -> BTreeSet<&String> {
-        lines.iter().map(|line| &line.cells[index]).collect()
-    };
-    let (second, third) = (column(1), column(2));
+
+    let second: BTreeSet<&String> = lines.iter().map(|line| &line.cells[1]).collect();
+    let third: BTreeSet<&String> = lines.iter().map(|line| &line.cells[2]).collect();
     // A weighted path or ring joins each node to the next.
     let is_chain = lines
         .windows(2)

@@ -2,13 +2,17 @@
 
 mod edge_list;
 mod edge_numbers;
+mod line;
 mod options;
+mod preamble;
+mod separator;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use options::NetworkOptions;
 
-use self::edge_list::{Edge, integer};
+use self::edge_list::Edge;
+use self::line::integer;
 use crate::layout::Tally;
 use crate::obstacles::Obstacles;
 
@@ -37,8 +41,9 @@ impl Network {
     /// # Errors
     /// Every problem, with the options that resolve them.
     pub fn read_with(text: &str, options: &NetworkOptions) -> Result<Self, Obstacles> {
-        let (mut remarks, mut obstacles) = (Vec::new(), Obstacles::default());
+        let mut remarks = Vec::new();
         let (mut edges, weights) = edge_list::read(text, options, &mut remarks)?;
+
         let mut loops = Tally::default();
         for edge in edges.iter().filter(|edge| edge.is_loop()) {
             loops.add(edge.line);
@@ -50,7 +55,10 @@ impl Network {
                 .into());
         }
         let (pairs, duplicates) = distinct_pairs(&edges, &mut remarks);
-        for (found, is_allowed, verb, option) in [
+
+        // Each simplification needs its option.
+        let mut obstacles = Obstacles::default();
+        for (affected, is_allowed, verb, option) in [
             (
                 weights.describe("weighted or annotated edge"),
                 options.ignore_weights,
@@ -70,13 +78,14 @@ impl Network {
                 "duplicates=merge",
             ),
         ] {
-            match found {
-                Some(found) if is_allowed => remarks.push(format!("{verb} {found}")),
-                Some(found) => obstacles.add(format!("found {found}"), [option]),
+            match affected {
+                Some(edges) if is_allowed => remarks.push(format!("{verb} {edges}")),
+                Some(edges) => obstacles.add(format!("found {edges}"), [option]),
                 None => {}
             }
         }
-        let mut network = Self::numbered(&edges, &pairs, remarks);
+
+        let mut network = Self::from_pairs(&edges, &pairs, remarks);
         let suggests_component = !obstacles.is_empty() && network.unreachable().is_some();
         if suggests_component && !options.largest_component {
             let problem = "the network is not connected".to_owned();
@@ -85,20 +94,25 @@ impl Network {
         if suggests_component || options.largest_component {
             network.keep_largest_component();
         }
+
         if obstacles.is_empty() {
-            return Ok(network);
+            Ok(network)
+        } else {
+            Err(obstacles.with_note(network.describe()))
         }
-        let (nodes, edges) = (network.names.len(), network.edges.len());
-        let header = network
+    }
+
+    /// Describes the network that the suggested options would give.
+    fn describe(&self) -> String {
+        let nodes = self.names.len();
+        let edges = self.edges.len();
+        let header = self
             .remarks
             .iter()
-            .find(|remark| remark.contains(edge_list::HEADER));
-        let header = header
+            .find(|remark| remark.contains(preamble::HEADER))
             .map(|remark| format!(" ({remark})"))
             .unwrap_or_default();
-        Err(obstacles.with_note(format!(
-            "The simple undirected network has {nodes} nodes and {edges} edges{header}."
-        )))
+        format!("The simple undirected network has {nodes} nodes and {edges} edges{header}.")
     }
 
     /// Returns the first node that no path joins to node 0.
@@ -115,6 +129,7 @@ impl Network {
             }
             node
         }
+
         let mut parents: Vec<usize> = (0..self.names.len()).collect();
         for (a, b) in &self.edges {
             let (a, b) = (root(&mut parents, *a), root(&mut parents, *b));
@@ -129,33 +144,41 @@ impl Network {
     fn keep_largest_component(&mut self) {
         let components = self.components();
         let mut sizes = vec![0; components.len()];
-        components.iter().for_each(|first| sizes[*first] += 1);
+        for first in &components {
+            sizes[*first] += 1;
+        }
         let largest = (0..sizes.len()).rev().max_by_key(|first| sizes[*first]);
+
         let is_kept = |node: usize| Some(components[node]) == largest;
         let kept: Vec<usize> = (0..components.len())
             .filter(|node| is_kept(*node))
             .collect();
         let dropped = components.len() - kept.len();
-        if dropped > 0 {
-            let index = |node: usize| kept.partition_point(|other| *other < node);
-            let edges = self.edges.iter().filter(|(a, _)| is_kept(*a));
-            self.edges = edges.map(|(a, b)| (index(*a), index(*b))).collect();
-            crate::table::retain(&mut self.names, is_kept);
-            let remark = format!("dropped {dropped} nodes outside the largest component");
-            self.remarks.push(remark);
+        if dropped == 0 {
+            return;
         }
+
+        let index = |node: usize| kept.partition_point(|other| *other < node);
+        let edges = self.edges.iter().filter(|(a, _)| is_kept(*a));
+        self.edges = edges.map(|(a, b)| (index(*a), index(*b))).collect();
+        crate::table::retain(&mut self.names, is_kept);
+        let remark = format!("dropped {dropped} nodes outside the largest component");
+        self.remarks.push(remark);
     }
 
-    fn numbered(edges: &[Edge], pairs: &BTreeSet<(&str, &str)>, remarks: Vec<String>) -> Self {
+    /// Numbers the nodes of the edges, and joins the given pairs.
+    fn from_pairs(edges: &[Edge], pairs: &BTreeSet<(&str, &str)>, remarks: Vec<String>) -> Self {
         let mut seen = BTreeSet::new();
-        let names = edges
+        let mut names: Vec<&str> = edges
             .iter()
             .flat_map(|edge| &edge.nodes)
-            .map(String::as_str);
-        let mut names: Vec<&str> = names.filter(|name| seen.insert(*name)).collect();
+            .map(String::as_str)
+            .filter(|name| seen.insert(*name))
+            .collect();
         if names.iter().all(|name| integer(name).is_some()) {
             names.sort_by_cached_key(|name| integer(name));
         }
+
         let indices: BTreeMap<&str, usize> = names.iter().copied().zip(0..).collect();
         Self {
             edges: pairs
@@ -174,7 +197,8 @@ fn distinct_pairs<'a>(
     edges: &'a [Edge],
     remarks: &mut Vec<String>,
 ) -> (BTreeSet<(&'a str, &'a str)>, Tally) {
-    let (mut directed, mut pairs) = (BTreeSet::new(), BTreeSet::new());
+    let mut directed = BTreeSet::new();
+    let mut pairs = BTreeSet::new();
     let mut duplicates = Tally::default();
     for edge in edges {
         let [a, b] = edge.nodes.each_ref().map(String::as_str);
@@ -183,6 +207,7 @@ fn distinct_pairs<'a>(
             duplicates.add(edge.line);
         }
     }
+
     if directed.len() == 2 * pairs.len() {
         remarks.push("every edge is listed in both directions".to_owned());
         duplicates = Tally::default();

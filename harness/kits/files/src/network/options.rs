@@ -38,15 +38,14 @@ pub struct NetworkOptions {
 impl NetworkOptions {
     /// Splits `PATH:NAME=VALUE:…` into the path and the options. Other colons belong to the path.
     pub(crate) fn split(file: &str) -> (&str, &str) {
-        let starts_option = |offset: &usize| {
-            let name = file[offset + 1..].split_once('=').map(|(name, _)| name);
-            name.is_some_and(|name| OPTION_NAMES.contains(&name))
-        };
-        let start = file
-            .match_indices(':')
-            .map(|(offset, _)| offset)
-            .find(starts_option);
-        file.split_at(start.unwrap_or(file.len()))
+        for (offset, _) in file.match_indices(':') {
+            if let Some((name, _)) = file[offset + 1..].split_once('=')
+                && OPTION_NAMES.contains(&name)
+            {
+                return file.split_at(offset);
+            }
+        }
+        (file, "")
     }
 
     /// Parses options that are separated by colons.

@@ -3,59 +3,56 @@
 use harness_cell::user_file::excerpt;
 
 use super::{Levels, Prepared, Preparer, quoted};
-use crate::column::{Column, canonical_value, check_spelling};
+use crate::column::{Column, canonical_value};
 use crate::label::{
-    FEW_CLASSES, ambiguity, are_labels_first, has_label_hint, is_attribute, is_label_name,
+    FEW_CLASSES, ambiguity, are_labels_first, has_label_hint, has_label_name, is_attribute,
 };
+use crate::names::check_spelling;
 use crate::number::word_marker;
 use crate::obstacles::list;
 
 impl Preparer<'_> {
+    /// Returns the index of the label column. If the user must choose, returns the likeliest.
     pub(super) fn choose_label(&mut self, mut candidates: Vec<usize>, max_classes: usize) -> usize {
-        let columns = self.columns;
-        let fits = |index: &usize, max_classes| columns[*index].distinct(max_classes) >= Some(2);
         let is_guess = self.choices.label.is_none() && self.choices.threshold.is_none();
-        // Many UCI files have their labels first.
-        if let [only] = candidates[..]
-            && is_guess
-            && !self.columns[only]
-                .name
-                .as_deref()
-                .is_some_and(is_label_name)
-            && self.columns[only]
-                .distinct(FEW_CLASSES.max(max_classes))
-                .is_none()
-        {
-            let mut outer_columns = [self.columns.len() - 1, 0].into_iter();
-            let other = outer_columns.find(|index| fits(index, FEW_CLASSES));
-            candidates.splice(0..0, other);
-        }
         if is_guess {
+            self.suggest_outer(&mut candidates, max_classes);
             self.suggest_inner(&mut candidates, max_classes);
+
+            let is_last_or_open = candidates.len() > 1 || candidates[0] == self.columns.len() - 1;
+            if is_last_or_open && are_labels_first(self.columns, max_classes) {
+                self.suggest_first(&mut candidates, max_classes);
+            }
         }
-        let last = self.columns.len() - 1;
-        let is_last_or_open = candidates.len() > 1 || candidates[0] == last;
-        if is_guess && is_last_or_open && are_labels_first(self.columns, max_classes) {
-            self.suggest_first(&mut candidates, max_classes);
+
+        match candidates[..] {
+            [only] => only,
+            _ => self.ask_for_label(&candidates, max_classes),
         }
-        if candidates.len() == 1 {
-            return candidates[0];
-        }
+    }
+
+    /// Reports that several columns could hold the labels, and returns the likeliest.
+    fn ask_for_label(&mut self, candidates: &[usize], max_classes: usize) -> usize {
+        let columns = self.columns;
+
         // Of the other columns, only one whose name suggests labels outranks the likeliest.
-        let mut named = candidates
+        let best = candidates
             .iter()
-            .filter(|index| has_label_hint(&self.columns[**index]));
-        let best = named.find(|index| fits(index, max_classes));
-        let best = *best.unwrap_or(&candidates[0]);
-        let problem = ambiguity(self.columns, &candidates);
+            .copied()
+            .find(|&i| has_label_hint(&columns[i]) && columns[i].has_classes(max_classes))
+            .unwrap_or(candidates[0]);
+        let problem = ambiguity(columns, candidates);
         self.obstacles.add(problem, [self.option("label", best)]);
+
         // Beside several columns of classes, a measurement is no likely label unless its name says so.
-        let is_likely =
-            |index: &usize| fits(index, FEW_CLASSES) || has_label_hint(&self.columns[*index]);
-        if candidates.iter().filter(|index| is_likely(index)).count() > 1 {
-            candidates.retain(is_likely);
-        }
-        let choices: Vec<String> = candidates
+        let mut likely = candidates.to_vec();
+        likely.retain(|&i| columns[i].has_classes(FEW_CLASSES) || has_label_hint(&columns[i]));
+        let offered = if likely.len() > 1 {
+            &likely
+        } else {
+            candidates
+        };
+        let choices: Vec<String> = offered
             .iter()
             .map(|index| self.option("label", *index))
             .collect();
@@ -63,21 +60,42 @@ impl Preparer<'_> {
         best
     }
 
+    /// Prefers the last or the first column to a single candidate with too many values. Many UCI
+    /// files have their labels first.
+    fn suggest_outer(&self, candidates: &mut Vec<usize>, max_classes: usize) {
+        let [only] = candidates[..] else {
+            return;
+        };
+        let column = &self.columns[only];
+        if has_label_name(column) || column.distinct(FEW_CLASSES.max(max_classes)).is_some() {
+            return;
+        }
+
+        let outer = [self.columns.len() - 1, 0]
+            .into_iter()
+            .find(|index| self.columns[*index].has_classes(FEW_CLASSES));
+        if let Some(index) = outer {
+            candidates.insert(0, index);
+        }
+    }
+
     /// Puts the columns with a suitable number of classes first, if every candidate is continuous.
     /// Splitting one of those would leave the real labels among the features.
     fn suggest_inner(&self, candidates: &mut Vec<usize>, max_classes: usize) {
-        let is_unnamed_measurement = |index: &usize| {
+        let are_unnamed_measurements = candidates.iter().all(|index| {
             let column = &self.columns[*index];
             column.is_numeric()
                 && is_continuous(column, max_classes)
                 && !has_label_hint(column)
-                && !column.name.as_deref().is_some_and(is_label_name)
-        };
-        if !self.choices.classes.is_empty() || !candidates.iter().all(is_unnamed_measurement) {
+                && !has_label_name(column)
+        });
+        if !self.choices.classes.is_empty() || !are_unnamed_measurements {
             return;
         }
-        let fits = |index: &usize| self.columns[*index].distinct(max_classes) >= Some(2);
-        let mut suitable: Vec<usize> = (0..self.columns.len()).filter(fits).collect();
+
+        let mut suitable: Vec<usize> = (0..self.columns.len())
+            .filter(|index| self.columns[*index].has_classes(max_classes))
+            .collect();
         suitable.sort_by_key(|index| is_attribute(&self.columns[*index]));
         candidates.splice(0..0, suitable);
     }
@@ -85,7 +103,7 @@ impl Preparer<'_> {
     /// Makes the first column the likeliest label. If the table can be read as it is, only adds a note.
     fn suggest_first(&mut self, candidates: &mut Vec<usize>, max_classes: usize) {
         let likeliest = &self.columns[candidates[0]];
-        let is_usable = likeliest.distinct(max_classes) >= Some(2)
+        let is_usable = likeliest.has_classes(max_classes)
             || !likeliest.implied_classes().is_empty()
             || !self.choices.classes.is_empty();
         let needs_encoding = !self.choices.one_hot && self.columns[0].is_text();
@@ -114,15 +132,16 @@ impl Preparer<'_> {
             self.remarks
                 .push(format!("read {names} as a class, not as a missing value"));
         }
+
         let markers: Vec<&str> = column.markers().collect();
-        if classes.is_empty()
-            && self.choices.classes.is_empty()
-            && !self.choices.drop_missing
-            && column.is_text()
-            && column.missing > column.rows() / 10
+        let is_undecided =
+            classes.is_empty() && self.choices.classes.is_empty() && !self.choices.drop_missing;
+        let is_often_missing = column.is_text() && column.missing > column.rows() / 10;
+        if is_undecided
+            && is_often_missing
             && let Some(column) = column.with_markers_as_classes(&markers)
             && column.missing == 0
-            && let Some((_, names)) = column.distinct(max_classes).and_then(|_| column.classes())
+            && let Some(names) = column.class_names(max_classes)
         {
             let problem = format!(
                 "`{}` in column {} could be a class or a missing value; list the classes with \
@@ -134,6 +153,7 @@ impl Preparer<'_> {
                 .add(problem, names.iter().map(|name| class_option(name)));
             return Some(column);
         }
+
         let chosen = self.choices.classes.iter().chain(&self.choices.positive);
         classes.extend(chosen.filter_map(|class| word_marker(class)));
         column.with_markers_as_classes(&classes)
@@ -149,35 +169,18 @@ impl Preparer<'_> {
             self.obstacles.add_problem(problem);
             return None;
         }
-        let values = column.values().filter(|_| column.is_numeric());
-        let threshold = match (self.choices.threshold, values) {
-            (Some(_), None) => {
-                let problem =
-                    format!("`threshold` needs numeric labels, but column {shown} has others");
-                self.obstacles.add_problem(problem);
-                return None;
+
+        if column.is_numeric() {
+            if let Some(threshold) = self.choose_threshold(column, max_classes) {
+                return Some(split_at_threshold(column, threshold));
             }
-            (None, Some(values))
-                if self.choices.classes.is_empty()
-                    && self.choices.positive.is_none()
-                    && is_continuous(column, max_classes) =>
-            {
-                let [low, median, high] = range_and_median(values);
-                let problem = format!(
-                    "column {shown} is a continuous (regression) target from {low} to {high}, but \
-                     classes are needed; split it with `threshold=VALUE`, or choose another column \
-                     with `label=COLUMN`"
-                );
-                self.obstacles.add(problem, [format!("threshold={median}")]);
-                Some(median)
-            }
-            (given, _) => given,
-        };
-        if let Some((threshold, values)) = threshold.zip(values) {
-            let codes = values.iter().map(|value| u32::from(*value > threshold));
-            let names = vec![format!("≤ {threshold}"), format!("> {threshold}")];
-            return Some((codes.collect(), names));
+        } else if self.choices.threshold.is_some() {
+            let problem =
+                format!("`threshold` needs numeric labels, but column {shown} has others");
+            self.obstacles.add_problem(problem);
+            return None;
         }
+
         let Some((codes, names)) = column.classes() else {
             let problem = column
                 .unreadable()
@@ -187,20 +190,52 @@ impl Preparer<'_> {
             ));
             return None;
         };
+        self.select_classes(codes, names, &shown)
+    }
+
+    /// Returns the user's threshold for numeric labels. If they need one, suggests their median.
+    fn choose_threshold(&mut self, column: &Column, max_classes: usize) -> Option<f64> {
+        let choices = self.choices;
+        let is_decided = choices.threshold.is_some()
+            || !choices.classes.is_empty()
+            || choices.positive.is_some();
+        if is_decided || !is_continuous(column, max_classes) {
+            return choices.threshold;
+        }
+
+        let shown = column.shown();
+        let [low, median, high] = range_and_median(column.values()?);
+        let problem = format!(
+            "column {shown} is a continuous (regression) target from {low} to {high}, but \
+             classes are needed; split it with `threshold=VALUE`, or choose another column \
+             with `label=COLUMN`"
+        );
+        self.obstacles.add(problem, [format!("threshold={median}")]);
+        Some(median)
+    }
+
+    /// Applies the options `class` and `positive`. Returns `None` if one names an unknown class.
+    fn select_classes(
+        &mut self,
+        codes: Vec<u32>,
+        names: Vec<String>,
+        column: &str,
+    ) -> Option<Levels> {
         if !self.choices.classes.is_empty() {
             let mut is_chosen = vec![false; names.len()];
             for wanted in &self.choices.classes {
-                is_chosen[self.find_class(wanted, &names, &shown)?] = true;
+                is_chosen[self.find_class(wanted, &names, column)?] = true;
             }
             self.is_kept = codes.iter().map(|code| is_chosen[*code as usize]).collect();
             let dropped = codes.len() - self.kept_row_count();
             self.remarks
                 .push(format!("dropped {dropped} rows of other classes"));
         }
+
         let Some(wanted) = &self.choices.positive else {
             return Some((codes, names));
         };
-        let positive = self.find_class(wanted, &names, &shown)?;
+        let positive = self.find_class(wanted, &names, column)?;
         let codes = codes
             .iter()
             .map(|code| u32::from(*code as usize == positive));
@@ -213,7 +248,8 @@ impl Preparer<'_> {
         let wanted = canonical_value(wanted);
         let code = names.iter().position(|name| *name == wanted);
         if code.is_none() {
-            let (wanted, names) = (excerpt(&wanted), quoted(names));
+            let wanted = excerpt(&wanted);
+            let names = quoted(names);
             self.obstacles.add_problem(format!(
                 "column {column} has no class `{wanted}`; it has {names}"
             ));
@@ -221,6 +257,7 @@ impl Preparer<'_> {
         code
     }
 
+    /// Reports too few or too many classes, and classes that differ only in spelling.
     pub(super) fn check_classes(&mut self, prepared: &Prepared, max_classes: usize) {
         let names = &prepared.classes;
         // Among many classes, the user must first choose some.
@@ -237,6 +274,7 @@ impl Preparer<'_> {
                 "no row is left; drop the columns with many missing values with `without=COLUMN`";
             return self.obstacles.add_problem(problem.to_owned());
         }
+
         let expected = if max_classes == 2 {
             "2".to_owned()
         } else {
@@ -255,17 +293,31 @@ impl Preparer<'_> {
             let problem = format!("{problem}; choose another column with `label=COLUMN`");
             return self.obstacles.add_problem(problem);
         }
-        let mut sizes: Vec<(usize, &String)> = names.iter().map(|name| (0, name)).collect();
-        for label in &prepared.labels {
-            sizes[*label as usize].0 += 1;
-        }
-        sizes.sort_by_key(|(size, _)| std::cmp::Reverse(*size));
-        let largest = sizes.iter().take(max_classes);
+
+        let largest = classes_by_size(prepared).take(max_classes);
         self.obstacles.add(
             format!("{problem}; keep some with `class=NAME`, set one against the rest with `positive=NAME`, or choose another column with `label=COLUMN`"),
-            largest.map(|(_, name)| class_option(name)),
+            largest.map(class_option),
         );
     }
+}
+
+/// Returns the names of the classes, the largest first.
+fn classes_by_size(prepared: &Prepared) -> impl Iterator<Item = &str> {
+    let mut sizes: Vec<(usize, &String)> = prepared.classes.iter().map(|name| (0, name)).collect();
+    for label in &prepared.labels {
+        sizes[*label as usize].0 += 1;
+    }
+    sizes.sort_by_key(|(size, _)| std::cmp::Reverse(*size));
+    sizes.into_iter().map(|(_, name)| name.as_str())
+}
+
+/// Splits a numeric column into the values up to a threshold and those above it.
+fn split_at_threshold(column: &Column, threshold: f64) -> Levels {
+    let values = column.values().unwrap_or_default();
+    let codes = values.iter().map(|value| u32::from(*value > threshold));
+    let names = vec![format!("≤ {threshold}"), format!("> {threshold}")];
+    (codes.collect(), names)
 }
 
 fn class_option(name: &str) -> String {
@@ -274,12 +326,12 @@ fn class_option(name: &str) -> String {
 
 /// Returns whether a numeric column looks like a regression target rather than `max_classes` classes.
 fn is_continuous(column: &Column, max_classes: usize) -> bool {
-    let mut values = column.values().unwrap_or_default().iter();
-    column.distinct(max_classes).is_none()
-        && (column
-            .distinct(FEW_CLASSES.min(column.rows() / 2))
-            .is_none()
-            || values.any(|value| value.fract().abs() > 0.0))
+    if column.distinct(max_classes).is_some() {
+        return false;
+    }
+    let values = column.values().unwrap_or_default();
+    let limit = FEW_CLASSES.min(column.rows() / 2);
+    column.distinct(limit).is_none() || values.iter().any(|value| value.fract().abs() > 0.0)
 }
 
 /// Returns the minimum, a median that is below the maximum, and the maximum.

@@ -40,6 +40,7 @@ impl Attention {
     pub fn forward(&mut self, [q, k, v]: [&[Lanes]; 3], y: &mut [Lanes]) {
         let shape = self.shape;
         shape.check(&[q, k, v, y]);
+
         for (head, weights) in self.weights.chunks_mut(self.dscores.len()).enumerate() {
             let at = head * shape.head_width;
             dispatch!(|cpu| shape.scores(cpu, &q[at..], &k[at..], weights));
@@ -55,8 +56,10 @@ impl Attention {
         dy: &[Lanes],
         [dq, dk, dv]: [&mut [Lanes]; 3],
     ) {
-        let (shape, dscores) = (self.shape, &mut *self.dscores);
+        let shape = self.shape;
+        let dscores = &mut *self.dscores;
         shape.check(&[q, k, v, dy, dq, dk, dv]);
+
         for (head, weights) in self.weights.chunks(dscores.len()).enumerate() {
             let at = head * shape.head_width;
             dispatch!(|cpu| shape.scores(cpu, &dy[at..], &v[at..], dscores));
@@ -97,6 +100,7 @@ impl Shape {
             for (i, row) in (first..).zip(&mut rows) {
                 *row = &a[i.min(self.context - 1) * self.width..][..self.head_width];
             }
+
             for j in 0..self.context.min(first + TILE) {
                 let b = &b[j * self.width..][..self.head_width];
                 let mut sums = [cpu.splat(0.0); TILE];
@@ -139,10 +143,8 @@ impl Shape {
     fn softmax_backward<C: Cpu>(self, cpu: C, weights: &[Lanes], gradient: &mut [Lanes]) {
         let scale = cpu.splat(self.scale());
         for i in 0..self.context {
-            let (weights, row) = (
-                &weights[i * self.stride..][..=i],
-                self.causal_row(gradient, i),
-            );
+            let weights = &weights[i * self.stride..][..=i];
+            let row = self.causal_row(gradient, i);
             let mean = cpu.dot(weights, row);
             for (value, weight) in row.iter_mut().zip(weights) {
                 *value = ((cpu.load(value) - mean) * scale * cpu.load(weight)).lanes();
@@ -159,6 +161,7 @@ impl Shape {
             for (i, row) in (first..).zip(&mut rows) {
                 *row = &scores[i * self.stride..][..end];
             }
+
             for feature in 0..self.head_width {
                 let mut sums = [cpu.splat(0.0); TILE];
                 for j in 0..end {

@@ -49,12 +49,17 @@ impl BatchNorm {
         y: &mut [Lanes],
     ) {
         self.examples = examples;
-        let (width, count) = (self.channels.len(), (examples * self.pixels) as f32);
+        let width = self.channels.len();
+        let count = (examples * self.pixels) as f32;
         assert_eq!([gains.len(), biases.len()], [width; 2]);
         assert_eq!([x.len(), y.len()], [self.length(); 2]);
-        let (rows, channels) = (self.rows(), &mut self.channels[..]);
+
+        let rows = self.rows();
+        let channels = &mut self.channels[..];
         self.sums.fill(ZERO);
         let (sums, squares) = self.sums.split_at_mut(width);
+
+        // The mean of each channel.
         dispatch!(
             |cpu| for (mask, x) in rows.clone().zip(x.chunks_exact(width)) {
                 let mask = cpu.load(mask);
@@ -66,6 +71,8 @@ impl BatchNorm {
         for (channel, sum) in channels.iter_mut().zip(sums) {
             channel.mean = total(*sum) / count;
         }
+
+        // The variance about that mean.
         dispatch!(
             |cpu| for (mask, x) in rows.clone().zip(x.chunks_exact(width)) {
                 let mask = cpu.load(mask);
@@ -79,6 +86,7 @@ impl BatchNorm {
             channel.inverse_deviation = 1.0 / (total(*sum) / count + EPSILON).sqrt();
             channel.slope = gain * channel.inverse_deviation;
         }
+
         let inputs = rows.zip(x.chunks_exact(width));
         dispatch!(
             |cpu| for ((mask, x), y) in inputs.clone().zip(y.chunks_exact_mut(width)) {
@@ -100,10 +108,14 @@ impl BatchNorm {
         dgains: &mut [f32],
         dbiases: &mut [f32],
     ) {
-        let (width, count) = (self.channels.len(), (self.examples * self.pixels) as f32);
+        let width = self.channels.len();
+        let count = (self.examples * self.pixels) as f32;
         assert_eq!([dgains.len(), dbiases.len()], [width; 2]);
         assert_eq!([x.len(), gradient.len()], [self.length(); 2]);
-        let (rows, channels) = (self.rows(), &mut self.channels[..]);
+        let rows = self.rows();
+        let channels = &mut self.channels[..];
+
+        // Σ dy and Σ (x − mean) dy for each channel.
         self.sums.fill(ZERO);
         let sums = self.sums.as_chunks_mut::<2>().0;
         dispatch!(
@@ -117,13 +129,16 @@ impl BatchNorm {
                 }
             }
         );
+
         for (index, (channel, [plain, along])) in channels.iter_mut().zip(sums).enumerate() {
-            let (dbias, dgain) = (total(*plain), total(*along) * channel.inverse_deviation);
+            let dbias = total(*plain);
+            let dgain = total(*along) * channel.inverse_deviation;
             dbiases[index] += dbias;
             dgains[index] += dgain;
             channel.shift = -channel.slope * dbias / count;
             channel.radial = -channel.slope * channel.inverse_deviation * dgain / count;
         }
+
         let inputs = rows.zip(x.chunks_exact(width));
         dispatch!(
             |cpu| for ((mask, x), dy) in inputs.clone().zip(gradient.chunks_exact_mut(width)) {
@@ -144,7 +159,8 @@ impl BatchNorm {
     /// Returns a mask for each pixel of each group: one in the used lanes, and zero in the others.
     fn rows(&self) -> impl Iterator<Item = &'static Lanes> + Clone + use<> {
         static MASKS: [Lanes; LANES + 1] = {
-            let (mut masks, mut lane) = ([ZERO; LANES + 1], 0);
+            let mut masks = [ZERO; LANES + 1];
+            let mut lane = 0;
             while lane < LANES {
                 masks[lane + 1] = masks[lane];
                 masks[lane + 1][lane] = 1.0;
@@ -152,8 +168,10 @@ impl BatchNorm {
             }
             masks
         };
-        let (full, rest) = (self.examples / LANES * self.pixels, self.examples % LANES);
+
+        let full_rows = self.examples / LANES * self.pixels;
+        let last_lanes = self.examples % LANES;
         let rows = self.examples.div_ceil(LANES) * self.pixels;
-        (0..rows).map(move |row| &MASKS[if row < full { LANES } else { rest }])
+        (0..rows).map(move |row| &MASKS[if row < full_rows { LANES } else { last_lanes }])
     }
 }

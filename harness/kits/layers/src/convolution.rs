@@ -32,7 +32,8 @@ impl Convolution {
 
     /// Convolves `x` into `y`.
     pub fn forward(&mut self, weights: &[f32], x: &[Lanes], y: &mut [Lanes]) {
-        let ([input, output], taps) = (self.group_lengths(x, y), self.window.taps());
+        let [input, output] = self.group_lengths(x, y);
+        let taps = self.window.taps();
         for (x, y) in x.chunks(input).zip(y.chunks_mut(output)) {
             let blocks = y.chunks_mut(PATCHES * self.outputs);
             for (sources, y) in self.sources.chunks(PATCHES * taps).zip(blocks) {
@@ -45,7 +46,8 @@ impl Convolution {
 
     /// Sets `dx` to the input's gradient.
     pub fn backward(&mut self, weights: &[f32], dy: &[Lanes], dx: &mut [Lanes]) {
-        let ([input, output], taps) = (self.group_lengths(dx, dy), self.window.taps());
+        let [input, output] = self.group_lengths(dx, dy);
+        let taps = self.window.taps();
         for (dx, dy) in dx.chunks_mut(input).zip(dy.chunks(output)) {
             dx.fill(ZERO);
             let blocks = dy.chunks(PATCHES * self.outputs);
@@ -59,7 +61,8 @@ impl Convolution {
 
     /// Adds the weights' gradient to `gradient`.
     pub fn add_gradient(&mut self, x: &[Lanes], dy: &[Lanes], gradient: &mut [f32]) {
-        let ([input, output], taps) = (self.group_lengths(x, dy), self.window.taps());
+        let [input, output] = self.group_lengths(x, dy);
+        let taps = self.window.taps();
         for (x, dy) in x.chunks(input).zip(dy.chunks(output)) {
             let blocks = dy.chunks(PATCHES * self.outputs);
             for (sources, dy) in self.sources.chunks(PATCHES * taps).zip(blocks) {

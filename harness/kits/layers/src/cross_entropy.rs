@@ -11,17 +11,20 @@ use crate::vector::{Cpu, dispatch};
 /// `labels` has one class per example. The gradient is zero in the remaining lanes.
 pub fn loss_and_gradient(logits: &mut [Lanes], labels: &[u8], scale: f32) -> f64 {
     assert!(labels.len() <= LANES, "more labels than lanes");
-    let (mut correct, mut weights) = (ZERO, ZERO);
+    let mut correct = ZERO;
+    let mut weights = ZERO;
     for (lane, label) in labels.iter().enumerate() {
         correct[lane] = logits[usize::from(*label)][lane];
         weights[lane] = scale;
     }
+
     let losses = dispatch!(|cpu| {
         let [maximum, sum] = exponentiate(cpu, 1.0, logits);
         let factor = cpu.load(&weights) / sum;
         for value in &mut *logits {
             *value = (cpu.load(value) * factor).lanes();
         }
+
         let (maximum, sum) = (maximum.lanes(), sum.lanes());
         let mut losses = [0.0; LANES];
         for (lane, loss) in losses.iter_mut().enumerate() {
@@ -33,6 +36,8 @@ pub fn loss_and_gradient(logits: &mut [Lanes], labels: &[u8], scale: f32) -> f64
         }
         losses
     });
+
+    // The gradient is the softmax minus the one-hot label.
     for (lane, label) in labels.iter().enumerate() {
         logits[usize::from(*label)][lane] -= scale;
     }

@@ -75,6 +75,7 @@ pub fn interleave(images: &[f32], channels: usize, pixels: usize, out: &mut [Lan
     let size = channels * pixels;
     assert!(images.len().is_multiple_of(size), "incomplete example");
     assert_eq!(out.len(), images.len().div_ceil(size * LANES) * size);
+
     for (group, out) in images.chunks(size * LANES).zip(out.chunks_exact_mut(size)) {
         if group.len() < size * LANES {
             out.fill(ZERO);

@@ -76,7 +76,8 @@ pub fn add_gradient(inputs: usize, x: &[Lanes], dy: &[Lanes], gradient: &mut [f3
 
 /// Checks the shapes and returns the number of outputs.
 fn outputs(weights: &[f32], inputs: usize, x: &[Lanes], y: &[Lanes]) -> usize {
-    let (outputs, rows) = (weights.len() / inputs, x.len() / inputs);
+    let outputs = weights.len() / inputs;
+    let rows = x.len() / inputs;
     assert_eq!(
         [weights.len(), x.len(), y.len()],
         [outputs * inputs, rows * inputs, rows * outputs],
@@ -123,11 +124,13 @@ fn apply<C: Cpu, const TRANSPOSED: bool, const ADD: bool>(
                     *sum = cpu.load(y);
                 }
             }
+
             if TRANSPOSED {
                 add_columns(cpu, weights, to, first, x, &mut sums);
             } else {
                 add_rows(cpu, &weights[first * from..], from, x, &mut sums);
             }
+
             for (index, (y, sum)) in y.iter_mut().zip(&sums).enumerate() {
                 *y = finish.apply(cpu, row * to + first + index, *sum).lanes();
             }
@@ -158,12 +161,14 @@ fn add_outer_products<C: Cpu>(
                     None => cpu.transpose(|input| x.get(input).unwrap_or(&ZERO), square),
                 }
             }
+
             for_each_tile!(outputs, |first, ROWS| {
                 let gradient = &mut gradient[first * inputs + column..];
                 let mut sums = [cpu.splat(0.0); ROWS];
                 for (index, sum) in sums.iter_mut().enumerate() {
                     *sum = cpu.load_prefix(&gradient[index * inputs..][..width]);
                 }
+
                 for (row, square) in squares.iter().enumerate() {
                     let dy = &dy[row * outputs + first..][..ROWS];
                     for (lane, x) in square.iter().enumerate() {
@@ -173,6 +178,7 @@ fn add_outer_products<C: Cpu>(
                         }
                     }
                 }
+
                 for (index, sum) in sums.iter().enumerate() {
                     sum.store_prefix(&mut gradient[index * inputs..][..width]);
                 }

@@ -17,7 +17,9 @@ pub struct Pooling {
 impl Pooling {
     /// Prepares pooling. Panics if a window covers only padding.
     pub fn new(window: Window, channels: usize) -> Self {
-        let offsets: Vec<Vec<usize>> = (window.sources().chunks(window.taps()))
+        let offsets: Vec<Vec<usize>> = window
+            .sources()
+            .chunks(window.taps())
             .map(|sources| sources.iter().flatten().map(|at| at * channels).collect())
             .collect();
         assert!(!offsets.iter().any(Vec::is_empty), "too much padding");
@@ -35,13 +37,14 @@ impl Pooling {
             |cpu| for (x, y) in x.chunks(input).zip(y.chunks_mut(output)) {
                 for (offsets, y) in self.offsets.iter().zip(y.chunks_mut(self.channels)) {
                     for (channel, y) in y.iter_mut().enumerate() {
-                        let (mut maximum, mut magnitude) =
-                            (cpu.splat(f32::NEG_INFINITY), cpu.splat(0.0));
+                        let mut maximum = cpu.splat(f32::NEG_INFINITY);
+                        let mut magnitude = cpu.splat(0.0);
                         for offset in offsets {
                             let x = cpu.load(&x[offset + channel]);
                             maximum = x.max(maximum);
                             magnitude = magnitude + cpu.splat(0.0).max(x);
                         }
+
                         // Only a NaN among the inputs makes this comparison fail.
                         *y = cpu
                             .splat(-1.0)
@@ -64,10 +67,12 @@ impl Pooling {
                     let start = group * output + pixel * self.channels;
                     let outputs = y[start..].iter().zip(&dy[start..][..self.channels]);
                     for (channel, (y, dy)) in outputs.enumerate() {
-                        let (y, mut unclaimed, zero) = (cpu.load(y), cpu.load(dy), cpu.splat(0.0));
+                        let y = cpu.load(y);
+                        let mut unclaimed = cpu.load(dy);
+                        let zero = cpu.splat(0.0);
                         for offset in offsets {
-                            let (x, dx) =
-                                (cpu.load(&x[offset + channel]), &mut dx[offset + channel]);
+                            let x = cpu.load(&x[offset + channel]);
+                            let dx = &mut dx[offset + channel];
                             *dx = (cpu.load(dx) + x.if_less(y, zero, unclaimed)).lanes();
                             unclaimed = x.if_less(y, unclaimed, zero);
                         }

@@ -49,6 +49,7 @@ impl<'a> Matrix<'a> {
             }
             return;
         }
+
         let line = |lane: usize| &self.entries[(column + lane) * self.rows + row..];
         let (squares, rest) = out.as_chunks_mut::<LANES>();
         for (index, square) in squares.iter_mut().enumerate() {
@@ -61,6 +62,7 @@ impl<'a> Matrix<'a> {
             };
             cpu.transpose(source, square);
         }
+
         for (k, out) in (squares.len() * LANES..).zip(rest) {
             *out = ZERO;
             for (lane, out) in out[..width].iter_mut().enumerate() {
@@ -98,6 +100,7 @@ fn blend<C: Cpu>(
 ) {
     let (inner, columns) = (left.columns, right.columns);
     let mut panel = Panel::new();
+
     // An empty sum still scales `out`.
     for start in (0..inner.max(1)).step_by(DEPTH) {
         let keep = if start == 0 { keep } else { 1.0 };
@@ -105,6 +108,7 @@ fn blend<C: Cpu>(
         for column in (0..columns).step_by(LANES) {
             let width = LANES.min(columns - column);
             right.pack(cpu, start, column, panel);
+
             for_each_tile!(left.rows, |row, ROWS| {
                 let mut sums = [cpu.splat(0.0); ROWS];
                 if left.transposed {
@@ -114,6 +118,7 @@ fn blend<C: Cpu>(
                     let entries = &left.entries[row * inner + start..];
                     add_rows(cpu, entries, inner, panel, &mut sums);
                 }
+
                 for (index, sum) in sums.into_iter().enumerate() {
                     let out = &mut out[(row + index) * columns + column..][..width];
                     let kept = if keep == 0.0 {

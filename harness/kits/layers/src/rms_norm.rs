@@ -61,6 +61,7 @@ fn add_row_backward<C: Cpu>(
         *dgain = (cpu.load(dgain) + product).lanes();
         along = along + product * cpu.splat(*gain);
     }
+
     let radial = along * scale * cpu.splat(-1.0 / gains.len() as f32);
     for (((x, dy), gain), dx) in x.iter().zip(dy).zip(gains).zip(dx) {
         let tangent = cpu.load(x).fma(radial, cpu.load(dy) * cpu.splat(*gain));

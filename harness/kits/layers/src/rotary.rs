@@ -3,6 +3,9 @@
 use crate::lanes::Lanes;
 use crate::vector::{Cpu, dispatch};
 
+/// The base of the geometric sequence of frequencies.
+const BASE: f64 = 1e4;
+
 /// Rotates features 2i and 2i + 1 of each head by the angle position · 10000^(−2i / head width).
 #[derive(Clone, Debug)]
 pub struct Rotary {
@@ -16,12 +19,15 @@ impl Rotary {
     pub fn new(context: usize, heads: usize, head_width: usize) -> Self {
         assert!(head_width.is_multiple_of(2), "a head's width must be even");
         let width = heads * head_width;
-        let angle = |index: usize| {
-            let exponent = (index % head_width) as f64 / head_width as f64;
-            let (sin, cos) = libm::sincos((index / width) as f64 * libm::pow(1e4, -exponent));
-            [sin as f32, cos as f32]
-        };
-        let angles = (0..context * width).step_by(2).map(angle).collect();
+
+        let mut angles = Vec::with_capacity(context * width / 2);
+        for position in 0..context {
+            for feature in (0..width).step_by(2) {
+                let exponent = (feature % head_width) as f64 / head_width as f64;
+                let (sin, cos) = libm::sincos(position as f64 * libm::pow(BASE, -exponent));
+                angles.push([sin as f32, cos as f32]);
+            }
+        }
         Self { width, angles }
     }
 

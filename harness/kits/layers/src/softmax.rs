@@ -13,11 +13,13 @@ pub(crate) fn exp<C: Cpu>(cpu: C, x: Vector<C>) -> Vector<C> {
     // Adding 1.5 · 2²³ rounds to an integer n; 127 more leaves 2ⁿ's exponent in the low bits.
     const SHIFT: f32 = 12_582_912.0 + 127.0;
     const LN_2_REST: f32 = (std::f64::consts::LN_2 - std::f32::consts::LN_2 as f64) as f32;
+
     let bounded = cpu.splat(CUTOFF).max(x);
     let shifted = bounded.fma(cpu.splat(std::f32::consts::LOG2_E), cpu.splat(SHIFT));
     let n = shifted - cpu.splat(SHIFT);
     let r = n.fma(cpu.splat(-std::f32::consts::LN_2), bounded);
     let r = n.fma(cpu.splat(-LN_2_REST), r);
+
     let mut series = cpu.splat(1.0 / 5040.0);
     for factorial in [720.0, 120.0, 24.0, 6.0, 2.0, 1.0, 1.0] {
         series = series.fma(r, cpu.splat(1.0 / factorial));
@@ -33,6 +35,7 @@ pub(crate) fn exponentiate<C: Cpu>(cpu: C, scale: f32, row: &mut [Lanes]) -> [Ve
     for x in &*row {
         maximum = cpu.load(x).max(maximum);
     }
+
     let mut sum = cpu.splat(0.0);
     for x in row {
         let value = exp(cpu, (cpu.load(x) - maximum) * cpu.splat(scale));

@@ -54,20 +54,21 @@ impl Window {
 
     /// Returns the input pixel under each tap of each output pixel, or `None` in the padding.
     pub(crate) fn sources(&self) -> Vec<Option<usize>> {
-        let source = |index: usize| {
-            let (pixel, tap) = (index / self.taps(), index % self.taps());
-            let pixel = [pixel / self.output[1], pixel % self.output[1]];
-            let tap = [tap / self.kernel[1], tap % self.kernel[1]];
-            let [row, column] = [0, 1].map(|axis| {
-                (pixel[axis] * self.stride[axis] + tap[axis])
-                    .checked_sub(self.padding[axis])
-                    .filter(|at| *at < self.image[axis])
-            });
-            Some(row? * self.image[1] + column?)
-        };
-        (0..self.output_pixels() * self.taps())
-            .map(source)
+        let taps = self.taps();
+        (0..self.output_pixels() * taps)
+            .map(|index| self.source(index / taps, index % taps))
             .collect()
+    }
+
+    fn source(&self, pixel: usize, tap: usize) -> Option<usize> {
+        let pixel = [pixel / self.output[1], pixel % self.output[1]];
+        let tap = [tap / self.kernel[1], tap % self.kernel[1]];
+        let [row, column] = [0, 1].map(|axis| {
+            (pixel[axis] * self.stride[axis] + tap[axis])
+                .checked_sub(self.padding[axis])
+                .filter(|at| *at < self.image[axis])
+        });
+        Some(row? * self.image[1] + column?)
     }
 
     /// Checks the lengths of an input and an output, and returns the length of one group of each.

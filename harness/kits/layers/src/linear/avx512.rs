@@ -98,12 +98,14 @@ impl Product<'_> {
                 }
             }
         }
+
         let mut weight_rows = [weights; WIDTH];
         if !TRANSPOSED {
             for j in 0..WIDTH {
                 weight_rows[j] = &weights[(first + j) * from..][..from];
             }
         }
+
         for k in 0..from {
             for j in 0..WIDTH {
                 let weight = _mm512_set1_ps(if TRANSPOSED {
@@ -116,6 +118,7 @@ impl Product<'_> {
                 }
             }
         }
+
         for r in 0..ROWS {
             let start = (row + r) * to + first;
             let y = &mut y[start..][..WIDTH];

@@ -38,35 +38,19 @@ impl ConvNet {
             !channels.is_empty(),
             "a convolutional network needs a convolution"
         );
+
         let mut layout = Layout::default();
-        let (mut inputs, mut size) = (image[0], [image[1], image[2]]);
+        let mut inputs = image[0];
+        let mut size = [image[1], image[2]];
         let mut blocks = Vec::new();
         for (index, &outputs) in channels.iter().enumerate() {
-            let last = index + 1 == channels.len();
-            let kernel = if last { size } else { [2, 2] };
-            let pooling = Window::new(size, kernel, kernel, [0, 0]);
-            let mut push = |name: &str, kind, shape: &[usize]| {
-                let deviation = (2.0 / (9 * inputs) as f64).sqrt();
-                layout.push(&format!("blocks.{index}.{name}"), kind, shape, deviation)
-            };
-            blocks.push(Block {
-                last,
-                window: pooling,
-                weights: push("convolution", Kind::Matrix, &[outputs, inputs, 3, 3]),
-                gains: push("gain", Kind::Gain, &[outputs]),
-                biases: push("bias", Kind::Bias, &[outputs]),
-                convolution: Convolution::new(
-                    Window::new(size, [3, 3], [1, 1], [1, 1]),
-                    inputs,
-                    outputs,
-                ),
-                norm: BatchNorm::new(pooling.input_pixels(), outputs),
-                pooling: Pooling::new(pooling, outputs),
-                convolved: Buffer::default(),
-                activations: Buffer::default(),
-            });
-            (inputs, size) = (outputs, pooling.output());
+            let is_last = index + 1 == channels.len();
+            let block = Block::new(&mut layout, index, size, inputs, outputs, is_last);
+            inputs = outputs;
+            size = block.window.output();
+            blocks.push(block);
         }
+
         Self {
             image,
             blocks,
@@ -128,10 +112,10 @@ impl ConvNet {
         finite_or_nan(loss, parameters, Some(out))
     }
 
-    /// Returns the loss, and leaves its gradient in the logits.
-    fn forward(&mut self, parameters: &[f32], images: &[f32], labels: &[u8]) -> f64 {
-        let ([channels, height, width], classes) = (self.image, self.bias.len());
-        let (examples, groups) = (labels.len(), labels.len().div_ceil(LANES));
+    fn check_arguments(&self, parameters: &[f32], images: &[f32], labels: &[u8]) {
+        let [channels, height, width] = self.image;
+        let classes = self.bias.len();
+        let examples = labels.len();
         assert_eq!(
             parameters.len(),
             self.parameters(),
@@ -145,38 +129,48 @@ impl ConvNet {
             labels.iter().all(|label| usize::from(*label) < classes),
             "a label is not a class"
         );
+    }
+
+    /// Returns the loss, and leaves its gradient in the logits.
+    fn forward(&mut self, parameters: &[f32], images: &[f32], labels: &[u8]) -> f64 {
+        self.check_arguments(parameters, images, labels);
+        let [channels, height, width] = self.image;
+        let classes = self.bias.len();
+        let examples = labels.len();
+        let groups = examples.div_ceil(LANES);
+
         self.inputs[0].reuse(groups * channels * height * width);
         interleave(images, channels, height * width, &mut self.inputs[0]);
         for (index, block) in self.blocks.iter_mut().enumerate() {
             let (before, after) = self.inputs.split_at_mut(index + 1);
             block.forward(parameters, examples, &before[index], &mut after[0]);
         }
-        let (head, features) = (
-            &parameters[self.head.clone()],
-            &self.inputs[self.blocks.len()],
-        );
+
+        let head = &parameters[self.head.clone()];
+        let biases = &parameters[self.bias.clone()];
+        let features = &self.inputs[self.blocks.len()];
         self.logits.reuse(groups * classes);
-        for (logit, bias) in self
-            .logits
-            .iter_mut()
-            .zip(parameters[self.bias.clone()].iter().cycle())
-        {
+        for (logit, bias) in self.logits.iter_mut().zip(biases.iter().cycle()) {
             *logit = [*bias; LANES];
         }
         linear::add_forward(head, head.len() / classes, features, &mut self.logits);
+
         let scale = 1.0 / examples as f32;
-        let sum: f64 = (self.logits.chunks_mut(classes).zip(labels.chunks(LANES)))
+        let sum: f64 = self
+            .logits
+            .chunks_mut(classes)
+            .zip(labels.chunks(LANES))
             .map(|(logits, labels)| cross_entropy::loss_and_gradient(logits, labels, scale))
             .sum();
         sum / examples as f64
     }
 
     fn backward(&mut self, parameters: &[f32], out: &mut [f32]) {
-        let (head, features) = (
-            &parameters[self.head.clone()],
-            &self.inputs[self.blocks.len()],
-        );
-        let (classes, [dy, dactivations]) = (self.bias.len(), &mut self.scratch);
+        let head = &parameters[self.head.clone()];
+        let features = &self.inputs[self.blocks.len()];
+        let classes = self.bias.len();
+        let [dy, dactivations] = &mut self.scratch;
+
         for (index, dlogit) in self.logits.iter().enumerate() {
             out[self.bias.start + index % classes] += total(*dlogit);
         }
@@ -188,6 +182,7 @@ impl ConvNet {
         );
         dy.reuse(features.len());
         linear::backward(head, head.len() / classes, &self.logits, dy);
+
         for (index, block) in self.blocks.iter_mut().enumerate().rev() {
             let (x, y) = (&self.inputs[index], &self.inputs[index + 1]);
             block.backward_to_convolution(y, dy, dactivations, out);
@@ -207,7 +202,7 @@ impl ConvNet {
 /// Convolution, normalisation, ReLU and pooling, with the activations of the last forward pass.
 #[derive(Clone, Debug)]
 struct Block {
-    last: bool,
+    is_last: bool,
     /// The pooling's window.
     window: Window,
     weights: Range<usize>,
@@ -221,25 +216,58 @@ struct Block {
 }
 
 impl Block {
+    /// Appends the tensors of a block from `inputs` to `outputs` channels, for images of this `size`.
+    fn new(
+        layout: &mut Layout,
+        index: usize,
+        size: [usize; 2],
+        inputs: usize,
+        outputs: usize,
+        is_last: bool,
+    ) -> Self {
+        let kernel = if is_last { size } else { [2, 2] };
+        let window = Window::new(size, kernel, kernel, [0, 0]);
+        let fan_in = 3 * 3 * inputs;
+        let deviation = (2.0 / fan_in as f64).sqrt();
+        let mut push = |name: &str, kind, shape: &[usize]| {
+            layout.push(&format!("blocks.{index}.{name}"), kind, shape, deviation)
+        };
+
+        Self {
+            is_last,
+            window,
+            weights: push("convolution", Kind::Matrix, &[outputs, inputs, 3, 3]),
+            gains: push("gain", Kind::Gain, &[outputs]),
+            biases: push("bias", Kind::Bias, &[outputs]),
+            convolution: Convolution::new(
+                Window::new(size, [3, 3], [1, 1], [1, 1]),
+                inputs,
+                outputs,
+            ),
+            norm: BatchNorm::new(window.input_pixels(), outputs),
+            pooling: Pooling::new(window, outputs),
+            convolved: Buffer::default(),
+            activations: Buffer::default(),
+        }
+    }
+
     fn forward(&mut self, parameters: &[f32], examples: usize, x: &[Lanes], y: &mut Buffer) {
         let planes = examples.div_ceil(LANES) * self.gains.len();
         self.convolved.reuse(planes * self.window.input_pixels());
         self.activations.reuse(self.convolved.len());
         y.reuse(planes * self.window.output_pixels());
+
         self.convolution
             .forward(&parameters[self.weights.clone()], x, &mut self.convolved);
-        let (gains, biases) = (
+        self.norm.forward(
             &parameters[self.gains.clone()],
             &parameters[self.biases.clone()],
-        );
-        self.norm.forward(
-            gains,
-            biases,
             examples,
             &self.convolved,
             &mut self.activations,
         );
-        if self.last {
+
+        if self.is_last {
             relu::forward(&mut self.activations);
             self.pooling.mean_forward(&self.activations, y);
         } else {
@@ -258,7 +286,7 @@ impl Block {
         out: &mut [f32],
     ) {
         gradient.reuse(self.activations.len());
-        if self.last {
+        if self.is_last {
             self.pooling.mean_backward(dy, gradient);
             relu::backward(&self.activations, gradient);
         } else {
@@ -266,6 +294,7 @@ impl Block {
             self.pooling
                 .max_backward(&self.activations, y, dy, gradient);
         }
+
         let (dgains, dbiases) =
             out[self.gains.start..self.biases.end].split_at_mut(self.gains.len());
         self.norm

@@ -50,8 +50,10 @@ impl Transformer {
             width.is_multiple_of(2 * heads),
             "width {width} is not a multiple of 2 × {heads} heads"
         );
+
         let mut layout = Layout::default();
-        let (table, deviation) = ([vocabulary, width], 0.5 / (width as f64).sqrt());
+        let table = [vocabulary, width];
+        let deviation = 0.5 / (width as f64).sqrt();
         let inverse_scale = 1.0 / f64::from(EMBEDDING_SCALE);
         Self {
             vocabulary,
@@ -90,6 +92,7 @@ impl Transformer {
 
     /// Returns the floating-point operations in the matrix products of one row's gradient.
     pub fn flops(&self) -> f64 {
+        // Attention has 4 width² weights and the MLP 8. Scores and mixing each span (context + 1)/2 positions.
         let per_block = 12 * self.width + self.context + 1;
         (6 * self.context * self.width * (self.blocks.len() * per_block + self.vocabulary)) as f64
     }
@@ -123,6 +126,7 @@ impl Transformer {
                 .all(|token| usize::from(*token) < self.vocabulary),
             "a token is outside the vocabulary"
         );
+
         let count = (tokens.len() / row * self.context) as f64;
         let mut sum = 0.0;
         for group in tokens.chunks(LANES * row) {
@@ -132,6 +136,7 @@ impl Transformer {
                     tokens[lane] = *token;
                 }
             }
+
             sum += self.forward(parameters, group.len() / row, (1.0 / count) as f32);
             if let Some(out) = &mut out {
                 self.backward(parameters, out);
@@ -142,15 +147,17 @@ impl Transformer {
 
     /// Returns the group's summed loss, and leaves `scale` times its gradient in the logits.
     fn forward(&mut self, parameters: &[f32], examples: usize, scale: f32) -> f64 {
-        let (width, vocabulary, stream) = (self.width, self.vocabulary, &mut *self.stream);
-        let (table, inputs) = (
-            &parameters[self.embedding.clone()],
-            &self.tokens[..self.context],
-        );
+        let width = self.width;
+        let vocabulary = self.vocabulary;
+        let stream = &mut *self.stream;
+
+        let table = &parameters[self.embedding.clone()];
+        let inputs = &self.tokens[..self.context];
         embedding::forward(table, width, EMBEDDING_SCALE, inputs, stream);
         for block in &mut self.blocks {
             block.forward(parameters, stream, &mut self.scratch);
         }
+
         let mut sum = 0.0;
         for span in spans(self.context) {
             let x = self
@@ -169,7 +176,10 @@ impl Transformer {
     }
 
     fn backward(&mut self, parameters: &[f32], out: &mut [f32]) {
-        let (width, stream, scratch) = (self.width, &mut *self.stream, &mut self.scratch);
+        let width = self.width;
+        let stream = &mut *self.stream;
+        let scratch = &mut self.scratch;
+
         stream.fill(ZERO);
         for span in spans(self.context) {
             let dlogits = &self.logits[span.of(self.vocabulary)];
@@ -179,13 +189,13 @@ impl Transformer {
             self.norm.add_backward(parameters, span, x, stream);
         }
         self.norm.flush_gradient(out);
+
         for block in self.blocks.iter_mut().rev() {
             block.backward(parameters, stream, scratch, out);
         }
-        let (table, inputs) = (
-            &mut out[self.embedding.clone()],
-            &self.tokens[..self.context],
-        );
+
+        let table = &mut out[self.embedding.clone()];
+        let inputs = &self.tokens[..self.context];
         embedding::add_gradient(width, EMBEDDING_SCALE, inputs, stream, table);
     }
 }

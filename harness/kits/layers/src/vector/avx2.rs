@@ -98,6 +98,7 @@ impl Cpu for Avx2 {
                     let high: __m128 = cast(rows[index + 4].as_chunks::<4>().0[quarter]);
                     *pair = avx._mm256_set_m128(high, low);
                 }
+
                 let a = avx._mm256_unpacklo_ps(pairs[0], pairs[1]);
                 let b = avx._mm256_unpacklo_ps(pairs[2], pairs[3]);
                 let c = avx._mm256_unpackhi_ps(pairs[0], pairs[1]);
@@ -108,6 +109,7 @@ impl Cpu for Avx2 {
                     avx._mm256_shuffle_ps::<0x44>(c, d),
                     avx._mm256_shuffle_ps::<0xEE>(c, d),
                 ];
+
                 for (out, column) in out.iter_mut().zip(columns) {
                     out.as_chunks_mut::<8>().0[half] = cast(column);
                 }

@@ -12,6 +12,9 @@ use crate::{linear, rms_norm};
 /// cache. It does not affect the results.
 const SPAN: usize = 16;
 
+/// The width of the MLP's hidden layer, relative to the stream.
+const MLP_RATIO: usize = 4;
+
 /// Consecutive positions.
 #[derive(Clone, Copy)]
 pub(super) struct Span {
@@ -49,7 +52,7 @@ impl Scratch {
         Self {
             rotary: Rotary::new(context, heads, width / heads),
             normalised: Buffer::new(SPAN * width),
-            dhidden: Buffer::new(SPAN * 4 * width),
+            dhidden: Buffer::new(SPAN * MLP_RATIO * width),
             dmixed: Buffer::new(context * width),
             dprojections: [(); 3].map(|()| Buffer::new(context * width)),
         }
@@ -105,7 +108,8 @@ impl Norm {
         dy: &[Lanes],
         dstream: &mut [Lanes],
     ) {
-        let (gains, rows) = (&parameters[self.gains.clone()], span.of(self.gains.len()));
+        let gains = &parameters[self.gains.clone()];
+        let rows = span.of(self.gains.len());
         let (x, dx) = (&self.input[rows.clone()], &mut dstream[rows]);
         rms_norm::add_backward(gains, x, dy, dx, &mut self.dgains);
     }
@@ -144,20 +148,15 @@ impl Block {
         context: usize,
     ) -> Self {
         let norm = |layout: &mut Layout, part: &str| {
-            Norm::new(
-                layout,
-                &format!("blocks.{index}.{part}.gain"),
-                width,
-                context,
-            )
+            let name = format!("blocks.{index}.{part}.gain");
+            Norm::new(layout, &name, width, context)
         };
         let matrix = |layout: &mut Layout, name: &str, shape: [usize; 2], factor: f64| {
-            let (name, deviation) = (
-                format!("blocks.{index}.{name}"),
-                factor / (width as f64).sqrt(),
-            );
+            let name = format!("blocks.{index}.{name}");
+            let deviation = factor / (width as f64).sqrt();
             layout.push(&name, Kind::Matrix, &shape, deviation)
         };
+
         Self {
             width,
             attention_norm: norm(layout, "attention"),
@@ -165,12 +164,12 @@ impl Block {
                 .map(|name| matrix(layout, name, [width, width], 1.0)),
             output: matrix(layout, "attention.output", [width, width], 0.5),
             mlp_norm: norm(layout, "mlp"),
-            up: matrix(layout, "mlp.up", [4 * width, width], 1.0),
-            down: matrix(layout, "mlp.down", [width, 4 * width], 0.25),
+            up: matrix(layout, "mlp.up", [MLP_RATIO * width, width], 1.0),
+            down: matrix(layout, "mlp.down", [width, MLP_RATIO * width], 0.25),
             attention: Attention::new(context, heads, width / heads),
             projections: [(); 3].map(|()| Buffer::new(context * width)),
             mixed: Buffer::new(context * width),
-            hidden: Buffer::new(context * 4 * width),
+            hidden: Buffer::new(context * MLP_RATIO * width),
         }
     }
 
@@ -181,8 +180,12 @@ impl Block {
         stream: &mut [Lanes],
         scratch: &mut Scratch,
     ) {
-        let (width, context) = (self.width, stream.len() / self.width);
+        let width = self.width;
+        let hidden_width = MLP_RATIO * width;
+        let context = stream.len() / width;
         let weights = |range: &Range<usize>| &parameters[range.clone()];
+
+        // Queries, keys and values. Only the first two are rotated.
         for span in spans(context) {
             let x = self
                 .attention_norm
@@ -195,26 +198,28 @@ impl Block {
                 }
             }
         }
+
         let [q, k, v] = &self.projections;
         self.attention.forward([q, k, v], &mut self.mixed);
+
+        // The attention's output projection, and then the MLP.
         for span in spans(context) {
-            let (mixed, hidden) = (
-                &self.mixed[span.of(width)],
-                &mut self.hidden[span.of(4 * width)],
-            );
+            let mixed = &self.mixed[span.of(width)];
+            let hidden = &mut self.hidden[span.of(hidden_width)];
             linear::add_forward(
                 weights(&self.output),
                 width,
                 mixed,
                 &mut stream[span.of(width)],
             );
+
             let x = self
                 .mlp_norm
                 .forward(parameters, span, stream, &mut scratch.normalised);
             linear::relu_forward(weights(&self.up), width, x, hidden);
             linear::add_forward(
                 weights(&self.down),
-                4 * width,
+                hidden_width,
                 hidden,
                 &mut stream[span.of(width)],
             );
@@ -230,20 +235,28 @@ impl Block {
         scratch: &mut Scratch,
         out: &mut [f32],
     ) {
-        let (width, context) = (self.width, dstream.len() / self.width);
+        let width = self.width;
+        let hidden_width = MLP_RATIO * width;
+        let context = dstream.len() / width;
         let weights = |range: &Range<usize>| &parameters[range.clone()];
+
+        // The MLP, and then the attention's output projection.
         for span in spans(context) {
-            let (hidden, dy) = (&self.hidden[span.of(4 * width)], &dstream[span.of(width)]);
+            let hidden = &self.hidden[span.of(hidden_width)];
+            let dy = &dstream[span.of(width)];
             let dhidden = &mut scratch.dhidden[..hidden.len()];
-            linear::relu_backward(weights(&self.down), 4 * width, hidden, dy, dhidden);
-            linear::add_gradient(4 * width, hidden, dy, &mut out[self.down.clone()]);
+            linear::relu_backward(weights(&self.down), hidden_width, hidden, dy, dhidden);
+            linear::add_gradient(hidden_width, hidden, dy, &mut out[self.down.clone()]);
+
             let x = self
                 .mlp_norm
                 .output(parameters, span, &mut scratch.normalised);
             linear::add_gradient(width, x, dhidden, &mut out[self.up.clone()]);
             linear::backward(weights(&self.up), width, dhidden, x);
             self.mlp_norm.add_backward(parameters, span, x, dstream);
-            let (mixed, dy) = (&self.mixed[span.of(width)], &dstream[span.of(width)]);
+
+            let mixed = &self.mixed[span.of(width)];
+            let dy = &dstream[span.of(width)];
             linear::add_gradient(width, mixed, dy, &mut out[self.output.clone()]);
             linear::backward(
                 weights(&self.output),
@@ -252,9 +265,13 @@ impl Block {
                 &mut scratch.dmixed[span.of(width)],
             );
         }
-        let ([q, k, v], [dq, dk, dv]) = (&self.projections, &mut scratch.dprojections);
+
+        let [q, k, v] = &self.projections;
+        let [dq, dk, dv] = &mut scratch.dprojections;
         self.attention
             .backward([q, k, v], &scratch.dmixed, [dq, dk, dv]);
+
+        // The projections to queries, keys and values.
         for span in spans(context) {
             scratch.rotary.backward(span.first, &mut dq[span.of(width)]);
             scratch.rotary.backward(span.first, &mut dk[span.of(width)]);
@@ -265,6 +282,7 @@ impl Block {
             for (projector, dy) in self.projectors.iter().zip(gradients) {
                 linear::add_gradient(width, x, dy, &mut out[projector.clone()]);
             }
+
             x.fill(ZERO);
             for (projector, dy) in self.projectors.iter().zip(gradients) {
                 linear::add_backward(weights(projector), width, dy, x);
@@ -272,6 +290,7 @@ impl Block {
             self.attention_norm
                 .add_backward(parameters, span, x, dstream);
         }
+
         self.mlp_norm.flush_gradient(out);
         self.attention_norm.flush_gradient(out);
     }

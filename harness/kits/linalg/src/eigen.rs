@@ -28,9 +28,12 @@ pub fn symmetric_eigen(matrix: &[f64], order: usize) -> Result<Eigen, LinalgErro
     if order == 0 {
         return Ok(Eigen::default());
     }
+
     let (spectrum, columns) = eigen(a).ok_or(LinalgError::NoConvergence)?;
     let spectrum = spectrum.column_vector();
-    let (values, gap) = (rounded(spectrum, 0.0), MIN_GAP * max_abs(spectrum.as_mat()));
+    let values = rounded(spectrum, 0.0);
+    let gap = MIN_GAP * max_abs(spectrum.as_mat());
+
     let mut vectors = Vec::with_capacity(matrix.len());
     for repeated in values.chunk_by(|a, b| b - a <= gap) {
         // faer's basis depends on rounding errors. The projections of fixed vectors do not.

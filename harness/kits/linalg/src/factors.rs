@@ -40,9 +40,11 @@ pub fn least_squares(
     target: &[f64],
 ) -> Result<Vec<f64>, LinalgError> {
     let rows = target.len();
-    let (a, mut b) = (widened(matrix, rows, columns)?, widened(target, rows, 1)?);
+    let a = widened(matrix, rows, columns)?;
+    let mut b = widened(target, rows, 1)?;
     // If b is orthogonal to the columns, x has no entry that could set the scale.
     let min_scale = max_abs(b.as_ref()) / max_abs(a.as_ref());
+
     let solution = if rows >= columns {
         let [q, r] = unique_qr(a.as_ref())?;
         let mut x = q.transpose() * b;
@@ -72,12 +74,13 @@ pub fn solve_positive_definite(matrix: &[f64], target: &[f64]) -> Result<Vec<f64
 
 fn lower_factor(matrix: &[f64], order: usize) -> Result<Mat<fx128>, LinalgError> {
     let a = widened(matrix, order, order)?;
-    let factor = unblocked::cholesky(a.as_ref());
-    let is_regular =
-        |l: &Mat<fx128>| (0..order).all(|k| l[(k, k)].0 * l[(k, k)].0 > MIN_PIVOT * a[(k, k)].0);
-    factor
-        .filter(is_regular)
-        .ok_or(LinalgError::NotPositiveDefinite)
+    let l = unblocked::cholesky(a.as_ref()).ok_or(LinalgError::NotPositiveDefinite)?;
+
+    let is_regular = (0..order).all(|k| l[(k, k)].0 * l[(k, k)].0 > MIN_PIVOT * a[(k, k)].0);
+    if !is_regular {
+        return Err(LinalgError::NotPositiveDefinite);
+    }
+    Ok(l)
 }
 
 /// Returns the thin Q and the R with a positive diagonal.
@@ -85,6 +88,7 @@ pub(crate) fn unique_qr(a: MatRef<'_, fx128>) -> Result<[Mat<fx128>; 2], LinalgE
     if a.nrows() < a.ncols() {
         return Err(LinalgError::RankDeficient);
     }
+
     let [mut q, mut r] = unblocked::qr(a);
     for k in 0..a.ncols() {
         let pivot = r[(k, k)].0;

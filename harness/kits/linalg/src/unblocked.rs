@@ -28,7 +28,8 @@ pub(crate) fn product(left: MatRef<'_, fx128>, right: MatRef<'_, fx128>) -> Mat<
 /// Returns the thin factors Q and R of a matrix with no more columns than rows.
 pub(crate) fn qr(a: MatRef<'_, fx128>) -> [Mat<fx128>; 2] {
     let (rows, columns) = a.shape();
-    let (mut packed, mut scales) = (a.to_owned(), Mat::zeros(1, columns));
+    let mut packed = a.to_owned();
+    let mut scales = Mat::zeros(1, columns);
     let mut buffer = scratch(rows);
     let stack = MemStack::new(&mut buffer);
     qr_in_place(
@@ -38,7 +39,10 @@ pub(crate) fn qr(a: MatRef<'_, fx128>) -> [Mat<fx128>; 2] {
         stack,
         Spec::default(),
     );
-    let (mut q, mut r) = (Mat::identity(rows, columns), Mat::zeros(columns, columns));
+
+    // `packed` now holds R, and below it the reflections whose product is Q.
+    let mut q = Mat::identity(rows, columns);
+    let mut r = Mat::zeros(columns, columns);
     reflect(
         packed.as_ref(),
         scales.as_ref(),
@@ -56,14 +60,16 @@ pub(crate) fn cholesky(a: MatRef<'_, fx128>) -> Option<Mat<fx128>> {
     let order = a.nrows();
     let mut parameters: LltParams = Auto::<fx128>::auto();
     parameters.recursion_threshold = usize::MAX;
+
     // Row-major storage selects the kernel that has no limit on the order.
     let mut upper = Mat::zeros(order, order);
     upper.copy_from_triangular_upper(a.transpose());
-    let (mut buffer, plain) = (scratch(order), LltRegularization::default());
+
+    let mut buffer = scratch(order);
     let stack = MemStack::new(&mut buffer);
     cholesky_in_place(
         upper.transpose_mut(),
-        plain,
+        LltRegularization::default(),
         Par::Seq,
         stack,
         parameters.into(),
@@ -75,7 +81,8 @@ pub(crate) fn cholesky(a: MatRef<'_, fx128>) -> Option<Mat<fx128>> {
 /// Returns the ascending eigenvalues of a non-empty symmetric matrix, and its eigenvectors as columns.
 pub(crate) fn eigen(mut a: Mat<fx128>) -> Option<(Diag<fx128>, Mat<fx128>)> {
     let order = a.nrows();
-    let (mut scales, mut buffer) = (Mat::zeros(1, order - 1), scratch(order));
+    let mut scales = Mat::zeros(1, order - 1);
+    let mut buffer = scratch(order);
     let stack = MemStack::new(&mut buffer);
     tridiag_in_place(
         a.as_mut(),
@@ -84,10 +91,12 @@ pub(crate) fn eigen(mut a: Mat<fx128>) -> Option<(Diag<fx128>, Mat<fx128>)> {
         stack,
         Spec::default(),
     );
+
     let below = a.submatrix(1, 0, order - 1, order - 1);
     let mut parameters: SelfAdjointEvdParams = Auto::<fx128>::auto();
     parameters.recursion_threshold = usize::MAX;
-    let (mut values, mut vectors) = (Diag::zeros(order), Mat::zeros(order, order));
+    let mut values = Diag::zeros(order);
+    let mut vectors = Mat::zeros(order, order);
     tridiagonal_self_adjoint_evd(
         a.diagonal(),
         below.diagonal(),
@@ -98,6 +107,8 @@ pub(crate) fn eigen(mut a: Mat<fx128>) -> Option<(Diag<fx128>, Mat<fx128>)> {
         parameters.into(),
     )
     .ok()?;
+
+    // Undo the reflections that made the matrix tridiagonal.
     let rest = vectors.subrows_mut(1, order - 1);
     reflect(below, scales.as_ref(), Conj::No, rest, Par::Seq, stack);
     Some((values, vectors))

@@ -66,7 +66,8 @@ impl<T: Real> Activation<T> {
     /// `pull_back`.
     pub(crate) fn pull_back_tangent(
         self,
-        (values, value_tangents): (&[T], &[T]),
+        values: &[T],
+        value_tangents: &[T],
         pre_activations: &[T],
         gradient: &[T],
         tangents: &mut [T],

@@ -6,6 +6,10 @@ use harness_numerics::real::Real;
 #[expect(deprecated, reason = "released name")]
 pub use crate::compat::add_input_slopes;
 
+/// A batch with more rows than this is taken in blocks of [`BLOCK_ROWS`].
+const MAX_UNSPLIT_ROWS: usize = 256;
+const BLOCK_ROWS: usize = 64;
+
 /// Computes out ← inputs · weights + bias for a batch of rows. An empty bias is treated as 0.
 pub fn affine<T: Real>(
     inputs: &[T],
@@ -27,6 +31,7 @@ pub fn affine<T: Real>(
         }
         out.truncate(rows * columns);
     }
+
     add_product(View::rows(inputs, width), weights, width, columns, out);
 }
 
@@ -41,7 +46,12 @@ pub fn add_weights_gradient<T: Real>(
     // Each tile of the result reads all rows, so a large batch is taken in blocks that stay in the
     // cache. The order of the sums is unchanged.
     let rows = output_gradient.len() / columns;
-    let block = if rows > 256 { 64 } else { 256 };
+    let block = if rows > MAX_UNSPLIT_ROWS {
+        BLOCK_ROWS
+    } else {
+        MAX_UNSPLIT_ROWS
+    };
+
     let inputs = inputs.chunks(block * width);
     for (inputs, gradient) in inputs.zip(output_gradient.chunks(block * columns)) {
         let rows = gradient.len() / columns;
@@ -60,6 +70,7 @@ pub fn add_bias_gradient<T: Real>(output_gradient: &[T], bias: &mut [T]) {
     if bias.is_empty() {
         return;
     }
+
     // A product with a row of ones keeps the sums in registers.
     let ones = View {
         entries: &[T::ONE],
@@ -90,6 +101,7 @@ pub fn add_input_gradient<T: Real>(
             *entry = row[column];
         }
     }
+
     add_product(
         View::rows(output_gradient, columns),
         transposed,

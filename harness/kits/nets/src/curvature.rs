@@ -9,7 +9,7 @@ use crate::loss::Targets;
 use crate::network::Network;
 use crate::normalisation::NormalisedTangent;
 use crate::passes::{scale_and_shift, scale_and_shift_mut};
-use crate::workspace::{LayerPass, Workspace, copy, layer_inputs};
+use crate::workspace::{Workspace, copy, layer_inputs};
 
 /// The directional derivatives of a [`Workspace`]. The buffers are reused between products.
 #[derive(Clone, Debug, Default)]
@@ -78,6 +78,7 @@ impl<T: Real> Network<T> {
     ) {
         self.forward(parameters, inputs, workspace);
         workspace.set_loss_gradient(targets, self.outputs(), factor);
+
         tangents
             .base_gradients
             .resize_with(self.layers().len(), LayerGradients::default);
@@ -113,6 +114,7 @@ impl<T: Real> Network<T> {
         out: &mut [T],
     ) {
         self.forward_tangent(parameters, direction, inputs, workspace, tangents);
+
         let last = self.layers().len() - 1;
         copy(&tangents.layers[last].values, &mut tangents.upstream);
         targets.gradient_tangents(
@@ -121,6 +123,7 @@ impl<T: Real> Network<T> {
             factor,
             &mut tangents.upstream,
         );
+
         self.backward_tangent(parameters, direction, inputs, workspace, tangents, out);
     }
 
@@ -139,7 +142,10 @@ impl<T: Real> Network<T> {
             let ranges = &self.parameter_ranges()[index];
             let (before, current) = tangents.layers.split_at_mut(index);
             let current = &mut current[0];
-            let (earlier_passes, pass) = (&workspace.layers[..index], &workspace.layers[index]);
+            let earlier_passes = &workspace.layers[..index];
+            let pass = &workspace.layers[index];
+
+            // The tangent of x W + b is x Ẇ + ḃ + ẋ W, where ẋ = 0 in the first layer.
             affine(
                 layer_inputs(earlier_passes, inputs),
                 &direction[ranges.weights.clone()],
@@ -153,6 +159,7 @@ impl<T: Real> Network<T> {
                 let before = View::rows(&before.values, width);
                 add_product(before, weights, width, columns, &mut current.values);
             }
+
             if layer.normalisation.is_some() {
                 current.normalised.forward(
                     &pass.normalised,
@@ -162,14 +169,10 @@ impl<T: Real> Network<T> {
                     &mut current.values,
                 );
             }
-            let LayerPass {
-                values,
-                pre_activations,
-                ..
-            } = pass;
+
             layer
                 .activation
-                .pull_back(values, pre_activations, &mut current.values);
+                .pull_back(&pass.values, &pass.pre_activations, &mut current.values);
         }
     }
 
@@ -190,23 +193,28 @@ impl<T: Real> Network<T> {
             next,
         } = tangents;
         for (index, upstream) in base_gradients.iter().enumerate().rev() {
-            let (layer, ranges) = (&self.layers()[index], &self.parameter_ranges()[index]);
+            let layer = &self.layers()[index];
+            let ranges = &self.parameter_ranges()[index];
             let shape = self.shape(index);
-            let (earlier_passes, pass) = (&workspace.layers[..index], &workspace.layers[index]);
+            let earlier_passes = &workspace.layers[..index];
+            let pass = &workspace.layers[index];
             let (before, current) = layers.split_at_mut(index);
             let current = &mut current[0];
-            let activations = (pass.values.as_slice(), current.values.as_slice());
+
             layer.activation.pull_back_tangent(
-                activations,
+                &pass.values,
+                &current.values,
                 &pass.pre_activations,
                 &upstream.values,
                 changes,
             );
+
             if layer.normalisation.is_some() {
                 let (scale, shift) = scale_and_shift_mut(out, ranges);
                 current.normalised.add_gradient(
                     &pass.normalised,
-                    (&upstream.pre_activations, changes),
+                    &upstream.pre_activations,
+                    changes,
                     scale,
                     shift,
                 );
@@ -219,6 +227,8 @@ impl<T: Real> Network<T> {
                     changes,
                 );
             }
+
+            // The weights' gradient xᵀ G has the tangent xᵀ Ġ + ẋᵀ G.
             let weights = &mut out[ranges.weights.clone()];
             add_weights_gradient(
                 layer_inputs(earlier_passes, inputs),
@@ -234,6 +244,8 @@ impl<T: Real> Network<T> {
                     shape,
                     &mut out[ranges.weights.clone()],
                 );
+
+                // The inputs' gradient G Wᵀ has the tangent G Ẇᵀ + Ġ Wᵀ.
                 next.clear();
                 next.resize(before.values.len(), T::ZERO);
                 let weight_direction = &direction[ranges.weights.clone()];

@@ -23,6 +23,7 @@ pub(crate) fn map_in_place<T: Real, const N: usize>(
     let length = others
         .iter()
         .fold(values.len(), |min, other| min.min(other.len()));
+
     // If a value may stay unchanged, the compiler emits masked stores, which are many times slower
     // on some CPUs. Multiplying by an opaque 1 prevents this.
     let one = black_box(T::ONE);

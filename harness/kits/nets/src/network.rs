@@ -53,15 +53,18 @@ impl<T: Real> Network<T> {
             inputs > 0 && !layers.is_empty() && layers.iter().all(|layer| layer.outputs > 0),
             "a network needs layers, and every width is at least 1"
         );
+
         let mut ranges = Vec::new();
-        let (mut width, mut end) = (inputs, 0);
+        let mut width = inputs;
+        let mut end = 0;
         let mut take = |count: usize| {
             let range = end..end + count;
             end = range.end;
             range
         };
+
         for layer in &layers {
-            let affine = layer.normalisation.is_some_and(|it| it.affine);
+            let affine = layer.normalisation.is_some_and(|settings| settings.affine);
             let normalised = if affine { layer.outputs } else { 0 };
             ranges.push(ParameterRanges {
                 weights: take(width * layer.outputs),
@@ -71,6 +74,7 @@ impl<T: Real> Network<T> {
             });
             width = layer.outputs;
         }
+
         Self {
             inputs,
             layers,
@@ -85,9 +89,8 @@ impl<T: Real> Network<T> {
     /// Panics if there are fewer than two widths or a width is 0.
     pub fn dense(widths: &[usize], hidden: Activation<T>) -> Self {
         let last = widths.len().saturating_sub(1);
-        let layers = widths.iter().enumerate().skip(1);
-        let layers = layers.map(|(index, outputs)| Layer {
-            outputs: *outputs,
+        let layers = (1..widths.len()).map(|index| Layer {
+            outputs: widths[index],
             bias: true,
             normalisation: None,
             activation: if index < last {
@@ -138,8 +141,10 @@ impl<T: Real> Network<T> {
 
     /// Returns the (input, output) widths of a layer.
     pub fn shape(&self, layer: usize) -> (usize, usize) {
-        let before = layer.checked_sub(1);
-        let width = before.map_or(self.inputs, |before| self.layers[before].outputs);
+        let width = match layer {
+            0 => self.inputs,
+            _ => self.layers[layer - 1].outputs,
+        };
         (width, self.layers[layer].outputs)
     }
 }

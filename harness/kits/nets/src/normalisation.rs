@@ -87,6 +87,7 @@ impl<T: Real> NormalisationCache<T> {
     ) {
         self.ones.resize(width, T::ONE);
         self.zeros.resize(width, T::ZERO);
+
         if !frozen {
             self.means.resize(width, T::ZERO);
             self.factors.resize(width, T::ZERO);
@@ -101,6 +102,7 @@ impl<T: Real> NormalisationCache<T> {
                 *factor = T::ONE / (*factor + floor).sqrt();
             }
         }
+
         map_by_column(
             columns,
             [],
@@ -108,6 +110,7 @@ impl<T: Real> NormalisationCache<T> {
             |u, [], [mean, factor]| (u - mean) * factor,
         );
         copy(columns, &mut self.values);
+
         let affine = affine.or(&self.ones, &self.zeros);
         map_by_column(columns, [], affine, |x, [], [scale, shift]| {
             scale * x + shift
@@ -149,6 +152,8 @@ impl<T: Real> NormalisationCache<T> {
     ) {
         let [scale, _] = affine.or(&self.ones, &self.zeros);
         map_by_column(gradient, [], [scale], |grad, [], [scale]| scale * grad);
+
+        // Frozen statistics are constants, so these two terms stay 0.
         reset(&mut self.sums, width);
         let [mean_grad, mean_product] = &mut self.sums;
         if !frozen {
@@ -160,6 +165,7 @@ impl<T: Real> NormalisationCache<T> {
                 |[grad, x], []| grad * x,
             );
         }
+
         map_by_column(
             gradient,
             [&self.values],

@@ -27,14 +27,15 @@ impl<T: Real> Network<T> {
         for (index, layer) in self.layers().iter().enumerate() {
             let ranges = &self.parameter_ranges()[index];
             let (before, pass) = workspace.layers.split_at_mut(index);
-            let (pass, inputs) = (&mut pass[0], layer_inputs(before, inputs));
+            let pass = &mut pass[0];
             affine(
-                inputs,
+                layer_inputs(before, inputs),
                 &parameters[ranges.weights.clone()],
                 &parameters[ranges.bias.clone()],
                 self.shape(index),
                 &mut pass.values,
             );
+
             if let Some(normalisation) = layer.normalisation {
                 pass.normalised.forward(
                     layer.outputs,
@@ -44,6 +45,7 @@ impl<T: Real> Network<T> {
                     &mut pass.values,
                 );
             }
+
             if layer.activation.needs_pre_activations() {
                 copy(&pass.values, &mut pass.pre_activations);
             }
@@ -87,6 +89,7 @@ impl<T: Real> Network<T> {
                     normalised.add_gradient(upstream, scale, shift);
                 },
             );
+
             let Workspace {
                 layers, upstream, ..
             } = &mut *workspace;
@@ -95,6 +98,7 @@ impl<T: Real> Network<T> {
             let weights = &mut gradient[ranges.weights.clone()];
             add_weights_gradient(inputs, upstream, self.shape(index), weights);
             add_bias_gradient(upstream, &mut gradient[ranges.bias.clone()]);
+
             if index > 0 {
                 self.back_to_inputs(index, parameters, workspace);
             }
@@ -144,11 +148,13 @@ impl<T: Real> Network<T> {
             !normalised || workspace.frozen,
             "per-example gradients need frozen batch statistics"
         );
+
         self.forward(parameters, inputs, workspace);
         workspace.set_loss_gradient(targets, self.outputs(), T::ONE);
         let count = self.parameters();
         gradients.clear();
         gradients.resize(targets.rows(self.outputs()) * count, T::ZERO);
+
         for index in (0..self.layers().len()).rev() {
             let (width, columns) = self.shape(index);
             let ranges = &self.parameter_ranges()[index];
@@ -165,6 +171,7 @@ impl<T: Real> Network<T> {
                     }
                 },
             );
+
             let inputs = layer_inputs(&workspace.layers[..index], inputs);
             let rows = inputs
                 .chunks_exact(width)
@@ -174,6 +181,7 @@ impl<T: Real> Network<T> {
                 add_weights_gradient(inputs, upstream, (width, columns), weights);
                 add_bias_gradient(upstream, &mut gradient[ranges.bias.clone()]);
             }
+
             if index > 0 {
                 self.back_to_inputs(index, parameters, workspace);
             }
@@ -198,6 +206,7 @@ impl<T: Real> Network<T> {
             ..
         } = workspace;
         let pass = &mut layers[index];
+
         if index + 1 < self.layers().len() {
             hooks.slopes(index, upstream);
         }
@@ -226,6 +235,7 @@ impl<T: Real> Network<T> {
             transposed,
             ..
         } = workspace;
+
         next.clear();
         next.resize(upstream.len() / columns * width, T::ZERO);
         let weights = &parameters[self.parameter_ranges()[index].weights.clone()];

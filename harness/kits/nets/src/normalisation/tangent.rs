@@ -33,6 +33,7 @@ impl<T: Real> NormalisedTangent<T> {
             zeros,
             ..
         } = cache;
+
         copy(zeros, &mut self.stretches);
         if !frozen {
             let means = &mut self.sums[0];
@@ -46,6 +47,7 @@ impl<T: Real> NormalisedTangent<T> {
                 |[x, centred], []| x * centred,
             );
         }
+
         map_by_column(
             columns,
             [values],
@@ -53,6 +55,8 @@ impl<T: Real> NormalisedTangent<T> {
             |centred, [x], [factor, stretch]| factor * (centred - x * stretch),
         );
         copy(columns, &mut self.values);
+
+        // ẏ = γ̇ x + γ ẋ + β̇.
         let [scale, _] = affine.or(ones, zeros);
         let [scale_change, shift_change] = direction.or(zeros, zeros);
         map_by_column(
@@ -69,7 +73,8 @@ impl<T: Real> NormalisedTangent<T> {
     pub(crate) fn add_gradient(
         &self,
         cache: &NormalisationCache<T>,
-        (gradient, tangents): (&[T], &[T]),
+        gradient: &[T],
+        tangents: &[T],
         scale: &mut [T],
         shift: &mut [T],
     ) {
@@ -100,13 +105,16 @@ impl<T: Real> NormalisedTangent<T> {
             zeros,
             ..
         } = cache;
-        let ([scale, _], [scale_change, _]) = (affine.or(ones, zeros), direction.or(zeros, zeros));
+
+        let [scale, _] = affine.or(ones, zeros);
+        let [scale_change, _] = direction.or(zeros, zeros);
         map_by_column(
             tangents,
             [y_gradient],
             [scale, scale_change],
             |tangent, [grad], [scale, scale_change]| scale_change * grad + scale * tangent,
         );
+
         reset(&mut self.sums, ones.len());
         let [mean_grad, mean_product] = &mut self.sums;
         if !frozen {
@@ -118,6 +126,7 @@ impl<T: Real> NormalisedTangent<T> {
                 |[tangent, x, grad, change], [scale]| tangent * x + scale * grad * change,
             );
         }
+
         map_by_column(
             tangents,
             [values, &self.values, u_gradient],

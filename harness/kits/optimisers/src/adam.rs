@@ -56,7 +56,9 @@ impl<T: Real> Adam<T> {
     /// Restores the state after `steps` steps with the given moments, bit for bit.
     #[must_use]
     pub fn resumed(mut self, steps: u64, (first, second): (Vec<T>, Vec<T>)) -> Self {
-        (self.first, self.second) = (first, second);
+        self.first = first;
+        self.second = second;
+
         // Recompute the powers by repeated multiplication to reproduce their rounding.
         for _ in 0..steps {
             self.begin();
@@ -99,7 +101,8 @@ impl<T: Real> Adam<T> {
     #[inline(always)]
     pub fn update_as_printed(&mut self, offset: usize, parameters: &mut [T], gradient: &[T]) {
         let corrections = self.powers.map(|power| T::from_f64(1.0 - power));
-        let (step_size, epsilon) = (T::from_f64(self.step_size), T::from_f64(self.epsilon));
+        let step_size = T::from_f64(self.step_size);
+        let epsilon = T::from_f64(self.epsilon);
         self.apply(offset, parameters, gradient, |m, v| {
             step_size * (m / corrections[0]) / ((v / corrections[1]).sqrt() + epsilon)
         });
@@ -120,6 +123,7 @@ impl<T: Real> Adam<T> {
         let first = &mut self.first[offset..offset + count];
         let second = &mut self.second[offset..offset + count];
         let gradient = &gradient[..count];
+
         for index in 0..count {
             let g = gradient[index];
             first[index] = keep[0] * first[index] + take[0] * g;

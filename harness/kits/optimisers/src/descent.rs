@@ -67,7 +67,8 @@ impl<T: Real> Momentum<T> {
     /// Takes one step.
     #[inline(always)]
     pub fn step(&mut self, step_size: T, parameters: &mut [T], gradient: &[T]) {
-        let (momentum, decay) = (self.momentum, self.decay);
+        let momentum = self.momentum;
+        let decay = self.decay;
         for ((w, v), g) in parameters.iter_mut().zip(&mut self.velocity).zip(gradient) {
             *v = momentum * *v + (*g + decay * *w);
             *w -= step_size * *v;

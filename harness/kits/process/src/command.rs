@@ -49,6 +49,7 @@ pub fn prepared(command: &[String], folder: &Path) -> Command {
         Some(path) if path.exists() => Command::new(path),
         _ => Command::new(program),
     };
+
     prepared
         .args(arguments)
         .current_dir(folder)
@@ -68,17 +69,20 @@ pub fn prepared(command: &[String], folder: &Path) -> Command {
 
 /// Resolves a program whose name contains a `/` against `folder`.
 fn resolve_relative(program: &str, folder: &Path) -> Option<PathBuf> {
+    if !program.contains('/') {
+        return None;
+    }
     let path = folder.join(program);
-    program
-        .contains('/')
-        .then(|| std::path::absolute(&path).unwrap_or(path))
+    Some(std::path::absolute(&path).unwrap_or(path))
 }
 
 /// Returns whether the name of the user's locale indicates UTF-8.
 fn is_utf8_locale() -> bool {
-    let mut set = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter();
-    let set = set.find_map(|name| env::var_os(name).filter(|value| !value.is_empty()));
-    let name = set.unwrap_or_default().to_string_lossy().to_lowercase();
+    let locale = ["LC_ALL", "LC_CTYPE", "LANG"]
+        .into_iter()
+        .filter_map(env::var_os)
+        .find(|value| !value.is_empty());
+    let name = locale.unwrap_or_default().to_string_lossy().to_lowercase();
     name.contains("utf-8") || name.contains("utf8")
 }
 
@@ -96,40 +100,45 @@ pub fn cannot_start(command: &[String], folder: &Path, error: &io::Error) -> Str
 }
 
 fn diagnose(program: &str, folder: &Path, error: &io::Error) -> Option<String> {
-    let file = match resolve_relative(program, folder) {
+    let file = match resolve_relative(program, folder).or_else(|| on_path(program)) {
         Some(path) => path,
-        None => match on_path(program) {
-            Some(path) => path,
-            None if error.kind() == ErrorKind::NotFound => {
-                return Some(format!("no folder of `PATH` has a program `{program}`"));
-            }
-            None => return None,
-        },
+        None if error.kind() == ErrorKind::NotFound => {
+            return Some(format!("no folder of `PATH` has a program `{program}`"));
+        }
+        None => return None,
     };
+
     let name = file.display();
     match error.kind() {
         ErrorKind::PermissionDenied => Some(format!("{error}; `chmod +x {name}` allows it")),
-        ErrorKind::NotFound => Some(if let Some(interpreter) = interpreter(&file) {
-            format!("the first line of `{name}` asks for `{interpreter}`, which is not there")
-        } else if file.exists() {
-            format!("`{name}` needs a loader that this system does not have")
-        } else if let Ok(target) = fs::read_link(&file) {
-            format!(
-                "`{name}` is a link to `{}`, which is not there",
-                target.display()
-            )
-        } else {
-            format!("there is no `{name}`")
-        }),
+        ErrorKind::NotFound => Some(explain_not_found(&file)),
         _ => None,
+    }
+}
+
+/// Says what is missing: the file's interpreter, its loader, its target or the file itself.
+fn explain_not_found(file: &Path) -> String {
+    let name = file.display();
+    if let Some(interpreter) = interpreter(file) {
+        format!("the first line of `{name}` asks for `{interpreter}`, which is not there")
+    } else if file.exists() {
+        format!("`{name}` needs a loader that this system does not have")
+    } else if let Ok(target) = fs::read_link(file) {
+        format!(
+            "`{name}` is a link to `{}`, which is not there",
+            target.display()
+        )
+    } else {
+        format!("there is no `{name}`")
     }
 }
 
 /// Returns the first file with this name on `PATH`, even if it is a dangling symlink.
 fn on_path(program: &str) -> Option<PathBuf> {
     let folders = env::var_os("PATH")?;
-    let mut files = env::split_paths(&folders).map(|folder| folder.join(program));
-    files.find(|file| file.is_file() || file.is_symlink())
+    env::split_paths(&folders)
+        .map(|folder| folder.join(program))
+        .find(|file| file.is_file() || file.is_symlink())
 }
 
 /// Returns the interpreter in a script's shebang line.

@@ -38,13 +38,13 @@ impl Group {
     /// suspended does not count.
     pub fn wait(&mut self, timeout: Duration) -> Option<ExitStatus> {
         let polls = timeout.as_millis() / POLL_INTERVAL.as_millis();
-        (0..polls).find_map(|_| {
-            let status = self.ended();
-            if status.is_none() {
-                thread::sleep(POLL_INTERVAL);
+        for _ in 0..polls {
+            if let Some(status) = self.ended() {
+                return Some(status);
             }
-            status
-        })
+            thread::sleep(POLL_INTERVAL);
+        }
+        None
     }
 
     /// Returns whether the leader is suspended, as after `kill -STOP`.

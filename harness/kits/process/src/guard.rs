@@ -38,16 +38,17 @@ pub(crate) fn remove(group: u32) {
 fn update_groups(change: impl FnOnce(&mut BTreeSet<u32>) -> bool) {
     let mut guard = GUARD.lock().unwrap_or_else(PoisonError::into_inner);
     change(&mut guard.groups);
+
     let numbers = guard.groups.iter().map(|group| format!("{group} "));
     let line = numbers.collect::<String>() + "\n";
-    let written = guard
-        .input
-        .as_mut()
-        .map(|input| input.write_all(line.as_bytes()));
-    if !matches!(written, Some(Ok(()))) {
-        // The watchdog has not been started yet, or was killed.
-        guard.input = start_watchdog(line.as_bytes()).ok();
+    if let Some(input) = &mut guard.input
+        && input.write_all(line.as_bytes()).is_ok()
+    {
+        return;
     }
+
+    // The watchdog has not been started yet, or was killed.
+    guard.input = start_watchdog(line.as_bytes()).ok();
 }
 
 fn start_watchdog(line: &[u8]) -> io::Result<ChildStdin> {
@@ -60,6 +61,7 @@ fn start_watchdog(line: &[u8]) -> io::Result<ChildStdin> {
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .stderr(Stdio::null());
+
     let shell = spawn(&mut command)?;
     let mut input = shell.stdin.ok_or(io::ErrorKind::BrokenPipe)?;
     input.write_all(line)?;

@@ -14,8 +14,10 @@ use crate::matrix::Matrix;
 pub fn convolution_norm(kernel: &[f64], channels: [usize; 2], sides: [usize; 2]) -> f64 {
     let [outputs, inputs] = channels;
     let [width, side] = sides;
-    let twiddle = |k: usize| sincos(std::f64::consts::TAU * (k as f64 / side as f64));
-    let twiddles: Vec<(f64, f64)> = (0..side).map(twiddle).collect();
+    let twiddles: Vec<(f64, f64)> = (0..side)
+        .map(|k| sincos(std::f64::consts::TAU * (k as f64 / side as f64)))
+        .collect();
+
     // The real matrix [Re, −Im; Im, Re] has the same norm as Re + i Im.
     let mut symbol = Matrix::new(2 * inputs, vec![0.0; 4 * outputs * inputs]);
     let mut largest = 0.0_f64;
@@ -27,11 +29,10 @@ pub fn convolution_norm(kernel: &[f64], channels: [usize; 2], sides: [usize; 2])
             for (index, weight) in weights.iter().enumerate() {
                 let turns = frequency[0] * (index / width) + frequency[1] * (index % width);
                 let (sine, cosine) = twiddles[turns % side];
+
                 let (upper, lower) = symbol.entries.split_at_mut(2 * outputs * inputs);
-                let (upper, lower) = (
-                    &mut upper[2 * output * inputs..],
-                    &mut lower[2 * output * inputs..],
-                );
+                let upper = &mut upper[2 * output * inputs..];
+                let lower = &mut lower[2 * output * inputs..];
                 upper[input] += weight * cosine;
                 upper[inputs + input] -= weight * sine;
                 lower[input] += weight * sine;

@@ -17,8 +17,11 @@ pub fn orthogonalise(matrix: &mut Matrix, rotated: &mut Matrix) -> Vec<f64> {
     vectorised_call(
         #[inline(always)]
         || {
-            let mut sweeps = 0..MAX_SWEEPS;
-            while sweeps.next().is_some() && !sweep_has_converged(matrix, rotated, &mut squares) {}
+            for _ in 0..MAX_SWEEPS {
+                if sweep_has_converged(matrix, rotated, &mut squares) {
+                    break;
+                }
+            }
         },
     );
     squares
@@ -32,6 +35,7 @@ fn sweep_has_converged(matrix: &mut Matrix, rotated: &mut Matrix, squares: &mut 
     for (square, row) in squares.iter_mut().zip(rows) {
         *square = inlined::dot(row, row);
     }
+
     // Skip rows that consist only of rounding error.
     let floor = RANK_TOLERANCE * RANK_TOLERANCE * squares.iter().sum::<f64>();
     let mut is_unchanged = true;
@@ -43,6 +47,7 @@ fn sweep_has_converged(matrix: &mut Matrix, rotated: &mut Matrix, squares: &mut 
             if product.abs() <= ORTHOGONALITY_TOLERANCE * norm_product + floor {
                 continue;
             }
+
             is_unchanged = false;
             let ratio = (squares[second] - squares[first]) / (2.0 * product);
             let tangent = 1.0_f64.copysign(ratio) / (ratio.abs() + (1.0 + ratio * ratio).sqrt());
@@ -83,6 +88,7 @@ pub fn is_within(matrix: &Matrix, bound: f64, gram: &mut [f64]) -> bool {
                 }
                 gram[i * (order + 1)] += bound * bound;
             }
+
             // Eliminate in the upper triangle. The matrix is positive definite if all pivots are
             // positive.
             for k in 0..order {

@@ -73,6 +73,8 @@ impl Lanczos {
         if self.residual_norm < BREAKDOWN_TOLERANCE {
             return;
         }
+
+        // The three-term recurrence: r = H vₘ − β vₘ₋₁ − α vₘ.
         let count = self.matrix.diagonal.len();
         let (before, last) = self.basis.split_at(count * self.order);
         multiply(last, &mut self.residual);
@@ -87,6 +89,8 @@ impl Lanczos {
         let alpha = dot(last, &self.residual);
         axpy(-alpha, last, &mut self.residual);
         self.matrix.diagonal.push(alpha);
+
+        // A second pass of Gram–Schmidt removes the rounding errors of the first.
         if self.orthogonalised {
             self.coefficients.resize(count + 1, 0.0);
             for _ in 0..2 {
@@ -95,6 +99,7 @@ impl Lanczos {
                 axpy(-1.0, &self.correction, &mut self.residual);
             }
         }
+
         self.residual_norm = norm(&self.residual);
         let is_exhausted = self.residual_norm < BREAKDOWN_TOLERANCE;
         if !is_exhausted {
@@ -110,6 +115,7 @@ impl Lanczos {
         if let Some(entry) = first.first_mut() {
             *entry = 1.0;
         }
+
         let nodes = self.matrix.eigenvalues(&mut first);
         for entry in &mut first {
             *entry *= *entry;
@@ -127,14 +133,16 @@ impl Lanczos {
         let mut vectors = vec![0.0; steps * steps];
         vectors.iter_mut().step_by(steps + 1).for_each(|x| *x = 1.0);
         let mut values = self.matrix.eigenvalues(&mut vectors);
+
         let count = count.min(steps);
-        let mut pairs = vec![0.0; count * self.order];
+        let mut ritz_vectors = vec![0.0; count * self.order];
         let largest = vectors.chunks_exact(steps.max(1)).rev();
-        for (out, coefficients) in pairs.chunks_exact_mut(self.order).zip(largest) {
+        for (out, coefficients) in ritz_vectors.chunks_exact_mut(self.order).zip(largest) {
             transposed_vector(&self.basis[..steps * self.order], coefficients, out);
         }
+
         values.reverse();
         values.truncate(count);
-        (values, pairs)
+        (values, ritz_vectors)
     }
 }

@@ -89,18 +89,19 @@ impl Matrix {
     pub fn svd(&self) -> Svd {
         let mut long = self.wide();
         let mut short = Self::identity(long.rows);
-        let lengths = orthogonalise(&mut long, &mut short);
-        let lengths: Vec<f64> = lengths.into_iter().map(f64::sqrt).collect();
+        let squares = orthogonalise(&mut long, &mut short);
+        let lengths: Vec<f64> = squares.into_iter().map(f64::sqrt).collect();
+
         let largest = lengths.iter().copied().fold(0.0, f64::max);
         let mut kept_rows: Vec<usize> = (0..long.rows).collect();
         kept_rows.retain(|j| lengths[*j] > RANK_TOLERANCE * largest);
         kept_rows.sort_by(|i, j| lengths[*j].total_cmp(&lengths[*i]));
+
         let values: Vec<f64> = kept_rows.iter().map(|j| lengths[*j]).collect();
         let inverses: Vec<f64> = values.iter().map(|s| 1.0 / s).collect();
-        let (short, long) = (
-            short.select(&kept_rows),
-            long.select(&kept_rows).scaled(&inverses),
-        );
+        let short = short.select(&kept_rows);
+        let long = long.select(&kept_rows).scaled(&inverses);
+
         let is_wide = self.rows <= self.columns;
         let (left, right) = if is_wide {
             (short, long)

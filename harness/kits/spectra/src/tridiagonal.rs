@@ -3,6 +3,8 @@
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::order::nan_last;
 
+use crate::matrix::normalise;
+
 /// A symmetric tridiagonal matrix T.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Tridiagonal {
@@ -29,6 +31,7 @@ impl Tridiagonal {
         if order == 0 {
             return Vec::new();
         }
+
         let width = table.len() / order;
         let mut values = self.diagonal.clone();
         let mut off_diagonal = self.beside.clone();
@@ -38,12 +41,13 @@ impl Tridiagonal {
             .zip(&off_diagonal)
             .map(|(d, e)| d.abs() + e.abs());
         let negligible = f64::EPSILON * sizes.fold(0.0, f64::max);
+
         for first in 0..order {
             let mut steps = 0;
             loop {
-                let mut block = first..order - 1;
-                let last = block.find(|index| off_diagonal[*index].abs() <= negligible);
-                let last = last.unwrap_or(order - 1);
+                let last = (first..order - 1)
+                    .find(|index| off_diagonal[*index].abs() <= negligible)
+                    .unwrap_or(order - 1);
                 if last == first {
                     break;
                 }
@@ -55,15 +59,21 @@ impl Tridiagonal {
                 ql_step(&mut values, &mut off_diagonal, first, last, table, width);
             }
         }
-        let mut indices: Vec<usize> = (0..order).collect();
-        indices.sort_by(|a, b| nan_last(&values[*a], &values[*b]));
-        let before = table.to_vec();
-        for (index, from) in indices.iter().enumerate() {
-            let row = &before[from * width..(from + 1) * width];
-            table[index * width..(index + 1) * width].copy_from_slice(row);
-        }
-        indices.iter().map(|index| values[*index]).collect()
+        sort_with_rows(&values, table, width)
     }
+}
+
+/// Returns the values in ascending order, and puts the rows of `table` into the same order.
+fn sort_with_rows(values: &[f64], table: &mut [f64], width: usize) -> Vec<f64> {
+    let mut indices: Vec<usize> = (0..values.len()).collect();
+    indices.sort_by(|a, b| nan_last(&values[*a], &values[*b]));
+
+    let before = table.to_vec();
+    for (index, from) in indices.iter().enumerate() {
+        let row = &before[from * width..(from + 1) * width];
+        table[index * width..(index + 1) * width].copy_from_slice(row);
+    }
+    indices.iter().map(|index| values[*index]).collect()
 }
 
 /// Performs one QL step with an implicit shift on the block from `first` to `last`.
@@ -78,7 +88,9 @@ fn ql_step(
     let ratio = (values[first + 1] - values[first]) / (2.0 * off_diagonal[first]);
     let root = (ratio * ratio + 1.0).sqrt().copysign(ratio);
     let mut bulge = values[last] - values[first] + off_diagonal[first] / (ratio + root);
-    let (mut sine, mut cosine, mut shift) = (1.0, 1.0, 0.0);
+
+    let (mut sine, mut cosine) = (1.0, 1.0);
+    let mut shift = 0.0;
     for index in (first..last).rev() {
         let (over, under) = (sine * off_diagonal[index], cosine * off_diagonal[index]);
         let length = (over * over + bulge * bulge).sqrt();
@@ -89,12 +101,14 @@ fn ql_step(
             off_diagonal[last] = 0.0;
             return;
         }
+
         (sine, cosine) = (over / length, bulge / length);
         bulge = values[index + 1] - shift;
         let rotated = (values[index] - bulge) * sine + 2.0 * cosine * under;
         shift = sine * rotated;
         values[index + 1] = bulge + shift;
         bulge = cosine * rotated - under;
+
         let (above, below) = table.split_at_mut((index + 1) * width);
         let rows = above[index * width..].iter_mut().zip(&mut below[..width]);
         for (upper, lower) in rows {
@@ -104,6 +118,7 @@ fn ql_step(
             );
         }
     }
+
     values[first] -= shift;
     off_diagonal[first] = bulge;
     off_diagonal[last] = 0.0;
@@ -121,8 +136,11 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
         beside: vec![0.0; order.saturating_sub(1)],
     };
     // The pending update to subtract from A is normal · changeᵀ + change · normalᵀ.
-    let (mut normal, mut change) = (vec![0.0; order], vec![0.0; order]);
-    let (mut next, mut product) = (vec![0.0; order], vec![0.0; order]);
+    let mut normal = vec![0.0; order];
+    let mut change = vec![0.0; order];
+    let mut next = vec![0.0; order];
+    let mut product = vec![0.0; order];
+
     for last in (0..order).rev() {
         let (above, row) = matrix.split_at_mut(last * order);
         let row = &mut row[..=last];
@@ -132,14 +150,12 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
         if last == 0 {
             break;
         }
+
         // Reflect the off-diagonal part of the row onto its last coordinate, choosing the sign that
         // avoids cancellation.
-        let next = {
-            next.truncate(last);
-            next.copy_from_slice(&row[..last]);
-            &mut next
-        };
-        let length = norm(next);
+        next.truncate(last);
+        next.copy_from_slice(&row[..last]);
+        let length = norm(&next);
         let image = if next[last - 1] > 0.0 {
             -length
         } else {
@@ -147,21 +163,19 @@ pub fn tridiagonalise(matrix: &mut [f64], vector: &mut [f64]) -> Tridiagonal {
         };
         reduced.beside[last - 1] = image;
         next[last - 1] -= image;
-        let length = norm(next);
-        if length > 0.0 {
-            for entry in next.iter_mut() {
-                *entry /= length;
-            }
-        }
-        let projection = dot(next, &vector[..last]);
-        axpy(-2.0 * projection, next, &mut vector[..last]);
+        normalise(&mut next);
+
+        let projection = dot(&next, &vector[..last]);
+        axpy(-2.0 * projection, &next, &mut vector[..last]);
+
+        // Apply the pending update to the rows above, and prepare that of this reflection.
         product.truncate(last);
-        change_and_multiply(above, order, [&normal, &change], next, &mut product);
-        let projection = dot(next, &product);
-        for (entry, along) in product.iter_mut().zip(&*next) {
+        change_and_multiply(above, order, [&normal, &change], &next, &mut product);
+        let projection = dot(&next, &product);
+        for (entry, along) in product.iter_mut().zip(&next) {
             *entry = 2.0 * (*entry - projection * along);
         }
-        std::mem::swap(&mut normal, next);
+        std::mem::swap(&mut normal, &mut next);
         std::mem::swap(&mut change, &mut product);
     }
     reduced
@@ -185,13 +199,15 @@ fn change_and_multiply(
             product.fill(0.0);
             for (index, row) in matrix.chunks_exact_mut(stride).enumerate() {
                 let (normal_i, change_i) = (normal[index], change[index]);
-                let (direction_i, mut sums) = (direction[index], [0.0; LANES]);
+                let direction_i = direction[index];
+                let mut sums = [0.0; LANES];
                 // Updates an entry, and adds it to the products of its row and of its column.
                 let visit =
                     |entry: f64, [normal, change, direction]: [f64; 3], [row, column]: [f64; 2]| {
                         let entry = entry - (normal_i * change + change_i * normal);
                         [entry, row + entry * direction, column + direction_i * entry]
                     };
+
                 let (blocks, rest) = row[..=index].as_chunks_mut::<LANES>();
                 let [normals, changes, directions] =
                     [normal, change, direction].map(<[f64]>::as_chunks::<LANES>);
@@ -205,6 +221,7 @@ fn change_and_multiply(
                     }
                     (*entries, *columns) = (new_entries, new_columns);
                 }
+
                 for ((entry, sum), j) in rest.iter_mut().zip(&mut sums).zip(blocks.len() * LANES..)
                 {
                     [*entry, *sum, product[j]] = visit(

@@ -64,6 +64,7 @@ impl Labelled {
                 inputs.push(sum / (side * side) as f64);
             }
         }
+
         Self {
             width: to * to,
             inputs,

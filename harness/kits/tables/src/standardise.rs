@@ -24,6 +24,7 @@ impl Moments {
         for mean in &mut means {
             *mean /= count;
         }
+
         // The rounding error of a constant column's mean would otherwise count as its deviation.
         if let Some(first) = rows.clone().next() {
             for (column, (mean, x)) in means.iter_mut().zip(first).enumerate() {
@@ -32,6 +33,7 @@ impl Moments {
                 }
             }
         }
+
         let mut deviations = vec![0.0; width];
         for row in rows {
             for ((square, x), mean) in deviations.iter_mut().zip(row).zip(&means) {

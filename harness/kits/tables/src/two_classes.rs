@@ -50,7 +50,9 @@ impl View {
             Scaling::Raw | Scaling::Divided(_) => None,
             Scaling::Standardised => Some(Moments::of(features, rows)),
         };
-        let (mut inputs, mut signs) = (Vec::new(), Vec::new());
+
+        let mut inputs = Vec::new();
+        let mut signs = Vec::new();
         for row in 0..data.rows {
             let Some(sign) = self.sign(data.label(row)) else {
                 continue;
@@ -70,6 +72,7 @@ impl View {
             }
             signs.push(sign);
         }
+
         TwoClasses {
             width,
             inputs,
@@ -79,10 +82,10 @@ impl View {
 
     /// Maps a label to +1 or −1, or to `None` if the view excludes it.
     fn sign(&self, label: f64) -> Option<f64> {
-        let is = |other: f64| (label - other).abs() < 0.5;
-        if is(self.positive) {
+        let is_class = |class: f64| (label - class).abs() < 0.5;
+        if is_class(self.positive) {
             Some(1.0)
-        } else if self.negative.is_none_or(is) {
+        } else if self.negative.is_none_or(is_class) {
             Some(-1.0)
         } else {
             None

@@ -51,6 +51,7 @@ impl Batches {
             self.order.fill_with(|| uniform_below(rng, rows));
             return &self.order;
         }
+
         if self.next == 0 {
             shuffle(rng, &mut self.order);
         }

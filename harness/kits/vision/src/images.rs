@@ -6,7 +6,7 @@ use harness_cell::Dataset;
 use kit_layers::lanes::{Buffer, LANES, ZERO};
 
 /// MNIST's test set is the last seventh of its rows.
-const TEST_SHARE: usize = 7;
+const ROWS_PER_TEST_ROW: usize = 7;
 
 /// Consecutive rows of a dataset, read as square greyscale images. It copies no pixels.
 #[derive(Clone, Debug)]
@@ -25,13 +25,15 @@ impl<'a> Images<'a> {
     /// The reason, for `Outcome::Skipped`, if the rows are not square images with classes from 0 to 255, or too few to
     /// [`split`](Self::split).
     pub fn of(data: &'a Dataset) -> Result<Self, String> {
-        let (name, pixels) = (&data.name, data.columns - 1);
-        if pixels == 0 || pixels.isqrt().pow(2) != pixels || data.rows < TEST_SHARE {
+        let name = &data.name;
+        let pixels = data.columns - 1;
+        if pixels == 0 || pixels.isqrt().pow(2) != pixels || data.rows < ROWS_PER_TEST_ROW {
             return Err(format!(
-                "`{name}` has {} rows of {pixels} features; give at least {TEST_SHARE} square images",
+                "`{name}` has {} rows of {pixels} features; give at least {ROWS_PER_TEST_ROW} square images",
                 data.rows
             ));
         }
+
         let mut classes = 0;
         for row in 0..data.rows {
             let label = data.label(row);
@@ -43,6 +45,7 @@ impl<'a> Images<'a> {
             }
             classes = classes.max(label as usize + 1);
         }
+
         Ok(Self {
             data,
             rows: 0..data.rows,
@@ -54,7 +57,7 @@ impl<'a> Images<'a> {
 
     /// Returns the training images and the test images, which are the last seventh.
     pub fn split(&self) -> [Self; 2] {
-        let end = self.rows() - self.rows() / TEST_SHARE;
+        let end = self.rows() - self.rows() / ROWS_PER_TEST_ROW;
         [self.slice(0..end), self.slice(end..self.rows())]
     }
 
@@ -123,6 +126,7 @@ impl<'a> Images<'a> {
                 }
             }
         }
+
         batch.labels.clear();
         let labels = rows.iter().map(|row| self.label(*row as usize));
         batch.labels.extend(labels);
@@ -130,8 +134,8 @@ impl<'a> Images<'a> {
 
     /// Calls `visit` with all images in order, in batches of at most `size`.
     pub fn for_each_batch(&self, size: usize, mut visit: impl FnMut(&Batch)) {
-        let (rows, mut batch): (Vec<u32>, _) =
-            ((0..self.rows() as u32).collect(), Batch::default());
+        let rows: Vec<u32> = (0..self.rows() as u32).collect();
+        let mut batch = Batch::default();
         for rows in rows.chunks(size) {
             self.gather(rows, &mut batch);
             visit(&batch);

@@ -21,26 +21,36 @@ pub struct Score {
 impl Score {
     /// Scores any classifier. `classify` writes a batch's logits, as groups × classes.
     pub fn of(images: &Images<'_>, mut classify: impl FnMut(&Batch, &mut [Lanes])) -> Self {
-        let (classes, mut logits) = (images.classes(), Buffer::default());
-        let (mut loss, mut correct) = (0.0, 0);
+        let classes = images.classes();
+        let mut logits = Buffer::default();
+        let mut loss = 0.0;
+        let mut correct = 0;
         images.for_each_batch(BATCH, |batch| {
             logits.reuse(batch.labels.len().div_ceil(LANES) * classes);
             classify(batch, &mut logits);
             for (logits, labels) in logits.chunks_mut(classes).zip(batch.labels.chunks(LANES)) {
-                for (lane, label) in labels.iter().enumerate() {
-                    let own = logits[usize::from(*label)][lane];
-                    let below = logits.iter().filter(|other| other[lane] < own).count();
-                    correct += usize::from(below + 1 == classes);
-                }
+                correct += count_correct(logits, labels);
                 loss += loss_and_gradient(logits, labels, 1.0);
             }
         });
+
         let count = images.rows() as f64;
         Self {
             loss: finite_or_nan(loss / count),
             accuracy: correct as f64 / count,
         }
     }
+}
+
+/// Counts the examples of one group whose class has a larger logit than every other class.
+fn count_correct(logits: &[Lanes], labels: &[u8]) -> usize {
+    let mut correct = 0;
+    for (lane, label) in labels.iter().enumerate() {
+        let score = logits[usize::from(*label)][lane];
+        let below = logits.iter().filter(|other| other[lane] < score).count();
+        correct += usize::from(below + 1 == logits.len());
+    }
+    correct
 }
 
 /// The bits of a computed NaN depend on the processor, but those of the constant do not.

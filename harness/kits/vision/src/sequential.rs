@@ -59,21 +59,25 @@ impl Sequential {
 
     /// Creates dense layers with ReLU between them. `widths` runs from the inputs to the classes.
     pub fn dense(widths: &[usize]) -> Self {
-        let pairs = widths[1..]
+        let layers: Vec<Layer> = widths[1..]
             .iter()
-            .map(|width| [Layer::Relu, Layer::Dense(*width)]);
-        let layers: Vec<Layer> = pairs.flatten().skip(1).collect();
+            .flat_map(|width| [Layer::Relu, Layer::Dense(*width)])
+            .skip(1)
+            .collect();
         Self::new([widths[0], 1, 1], &layers)
     }
 
     fn build(mut shape: [usize; 3], layers: &[Layer], has_biases: bool) -> Self {
         assert!(!layers.is_empty(), "a network needs a layer");
-        let (mut stages, mut start) = (Vec::new(), 0);
+        let mut stages = Vec::new();
+        let mut start = 0;
         for layer in layers {
             let stage = Stage::new(*layer, shape, start, has_biases);
-            (shape, start) = (stage.shape, stage.biases.end);
+            shape = stage.shape;
+            start = stage.biases.end;
             stages.push(stage);
         }
+
         Self {
             stages,
             outputs: vec![Buffer::default(); layers.len()],
@@ -118,6 +122,7 @@ impl Sequential {
             self.parameters(),
             "wrong number of parameters"
         );
+
         let groups = inputs.len() / self.stages[0].inputs;
         let mut x = inputs;
         for (stage, y) in self.stages.iter_mut().zip(&mut self.outputs) {
@@ -137,10 +142,13 @@ impl Sequential {
     pub fn gradient(&mut self, parameters: &[f32], batch: &Batch, out: &mut [f32]) -> f64 {
         assert_eq!(out.len(), self.parameters(), "wrong length of gradient");
         self.forward(parameters, &batch.inputs);
-        let (logits, [dy, dx]) = (&self.outputs[self.stages.len() - 1], &mut self.scratch);
+        let logits = &self.outputs[self.stages.len() - 1];
+        let [dy, dx] = &mut self.scratch;
         dy.reuse(logits.len());
         dy.copy_from_slice(logits);
-        let (examples, labels) = (batch.labels.len(), batch.labels.chunks(LANES));
+
+        let examples = batch.labels.len();
+        let labels = batch.labels.chunks(LANES);
         let groups = dy.chunks_mut(logits.len() / labels.len()).zip(labels);
         let losses =
             groups.map(|(logits, labels)| loss_and_gradient(logits, labels, 1.0 / examples as f32));
@@ -148,9 +156,10 @@ impl Sequential {
 
         out.fill(0.0);
         for (index, stage) in self.stages.iter_mut().enumerate().rev() {
-            let x = index
-                .checked_sub(1)
-                .map_or(&batch.inputs, |before| &self.outputs[before]);
+            let x = match index {
+                0 => &batch.inputs,
+                _ => &self.outputs[index - 1],
+            };
             stage.add_gradient(x, dy, out);
             if index > 0 {
                 dx.reuse(x.len());
@@ -190,10 +199,12 @@ enum Operation {
 
 impl Stage {
     fn new(layer: Layer, input: [usize; 3], start: usize, has_biases: bool) -> Self {
-        let ([depth, height, width], inputs) = (input, input.iter().product());
+        let [depth, height, width] = input;
+        let inputs = depth * height * width;
         let window = |kernel, stride, padding| {
             Window::new([height, width], [kernel; 2], [stride; 2], [padding; 2])
         };
+
         let (operation, channels, [height, width], fan_in) = match layer {
             Layer::Dense(outputs) => (Operation::Dense, outputs, [1, 1], inputs),
             Layer::Convolution {
@@ -204,36 +215,29 @@ impl Stage {
             } => {
                 let window = window(kernel, stride, padding);
                 let operation = Operation::Convolution(Convolution::new(window, depth, channels));
-                (
-                    operation,
-                    channels,
-                    window.output(),
-                    depth * kernel * kernel,
-                )
+                let fan_in = depth * kernel * kernel;
+                (operation, channels, window.output(), fan_in)
             }
             Layer::MaxPool(side) => {
                 let window = window(side, side, 0);
-                (
-                    Operation::MaxPool(Pooling::new(window, depth)),
-                    depth,
-                    window.output(),
-                    0,
-                )
+                let operation = Operation::MaxPool(Pooling::new(window, depth));
+                (operation, depth, window.output(), 0)
             }
             Layer::Relu => (Operation::Relu, depth, [height, width], 0),
         };
+
         let end = start + channels * fan_in;
+        let biases = if has_biases && fan_in > 0 {
+            channels
+        } else {
+            0
+        };
         Self {
             operation,
             inputs,
             shape: [channels, height, width],
             weights: start..end,
-            biases: end..end
-                + if has_biases && fan_in > 0 {
-                    channels
-                } else {
-                    0
-                },
+            biases: end..end + biases,
         }
     }
 
@@ -248,10 +252,9 @@ impl Stage {
                 relu::forward(y);
             }
         }
-        for (y, bias) in y
-            .iter_mut()
-            .zip(parameters[self.biases.clone()].iter().cycle())
-        {
+
+        let biases = &parameters[self.biases.clone()];
+        for (y, bias) in y.iter_mut().zip(biases.iter().cycle()) {
             *y = y.map(|value| value + bias);
         }
     }
@@ -264,6 +267,7 @@ impl Stage {
             Operation::Convolution(convolution) => convolution.add_gradient(x, dy, weights),
             Operation::MaxPool(_) | Operation::Relu => {}
         }
+
         for (channel, bias) in out[self.biases.clone()].iter_mut().enumerate() {
             let mut sums = [0.0; LANES];
             for dy in dy[channel..].iter().step_by(self.shape[0]) {

@@ -72,6 +72,7 @@ impl Experiment for Demo {
             cell.at(depth, &[("scale", network.delta.abs()), ("loss", loss)])?;
             networks.push(network);
         }
+
         // The networks are trained already, so the fit takes no further epochs.
         let [alpha, _, beta] = plain::scaling_exponents(networks, &batches, 0);
         cell.scalars(&[("alpha", alpha), ("beta", beta)])?;
@@ -93,7 +94,8 @@ fn depths(max_depth: u64) -> Vec<u64> {
 
 fn mean_squared_error(network: &ResNet, batches: &[Batch]) -> f64 {
     let depth = network.a.len();
-    let (mut sum, mut count) = (0.0, 0);
+    let mut sum = 0.0;
+    let mut count = 0;
     for [x, y] in batches {
         let hidden_states = network.forward(x);
         sum += (&hidden_states[depth] - y).squared_norm_l2();

@@ -1,11 +1,15 @@
 //! The exponents of trained networks, their smoothness, and how well each ODE describes them.
 
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::statistics::median;
 use serde::Deserialize;
 
-use super::study::{ActivationKind, DepthRange, NetworkSummary, Study, slope};
-use crate::fast::diagnostics::Diagnostics;
+use super::study::{ActivationKind, Study};
+use super::summary::{
+    DepthRange, NetworkSummary, alpha, beta, deepest, increment_slope, neural_over_linear, select,
+    slope, squares_slope,
+};
+use crate::fast::diagnostics::MIN_SMOOTHED_DEPTH;
 use crate::fast::network::Smoothing;
 
 /// Fits the exponents and records the other metrics that the claims use. α and β are defined in
@@ -23,103 +27,109 @@ pub(crate) struct Exponents {
 
 impl Experiment for Exponents {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let networks = cell.shared::<Study>()?;
-        let smoothing = self.smoothed.unwrap_or(match self.activation {
-            ActivationKind::Relu => Smoothing::Magnitudes,
-            _ => Smoothing::Signed,
-        });
-        let trend = |row: &NetworkSummary| row.diagnostics.trend[smoothing as usize];
-        let increment = |row: &NetworkSummary| row.norms.largest_increment / row.norms.largest;
-        let max_norm = |row: &NetworkSummary| row.norms.largest;
-        for row in networks.iter() {
-            let (diagnostics, norms) = (&row.diagnostics, &row.norms);
-            let values = [
-                ("scale", row.scale),
-                ("max-norm", norms.largest),
-                ("increment-ratio", increment(row)),
-                ("root-sum-of-squares", norms.root_sum_of_squares),
-                ("linear-reading", diagnostics.linear),
-                ("neural-reading", diagnostics.neural),
-                ("path-variation", diagnostics.path_variation),
-                ("bend", diagnostics.bend),
-                ("trend-ratio", trend(row)),
-                ("training-loss", row.outcome.loss),
-                ("epochs", row.outcome.epochs as f64),
-                ("updates", row.outcome.updates as f64),
-            ];
-            cell.at(row.depth as u64, &values)?;
+        let networks = &cell.shared::<Study>()?[..];
+        for network in networks {
+            self.record_network(cell, network)?;
         }
-        let converged = || networks.iter().filter(|row| row.outcome.converged);
-        let unconverged = networks.len() - converged().count();
-        let max_epochs = networks
-            .iter()
-            .map(|row| row.outcome.epochs)
-            .max()
-            .unwrap_or_default();
-        // If any network misses its target loss, the replicate's fitted metrics are NaN.
-        let usable = if unconverged == 0 { &networks[..] } else { &[] };
-        let within = |depths: DepthRange| usable.iter().filter(move |row| depths.contains(row));
-        let rows = || {
-            let is_included =
-                |row: &&NetworkSummary| self.depths.is_none_or(|depths| depths.contains(row));
-            usable.iter().filter(is_included)
-        };
-        let (alpha, beta) = (-slope(rows(), |row| row.scale), -slope(rows(), max_norm));
-        let linear = slope(rows(), |row| row.diagnostics.linear);
-        let deepest = |value: fn(&Diagnostics) -> f64| {
-            let row = rows().next_back();
-            row.map_or(f64::NAN, |row| value(&row.diagnostics))
-        };
-        let median_of_deep = |value: &dyn Fn(&NetworkSummary) -> f64| {
-            let deep = rows().filter(|row| row.depth >= 64.0);
-            median(&deep.map(value).collect::<Vec<f64>>())
-        };
-        let by_sign = |row: &NetworkSummary| row.diagnostics.trend[Smoothing::BySign as usize];
+
+        let converged = select(networks, |network| network.outcome.converged);
+        let unconverged = networks.len() - converged.len();
+        let most_epochs = networks.iter().map(|network| network.outcome.epochs).max();
         cell.scalars(&[
             ("unconverged", unconverged as f64),
-            ("most-epochs", max_epochs as f64),
+            ("most-epochs", most_epochs.unwrap_or_default() as f64),
+            ("alpha-of-all", alpha(networks)),
+            ("beta-of-all", beta(networks)),
+            ("increment-slope-of-all", increment_slope(networks)),
+            ("neural-over-linear-of-all", neural_over_linear(networks)),
+            ("alpha-of-converged", alpha(&converged)),
+            ("beta-of-converged", beta(&converged)),
+        ])?;
+
+        // If any network misses its target loss, the remaining metrics are NaN.
+        let usable = if unconverged == 0 { networks } else { &[] };
+        let shallow = DepthRange::Shallow.select(usable);
+        let deep = DepthRange::Deep.select(usable);
+        cell.scalar("beta-fall", beta(&shallow) - beta(&deep))?;
+
+        match self.depths {
+            Some(range) => self.record_fits(cell, &range.select(usable))?,
+            None => self.record_fits(cell, usable)?,
+        }
+        Ok(Outcome::Done)
+    }
+}
+
+impl Exponents {
+    fn smoothing(&self) -> Smoothing {
+        self.smoothed.unwrap_or(match self.activation {
+            ActivationKind::Relu => Smoothing::Magnitudes,
+            _ => Smoothing::Signed,
+        })
+    }
+
+    /// Records one network's metrics, with its depth as the step.
+    fn record_network(
+        &self,
+        cell: &CellContext<'_>,
+        network: &NetworkSummary,
+    ) -> Result<(), CellError> {
+        let diagnostics = &network.diagnostics;
+        let values = [
+            ("scale", network.scale),
+            ("max-norm", network.norms.largest),
+            ("increment-ratio", network.norms.increment_ratio()),
+            ("root-sum-of-squares", network.norms.root_sum_of_squares),
+            ("linear-reading", diagnostics.linear),
+            ("neural-reading", diagnostics.neural),
+            ("path-variation", diagnostics.path_variation),
+            ("bend", diagnostics.bend),
+            ("trend-ratio", diagnostics.trend[self.smoothing() as usize]),
+            ("training-loss", network.outcome.loss),
+            ("epochs", network.outcome.epochs as f64),
+            ("updates", network.outcome.updates as f64),
+        ];
+        cell.at(network.depth as u64, &values)
+    }
+
+    /// Records the metrics of the networks that the axis `depths` selects.
+    fn record_fits(
+        &self,
+        cell: &CellContext<'_>,
+        networks: &[NetworkSummary],
+    ) -> Result<(), CellError> {
+        let alpha = alpha(networks);
+        let beta = beta(networks);
+        let linear_slope = slope(networks, |n| n.diagnostics.linear);
+        let path_slope = slope(networks, |n| n.diagnostics.path_variation);
+        let trend_by_sign = median_trend(networks, Smoothing::BySign);
+
+        cell.scalars(&[
             ("alpha", alpha),
             ("beta", beta),
             ("alpha-plus-beta", alpha + beta),
-            // β of the shallow networks minus β of the deep ones.
-            (
-                "beta-fall",
-                slope(within(DepthRange::Deep), max_norm)
-                    - slope(within(DepthRange::Shallow), max_norm),
-            ),
-            ("increment-slope", slope(rows(), increment)),
-            (
-                "squares-slope",
-                slope(rows(), |row| row.norms.root_sum_of_squares),
-            ),
-            ("variation-slope", slope(rows(), |row| row.norms.variation)),
-            ("linear-slope", linear),
-            ("linear-rate", -linear / (1.0 - alpha)),
-            (
-                "neural-over-linear",
-                deepest(|last| last.neural / last.linear),
-            ),
-            (
-                "path-slope",
-                slope(rows(), |row| row.diagnostics.path_variation),
-            ),
-            ("bend-slope", slope(rows(), |row| row.diagnostics.bend)),
-            ("deepest-bend", deepest(|last| last.bend)),
-            // The loss with smoothed weights, relative to the trained loss.
-            ("own-trend", median_of_deep(&trend)),
-            ("own-trend-by-sign", median_of_deep(&by_sign)),
-            (
-                "neural-over-linear-of-all",
-                networks.last().map_or(f64::NAN, |row| {
-                    row.diagnostics.neural / row.diagnostics.linear
-                }),
-            ),
-            ("alpha-of-all", -slope(networks.iter(), |row| row.scale)),
-            ("beta-of-all", -slope(networks.iter(), max_norm)),
-            ("increment-slope-of-all", slope(networks.iter(), increment)),
-            ("alpha-of-converged", -slope(converged(), |row| row.scale)),
-            ("beta-of-converged", -slope(converged(), max_norm)),
-        ])?;
-        Ok(Outcome::Done)
+            ("increment-slope", increment_slope(networks)),
+            ("squares-slope", squares_slope(networks)),
+            ("variation-slope", slope(networks, |n| n.norms.variation)),
+            ("linear-slope", linear_slope),
+            // The error as a power of L^−(1−α), which is the size of the argument of σ.
+            ("linear-rate", -linear_slope / (1.0 - alpha)),
+            ("neural-over-linear", neural_over_linear(networks)),
+            ("path-slope", path_slope),
+            ("bend-slope", slope(networks, |n| n.diagnostics.bend)),
+            ("deepest-bend", deepest(networks, |n| n.diagnostics.bend)),
+            ("own-trend", median_trend(networks, self.smoothing())),
+            ("own-trend-by-sign", trend_by_sign),
+        ])
     }
+}
+
+/// Returns the median of the loss with smoothed weights, relative to the trained loss.
+fn median_trend(networks: &[NetworkSummary], smoothing: Smoothing) -> f64 {
+    let ratios: Vec<f64> = networks
+        .iter()
+        .filter(|network| network.depth >= MIN_SMOOTHED_DEPTH)
+        .map(|network| network.diagnostics.trend[smoothing as usize])
+        .collect();
+    median(&ratios)
 }

@@ -12,7 +12,7 @@ use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus,
 use crate::fast::passes::{BATCH, Passes, output};
 use crate::fast::training::{Progress, adam};
 use crate::problems::data::Samples;
-use crate::problems::embedding::{EmbeddedMnist, WIDTH};
+use crate::problems::embedding::{EmbeddedMnist, PADDED_WIDTH, WIDTH};
 
 /// The loss that the authors' plots call converged. The weights are also measured there, to show
 /// whether their exponent depends on the stopping rule.
@@ -45,13 +45,14 @@ pub(crate) struct Mnist {
 impl Experiment for Mnist {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let run = match self.activation {
-            ActivationKind::Tanh => Self::train::<Tanh>,
-            ActivationKind::Relu => Self::train::<Relu>,
-            ActivationKind::Nsp => Self::train::<Softplus>,
-            ActivationKind::Identity => Self::train::<Identity>,
+            ActivationKind::Tanh => Self::train_and_measure::<Tanh>,
+            ActivationKind::Relu => Self::train_and_measure::<Relu>,
+            ActivationKind::Nsp => Self::train_and_measure::<Softplus>,
+            ActivationKind::Identity => Self::train_and_measure::<Identity>,
         };
+
         match &*cell.shared::<EmbeddedMnist>()? {
-            Ok(sets) => run(self, cell, sets),
+            Ok([training, test]) => run(self, cell, training, test),
             Err(reason) => Ok(Outcome::Skipped {
                 reason: reason.clone(),
             }),
@@ -60,17 +61,19 @@ impl Experiment for Mnist {
 }
 
 impl Mnist {
-    fn train<A: Activation>(
+    fn train_and_measure<A: Activation>(
         &self,
         cell: &CellContext<'_>,
-        [training, test]: &[Samples<WIDTH>; 2],
+        training: &Samples<WIDTH>,
+        test: &Samples<WIDTH>,
     ) -> CellResult {
         let mut network = Network::draw(self.delta, self.depth.size(), &mut cell.stream("init")?);
         let mut method = adam(&network, *self.learning_rate);
-        let mut passes = Passes::<f32, WIDTH, 32>::new(network.depth());
+        let mut passes = Passes::<f32, WIDTH, PADDED_WIDTH>::new(network.depth());
         let mut rng = cell.stream("order")?;
         let mut order = self.batches.rows(training.0.len());
         let mut batch = [[[0.0; BATCH]; WIDTH]; 2];
+
         let mut progress = Progress::new(*self.tolerance, *self.max_epochs);
         let mut early_norms = None;
         while progress.start_epoch() {
@@ -81,9 +84,10 @@ impl Mnist {
                 training.gather(rows, &mut batch);
                 sum += passes.step::<A>(&mut network, &batch, &mut method);
             }
+
             progress.end_epoch(sum / order.len() as f64);
-            if progress.outcome.loss < LOOSE_TOLERANCE {
-                early_norms.get_or_insert_with(|| network.widened().norms());
+            if early_norms.is_none() && progress.outcome.loss < LOOSE_TOLERANCE {
+                early_norms = Some(network.widened().norms());
             }
         }
 
@@ -92,6 +96,7 @@ impl Mnist {
             let step = outcome.epochs;
             return Ok(Outcome::Diverged { step });
         }
+
         let network = network.widened();
         let norms = network.norms();
         let diagnostics = Diagnostics::of::<A, WIDTH>(&network, training);
@@ -99,7 +104,7 @@ impl Mnist {
             ("scale", network.mean_scale()),
             ("max-norm", norms.largest),
             ("early-max-norm", early_norms.unwrap_or(norms).largest),
-            ("increment-ratio", norms.largest_increment / norms.largest),
+            ("increment-ratio", norms.increment_ratio()),
             ("root-sum-of-squares", norms.root_sum_of_squares),
             ("linear-reading", diagnostics.linear),
             ("neural-reading", diagnostics.neural),
@@ -118,8 +123,9 @@ impl Batches {
             Self::Shuffled => BATCH,
             Self::Overwritten => 0,
         };
-        let batch = |index| std::array::from_fn(|lane| (index * stride + lane) as u32);
-        (0..samples / BATCH).map(batch).collect()
+        (0..samples / BATCH)
+            .map(|batch| std::array::from_fn(|lane| (batch * stride + lane) as u32))
+            .collect()
     }
 }
 
@@ -138,11 +144,14 @@ fn accuracy<A: Activation>(network: &Network<f64, WIDTH>, samples: &Samples<WIDT
         samples.gather(rows, &mut batch);
         let [x, y] = &batch;
         let h = output::<A, WIDTH>(network, x);
-        let is_correct = |&lane: &usize| {
-            let own: f64 = h.iter().zip(y).map(|(h, y)| h[lane] * y[lane]).sum();
-            h.iter().filter(|h| h[lane] >= own).count() == 1
-        };
-        correct += (0..rows.len()).filter(is_correct).count();
+
+        for lane in 0..rows.len() {
+            // The target is one-hot, so this product selects the output of the true class.
+            let score: f64 = h.iter().zip(y).map(|(h, y)| h[lane] * y[lane]).sum();
+            if h.iter().filter(|h| h[lane] >= score).count() == 1 {
+                correct += 1;
+            }
+        }
     }
     correct as f64 / rows.len() as f64
 }
@@ -167,6 +176,8 @@ mod tests {
         );
         // An output of zero has this loss.
         assert!(!has_diverged(1.0 / WIDTH as f64, WIDTH));
+        // Opposite unit vectors have the loss 0.16.
+        assert!(!has_diverged(0.159, WIDTH) && has_diverged(0.161, WIDTH));
     }
 
     #[test]

@@ -9,5 +9,6 @@ pub(crate) mod power_laws;
 pub(crate) mod random_weights;
 pub(crate) mod scalar_limit;
 pub(crate) mod study;
+pub(crate) mod summary;
 pub(crate) mod system_limit;
 pub(crate) mod weights;

@@ -12,6 +12,11 @@ use super::scalar_limit::SmoothActivation;
 use crate::fast::network::{Identity, Softplus, Tanh};
 use crate::problems::smooth::{Coefficients, largest_distance, squared_distance};
 
+const MIN_DEPTH: usize = 16;
+
+/// The dimensions from which each replicate draws one.
+const DIMENSIONS: [usize; 4] = [3, 5, 10, 20];
+
 /// Weight functions of a random dimension, with the solutions of both ODEs.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -33,13 +38,14 @@ impl Shared for OdeSetup {
     type Made = Solutions;
 
     fn validate(&self) -> Result<(), AxisError> {
-        check_depths(16, self.max_depth.size())
+        check_depths(MIN_DEPTH, self.max_depth.size())
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Solutions, CellError> {
         let mut rng = setup.stream("coefficients")?;
-        let dimension = [3, 5, 10, 20][uniform_below(&mut rng, 4) as usize];
+        let dimension = DIMENSIONS[uniform_below(&mut rng, DIMENSIONS.len() as u32) as usize];
         let coefficients = Coefficients::draw(dimension, &mut rng);
+
         let steps = self.max_depth.size();
         Ok(Solutions {
             linear: coefficients.ordinary::<Identity>(steps),
@@ -78,35 +84,35 @@ pub(crate) struct SmoothWeights {
 impl Experiment for SmoothWeights {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let solutions = cell.shared::<OdeSetup>()?;
-        let Solutions {
-            coefficients,
-            linear,
-            neural,
-        } = &*solutions;
-        let exponents = [*self.alpha, 1.0 - *self.alpha + *self.excess];
+        let coefficients = &solutions.coefficients;
+        let mut linear_ode = &solutions.linear;
+        let mut neural_ode = &solutions.neural[self.activation as usize];
+        if self.equations == Some(Equations::Exchanged) {
+            std::mem::swap(&mut linear_ode, &mut neural_ode);
+        }
+
+        let alpha = *self.alpha;
+        let beta = 1.0 - alpha + *self.excess;
         let network = match self.activation {
             SmoothActivation::Nsp => Coefficients::network::<Softplus>,
             SmoothActivation::Tanh => Coefficients::network::<Tanh>,
         };
-        let mut equations = [linear, &neural[self.activation as usize]];
-        if self.equations == Some(Equations::Exchanged) {
-            equations.reverse();
-        }
+
         let d = coefficients.start.len();
-        for depth in powers_of_two(16, self.max_depth.size()) {
+        for depth in powers_of_two(MIN_DEPTH, self.max_depth.size()) {
             cell.check_stop()?;
-            let path = network(coefficients, exponents, depth);
-            let [linear, neural] = equations.map(|solution| largest_distance(&path, solution, d));
-            let end = &path[depth * d..];
+            let path = network(coefficients, [alpha, beta], depth);
+            let linear = largest_distance(&path, linear_ode, d);
+            let neural = largest_distance(&path, neural_ode, d);
+            let output = &path[depth * d..];
+            let displacement = squared_distance(output, &coefficients.start).sqrt();
+
             let values = [
                 ("linear-error", linear),
                 ("neural-error", neural),
                 ("neural-over-linear", neural / linear),
                 ("linear-over-neural", linear / neural),
-                (
-                    "displacement",
-                    squared_distance(end, &coefficients.start).sqrt(),
-                ),
+                ("displacement", displacement),
             ];
             cell.at(depth as u64, &values)?;
         }

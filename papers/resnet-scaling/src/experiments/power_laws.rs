@@ -4,7 +4,11 @@ use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::statistics::median;
 use serde::Deserialize;
 
-use super::study::{DepthRange, NetworkSummary, Study, slope};
+use super::study::Study;
+use super::summary::{
+    DepthRange, NetworkSummary, alpha, beta, increment_slope, neural_over_linear, slope,
+    squares_slope,
+};
 use crate::fast::library::log_log_slope;
 
 /// Fits α, and β from both the largest weight matrix and the cumulative sum of the matrices.
@@ -15,45 +19,37 @@ pub(crate) struct PowerLaws {}
 impl Experiment for PowerLaws {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let networks = &*cell.shared::<Study>()?;
-        let scale = |row: &NetworkSummary| row.scale;
-        let max_norm = |row: &NetworkSummary| row.norms.largest;
-        let sum_norm = |row: &NetworkSummary| row.sum_norm;
-        let mean_norm = |row: &NetworkSummary| row.sum_norm / row.depth;
-        let total_norm = |row: &NetworkSummary| row.norms.root_sum_of_squares;
-        let increment = |row: &NetworkSummary| row.norms.largest_increment / row.norms.largest;
-        for row in networks {
+        for network in networks {
             let values = [
-                ("scale", scale(row)),
-                ("max-norm", max_norm(row)),
-                ("mean-norm", mean_norm(row)),
-                ("root-sum-of-squares", total_norm(row)),
-                ("linear-reading", row.diagnostics.linear),
-                ("neural-reading", row.diagnostics.neural),
-                ("training-loss", row.outcome.loss),
+                ("scale", network.scale),
+                ("max-norm", network.norms.largest),
+                ("mean-norm", network.mean_norm()),
+                ("root-sum-of-squares", network.norms.root_sum_of_squares),
+                ("linear-reading", network.diagnostics.linear),
+                ("neural-reading", network.diagnostics.neural),
+                ("training-loss", network.outcome.loss),
             ];
-            cell.at(row.depth as u64, &values)?;
+            cell.at(network.depth as u64, &values)?;
         }
-        let within = |range: DepthRange| networks.iter().filter(move |row| range.contains(row));
-        let (shallow, deep) = (within(DepthRange::Shallow), within(DepthRange::Deep));
-        let losses: Vec<f64> = networks.iter().map(|row| row.outcome.loss).collect();
-        let unconverged = networks.iter().filter(|row| !row.outcome.converged);
-        let neural_over_linear = networks.last().map_or(f64::NAN, |deepest| {
-            deepest.diagnostics.neural / deepest.diagnostics.linear
-        });
+
+        let shallow = DepthRange::Shallow.select(networks);
+        let deep = DepthRange::Deep.select(networks);
+        let losses: Vec<f64> = networks.iter().map(|n| n.outcome.loss).collect();
+        let unconverged = networks.iter().filter(|n| !n.outcome.converged);
         cell.scalars(&[
-            ("alpha-of-all", -slope(networks, scale)),
-            ("beta-of-all", -slope(networks, max_norm)),
-            ("beta-of-sum", -slope(networks, mean_norm)),
-            ("shallow-beta", -slope(shallow.clone(), max_norm)),
-            ("deep-beta", -slope(deep.clone(), max_norm)),
-            ("shallow-beta-of-sum", -slope(shallow, mean_norm)),
-            ("deep-beta-of-sum", -slope(deep, mean_norm)),
-            ("scale-fit", r_squared(networks, scale)),
-            ("sum-fit", r_squared(networks, sum_norm)),
-            ("max-fit", r_squared(networks, max_norm)),
-            ("squares-slope", slope(networks, total_norm)),
-            ("increment-slope-of-all", slope(networks, increment)),
-            ("neural-over-linear-of-all", neural_over_linear),
+            ("alpha-of-all", alpha(networks)),
+            ("beta-of-all", beta(networks)),
+            ("beta-of-sum", beta_of_sum(networks)),
+            ("shallow-beta", beta(&shallow)),
+            ("deep-beta", beta(&deep)),
+            ("shallow-beta-of-sum", beta_of_sum(&shallow)),
+            ("deep-beta-of-sum", beta_of_sum(&deep)),
+            ("scale-fit", r_squared(networks, |n| n.scale)),
+            ("sum-fit", r_squared(networks, |n| n.sum_norm)),
+            ("max-fit", r_squared(networks, |n| n.norms.largest)),
+            ("squares-slope", squares_slope(networks)),
+            ("increment-slope-of-all", increment_slope(networks)),
+            ("neural-over-linear-of-all", neural_over_linear(networks)),
             ("unconverged", unconverged.count() as f64),
             ("median-loss", median(&losses)),
         ])?;
@@ -61,9 +57,14 @@ impl Experiment for PowerLaws {
     }
 }
 
+/// Returns β in ‖Σₖ Aₖ‖ ∝ L^(1−β).
+fn beta_of_sum(networks: &[NetworkSummary]) -> f64 {
+    -slope(networks, NetworkSummary::mean_norm)
+}
+
 /// Returns the fraction of the variance of ln(value) that a line in ln(depth) explains. It is the
 /// product of the slopes of y on x and of x on y.
-fn r_squared(rows: &[NetworkSummary], value: impl Fn(&NetworkSummary) -> f64) -> f64 {
-    let inverse = rows.iter().map(|row| (value(row), row.depth));
-    log_log_slope(inverse) * slope(rows, &value)
+fn r_squared(networks: &[NetworkSummary], value: fn(&NetworkSummary) -> f64) -> f64 {
+    let inverse = networks.iter().map(|n| (value(n), n.depth as f64));
+    log_log_slope(inverse) * slope(networks, value)
 }

@@ -15,6 +15,9 @@ use crate::problems::smooth::{Coefficients, squared_distance};
 
 type Depth = BoundedInt<1, 65_536>;
 
+/// The factor on the Brownian increments in [`NoisyWeights`].
+const NOISE_LEVEL: f64 = 0.5;
+
 /// The activation in the pure-noise experiment.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -41,25 +44,30 @@ impl Experiment for PureNoise {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let value = match self.activation {
+        let sigma = match self.activation {
             NoiseActivation::Nsp => Softplus::value::<f64>,
             NoiseActivation::Relu => Relu::value::<f64>,
         };
+
         for depth in powers_of_two(self.min_depth.size(), self.max_depth.size()) {
             let mut rng = cell.substream("paths", &format!("depth={depth}"))?;
             let mut noise = vec![0.0; depth];
-            let (mut sum, mut signed_sum, mut signed_squares) = (0.0, 0.0, 0.0);
+
+            let mut sum = 0.0;
+            let mut signed_sum = 0.0;
+            let mut signed_squares = 0.0;
             for _ in 0..*self.paths {
                 fill_inverted(&mut rng, &mut noise);
                 let mut signed = 0.0;
-                for noise in &noise {
-                    let step = value(noise / (depth as f64).sqrt());
+                for xi in &noise {
+                    let step = sigma(xi / (depth as f64).sqrt());
                     sum += step;
                     signed += if rng.next_u32() & 1 == 0 { step } else { -step };
                 }
                 signed_sum += signed;
                 signed_squares += signed * signed;
             }
+
             let count = *self.paths as f64;
             let variance = (signed_squares - signed_sum * signed_sum / count) / (count - 1.0);
             let values = [("displacement", sum / count), ("variance", variance)];
@@ -89,14 +97,15 @@ impl Experiment for NoisyWeights {
         const D: usize = 3;
         let coefficients = Coefficients::draw(D, &mut cell.stream("coefficients")?);
         let depths = powers_of_two(self.min_depth.size(), self.max_depth.size());
+        let noiseless: Vec<Vec<f64>> = depths
+            .iter()
+            .map(|depth| noisy_output(&coefficients, *self.alpha, &vec![0.0; depth * D * D]))
+            .collect();
+
+        // All depths share each path, which is drawn on the grid of the deepest network.
         let mut rng = cell.stream("paths")?;
         let mut motions = vec![0.0; self.max_depth.size() * D * D];
-        let noise_scale = 0.5 / (*self.max_depth as f64).sqrt();
-        let noiseless = depths.iter().map(|depth| {
-            let zeros = vec![0.0; depth * D * D];
-            noisy_output(&coefficients, *self.alpha, &zeros)
-        });
-        let noiseless: Vec<Vec<f64>> = noiseless.collect();
+        let noise_scale = NOISE_LEVEL / (*self.max_depth as f64).sqrt();
         let mut squares = vec![0.0; depths.len()];
         for _ in 0..*self.paths {
             fill_inverted(&mut rng, &mut motions);
@@ -107,6 +116,7 @@ impl Experiment for NoisyWeights {
                 *square += squared_distance(&output, noiseless);
             }
         }
+
         for (depth, square) in depths.iter().zip(&squares) {
             let error = (square / *self.paths as f64).sqrt();
             cell.at(*depth as u64, &[("noise", error)])?;

@@ -6,7 +6,7 @@ use harness_cell::{
 };
 use serde::Deserialize;
 
-use super::depths::{check_depths, powers_of_two};
+use super::depths::{check_depths, check_fine_grid, powers_of_two};
 use crate::fast::network::{Activation, Softplus, Tanh};
 use crate::problems::scalar::{Equation, LANES, Lanes, Paths, squared_errors};
 
@@ -29,23 +29,50 @@ pub(crate) struct LimitErrors {
 /// The root-mean-square forward and backward errors, by equation and depth.
 type ErrorTable = [Vec<[f64; 2]>; 4];
 
+/// A limit's value and derivative at each layer of the deepest network.
+type Solution = Vec<[Lanes; 2]>;
+
 impl LimitErrors {
-    /// Adds the squared errors for one group size against each limit, in the order of `Limit`.
-    fn add<A: Activation>(
+    /// Solves the equation for the given 1/m and σ″(0) on a batch of paths.
+    fn solve(&self, paths: &Paths, inverse_group: f64, curvature: f64) -> Solution {
+        let equation = Equation::of(inverse_group, curvature);
+        paths.limit(equation, self.max_depth.size())
+    }
+
+    /// Adds the squared errors of both activations and all group sizes on a batch of paths.
+    fn add_batch(&self, paths: &Paths, tables: &mut [[ErrorTable; GROUPS.len()]; 2]) {
+        let softplus = GROUPS.map(|m| self.solve(paths, 1.0 / m as f64, Softplus::CURVATURE));
+        let tanh = GROUPS.map(|m| self.solve(paths, 1.0 / m as f64, Tanh::CURVATURE));
+        let stratonovich = self.solve(paths, 0.0, 0.0);
+        // Itô's equation is the limit for m = 1. For tanh it has no drift, because σ″(0) = 0.
+        let drift_free = &tanh[0];
+
+        let [softplus_tables, tanh_tables] = tables;
+        for (index, group) in GROUPS.into_iter().enumerate() {
+            let limits = [&softplus[index], &softplus[0], &stratonovich, drift_free];
+            self.add_errors::<Softplus>(paths, group, limits, &mut softplus_tables[index]);
+
+            let limits = [&tanh[index], &tanh[0], &stratonovich, drift_free];
+            self.add_errors::<Tanh>(paths, group, limits, &mut tanh_tables[index]);
+        }
+    }
+
+    /// Adds the squared errors for one group size against each limit, in the order of [`Limit`].
+    fn add_errors<A: Activation>(
         &self,
         paths: &Paths,
         group: usize,
-        limits: [&[[Lanes; 2]]; 4],
+        limits: [&Solution; 4],
         table: &mut ErrorTable,
     ) {
         let depths = powers_of_two(self.min_depth.size(), self.max_depth.size());
         for (index, depth) in depths.iter().enumerate() {
             let layers = paths.network::<A>(*depth, group);
             for (errors, limit) in table.iter_mut().zip(limits) {
-                let squares = squared_errors(&layers, limit, group);
-                errors.resize(errors.len().max(index + 1), [0.0; 2]);
-                errors[index][0] += squares[0];
-                errors[index][1] += squares[1];
+                let [forward, backward] = squared_errors(&layers, limit, group);
+                errors.resize(depths.len(), [0.0; 2]);
+                errors[index][0] += forward;
+                errors[index][1] += backward;
             }
         }
     }
@@ -59,15 +86,12 @@ impl Shared for LimitErrors {
 
     fn validate(&self) -> Result<(), AxisError> {
         check_depths(self.min_depth.size(), self.max_depth.size())?;
+        // A network must hold at least one group of the largest size.
         if *self.min_depth < 4 {
             let message = format!("must be at least 4, found {}", *self.min_depth);
             return Err(AxisError::invalid("min-depth", message));
         }
-        if self.fine_grid.is_multiple_of(*self.max_depth) {
-            return Ok(());
-        }
-        let message = format!("{} is not a multiple of max-depth", *self.fine_grid);
-        Err(AxisError::invalid("fine-grid", message))
+        check_fine_grid(self.fine_grid.size(), self.max_depth.size())
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
@@ -76,28 +100,9 @@ impl Shared for LimitErrors {
         let path_batches = self.paths.size().div_ceil(LANES);
         for _ in 0..path_batches {
             let paths = Paths::draw(self.fine_grid.size(), &mut rng);
-            let limit = |inverse_group: f64, curvature: f64| {
-                let equation = Equation::of(inverse_group, curvature);
-                paths.limit(equation, self.max_depth.size())
-            };
-            let matching_limits = [Softplus::CURVATURE, Tanh::CURVATURE]
-                .map(|curvature| GROUPS.map(|group| limit(1.0 / group as f64, curvature)));
-            // Itô's equation without the drift from σ″(0) is the limit for tanh.
-            let (stratonovich, drift_free) = (limit(0.0, 0.0), &matching_limits[1][0]);
-            for (index, group) in GROUPS.into_iter().enumerate() {
-                let limits = matching_limits.each_ref().map(|matching_limits| {
-                    [
-                        &matching_limits[index],
-                        &matching_limits[0],
-                        &stratonovich,
-                        drift_free,
-                    ]
-                    .map(|l| &l[..])
-                });
-                self.add::<Softplus>(&paths, group, limits[0], &mut tables[0][index]);
-                self.add::<Tanh>(&paths, group, limits[1], &mut tables[1][index]);
-            }
+            self.add_batch(&paths, &mut tables);
         }
+
         let count = (path_batches * LANES) as f64;
         for errors in tables.as_flattened_mut().as_flattened_mut() {
             for error in errors.as_flattened_mut() {
@@ -155,11 +160,12 @@ impl Experiment for Scalar {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tables = cell.shared::<LimitErrors>()?;
-        let group = self.group.size().ilog2() as usize;
-        let errors = &tables[self.activation as usize][group][self.equation as usize];
-        for (exponent, [value, derivative]) in errors.iter().enumerate() {
-            let depth = *self.min_depth << exponent;
-            cell.at(depth, &[("error", *value), ("backward-error", *derivative)])?;
+        let group_index = self.group.size().ilog2() as usize;
+        let errors = &tables[self.activation as usize][group_index][self.equation as usize];
+
+        for (doublings, [forward, backward]) in errors.iter().enumerate() {
+            let depth = *self.min_depth << doublings;
+            cell.at(depth, &[("error", *forward), ("backward-error", *backward)])?;
         }
         Ok(Outcome::Done)
     }

@@ -10,12 +10,12 @@ use harness_cell::{AxisError, CellError, Setup, Shared};
 use serde::Deserialize;
 
 use super::depths::depths;
+use super::summary::NetworkSummary;
 use crate::fast::diagnostics::Diagnostics;
-use crate::fast::library::log_log_slope;
-use crate::fast::network::{Activation, Delta, Identity, Network, Norms, Relu, Softplus, Tanh};
+use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::Passes;
-use crate::fast::training::{Steps, Stop, TrainingOutcome, adam, train_with};
-use crate::problems::data::Samples;
+use crate::fast::training::{Plan, Steps, Stop, adam, train_with};
+use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
 
 /// The training data, which also determine the width.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -38,7 +38,13 @@ const MNIST: &str = "mnist-10k";
 const TABLE: &str = "breast-cancer";
 
 /// The number of digits that fills complete batches.
-const DIGITS: usize = 1792;
+const DIGITS_SAMPLES: usize = 1792;
+const MNIST_SAMPLES: usize = 2048;
+
+/// The kernel size and stride that reduce 8 × 8 pixels to 5 × 5.
+const DIGITS_EMBEDDING: &[[usize; 2]] = &[[4, 1]];
+/// The authors' kernel sizes and strides, which reduce 28 × 28 pixels to 5 × 5.
+const MNIST_EMBEDDING: &[[usize; 2]] = &[[5, 2], [3, 2]];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -70,18 +76,6 @@ pub(crate) struct Study {
     max_depth: Depth,
     /// If given, divides the maximum depth.
     depth_divisor: Option<BoundedInt<1, 1_000>>,
-}
-
-/// The summary of one trained network.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct NetworkSummary {
-    pub(crate) depth: f64,
-    pub(crate) outcome: TrainingOutcome,
-    pub(crate) scale: f64,
-    pub(crate) norms: Norms,
-    /// ‖Σₖ Aₖ‖.
-    pub(crate) sum_norm: f64,
-    pub(crate) diagnostics: Diagnostics,
 }
 
 impl Shared for Study {
@@ -120,32 +114,32 @@ impl Shared for Study {
         let mut rng = setup.stream("data")?;
         match self.data {
             Data::Synthetic => {
-                let samples = Samples::synthetic(1024, &mut rng);
+                let samples = Samples::synthetic(SYNTHETIC_SAMPLES, &mut rng);
                 self.train_all_depths::<10, 16>(&samples, setup)
             }
             Data::Wide => {
-                let samples = Samples::synthetic(DIGITS, &mut rng);
+                let samples = Samples::synthetic(DIGITS_SAMPLES, &mut rng);
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
             Data::Digits => {
                 let images = setup.dataset("digits")?;
-                let samples = Samples::embedded(images, DIGITS, &[[4, 1]], &mut rng);
+                let samples = Samples::embedded(images, DIGITS_SAMPLES, DIGITS_EMBEDDING, &mut rng);
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
             Data::Table => {
-                let samples = Samples::projected(setup.dataset(TABLE)?, DIGITS, &mut rng);
+                let samples = Samples::projected(setup.dataset(TABLE)?, DIGITS_SAMPLES, &mut rng);
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
             Data::Mnist => {
                 let images = setup.dataset(MNIST)?;
-                let samples = Samples::embedded(images, 2048, &[[5, 2], [3, 2]], &mut rng);
+                let samples = Samples::embedded(images, MNIST_SAMPLES, MNIST_EMBEDDING, &mut rng);
                 self.train_all_depths::<25, 32>(&samples, setup)
             }
         }
     }
 
-    fn bytes(rows: &Vec<NetworkSummary>) -> usize {
-        rows.len() * size_of::<NetworkSummary>()
+    fn bytes(networks: &Vec<NetworkSummary>) -> usize {
+        networks.len() * size_of::<NetworkSummary>()
     }
 }
 
@@ -155,26 +149,28 @@ impl Study {
         depths(*self.depth_ratio, self.min_depth.size(), max)
     }
 
+    /// Trains a network of width D at each depth. P is the padded width of [`Passes`].
     fn train_all_depths<const D: usize, const P: usize>(
         &self,
         samples: &Samples<D>,
         setup: &Setup<'_, '_>,
     ) -> Result<Vec<NetworkSummary>, CellError> {
-        let row = match self.activation {
-            ActivationKind::Tanh => Self::row::<Tanh, D, P>,
-            ActivationKind::Relu => Self::row::<Relu, D, P>,
-            ActivationKind::Nsp => Self::row::<Softplus, D, P>,
-            ActivationKind::Identity => Self::row::<Identity, D, P>,
+        let train = match self.activation {
+            ActivationKind::Tanh => Self::train_and_measure::<Tanh, D, P>,
+            ActivationKind::Relu => Self::train_and_measure::<Relu, D, P>,
+            ActivationKind::Nsp => Self::train_and_measure::<Softplus, D, P>,
+            ActivationKind::Identity => Self::train_and_measure::<Identity, D, P>,
         };
+
         let depths = self.depths();
         let mut passes = Passes::new(depths.last().copied().unwrap_or_default());
-        let depths = depths.into_iter();
         depths
-            .map(|depth| row(self, depth, samples, &mut passes, setup))
+            .into_iter()
+            .map(|depth| train(self, depth, samples, &mut passes, setup))
             .collect()
     }
 
-    fn row<A: Activation, const D: usize, const P: usize>(
+    fn train_and_measure<A: Activation, const D: usize, const P: usize>(
         &self,
         depth: usize,
         samples: &Samples<D>,
@@ -183,17 +179,23 @@ impl Study {
     ) -> Result<NetworkSummary, CellError> {
         let name = format!("depth={depth}");
         let mut network = Network::draw(self.delta, depth, &mut setup.substream("init", &name)?);
-        let stop = self.stop.unwrap_or_default();
+
         let method = match self.learning_rate {
             Some(rate) => adam(&network, *rate),
             None => self.steps.unwrap_or(Steps::Released).method(&network),
         };
-        let plan = (method, stop, *self.tolerance, *self.max_epochs);
+        let plan = Plan {
+            method,
+            stop: self.stop.unwrap_or_default(),
+            tolerance: *self.tolerance,
+            max_epochs: *self.max_epochs,
+        };
         let mut rng = setup.substream("order", &name)?;
         let outcome = train_with::<A, D, P>(passes, &mut network, samples, plan, &mut rng);
+
         let network = network.widened();
         Ok(NetworkSummary {
-            depth: depth as f64,
+            depth,
             outcome,
             scale: network.mean_scale(),
             norms: network.norms(),
@@ -201,31 +203,4 @@ impl Study {
             diagnostics: Diagnostics::of::<A, D>(&network, samples),
         })
     }
-}
-
-/// A range of depths that is fitted separately.
-#[derive(Clone, Copy, Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum DepthRange {
-    /// At most 256 layers.
-    Shallow,
-    /// At least 512 layers.
-    Deep,
-}
-
-impl DepthRange {
-    pub(crate) fn contains(self, row: &NetworkSummary) -> bool {
-        match self {
-            Self::Shallow => row.depth <= 256.0,
-            Self::Deep => row.depth >= 512.0,
-        }
-    }
-}
-
-/// Returns the slope of ln(value) against ln(depth), or NaN if it is undefined.
-pub(crate) fn slope<'r>(
-    rows: impl IntoIterator<Item = &'r NetworkSummary>,
-    value: impl Fn(&NetworkSummary) -> f64,
-) -> f64 {
-    log_log_slope(rows.into_iter().map(|row| (row.depth, value(row))))
 }

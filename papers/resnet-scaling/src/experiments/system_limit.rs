@@ -7,7 +7,7 @@ use harness_cell::{
 use harness_numerics::normal::fill_inverted;
 use serde::Deserialize;
 
-use super::depths::{check_depths, powers_of_two};
+use super::depths::{check_depths, check_fine_grid, powers_of_two};
 use crate::problems::system::{Coefficients, Equation, LANES, MOTIONS};
 
 type Count = BoundedInt<1, 1_000_000>;
@@ -31,11 +31,7 @@ impl Shared for LimitErrors {
 
     fn validate(&self) -> Result<(), AxisError> {
         check_depths(self.min_depth.size(), self.max_depth.size())?;
-        if self.fine_grid.is_multiple_of(*self.max_depth) {
-            return Ok(());
-        }
-        let message = format!("{} is not a multiple of max-depth", *self.fine_grid);
-        Err(AxisError::invalid("fine-grid", message))
+        check_fine_grid(self.fine_grid.size(), self.max_depth.size())
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
@@ -44,25 +40,27 @@ impl Shared for LimitErrors {
         let depths = powers_of_two(self.min_depth.size(), self.max_depth.size());
         let mut errors = [(); 2].map(|()| vec![[0.0; 4]; depths.len()]);
         let mut noise = vec![[[0.0; LANES]; 2 * MOTIONS]; self.fine_grid.size()];
-        let noise_scale = 1.0 / (noise.len() as f64).sqrt();
+        let sqrt_dt = 1.0 / (noise.len() as f64).sqrt();
+
         let path_batches = self.paths.size().div_ceil(LANES);
         for _ in 0..path_batches {
             let draws = noise.as_flattened_mut().as_flattened_mut();
             fill_inverted(&mut rng, draws);
             for draw in &mut *draws {
-                *draw *= noise_scale;
+                *draw *= sqrt_dt;
             }
+
             for (joint, errors) in [false, true].into_iter().zip(&mut errors) {
                 let states = coefficients.simulate(&noise, joint, self.max_depth.size());
                 for (depth, errors) in depths.iter().zip(errors) {
                     let squares = coefficients.squared_errors(&states, *depth);
-                    errors
-                        .iter_mut()
-                        .zip(squares)
-                        .for_each(|(sum, squares)| *sum += squares);
+                    for (sum, square) in errors.iter_mut().zip(squares) {
+                        *sum += square;
+                    }
                 }
             }
         }
+
         let count = (path_batches * LANES) as f64;
         for error in errors.iter_mut().flat_map(|rows| rows.as_flattened_mut()) {
             *error = (*error / count).sqrt();
@@ -94,8 +92,8 @@ pub(crate) struct System {
 impl Experiment for System {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let errors = cell.shared::<LimitErrors>()?;
-        for (exponent, errors) in errors[self.noise as usize].iter().enumerate() {
-            let depth = *self.min_depth << exponent;
+        for (doublings, errors) in errors[self.noise as usize].iter().enumerate() {
+            let depth = *self.min_depth << doublings;
             cell.at(depth, &[("error", errors[self.equation as usize])])?;
         }
         Ok(Outcome::Done)

@@ -8,7 +8,7 @@ use super::study::{ActivationKind, Depth};
 use crate::fast::network::{Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::Passes;
 use crate::fast::training::{Steps, Stop, train};
-use crate::problems::data::Samples;
+use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
 
 /// One network, trained on the synthetic task. The curve's step is the layer.
 #[derive(Debug, Deserialize)]
@@ -32,12 +32,15 @@ impl Experiment for Weights {
             ActivationKind::Nsp => train::<Softplus, 10, 16>,
             ActivationKind::Identity => train::<Identity, 10, 16>,
         };
+
         let depth = self.depth.size();
-        let samples = Samples::synthetic(1024, &mut cell.stream("data")?);
+        let samples = Samples::synthetic(SYNTHETIC_SAMPLES, &mut cell.stream("data")?);
         let mut network = Network::draw(self.delta, depth, &mut cell.stream("init")?);
         let plan = (self.steps, Stop::Epoch, *self.tolerance, *self.max_epochs);
-        let (mut passes, mut rng) = (Passes::new(depth), cell.stream("order")?);
+        let mut passes = Passes::new(depth);
+        let mut rng = cell.stream("order")?;
         let outcome = train(&mut passes, &mut network, &samples, plan, &mut rng);
+
         for layer in 0..depth {
             let weight = network.block(layer)[self.entry.size()];
             cell.at(layer as u64 + 1, &[("weight", weight.into())])?;

@@ -1,8 +1,14 @@
 //! Diagnostics of a trained network: the errors of the two ODEs, and the shape of its hidden path.
 
-use super::network::{Activation, Delta, Identity, Network, Smoothing};
+use super::network::{Activation, Delta, Identity, Network, Smoothing, WINDOWS};
 use super::passes::{BATCH, Panel, forward, output, squared_distance};
 use crate::problems::data::Samples;
+
+/// The number of batches on which a network is evaluated.
+const BATCHES: u32 = 2;
+
+/// The depth from which every window of [`Network::trend`] averages at least two layers.
+pub(crate) const MIN_SMOOTHED_DEPTH: usize = 2 * WINDOWS;
 
 /// Diagnostics of a network on the first 64 samples.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -53,47 +59,60 @@ impl Diagnostics {
         network: &Network<f64, D>,
         samples: &Samples<D>,
     ) -> Self {
-        let depth = network.depth();
         let neural = network.neural();
-        // With a single δ, all smoothings coincide.
-        let kinds = if network.delta == Delta::Layered {
-            3
-        } else {
-            1
-        };
-        let kinds = if depth < 64 { 0 } else { kinds };
-        let smoothings = Smoothing::ALL[..kinds].iter();
-        let trends: Vec<_> = smoothings.map(|kind| network.trend(*kind)).collect();
-        let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
+        let smoothed = smoothed_networks(network);
+
+        // All these are sums of squared distances over the samples.
         let mut path = PathVariation::<D>::default();
-        let (mut target, mut loss) = (0.0, 0.0);
-        let (mut linear_distance, mut neural_distance, mut trend_losses) = (0.0, 0.0, [0.0; 3]);
-        for batch_index in 0..2 {
+        let mut target_distance = 0.0;
+        let mut linear_distance = 0.0;
+        let mut neural_distance = 0.0;
+        let mut loss = 0.0;
+        let mut smoothed_losses = [0.0; 3];
+
+        let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
+        for batch_index in 0..BATCHES {
             let rows: Vec<u32> = (batch_index * BATCH as u32..).take(BATCH).collect();
             samples.gather(&rows, &mut batch);
             let [x, y] = &batch;
             path.previous = None;
             let outputs = forward::<A, D>(network, x, |step| path.add_step(step));
-            target += squared_distance(x, y);
+
+            target_distance += squared_distance(x, y);
             loss += squared_distance(&outputs, y);
             linear_distance += squared_distance(&outputs, &output::<Identity, D>(network, x));
             neural_distance += squared_distance(&outputs, &output::<A, D>(&neural, x));
-            for (sum, trend) in trend_losses.iter_mut().zip(&trends) {
-                *sum += squared_distance(&output::<A, D>(trend, x), y);
+            for (sum, smooth) in smoothed_losses.iter_mut().zip(&smoothed) {
+                *sum += squared_distance(&output::<A, D>(smooth, x), y);
             }
         }
+
+        // A path has L steps, but only L − 1 second differences.
         let [steps, second_differences] = path.sums.map(|lanes| lanes.iter().sum::<f64>());
-        let pairs = depth as f64 / (depth as f64 - 1.0);
-        let trend = |kind: usize| match kinds {
-            0 => f64::NAN,
-            kinds => trend_losses[kind.min(kinds - 1)] / loss,
-        };
+        let depth = network.depth() as f64;
+        let count_ratio = depth / (depth - 1.0);
         Self {
-            linear: (linear_distance / target).sqrt(),
-            neural: (neural_distance / target).sqrt(),
-            path_variation: steps / target,
-            bend: (pairs * second_differences / steps).sqrt(),
-            trend: std::array::from_fn(trend),
+            linear: (linear_distance / target_distance).sqrt(),
+            neural: (neural_distance / target_distance).sqrt(),
+            path_variation: steps / target_distance,
+            bend: (count_ratio * second_differences / steps).sqrt(),
+            trend: match smoothed.len() {
+                0 => [f64::NAN; 3],
+                1 => [smoothed_losses[0] / loss; 3],
+                _ => smoothed_losses.map(|smoothed_loss| smoothed_loss / loss),
+            },
         }
+    }
+}
+
+/// Returns the distinct smoothings of a network, or none if it is too shallow.
+fn smoothed_networks<const D: usize>(network: &Network<f64, D>) -> Vec<Network<f64, D>> {
+    if network.depth() < MIN_SMOOTHED_DEPTH {
+        Vec::new()
+    } else if network.delta == Delta::Layered {
+        Smoothing::ALL.map(|kind| network.trend(kind)).into()
+    } else {
+        // With a single δ, all smoothings coincide.
+        vec![network.trend(Smoothing::Signed)]
     }
 }

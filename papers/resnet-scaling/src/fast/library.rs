@@ -28,12 +28,15 @@ impl Summary {
     /// # Panics
     /// If the matrices differ in size.
     pub fn new(scale: f64, layers: impl IntoIterator<Item = impl AsRef<[f64]>>) -> Self {
-        let (mut depth, mut sum) = (0, Vec::new());
+        // The layers can be read only once, so they are counted and summed on the way.
+        let mut depth = 0;
+        let mut sum = Vec::new();
         let layers = layers.into_iter().inspect(|matrix| {
             depth += 1;
             accumulate(&mut sum, 1.0, matrix.as_ref());
         });
         let norms = norms(layers.map(|matrix| (1.0, matrix)));
+
         Self {
             depth,
             scale: scale.abs(),
@@ -65,27 +68,24 @@ impl Exponents {
     /// Fits the exponents. Returns `None` if there are fewer than two distinct depths, or if a scale
     /// or a network's largest norm is zero or not finite.
     pub fn fit(networks: &[Summary]) -> Option<Self> {
-        let slope = |value: fn(&Summary) -> f64| {
-            log_log_slope(
-                networks
-                    .iter()
-                    .map(|network| (network.depth as f64, value(network))),
-            )
-        };
         let exponents = Self {
-            alpha: -slope(|network| network.scale),
-            beta: -slope(|network| network.norms.largest),
-            beta_of_sum: 1.0 - slope(|network| network.sum_norm),
-            increment_slope: slope(|network| {
-                network.norms.largest_increment / network.norms.largest
-            }),
-            squares_slope: slope(|network| network.norms.root_sum_of_squares),
+            alpha: -slope(networks, |network| network.scale),
+            beta: -slope(networks, |network| network.norms.largest),
+            beta_of_sum: 1.0 - slope(networks, |network| network.sum_norm),
+            increment_slope: slope(networks, |network| network.norms.increment_ratio()),
+            squares_slope: slope(networks, |network| network.norms.root_sum_of_squares),
         };
+
         // The sum of squares also catches NaN weights, which a maximum skips.
         (exponents.alpha + exponents.beta + exponents.squares_slope)
             .is_finite()
             .then_some(exponents)
     }
+}
+
+/// Returns the exponent of a value's power law in the depth.
+fn slope(networks: &[Summary], value: fn(&Summary) -> f64) -> f64 {
+    log_log_slope(networks.iter().map(|n| (n.depth as f64, value(n))))
 }
 
 /// Returns the least-squares slope of ln y against ln x, or NaN if it is undefined.
@@ -111,9 +111,13 @@ fn accumulate(sum: &mut Vec<f64>, factor: f64, matrix: &[f64]) {
 
 /// Returns the norms of a sequence of matrices, each multiplied by its factor.
 pub(crate) fn norms(layers: impl Iterator<Item = (f64, impl AsRef<[f64]>)>) -> Norms {
-    let (mut largest, mut squares) = (0.0_f64, 0.0);
-    let (mut largest_increment, mut variation) = (0.0_f64, 0.0);
+    // The maxima and sums are of squared norms.
+    let mut largest = 0.0_f64;
+    let mut squares = 0.0;
+    let mut largest_increment = 0.0_f64;
+    let mut variation = 0.0;
     let mut previous = Vec::new();
+
     for (layer, (factor, matrix)) in layers.enumerate() {
         let matrix = matrix.as_ref();
         if layer == 0 {
@@ -124,13 +128,16 @@ pub(crate) fn norms(layers: impl Iterator<Item = (f64, impl AsRef<[f64]>)>) -> N
             previous.len(),
             "layer {layer} differs in size from layer 0"
         );
-        let (mut square, mut increment) = (0.0, 0.0);
+
+        let mut square = 0.0;
+        let mut increment = 0.0;
         for (previous, entry) in previous.iter_mut().zip(matrix) {
             let entry = factor * entry;
             square += entry * entry;
             increment += (entry - *previous) * (entry - *previous);
             *previous = entry;
         }
+
         largest = largest.max(square);
         squares += square;
         if layer > 0 {
@@ -138,6 +145,7 @@ pub(crate) fn norms(layers: impl Iterator<Item = (f64, impl AsRef<[f64]>)>) -> N
             variation += increment;
         }
     }
+
     Norms {
         largest: largest.sqrt(),
         largest_increment: largest_increment.sqrt(),

@@ -145,8 +145,9 @@ impl<T: Real, const D: usize> Network<T, D> {
     /// N(0, (s/(L d))²) and b from N(0, (s/(L √d))²); then draws the δₖ.
     pub fn draw(delta: Delta, depth: usize, rng: &mut impl Rng) -> Self {
         const DEVIATION: f64 = 0.01;
-        let (width, length) = (D as f64, depth as f64);
-        let mut normal = Paired::default();
+        let width = D as f64;
+        let length = depth as f64;
+
         let mut weights = vec![T::ZERO; depth * Self::BLOCK];
         let mut draws = vec![0.0; D * D + D];
         for block in weights.chunks_exact_mut(Self::BLOCK) {
@@ -158,6 +159,8 @@ impl<T: Real, const D: usize> Network<T, D> {
                 }
             }
         }
+
+        let mut normal = Paired::default();
         let scales = match delta {
             Delta::One => vec![T::ONE],
             Delta::Shared | Delta::Held => vec![T::from_f64(1.0 / length)],
@@ -217,8 +220,15 @@ pub struct Norms {
     pub variation: f64,
 }
 
+impl Norms {
+    /// Returns the largest difference between neighbouring layers, relative to the largest norm.
+    pub(crate) fn increment_ratio(&self) -> f64 {
+        self.largest_increment / self.largest
+    }
+}
+
 /// The number of windows of layers in [`Network::trend`].
-const WINDOWS: usize = 32;
+pub(crate) const WINDOWS: usize = 32;
 
 /// The quantity that is averaged over neighbouring layers if each has its own δₖ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -276,6 +286,7 @@ impl<const D: usize> Network<f64, D> {
                 *entry *= factor;
             }
         }
+
         neural.delta = Delta::Held;
         neural.scales = vec![1.0 / length];
         neural
@@ -286,37 +297,51 @@ impl<const D: usize> Network<f64, D> {
     pub fn trend(&self, smoothing: Smoothing) -> Self {
         let mut smooth = self.clone();
         if self.delta == Delta::Layered {
-            let signed = smoothing == Smoothing::Signed;
-            let blocks = smooth.weights.chunks_exact_mut(Self::BLOCK);
-            for (block, scale) in blocks.zip(&mut smooth.scales) {
-                let factor = if signed { *scale } else { scale.abs() };
-                for entry in block {
-                    *entry *= factor;
-                }
-                *scale = if signed {
-                    1.0
-                } else {
-                    1.0_f64.copysign(*scale)
-                };
-            }
+            smooth.absorb_scales(smoothing);
         }
-        let window_start = |window: usize| window * self.depth() / WINDOWS;
+
+        let depth = self.depth();
         for window in 0..WINDOWS {
-            for negative in [false, true] {
-                let is_in_group = |layer: &usize| {
-                    (smoothing == Smoothing::BySign && self.scale(*layer) < 0.0) == negative
-                };
-                let layers = (window_start(window)..window_start(window + 1)).filter(is_in_group);
-                let weight = 1.0 / layers.clone().count() as f64;
-                let mut mean = vec![0.0; Self::BLOCK];
-                for layer in layers.clone() {
-                    axpy(weight, smooth.block(layer), &mut mean);
-                }
-                for layer in layers {
-                    smooth.weights[layer * Self::BLOCK..][..Self::BLOCK].copy_from_slice(&mean);
-                }
+            let layers = window * depth / WINDOWS..(window + 1) * depth / WINDOWS;
+            if smoothing == Smoothing::BySign {
+                let (negative, positive): (Vec<_>, Vec<_>) =
+                    layers.partition(|layer| self.scale(*layer) < 0.0);
+                smooth.average(&positive);
+                smooth.average(&negative);
+            } else {
+                smooth.average(&layers.collect::<Vec<_>>());
             }
         }
         smooth
+    }
+
+    /// Moves each δₖ, or only its magnitude, into the weights of its layer.
+    fn absorb_scales(&mut self, smoothing: Smoothing) {
+        let blocks = self.weights.chunks_exact_mut(Self::BLOCK);
+        for (block, scale) in blocks.zip(&mut self.scales) {
+            let (inside, outside) = match smoothing {
+                Smoothing::Signed => (*scale, 1.0),
+                Smoothing::Magnitudes | Smoothing::BySign => {
+                    (scale.abs(), f64::copysign(1.0, *scale))
+                }
+            };
+            for entry in block {
+                *entry *= inside;
+            }
+            *scale = outside;
+        }
+    }
+
+    /// Replaces the weights of these layers by their mean.
+    fn average(&mut self, layers: &[usize]) {
+        let weight = 1.0 / layers.len() as f64;
+        let mut mean = vec![0.0; Self::BLOCK];
+        for &layer in layers {
+            axpy(weight, self.block(layer), &mut mean);
+        }
+
+        for &layer in layers {
+            self.weights[layer * Self::BLOCK..][..Self::BLOCK].copy_from_slice(&mean);
+        }
     }
 }

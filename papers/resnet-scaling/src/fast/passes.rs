@@ -66,6 +66,7 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
                     for n in 0..TILE {
                         sums[n] = out[first + n].as_chunks::<W>().0[chunk];
                     }
+
                     for i in 0..D {
                         let x = x[i].as_chunks::<W>().0[chunk];
                         for n in 0..TILE {
@@ -80,6 +81,7 @@ fn add_product<T: Real, const D: usize, const W: usize, const TRANSPOSED: bool>(
                             }
                         }
                     }
+
                     for n in 0..TILE {
                         out[first + n].as_chunks_mut::<W>().0[chunk] = sums[n];
                     }
@@ -268,7 +270,9 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         method: &mut Method<T>,
         tolerance: f64,
     ) -> f64 {
-        let (depth, block) = (network.depth(), Network::<T, D>::BLOCK);
+        let depth = network.depth();
+        let block = Network::<T, D>::BLOCK;
+
         self.h = *x;
         for (layer, s) in self.branches[..depth].iter_mut().enumerate() {
             branch::<A, T, D, 16>(network.block(layer), &self.h, &mut self.u, s);
@@ -277,6 +281,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                 *h += scale * *s;
             }
         }
+
         let count = (BATCH * D) as f64;
         let loss = squared_distance(&self.h, y) / count;
         if loss < tolerance {
@@ -291,6 +296,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         if let Method::Adam(adam) = method {
             adam.begin();
         }
+
         let scales_offset = network.weights.len();
         let mut shared_gradient = T::ZERO;
         for layer in (0..depth).rev() {
@@ -302,6 +308,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             let scale_gradient = self.backward_branch::<A>(layer, network.scale(layer));
             self.outer_product(layer % GROUP * block);
             add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);
+
             if layer.is_multiple_of(GROUP) {
                 let size = GROUP.min(depth - layer) * block;
                 let weights = &mut network.weights[layer * block..][..size];
@@ -316,6 +323,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                 Delta::One | Delta::Held => {}
             }
         }
+
         if network.delta == Delta::Shared {
             // The network uses |δ|, so the gradient carries the sign of δ.
             let is_negative = network.scales[0] < T::ZERO;
@@ -369,6 +377,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                 row.as_chunks_mut::<2>().0[j] = self.pairs[j][sample];
             }
         }
+
         for chunk in 0..P / LANES {
             for group in 0..D / TILE {
                 let first = group * TILE;
@@ -387,12 +396,14 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
                 }
             }
         }
+
         let mut bias_gradient = [T::ZERO; P];
         for row in &self.rows {
             for lane in 0..P {
                 bias_gradient[lane] += row[lane];
             }
         }
+
         let gradient = &mut self.gradient[offset..].as_chunks_mut::<D>().0[..=D];
         for i in 0..D {
             gradient[i].copy_from_slice(&self.matrix_gradient[i][..D]);

@@ -9,6 +9,9 @@ use crate::fast::network::{Activation, Network};
 use crate::fast::passes::{BATCH, Method, Panel, Passes};
 use crate::problems::data::Samples;
 
+/// The ε in Adam's denominator, which is PyTorch's default.
+const ADAM_EPSILON: f64 = 1e-8;
+
 /// The optimiser and its step size, which may depend on the depth L.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -39,7 +42,12 @@ impl Steps {
 /// Creates Adam with its standard decay rates for a network.
 pub(crate) fn adam<const D: usize>(network: &Network<f32, D>, step_size: f64) -> Method<f32> {
     let parameters = network.weights.len() + network.scales.len();
-    Method::Adam(Adam::new(parameters, step_size, Betas::DEFAULT, 1e-8))
+    Method::Adam(Adam::new(
+        parameters,
+        step_size,
+        Betas::DEFAULT,
+        ADAM_EPSILON,
+    ))
 }
 
 /// The loss that must fall below the tolerance.
@@ -78,7 +86,10 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
+    /// The number of epochs without an improvement after which training ends.
     const PATIENCE: u32 = 5;
+    /// An epoch is an improvement if its loss is below this fraction of the best one.
+    const IMPROVEMENT: f64 = 0.99;
 
     pub(crate) const fn new(tolerance: f64, max_epochs: u64) -> Self {
         Self {
@@ -100,7 +111,9 @@ impl Progress {
         let continues = self.outcome.epochs < self.max_epochs
             && self.stalled < Self::PATIENCE
             && !self.outcome.converged;
-        self.outcome.epochs += u64::from(continues);
+        if continues {
+            self.outcome.epochs += 1;
+        }
         continues
     }
 
@@ -108,8 +121,10 @@ impl Progress {
     pub(crate) fn end_epoch(&mut self, loss: f64) {
         self.outcome.loss = loss;
         self.outcome.converged = loss < self.tolerance;
-        if loss < 0.99 * self.best {
-            (self.best, self.stalled) = (loss, 0);
+
+        if loss < Self::IMPROVEMENT * self.best {
+            self.best = loss;
+            self.stalled = 0;
         } else if loss.is_finite() {
             self.stalled += 1;
         } else {
@@ -127,8 +142,22 @@ pub fn train<A: Activation, const D: usize, const P: usize>(
     (steps, stop, tolerance, max_epochs): (Steps, Stop, f64, u64),
     rng: &mut impl Rng,
 ) -> TrainingOutcome {
-    let plan = (steps.method(network), stop, tolerance, max_epochs);
+    let plan = Plan {
+        method: steps.method(network),
+        stop,
+        tolerance,
+        max_epochs,
+    };
     train_with::<A, D, P>(passes, network, samples, plan, rng)
+}
+
+/// The optimiser and the stopping rule of a training run.
+pub(crate) struct Plan {
+    pub(crate) method: Method<f32>,
+    pub(crate) stop: Stop,
+    /// The target loss.
+    pub(crate) tolerance: f64,
+    pub(crate) max_epochs: u64,
 }
 
 /// Like [`train`], with any optimiser.
@@ -136,19 +165,23 @@ pub(crate) fn train_with<A: Activation, const D: usize, const P: usize>(
     passes: &mut Passes<f32, D, P>,
     network: &mut Network<f32, D>,
     samples: &Samples<D>,
-    (mut method, stop, tolerance, max_epochs): (Method<f32>, Stop, f64, u64),
+    mut plan: Plan,
     rng: &mut impl Rng,
 ) -> TrainingOutcome {
     let mut order: Vec<u32> = (0..samples.0.len() as u32).collect();
     let mut batch: [Panel<f32, D>; 2] = [[[0.0; BATCH]; D]; 2];
-    let mut progress = Progress::new(tolerance, max_epochs);
-    let batch_tolerance = if stop == Stop::Batch { tolerance } else { 0.0 };
+    let mut progress = Progress::new(plan.tolerance, plan.max_epochs);
+    let batch_tolerance = match plan.stop {
+        Stop::Batch => plan.tolerance,
+        Stop::Epoch => 0.0,
+    };
+
     while progress.start_epoch() {
         shuffle(rng, &mut order);
         let mut sum = 0.0;
         for rows in order.chunks_exact(BATCH) {
             samples.gather(rows, &mut batch);
-            let loss = passes.step_above::<A>(network, &batch, &mut method, batch_tolerance);
+            let loss = passes.step_above::<A>(network, &batch, &mut plan.method, batch_tolerance);
             if loss < batch_tolerance {
                 return TrainingOutcome {
                     loss,

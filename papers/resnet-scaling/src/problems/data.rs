@@ -10,6 +10,9 @@ use rand::Rng;
 
 use crate::fast::passes::{BATCH, Panel};
 
+/// The number of synthetic samples in the authors' configuration.
+pub(crate) const SYNTHETIC_SAMPLES: usize = 1024;
+
 /// Inputs x and targets y of width D.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Samples<const D: usize>(pub Vec<[[f32; D]; 2]>);
@@ -19,8 +22,11 @@ pub struct Samples<const D: usize>(pub Vec<[[f32; D]; 2]>);
 pub fn target(z: &mut [f64]) {
     const STEPS: u32 = 100;
     let step_size = 1.0 / f64::from(STEPS).sqrt();
-    let wave = |step| libm::sincos(5.0 * std::f64::consts::PI * f64::from(step) / f64::from(STEPS));
-    let waves: Vec<(f64, f64)> = (0..STEPS).map(wave).collect();
+    let waves: Vec<(f64, f64)> = (0..STEPS)
+        .map(|step| 5.0 * std::f64::consts::PI * f64::from(step) / f64::from(STEPS))
+        .map(libm::sincos)
+        .collect();
+
     // A block takes all steps while it is in the cache.
     let mut buffer = [0.0; 960];
     for z in z.chunks_mut(buffer.len()) {
@@ -41,6 +47,21 @@ pub(crate) fn normalise_row<const D: usize>(row: &[f64]) -> [f32; D] {
     std::array::from_fn(|index| (row[index] / length) as f32)
 }
 
+/// Returns the target of a class.
+pub(crate) fn one_hot<const D: usize>(class: usize) -> [f32; D] {
+    let mut target = [0.0; D];
+    target[class] = 1.0;
+    target
+}
+
+/// Draws a square kernel as `torch.nn.Conv2d` does.
+fn draw_kernel(side: usize, rng: &mut impl Rng) -> Vec<f64> {
+    let bound = 1.0 / side as f64;
+    (0..side * side)
+        .map(|_| uniform(rng, -bound, bound))
+        .collect()
+}
+
 impl<const D: usize> Samples<D> {
     /// Draws x uniformly from [−1, 1]ᵈ and sets y = [`target`] of x; then normalises both to unit
     /// length.
@@ -49,12 +70,12 @@ impl<const D: usize> Samples<D> {
         inputs.fill_with(|| uniform(rng, -1.0, 1.0));
         let mut targets = inputs.clone();
         target(&mut targets);
-        let pairs = inputs.chunks_exact(D).zip(targets.chunks_exact(D));
-        Self(
-            pairs
-                .map(|(x, y)| [normalise_row(x), normalise_row(y)])
-                .collect(),
-        )
+
+        let samples = inputs
+            .chunks_exact(D)
+            .zip(targets.chunks_exact(D))
+            .map(|(x, y)| [normalise_row(x), normalise_row(y)]);
+        Self(samples.collect())
     }
 
     /// Embeds `count` randomly chosen images by untrained convolutions without padding, biases or
@@ -66,26 +87,23 @@ impl<const D: usize> Samples<D> {
         layers: &[[usize; 2]],
         rng: &mut impl Rng,
     ) -> Self {
-        let draw = |[side, stride]: &[usize; 2]| {
-            let mut kernel = vec![0.0; side * side];
-            let bound = 1.0 / *side as f64;
-            kernel.fill_with(|| uniform(rng, -bound, bound));
-            (kernel, *stride)
-        };
-        let layers: Vec<(Vec<f64>, usize)> = layers.iter().map(draw).collect();
+        let layers: Vec<(Vec<f64>, usize)> = layers
+            .iter()
+            .map(|&[side, stride]| (draw_kernel(side, rng), stride))
+            .collect();
         let mut order: Vec<usize> = (0..images.rows).collect();
         shuffle(rng, &mut order);
-        let sample = |row: &usize| {
-            let image = images.features(*row).to_vec();
-            let layers = layers.iter();
-            let features = layers.fold(image, |image, (kernel, stride)| {
-                convolution(&image, kernel, *stride)
-            });
-            let mut target = [0.0; D];
-            target[images.label(*row) as usize] = 1.0;
-            [normalise_row(&features), target]
-        };
-        Self(order[..count].iter().map(sample).collect())
+
+        let mut samples = Vec::with_capacity(count);
+        for &row in &order[..count] {
+            let mut features = images.features(row).to_vec();
+            for (kernel, stride) in &layers {
+                features = convolution(&features, kernel, *stride);
+            }
+            let class = images.label(row) as usize;
+            samples.push([normalise_row(&features), one_hot(class)]);
+        }
+        Self(samples)
     }
 
     /// Projects standardised rows with an intercept by a Gaussian matrix. The target y is the one-hot
@@ -97,19 +115,20 @@ impl<const D: usize> Samples<D> {
         let classes = BREAST_CANCER.of(table);
         let width = classes.width;
         let matrix: Vec<f64> = (0..D * width).map(|_| standard_normal(rng)).collect();
+
         let mut samples = Vec::with_capacity(count);
         for (class, is_positive) in [false, true].into_iter().enumerate() {
-            let is_member = |row: &usize| (classes.signs[*row] > 0.0) == is_positive;
-            let mut rows: Vec<usize> = (0..table.rows).filter(is_member).collect();
+            let mut rows: Vec<usize> = (0..table.rows)
+                .filter(|row| (classes.signs[*row] > 0.0) == is_positive)
+                .collect();
             shuffle(rng, &mut rows);
-            let mut target = [0.0; D];
-            target[class] = 1.0;
-            samples.extend(rows.iter().cycle().take(count / 2).map(|row| {
+
+            for row in rows.iter().cycle().take(count / 2) {
                 let input = &classes.inputs[row * width..][..width];
                 let features: [f64; D] =
                     std::array::from_fn(|index| dot(&matrix[index * width..][..width], input));
-                [normalise_row(&features), target]
-            }));
+                samples.push([normalise_row(&features), one_hot(class)]);
+            }
         }
         Self(samples)
     }
@@ -128,15 +147,21 @@ impl<const D: usize> Samples<D> {
 
 /// Convolves a square image with a square kernel.
 pub fn convolution(image: &[f64], kernel: &[f64], stride: usize) -> Vec<f64> {
-    let (input_side, kernel_side) = (image.len().isqrt(), kernel.len().isqrt());
+    let input_side = image.len().isqrt();
+    let kernel_side = kernel.len().isqrt();
     let output_side = (input_side - kernel_side) / stride + 1;
-    let pixel = |index: usize| {
-        let corner = index / output_side * stride * input_side + index % output_side * stride;
-        let rows = kernel
-            .chunks(kernel_side)
-            .zip(image[corner..].chunks(input_side));
-        let pairs = rows.flat_map(|(weights, pixels)| weights.iter().zip(pixels));
-        pairs.map(|(weight, pixel)| weight * pixel).sum()
-    };
-    (0..output_side * output_side).map(pixel).collect()
+
+    let mut output = Vec::with_capacity(output_side * output_side);
+    for row in 0..output_side {
+        for column in 0..output_side {
+            let corner = row * stride * input_side + column * stride;
+            let products = kernel
+                .chunks(kernel_side)
+                .zip(image[corner..].chunks(input_side))
+                .flat_map(|(weights, pixels)| weights.iter().zip(pixels))
+                .map(|(weight, pixel)| weight * pixel);
+            output.push(products.sum());
+        }
+    }
+    output
 }

@@ -7,14 +7,23 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::fast::passes::BATCH;
-use crate::problems::data::{Samples, convolution, normalise_row};
+use crate::problems::data::{Samples, convolution, normalise_row, one_hot};
 
 /// The dimension of an embedded image, and hence the width of the networks.
 pub(crate) const WIDTH: usize = 25;
+/// [`WIDTH`], rounded up to whole SIMD vectors.
+pub(crate) const PADDED_WIDTH: usize = 32;
 
 const DATASET: &str = "mnist";
 
-/// A convolution with one channel and stride 2.
+/// The authors' kernel sizes and stride, which reduce 28 × 28 pixels to 5 × 5.
+const KERNEL_SIDES: [usize; 2] = [5, 3];
+const STRIDE: usize = 2;
+
+/// The authors embed the raw pixels, from 0 to 255, so the biases matter little.
+const MAX_PIXEL: f64 = 255.0;
+
+/// A convolution with one channel.
 struct Layer {
     kernel: Vec<f64>,
     bias: f64,
@@ -34,13 +43,13 @@ impl Layer {
 
 /// Applies the layers to an image and normalises the result to unit length.
 fn embed(layers: &[Layer; 2], image: Vec<f64>) -> [f32; WIDTH] {
-    let features = layers.iter().fold(image, |image, layer| {
-        let mut features = convolution(&image, &layer.kernel, 2);
+    let mut features = image;
+    for layer in layers {
+        features = convolution(&features, &layer.kernel, STRIDE);
         for feature in &mut features {
             *feature += layer.bias;
         }
-        features
-    });
+    }
     normalise_row(&features)
 }
 
@@ -60,35 +69,41 @@ impl Shared for EmbeddedMnist {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let mut rng = setup.stream("data")?;
-        let layers = [5, 3].map(|side| Layer::draw(side, &mut rng));
+        let layers = KERNEL_SIDES.map(|side| Layer::draw(side, &mut rng));
         let images = Images::of(setup.dataset(DATASET)?);
-        Ok(images.and_then(|images| samples(&layers, &images)))
+        Ok(images.and_then(|images| split_and_embed(&layers, &images)))
     }
 
     fn bytes(sets: &Self::Made) -> usize {
-        let sets = sets.iter().flatten();
-        sets.map(|set| size_of_val(set.0.as_slice())).sum()
+        sets.iter()
+            .flatten()
+            .map(|set| size_of_val(set.0.as_slice()))
+            .sum()
     }
 }
 
-fn samples(layers: &[Layer; 2], images: &Images<'_>) -> Result<[Samples<WIDTH>; 2], String> {
-    let sets = images.split();
-    if images.shape() != [1, 28, 28] || images.classes() > WIDTH || sets[0].rows() < 2 * BATCH {
+/// Returns the training samples and the test samples.
+fn split_and_embed(
+    layers: &[Layer; 2],
+    images: &Images<'_>,
+) -> Result<[Samples<WIDTH>; 2], String> {
+    let [training, test] = images.split();
+    if images.shape() != [1, 28, 28] || images.classes() > WIDTH || training.rows() < 2 * BATCH {
         return Err(format!(
             "`{DATASET}` needs at least {} training images of 28 × 28 pixels, in at most {WIDTH} classes",
             2 * BATCH
         ));
     }
-    Ok(sets.map(|set| {
-        let sample = |row| {
-            // The authors embed the raw pixels, from 0 to 255, so the biases matter little.
-            let image = set.image(row).map(|pixel| 255.0 * f64::from(pixel));
-            let mut target = [0.0; WIDTH];
-            target[usize::from(set.label(row))] = 1.0;
-            [embed(layers, image.collect()), target]
-        };
-        Samples((0..set.rows()).map(sample).collect())
-    }))
+    Ok([embed_all(layers, &training), embed_all(layers, &test)])
+}
+
+fn embed_all(layers: &[Layer; 2], images: &Images<'_>) -> Samples<WIDTH> {
+    let samples = (0..images.rows()).map(|row| {
+        let image = images.image(row).map(|pixel| MAX_PIXEL * f64::from(pixel));
+        let class = usize::from(images.label(row));
+        [embed(layers, image.collect()), one_hot(class)]
+    });
+    Samples(samples.collect())
 }
 
 #[cfg(test)]

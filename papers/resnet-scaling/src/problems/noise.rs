@@ -24,8 +24,10 @@ pub fn coarsened(rows: &[f64], columns: usize, group: usize, factor: f64) -> Vec
 pub fn noisy_output(coefficients: &Coefficients, alpha: f64, noise: &[f64]) -> Vec<f64> {
     let d = coefficients.start.len();
     let length = (noise.len() / (d * d)) as f64;
-    let (residual_scale, weight_scale) =
-        (libm::pow(length, -alpha), libm::pow(length, alpha - 1.0));
+    // L^−α and L^−β, where α + β = 1.
+    let residual_scale = libm::pow(length, -alpha);
+    let weight_scale = libm::pow(length, alpha - 1.0);
+
     let mut h = coefficients.start.clone();
     let mut pre_activation = vec![0.0; d];
     for (layer, noise) in noise.chunks_exact(d * d).enumerate() {
@@ -57,8 +59,9 @@ pub fn fractional_noise(hurst: f64, steps: usize, columns: usize, rng: &mut impl
     let mut variance = 1.0;
     for step in 0..steps {
         if step > 0 {
-            let terms = coefficients.iter().enumerate();
-            let predicted: f64 = terms
+            let predicted: f64 = coefficients
+                .iter()
+                .enumerate()
                 .map(|(index, c)| c * covariance(hurst, step - 1 - index))
                 .sum();
             let reflection = (covariance(hurst, step) - predicted) / variance;
@@ -67,6 +70,7 @@ pub fn fractional_noise(hurst: f64, steps: usize, columns: usize, rng: &mut impl
             coefficients.push(reflection);
             variance *= 1.0 - reflection * reflection;
         }
+
         let (past, remaining) = rows.split_at_mut(step * columns);
         let row = &mut remaining[..columns];
         fill_inverted(rng, row);

@@ -26,6 +26,7 @@ pub(crate) type Lanes = [f64; LANES];
 const NOISE_SCALE: f64 = 0.7;
 /// The input x, which is negative so that no limit blows up.
 const INPUT: f64 = -0.5;
+
 /// The coefficients of a limit equation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Equation {
@@ -38,10 +39,10 @@ pub struct Equation {
 impl Equation {
     /// Returns the equation for the given 1/m and σ″(0).
     pub fn of(inverse_group: f64, curvature: f64) -> Self {
-        let half = 0.5 * NOISE_SCALE * NOISE_SCALE;
+        let half_variance = 0.5 * NOISE_SCALE * NOISE_SCALE;
         Self {
-            growth: (1.0 - inverse_group) * half,
-            curvature: inverse_group * curvature * half,
+            growth: (1.0 - inverse_group) * half_variance,
+            curvature: inverse_group * curvature * half_variance,
         }
     }
 }
@@ -60,18 +61,17 @@ impl Paths {
     pub fn draw(steps: usize, rng: &mut impl Rng) -> Self {
         let mut motion = vec![[0.0; LANES]; steps + 1];
         fill_inverted(rng, motion[1..].as_flattened_mut());
-        let (increment_scale, rate) = (
-            NOISE_SCALE / (steps as f64).sqrt(),
-            0.5 * NOISE_SCALE * NOISE_SCALE,
-        );
+        let increment_scale = NOISE_SCALE / (steps as f64).sqrt();
+        let half_variance = 0.5 * NOISE_SCALE * NOISE_SCALE;
+
         let mut martingale = motion.clone();
         let mut sums = [0.0; LANES];
-        for (index, (path, growth)) in motion.iter_mut().zip(&mut martingale).enumerate() {
-            let drift = rate * index as f64 / steps as f64;
+        for (index, (path, exponent)) in motion.iter_mut().zip(&mut martingale).enumerate() {
+            let drift = half_variance * index as f64 / steps as f64;
             for lane in 0..LANES {
                 sums[lane] += increment_scale * path[lane];
                 path[lane] = sums[lane];
-                growth[lane] = sums[lane] - drift;
+                exponent[lane] = sums[lane] - drift;
             }
         }
         exp_in_place(martingale.as_flattened_mut());
@@ -86,32 +86,38 @@ impl Paths {
     /// the fine grid.
     pub fn limit(&self, equation: Equation, points: usize) -> Vec<[Lanes; 2]> {
         let stride = self.steps() / points;
-        let step = 1.0 / self.steps() as f64;
-        let factor = libm::exp(equation.growth * step);
+        let dt = 1.0 / self.steps() as f64;
+        let factor = libm::exp(equation.growth * dt);
+
         vectorised_call(
             #[inline(always)]
             || {
                 let mut limit = Vec::with_capacity(points + 1);
                 limit.push([[INPUT; LANES], [1.0; LANES]]);
-                let (mut trend, mut integral, mut before) = (1.0, [0.0; LANES], [1.0; LANES]);
+
+                // Gₜ is the martingale times the trend exp(μ t).
+                let mut trend = 1.0;
+                let mut integral = [0.0; LANES];
+                let mut g = [1.0; LANES];
                 for interval in self.martingale[1..].chunks_exact(stride) {
                     for martingale in interval {
                         trend *= factor;
                         for lane in 0..LANES {
-                            let growth = trend * martingale[lane];
-                            integral[lane] += 0.5 * step * (before[lane] + growth);
-                            before[lane] = growth;
+                            let next_g = trend * martingale[lane];
+                            integral[lane] += 0.5 * dt * (g[lane] + next_g);
+                            g[lane] = next_g;
                         }
                     }
+
                     let mut values = [[0.0; LANES]; 2];
                     for lane in 0..LANES {
-                        let inverse = 1.0 / INPUT - equation.curvature * integral[lane];
-                        let value = before[lane] / inverse;
-                        values[0][lane] = value;
-                        values[1][lane] = value * value / (INPUT * INPUT * before[lane]);
+                        let h = g[lane] / (1.0 / INPUT - equation.curvature * integral[lane]);
+                        values[0][lane] = h;
+                        values[1][lane] = h * h / (INPUT * INPUT * g[lane]);
                     }
                     limit.push(values);
                 }
+
                 // Convert ∂Hₜ/∂x to ∂H₁/∂Hₜ by the chain rule.
                 let end = limit[points][1];
                 for [_, derivative] in &mut limit {
@@ -129,6 +135,7 @@ impl Paths {
     pub fn network<A: Activation>(&self, depth: usize, group: usize) -> Vec<[Lanes; 2]> {
         let stride = self.steps() / depth * group;
         let fraction = 1.0 / group as f64;
+
         widest_call(
             #[inline(always)]
             || {
@@ -171,6 +178,7 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
                 if layer % group > 0 {
                     continue;
                 }
+
                 for (part, values) in [h, &product].into_iter().enumerate() {
                     for lane in 0..LANES {
                         let error = (values[lane] - limit[layer * stride][part][lane]).abs();
@@ -182,5 +190,6 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
             largest
         },
     );
+
     largest.map(|lanes| lanes.iter().map(|error| error * error).sum())
 }

@@ -9,6 +9,11 @@ use rand::Rng;
 
 use crate::fast::network::Activation;
 
+/// The stages of the classical Runge–Kutta method. Each has its time in half steps, the fraction of
+/// a step that leads to the next stage, and its weight in sixths.
+const RUNGE_KUTTA_STAGES: [(usize, f64, f64); 4] =
+    [(0, 0.5, 1.0), (1, 0.5, 2.0), (1, 1.0, 2.0), (2, 0.0, 1.0)];
+
 /// Smooth weight functions and an input.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Coefficients {
@@ -47,7 +52,9 @@ impl Coefficients {
     /// Returns the hidden states h₀, …, `h_L` for the exponents (α, β), concatenated.
     pub fn network<A: Activation>(&self, [alpha, beta]: [f64; 2], depth: usize) -> Vec<f64> {
         let length = depth as f64;
-        let (residual_scale, weight_scale) = (libm::pow(length, -alpha), libm::pow(length, -beta));
+        let residual_scale = libm::pow(length, -alpha);
+        let weight_scale = libm::pow(length, -beta);
+
         let mut h = self.start.clone();
         let mut pre_activation = vec![0.0; h.len()];
         let mut path = h.clone();
@@ -66,19 +73,19 @@ impl Coefficients {
     pub fn ordinary<A: Activation>(&self, steps: usize) -> Vec<f64> {
         let step_size = 1.0 / steps as f64;
         let mut h = self.start.clone();
-        let (mut stage, mut derivative) = (h.clone(), h.clone());
+        let mut stage = h.clone();
+        let mut pre_activation = h.clone();
         let mut path = h.clone();
+
         for step in 0..steps {
             let times =
                 [0.0, 0.5, 1.0].map(|fraction| sin_cos_2pi((step as f64 + fraction) * step_size));
             let mut next = h.clone();
             stage.copy_from_slice(&h);
-            for (time, advance, weight) in
-                [(0, 0.5, 1.0), (1, 0.5, 2.0), (1, 1.0, 2.0), (2, 0.0, 1.0)]
-            {
-                self.pre_activation(times[time], &stage, &mut derivative);
+            for (time, advance, weight) in RUNGE_KUTTA_STAGES {
+                self.pre_activation(times[time], &stage, &mut pre_activation);
                 for i in 0..h.len() {
-                    let derivative = A::value(derivative[i]);
+                    let derivative = A::value(pre_activation[i]);
                     next[i] += step_size / 6.0 * weight * derivative;
                     stage[i] = h[i] + advance * step_size * derivative;
                 }
@@ -100,9 +107,12 @@ pub(crate) fn sin_cos_2pi(time: f64) -> (f64, f64) {
 pub fn largest_distance(network: &[f64], path: &[f64], dimension: usize) -> f64 {
     let stride = (path.len() / dimension - 1) / (network.len() / dimension - 1);
     let points = path.chunks_exact(dimension).step_by(stride);
-    let squares = network.chunks_exact(dimension).zip(points);
-    let squares = squares.map(|(h, point)| squared_distance(h, point));
-    squares.fold(0.0, f64::max).sqrt()
+    network
+        .chunks_exact(dimension)
+        .zip(points)
+        .map(|(h, point)| squared_distance(h, point))
+        .fold(0.0, f64::max)
+        .sqrt()
 }
 
 /// Returns ‖a − b‖².

@@ -62,19 +62,25 @@ impl Coefficients {
         let direction = normal_vector(rng, 1.0, D);
         let length = direction.iter().map(|x| x * x).sum::<f64>().sqrt();
         let start: [f64; D] = std::array::from_fn(|i| 0.6 * 3.0_f64.sqrt() / length * direction[i]);
-        let loading = |i: usize, j: usize, l: usize| {
-            loadings[(i * D + j) * MOTIONS + l] + if i == j && l == 0 { 0.5 } else { 0.0 }
-        };
-        let bias = |i: usize, l: usize| (0..D).map(|j| loading(i, j, l) * start[j]).sum();
+
+        let mut weights = [[[0.0; MOTIONS]; D]; D];
+        weights
+            .as_flattened_mut()
+            .as_flattened_mut()
+            .copy_from_slice(&loadings);
+        for i in 0..D {
+            weights[i][i][0] += 0.5;
+        }
+        let biases =
+            weights.map(|q| std::array::from_fn(|l| (0..D).map(|j| q[j][l] * start[j]).sum()));
+
         let deviation = |j: usize| if j < D { 1.0 / 3.0_f64.sqrt() } else { 0.5 };
+        let trend =
+            std::array::from_fn(|i| std::array::from_fn(|j| deviation(j) * trend[i * (D + 1) + j]));
         Self {
-            weights: std::array::from_fn(|i| {
-                std::array::from_fn(|j| std::array::from_fn(|l| loading(i, j, l)))
-            }),
-            biases: std::array::from_fn(|i| std::array::from_fn(|l| bias(i, l))),
-            trend: std::array::from_fn(|i| {
-                std::array::from_fn(|j| deviation(j) * trend[i * (D + 1) + j])
-            }),
+            weights,
+            biases,
+            trend,
             start,
         }
     }
@@ -87,7 +93,9 @@ impl Coefficients {
         joint: bool,
         points: usize,
     ) -> Vec<State> {
-        let (stride, step) = (noise.len() / points, 1.0 / noise.len() as f64);
+        let stride = noise.len() / points;
+        let dt = 1.0 / noise.len() as f64;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -97,9 +105,9 @@ impl Coefficients {
                 };
                 let mut states = vec![state.clone()];
                 for (index, noise) in noise.iter().enumerate() {
-                    let time = 2.0 * std::f64::consts::PI * index as f64 * step;
-                    let noise_scale = 1.0 + 0.5 * libm::sin(time);
-                    self.advance(&mut state, noise, joint, [step, noise_scale]);
+                    let angle = 2.0 * std::f64::consts::PI * index as f64 * dt;
+                    let v = 1.0 + 0.5 * libm::sin(angle);
+                    self.advance(&mut state, noise, joint, dt, v);
                     if (index + 1) % stride == 0 {
                         states.push(state.clone());
                     }
@@ -116,50 +124,47 @@ impl Coefficients {
         state: &mut State,
         noise: &[Lanes; 2 * MOTIONS],
         joint: bool,
-        [step, noise_scale]: [f64; 2],
+        dt: f64,
+        v: f64,
     ) {
+        // The increment (dWᴬ | dWᵇ).
         let mut change = [[[0.0; LANES]; D + 1]; D];
         let bias_offset = if joint { 0 } else { MOTIONS };
         for i in 0..D {
             for l in 0..MOTIONS {
                 for j in 0..D {
-                    add(
-                        &mut change[i][j],
-                        noise_scale * self.weights[i][j][l],
-                        &noise[l],
-                    );
+                    add(&mut change[i][j], v * self.weights[i][j][l], &noise[l]);
                 }
                 add(
                     &mut change[i][D],
-                    noise_scale * self.biases[i][l],
+                    v * self.biases[i][l],
                     &noise[bias_offset + l],
                 );
             }
             for j in 0..D {
-                add(&mut change[i][j], -step, &state.weights[i][j]);
+                add(&mut change[i][j], -dt, &state.weights[i][j]);
             }
         }
+
+        // dH = ½ v² drift dt + (b̄ dt + dWᵇ) + (Ā dt + dWᴬ) H.
         for (h, equation) in state.solutions.iter_mut().zip(Equation::ALL) {
             let drift = self.drift(equation, joint, h);
             let mut next = *h;
             for i in 0..D {
-                add(
-                    &mut next[i],
-                    0.5 * noise_scale * noise_scale * step,
-                    &drift[i],
-                );
+                add(&mut next[i], 0.5 * v * v * dt, &drift[i]);
                 for lane in 0..LANES {
-                    next[i][lane] += step * self.trend[i][D] + change[i][D][lane];
+                    next[i][lane] += dt * self.trend[i][D] + change[i][D][lane];
                 }
                 for j in 0..D {
                     for lane in 0..LANES {
-                        let weight = step * self.trend[i][j] + change[i][j][lane];
+                        let weight = dt * self.trend[i][j] + change[i][j][lane];
                         next[i][lane] += weight * h[j][lane];
                     }
                 }
             }
             *h = next;
         }
+
         for (weights, change) in state.weights.iter_mut().zip(&change) {
             for (weights, change) in weights.iter_mut().zip(change) {
                 add(weights, 1.0, change);
@@ -174,6 +179,8 @@ impl Coefficients {
         if matches!(equation, Equation::DriftFree) {
             return drift;
         }
+
+        // Only joint noise has the cross term in (q H + r)².
         let cross = if joint && !matches!(equation, Equation::Uncrossed) {
             2.0
         } else {
@@ -192,6 +199,8 @@ impl Coefficients {
                     drift[i][lane] += Softplus::CURVATURE * square;
                 }
             }
+
+            // Stratonovich's correction is the diffusion coefficient times its derivative q.
             if matches!(equation, Equation::Stratonovich) {
                 for i in 0..D {
                     for j in 0..D {
@@ -213,6 +222,7 @@ impl Coefficients {
         let step = 1.0 / depth as f64;
         let mut h: Vector = self.start.map(|x| [x; LANES]);
         let mut largest = [[0.0_f64; LANES]; 4];
+
         for layer in 1..=depth {
             let (before, after) = (&states[(layer - 1) * stride], &states[layer * stride]);
             let mut next = h;
@@ -228,6 +238,7 @@ impl Coefficients {
                 }
             }
             h = next;
+
             for (largest, solution) in largest.iter_mut().zip(&after.solutions) {
                 for lane in 0..LANES {
                     let differences = (0..D).map(|i| h[i][lane] - solution[i][lane]);

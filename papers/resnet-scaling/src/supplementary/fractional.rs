@@ -13,6 +13,8 @@ use crate::problems::smooth::squared_distance;
 
 /// The width of the networks with fractional weights.
 const WIDTH: usize = 5;
+const INPUT: [f64; WIDTH] = [1.0; WIDTH];
+const MIN_DEPTH: usize = 16;
 
 /// The weights of many networks. Each entry is fractional Gaussian noise across the layers.
 #[derive(Debug, Deserialize)]
@@ -30,7 +32,7 @@ impl Shared for Weights {
 
     fn validate(&self) -> Result<(), AxisError> {
         if (0.5..1.0).contains(&*self.hurst) {
-            return check_depths(16, self.max_depth.size());
+            return check_depths(MIN_DEPTH, self.max_depth.size());
         }
         let message = format!(
             "must be at least 0.5 and less than 1, found {}",
@@ -70,27 +72,37 @@ impl Experiment for Fractional {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let rows = cell.shared::<Weights>()?;
         let columns = rows.len() / self.max_depth.size();
-        for depth in powers_of_two(16, self.max_depth.size()) {
+
+        for depth in powers_of_two(MIN_DEPTH, self.max_depth.size()) {
             let group = self.max_depth.size() / depth;
             let factor = libm::pow(group as f64, -*self.hurst) / (WIDTH as f64).sqrt();
             let weights = coarsened(&rows, columns, group, factor);
             let residual_scale = libm::pow(depth as f64, -*self.alpha);
+
             let mut sum = 0.0;
             for first in (0..columns).step_by(WIDTH * WIDTH) {
-                let mut h = [1.0; WIDTH];
-                for row in weights.chunks_exact(columns) {
-                    let previous = h;
-                    let matrix = row[first..][..WIDTH * WIDTH].chunks_exact(WIDTH);
-                    for (h, row) in h.iter_mut().zip(matrix) {
-                        let pre_activation = row.iter().zip(&previous).map(|(a, h)| a * h).sum();
-                        *h += residual_scale * Tanh::value::<f64>(pre_activation);
-                    }
-                }
-                sum += squared_distance(&h, &[1.0; WIDTH]) / WIDTH as f64;
+                let matrices = weights
+                    .chunks_exact(columns)
+                    .map(|row| &row[first..][..WIDTH * WIDTH]);
+                let h = output(matrices, residual_scale);
+                sum += squared_distance(&h, &INPUT) / WIDTH as f64;
             }
             let draws = (columns / (WIDTH * WIDTH)) as f64;
             cell.at(depth as u64, &[("displacement", (sum / draws).sqrt())])?;
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the output of a network with these row-major matrices.
+fn output<'a>(matrices: impl Iterator<Item = &'a [f64]>, residual_scale: f64) -> [f64; WIDTH] {
+    let mut h = INPUT;
+    for matrix in matrices {
+        let previous = h;
+        for (h, row) in h.iter_mut().zip(matrix.chunks_exact(WIDTH)) {
+            let pre_activation = row.iter().zip(&previous).map(|(a, h)| a * h).sum();
+            *h += residual_scale * Tanh::value::<f64>(pre_activation);
+        }
+    }
+    h
 }

@@ -10,9 +10,9 @@ use crate::experiments::mnist::has_diverged;
 use crate::experiments::study::{ActivationKind, Depth};
 use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::{BATCH, Passes, forward, squared_distance};
-use crate::fast::training::{Stop, adam, train_with};
-use crate::problems::data::Samples;
-use crate::problems::embedding::{EmbeddedMnist, WIDTH};
+use crate::fast::training::{Plan, Stop, adam, train_with};
+use crate::problems::data::{SYNTHETIC_SAMPLES, Samples};
+use crate::problems::embedding::{EmbeddedMnist, PADDED_WIDTH, WIDTH};
 
 /// The number of layers whose steps are summed to estimate the Hurst exponent.
 const SPAN: usize = 16;
@@ -37,7 +37,7 @@ pub(crate) struct OnSynthetic(Training);
 
 impl Experiment for OnSynthetic {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let samples = Samples::synthetic(1024, &mut cell.stream("data")?);
+        let samples = Samples::synthetic(SYNTHETIC_SAMPLES, &mut cell.stream("data")?);
         self.0.run::<10, 16>(cell, &samples)
     }
 }
@@ -49,7 +49,7 @@ pub(crate) struct OnMnist(Training);
 impl Experiment for OnMnist {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         match &*cell.shared::<EmbeddedMnist>()? {
-            Ok([training, _]) => self.0.run::<WIDTH, 32>(cell, training),
+            Ok([training, _]) => self.0.run::<WIDTH, PADDED_WIDTH>(cell, training),
             Err(reason) => Ok(Outcome::Skipped {
                 reason: reason.clone(),
             }),
@@ -79,14 +79,21 @@ impl Training {
     ) -> CellResult {
         let depth = self.depth.size().div_ceil(self.depth_divisor.size());
         let mut network = Network::draw(self.delta, depth, &mut cell.stream("init")?);
-        let method = adam(&network, *self.learning_rate);
-        let plan = (method, Stop::Epoch, *self.tolerance, *self.max_epochs);
-        let (mut passes, mut rng) = (Passes::new(network.depth()), cell.stream("order")?);
+        let plan = Plan {
+            method: adam(&network, *self.learning_rate),
+            stop: Stop::Epoch,
+            tolerance: *self.tolerance,
+            max_epochs: *self.max_epochs,
+        };
+
+        let mut passes = Passes::new(network.depth());
+        let mut rng = cell.stream("order")?;
         let outcome = train_with::<A, D, P>(&mut passes, &mut network, samples, plan, &mut rng);
         if has_diverged(outcome.loss, D) {
             let step = outcome.epochs;
             return Ok(Outcome::Diverged { step });
         }
+
         let path = PathStatistics::of::<A, D>(&network.widened(), samples);
         cell.scalars(&[
             ("path-variation", path.variation),
@@ -114,13 +121,17 @@ impl PathStatistics {
         let origin = [[0.0; BATCH]; D];
         let mut batch = [origin; 2];
         let mut squared_steps = vec![0.0; network.depth()];
-        let (mut squared_spans, mut target) = (0.0, 0.0);
+        let mut squared_spans = 0.0;
+        let mut target = 0.0;
+
         for first in [0, BATCH as u32] {
             let rows: [u32; BATCH] = std::array::from_fn(|lane| first + lane as u32);
             samples.gather(&rows, &mut batch);
             let [x, y] = &batch;
             target += squared_distance(x, y);
-            let (mut span, mut layer) = (origin, 0);
+
+            let mut span = origin;
+            let mut layer = 0;
             forward::<A, D>(network, x, |step| {
                 squared_steps[layer] += squared_distance(step, &origin);
                 for (sum, step) in span.as_flattened_mut().iter_mut().zip(step.as_flattened()) {
@@ -133,6 +144,7 @@ impl PathStatistics {
                 }
             });
         }
+
         let variation: f64 = squared_steps.iter().sum();
         let in_spans: f64 = squared_steps[..network.depth() / SPAN * SPAN].iter().sum();
         Self {

@@ -1,5 +1,7 @@
 //! The exponents of trained networks, their smoothness, and how well each ODE describes them.
 
+use std::ops::RangeInclusive;
+
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::statistics::median;
 use serde::Deserialize;
@@ -11,6 +13,10 @@ use super::summary::{
 };
 use crate::fast::diagnostics::MIN_SMOOTHED_DEPTH;
 use crate::fast::network::Smoothing;
+
+/// The depths between the bend in the curves and the networks that miss the released target loss.
+/// They were chosen after the curves were seen, so no claim uses them.
+const MIDDLE_DEPTHS: RangeInclusive<usize> = 256..=2580;
 
 /// Fits the exponents and records the other metrics that the claims use. α and β are defined in
 /// [`crate::method::Exponents`], and a `slope` is the exponent of a power law in the depth.
@@ -32,6 +38,7 @@ impl Experiment for Exponents {
             self.record_network(cell, network)?;
         }
 
+        let middle = select(networks, |network| MIDDLE_DEPTHS.contains(&network.depth));
         let converged = select(networks, |network| network.outcome.converged);
         let unconverged = networks.len() - converged.len();
         let most_epochs = networks.iter().map(|network| network.outcome.epochs).max();
@@ -44,6 +51,8 @@ impl Experiment for Exponents {
             ("neural-over-linear-of-all", neural_over_linear(networks)),
             ("alpha-of-converged", alpha(&converged)),
             ("beta-of-converged", beta(&converged)),
+            ("middle-alpha", alpha(&middle)),
+            ("middle-beta", beta(&middle)),
         ])?;
 
         // If any network misses its target loss, the remaining metrics are NaN.

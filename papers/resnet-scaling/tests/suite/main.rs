@@ -2,6 +2,7 @@
 
 mod demo;
 mod limits;
+mod measurements;
 mod method;
 mod plain;
 mod reference;

@@ -139,7 +139,7 @@ pub(crate) fn has_diverged(loss: f64, width: usize) -> bool {
 fn accuracy<A: Activation>(network: &Network<f64, WIDTH>, samples: &Samples<WIDTH>) -> f64 {
     let rows: Vec<u32> = (0..samples.0.len() as u32).collect();
     let mut batch = [[[0.0; BATCH]; WIDTH]; 2];
-    let mut correct = 0;
+    let mut correct = 0_usize;
     for rows in rows.chunks(BATCH) {
         samples.gather(rows, &mut batch);
         let [x, y] = &batch;

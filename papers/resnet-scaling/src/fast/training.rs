@@ -196,3 +196,29 @@ pub(crate) fn train_with<A: Activation, const D: usize, const P: usize>(
     }
     progress.outcome
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Progress;
+
+    /// Returns the number of epochs if they have these losses, and then keep the last one.
+    fn epochs(losses: &[f64]) -> u64 {
+        let mut progress = Progress::new(0.5, 20);
+        while progress.start_epoch() {
+            let epoch = (progress.outcome.epochs as usize).min(losses.len());
+            progress.end_epoch(losses[epoch - 1]);
+        }
+        progress.outcome.epochs
+    }
+
+    #[test]
+    fn training_ends_five_epochs_after_the_last_improvement_by_one_per_cent() {
+        assert_eq!(epochs(&[100.0, 99.05]), 1 + 5);
+        assert_eq!(epochs(&[100.0, 98.95]), 2 + 5);
+        // An improvement restarts the count.
+        assert_eq!(epochs(&[100.0, 100.0, 100.0, 90.0]), 4 + 5);
+        // Small gains add up, but recovering from a rise is no gain.
+        assert_eq!(epochs(&[100.0, 99.4, 98.8]), 3 + 5);
+        assert_eq!(epochs(&[100.0, 120.0, 100.0]), 1 + 5);
+    }
+}

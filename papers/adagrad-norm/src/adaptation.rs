@@ -20,6 +20,8 @@ const SMOOTHNESS: [i32; 4] = [-4, 2, 8, 14];
 const EXPONENTS: [i32; 21] = [
     -12, -11, -10, -9, -8, -7, -6, -5, -4, -3, -2, -1, 0, 1, 2, 3, 5, 8, 11, 14, 17,
 ];
+/// The amount that a decaying schedule adds to each of [`EXPONENTS`].
+const DECAYING_OFFSET: i32 = 2;
 
 /// The families of functions with noise.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
@@ -53,6 +55,14 @@ impl Landscape {
             }
         };
         sums.iter().map(|sum| sum / steps as f64).collect()
+    }
+
+    /// Runs a baseline at each step size of the tuning grid, multiplied by 2 to the power `offset`.
+    fn sweep(&self, method: Method, offset: i32, steps: u64) -> MeansByStepSize {
+        EXPONENTS.map(|exponent| {
+            let step_size = exp2(f64::from(exponent + offset));
+            self.means(&Descent::new(method, step_size, 1.0), steps)
+        })
     }
 }
 
@@ -93,7 +103,8 @@ impl Shared for TunedSgd {
     type Made = TuningResults;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<TuningResults, CellError> {
-        let (instance, noise) = (&mut setup.stream("instance")?, setup.stream("noise")?);
+        let instance = &mut setup.stream("instance")?;
+        let noise = setup.stream("noise")?;
         let steps = steps(*self.doublings);
         let landscape = match self.family {
             Family::Ripple => {
@@ -106,24 +117,22 @@ impl Shared for TunedSgd {
                 Landscape::Robust(Box::new(Robust::draw(rows, instance, noise)?))
             }
         };
-        let table = |method: Method, offset: i32| {
-            EXPONENTS.map(|exponent| {
-                let step = exp2(f64::from(exponent + offset));
-                landscape.means(&Descent::new(method, step, 1.0), steps)
+
+        let constant = landscape.sweep(Method::Constant, 0, steps);
+        let decaying = landscape.sweep(Method::Decaying, DECAYING_OFFSET, steps);
+        let best = (0..constant[0].len())
+            .map(|level| {
+                let means = constant.iter().chain(&decaying).map(|row| row[level]);
+                means.fold(f64::INFINITY, f64::min)
             })
-        };
-        let constant = table(Method::Constant, 0);
-        let decaying = table(Method::Decaying, 2);
-        let minimum = |level: usize| {
-            let means = constant.iter().chain(&decaying).map(|row| row[level]);
-            means.fold(f64::INFINITY, f64::min)
-        };
+            .collect();
+
         Ok(TuningResults {
-            best: (0..constant[0].len()).map(minimum).collect(),
             landscape,
             steps,
             constant,
             decaying,
+            best,
         })
     }
 
@@ -157,17 +166,26 @@ impl Adaptation {
         table: &MeansByStepSize,
         offset: i32,
     ) -> f64 {
-        let worst = |exponent: i32| {
-            let entry = |smoothness: &i32| {
-                let wanted = exponent - offset + if self.known { 0 } else { *smoothness };
-                let distance = |index: &usize| EXPONENTS[*index].abs_diff(wanted);
-                let index = (0..EXPONENTS.len()).min_by_key(distance).unwrap_or(0);
-                tables.worst_ratio(&table[index])
-            };
-            SMOOTHNESS.iter().map(entry).fold(0.0, f64::max)
-        };
-        (-26..=9).map(worst).fold(f64::INFINITY, f64::min)
+        let mut best = f64::INFINITY;
+        for exponent in -26..=9 {
+            let mut worst = 0.0_f64;
+            for smoothness in SMOOTHNESS {
+                // The table has L = 1, and scaling L is equivalent to scaling the step size.
+                let shift = if self.known { 0 } else { smoothness };
+                let means = &table[nearest_grid_index(exponent - offset + shift)];
+                worst = worst.max(tables.worst_ratio(means));
+            }
+            best = best.min(worst);
+        }
+        best
     }
+}
+
+/// Returns the index of the nearest of [`EXPONENTS`].
+fn nearest_grid_index(exponent: i32) -> usize {
+    (0..EXPONENTS.len())
+        .min_by_key(|index| EXPONENTS[*index].abs_diff(exponent))
+        .unwrap_or(0)
 }
 
 impl Experiment for Adaptation {
@@ -184,9 +202,10 @@ impl Experiment for Adaptation {
             let descent = Descent::new(self.method, step_size, start);
             tables.worst_ratio(&tables.landscape.means(&descent, tables.steps))
         };
+
         let ratio = match self.method {
             Method::Constant => self.best_fixed_ratio(&tables, &tables.constant, 0),
-            Method::Decaying => self.best_fixed_ratio(&tables, &tables.decaying, 2),
+            Method::Decaying => self.best_fixed_ratio(&tables, &tables.decaying, DECAYING_OFFSET),
             Method::Normalised => {
                 let ratios = [-4.0, -2.0, 0.0, 2.0, 4.0].map(|e| worst(exp2(e), 1.0));
                 ratios.into_iter().fold(f64::INFINITY, f64::min)
@@ -198,6 +217,7 @@ impl Experiment for Adaptation {
                 ratios.into_iter().fold(0.0, f64::max)
             }
         };
+
         cell.scalar("worst-ratio", ratio)?;
         Ok(Outcome::Done)
     }

@@ -29,6 +29,7 @@ pub fn squares_of_units(network: &Network<f64>, gradient: &[f64], out: &mut [f64
         for row in weights {
             sums.iter_mut().zip(row).for_each(|(sum, g)| *sum += g * g);
         }
+
         for row in out[ranges.weights.clone()].chunks_exact_mut(units) {
             row.copy_from_slice(&sums);
         }
@@ -84,11 +85,13 @@ impl Experiment for Digits {
         let widths = [samples.width, self.hidden.size(), CLASSES];
         let network = Network::dense(&widths, Activation::Tanh);
         let mut parameters = network.normal(1.0, &mut cell.stream("weights")?);
+
         let mut rng = cell.stream("noise")?;
         let batches = Batches::with_replacement(samples.rows(), self.batch.size());
         let mut training = Training::new(&network, samples, batches);
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         let mut squares = parameters.clone();
+
         for _ in 0..*self.steps {
             let gradient = training.gradient(&parameters, &mut rng);
             vectorised_call(
@@ -103,6 +106,7 @@ impl Experiment for Digits {
                 },
             );
         }
+
         let workspace = &mut training.workspace;
         network.forward(&parameters, test.inputs, workspace);
         let accuracy = test.accuracy(workspace);

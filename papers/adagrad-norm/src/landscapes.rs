@@ -78,6 +78,7 @@ fn sine_and_cosine(x: f64) -> [f64; 2] {
     const PI_LOW: f64 = 1.984_187_159_361_081e-9;
     const SINE: [f64; 8] = alternating(1.0);
     const COSINE: [f64; 8] = alternating(0.0);
+
     let turns = (x * FRAC_1_PI + ROUNDER) - ROUNDER;
     let half = 0.5 * ((x - turns * PI_HIGH) - turns * PI_LOW);
     let sine = half * series(SINE, half * half);
@@ -92,6 +93,7 @@ fn fill_normal(rng: &mut ChaCha8Rng, out: &mut [f64]) {
     for value in &mut *out {
         *value = (f64::from(rng.next_u32()) + 0.5) / 4_294_967_296.0;
     }
+
     let (lengths, angles) = out.split_at_mut(out.len() / 2);
     for (x, y) in lengths.iter_mut().zip(angles) {
         let length = (-2.0 * ln(*x)).sqrt();
@@ -126,6 +128,7 @@ impl Ripple {
         }
         let largest = weights.iter().fold(0.0_f64, |max, h| max.max(*h));
         multiply(&mut weights, 1.0 / (2.6 * largest));
+
         let length = pow(10.0, unit(rng));
         Self {
             dimension,
@@ -146,14 +149,20 @@ impl Ripple {
 
     /// Returns an upper bound on ‖∇F‖², from |ψ′| ≤ 1.4.
     pub fn largest_square(&self) -> f64 {
+        // 1.96 is 1.4².
         1.96 * squared_norm(&self.weights)
     }
 
     /// Returns H̄ = tr(HC)/σ² at the minimum, for the Hessian H and the noise covariance C.
     pub fn noise_curvature(&self) -> f64 {
-        let weights = self.weights.iter().zip(&self.skew);
-        let term = |(h, v): (&f64, &f64)| h * (1.0 / self.dimension as f64 + v * v);
-        1.3 * weights.map(term).sum::<f64>()
+        // H is diagonal with the entries 2.6hᵢ, and C/σ² = (I/d + vvᵀ)/2.
+        let trace: f64 = self
+            .weights
+            .iter()
+            .zip(&self.skew)
+            .map(|(h, v)| h * (1.0 / self.dimension as f64 + v * v))
+            .sum();
+        1.3 * trace
     }
 
     /// Writes ∇F(x) to `out` and ψ(xᵢ) to `psi`; returns F(x) and ‖∇F(x)‖².
@@ -269,6 +278,9 @@ impl Problem for NoisyRipple<'_> {
     }
 }
 
+/// The weight of the penalty in [`Robust`], which is also its largest curvature.
+const PENALTY_WEIGHT: f64 = 0.1;
+
 /// Regression with outliers, with the gradient of one random row per step:
 /// F(x) = (Σ ln(1 + r²/2)/m + 0.1 Σ(√(1 + xᵢ²) − 1))/L with r = Ax − y, so that L is 1 for F.
 #[derive(Clone, Debug)]
@@ -291,7 +303,9 @@ impl Robust {
         let dimension = 5 + uniform_below(rng, 16) as usize;
         let solution = scaled(normals(rng, dimension), 3.0);
         let width = solution.len();
-        let (mut rows, mut targets) = (Vec::new(), Vec::new());
+
+        let mut rows = Vec::new();
+        let mut targets = Vec::new();
         for _ in 0..count {
             let row = normals(rng, dimension);
             let outlier = unit(rng) < 0.3;
@@ -299,6 +313,7 @@ impl Robust {
             targets.push(dot(&row, &solution) + 0.5 * standard_normal(rng) + raised);
             rows.extend(row);
         }
+
         let mut moments = vec![0.0; width * width];
         add_product(
             View::transposed(&rows, width),
@@ -307,13 +322,14 @@ impl Robust {
             width,
             &mut moments,
         );
-        let spectrum = symmetric_eigenvalues(&moments, width);
-        let spectrum = spectrum.map_err(|error| CellError::Bug(error.to_string()))?;
+        let spectrum = symmetric_eigenvalues(&moments, width)
+            .map_err(|error| CellError::Bug(error.to_string()))?;
+
         Ok(Self {
             rows,
             targets,
             width,
-            smoothness: spectrum[width - 1] / count as f64 + 0.1,
+            smoothness: spectrum[width - 1] / count as f64 + PENALTY_WEIGHT,
             rng: row_rng,
         })
     }
@@ -330,9 +346,9 @@ impl Robust {
         for (out, x) in out.iter_mut().zip(point) {
             let root = (1.0 + x * x).sqrt();
             value += root - 1.0;
-            *out = 0.1 * x / (root * self.smoothness);
+            *out = PENALTY_WEIGHT * x / (root * self.smoothness);
         }
-        0.1 * value / self.smoothness
+        PENALTY_WEIGHT * value / self.smoothness
     }
 
     /// Returns the weighted derivative and value of a row's loss at a residual.
@@ -347,18 +363,21 @@ impl Robust {
     #[inline(always)]
     pub fn exact(&self, point: &[f64]) -> [f64; 2] {
         let count = self.targets.len();
-        let (mut derivatives, mut values) = (vec![0.0; count], vec![0.0; count]);
+        let mut derivatives = vec![0.0; count];
+        let mut values = vec![0.0; count];
         matrix_vector(&self.rows, point, &mut derivatives);
         for ((derivative, value), target) in
             derivatives.iter_mut().zip(&mut values).zip(&self.targets)
         {
             [*derivative, *value] = self.loss(*derivative - target, 1.0 / count as f64);
         }
+
         let mut full = vec![0.0; self.width];
         let penalty = self.penalty(point, &mut full);
         for (derivative, row) in derivatives.iter().zip(self.rows.chunks_exact(self.width)) {
             axpy(*derivative, row, &mut full);
         }
+
         let value = values.iter().fold(penalty, |sum, value| sum + value);
         [value, dot(&full, &full)]
     }
@@ -379,6 +398,7 @@ impl Problem for Robust {
         } else {
             None
         };
+
         let row = uniform_below(&mut self.rng, self.targets.len() as u32) as usize;
         self.penalty(point, gradient);
         let entries = &self.rows[row * self.width..][..self.width];

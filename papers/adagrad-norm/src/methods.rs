@@ -1,6 +1,7 @@
 //! AdaGrad-Norm, its baselines, the optimisation loop and the convergence bounds.
 //!
-//! The experiments use these implementations; see [`crate::method`] for your own training loop.
+//! Numbered comments quote the pseudo-code of the paper's page, which writes g for the stochastic
+//! gradient G. See [`crate::method`] for your own training loop.
 
 #![expect(
     clippy::inline_always,
@@ -9,29 +10,6 @@
 
 use harness_numerics::kernels::vectorised_call;
 use serde::Deserialize;
-
-/// The squared gradient norm at which a run counts as diverged.
-pub(crate) const DIVERGED: f64 = 1e60;
-
-/// The update rule, for a stochastic gradient G, step size η and initial accumulator b₀.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Method {
-    /// AdaGrad-Norm: b² ← b² + ‖G‖², then x ← x − (η/b) G.
-    Norm,
-    /// Like `Norm`, but b is updated after the step.
-    Late,
-    /// x ← x − (η/b₀) G.
-    Constant,
-    /// x ← x − η/(b₀√(j + 1)) G.
-    Decaying,
-    /// x ← x − η/√(j + 1) · G/‖G‖: normalised SGD.
-    Normalised,
-    /// `AdaGrad`: one accumulator per coordinate.
-    Coordinate,
-    /// One accumulator per neuron, as in the paper's network experiments.
-    Unit,
-}
 
 /// Optimiser state.
 #[derive(Clone, Debug)]
@@ -57,29 +35,9 @@ impl Descent {
             step_size,
             start,
             steps: 0.0,
+            // 1: b ← b₀
             square: start * start,
             squares: Vec::new(),
-        }
-    }
-
-    /// Returns b. Every method tracks it, but only `Norm` and `Late` use it.
-    pub fn root(&self) -> f64 {
-        self.square.sqrt()
-    }
-
-    /// Accumulates ‖G‖² and returns the effective step size for G.
-    #[inline(always)]
-    pub fn factor(&mut self, square: f64) -> f64 {
-        let before = self.square;
-        self.square += square;
-        self.steps += 1.0;
-        match self.method {
-            Method::Late => self.step_size / before.sqrt(),
-            Method::Constant => self.step_size / self.start,
-            Method::Decaying => self.step_size / (self.start * self.steps.sqrt()),
-            Method::Normalised if square > 0.0 => self.step_size / (self.steps * square).sqrt(),
-            Method::Normalised => 0.0,
-            _ => self.step_size / self.square.sqrt(),
         }
     }
 
@@ -90,9 +48,34 @@ impl Descent {
         if self.method == Method::Coordinate {
             return self.step_each(point, gradient, gradient.iter().map(|g| g * g));
         }
+
+        // 5: x ← x − (η / b)·g
         for (x, g) in point.iter_mut().zip(gradient) {
             *x -= factor * g;
         }
+    }
+
+    /// Accumulates ‖G‖² and returns the effective step size for G.
+    #[inline(always)]
+    pub fn factor(&mut self, square: f64) -> f64 {
+        let before = self.square;
+        // 4: b ← √(b² + ‖g‖²)
+        self.square += square;
+        self.steps += 1.0;
+
+        match self.method {
+            Method::Norm | Method::Coordinate | Method::Unit => self.step_size / self.square.sqrt(),
+            Method::Late => self.step_size / before.sqrt(),
+            Method::Constant => self.step_size / self.start,
+            Method::Decaying => self.step_size / (self.start * self.steps.sqrt()),
+            Method::Normalised if square > 0.0 => self.step_size / (self.steps * square).sqrt(),
+            Method::Normalised => 0.0,
+        }
+    }
+
+    /// Returns b. Every method tracks it, but only `Norm` and `Late` use it.
+    pub fn root(&self) -> f64 {
+        self.square.sqrt()
     }
 
     /// Adds `added` to the per-coordinate accumulators, then takes one step.
@@ -110,6 +93,26 @@ impl Descent {
             *x -= self.step_size * g / sum.sqrt();
         }
     }
+}
+
+/// The update rule, for a stochastic gradient G, step size η and initial accumulator b₀.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Method {
+    /// AdaGrad-Norm: b² ← b² + ‖G‖², then x ← x − (η/b) G.
+    Norm,
+    /// Like `Norm`, but b is updated after the step.
+    Late,
+    /// x ← x − (η/b₀) G.
+    Constant,
+    /// x ← x − η/(b₀√(j + 1)) G.
+    Decaying,
+    /// x ← x − η/√(j + 1) · G/‖G‖: normalised SGD.
+    Normalised,
+    /// `AdaGrad`: one accumulator per coordinate.
+    Coordinate,
+    /// One accumulator per neuron, as in the paper's network experiments.
+    Unit,
 }
 
 /// The measurements at one iterate.
@@ -148,6 +151,9 @@ impl Block {
     }
 }
 
+/// The squared gradient norm at which a run counts as diverged.
+pub(crate) const DIVERGED: f64 = 1e60;
+
 /// A finished run with its measurements.
 #[derive(Clone, Debug)]
 pub struct Run {
@@ -167,6 +173,7 @@ pub struct Run {
     pub last: f64,
     /// The largest F.
     pub peak: f64,
+    /// The value of ‖∇F‖² that ends the run. Until the first step, it is the relative tolerance.
     target: f64,
 }
 
@@ -191,14 +198,16 @@ impl Run {
             peak: f64::NEG_INFINITY,
             target: tolerance,
         };
+
         vectorised_call(
             #[inline(always)]
             || {
+                // 2: repeat N times:
                 for step in 0..max_steps {
+                    // 3: g ← stochastic gradient at x
                     let observed = problem.sample(step, &point, &mut gradient);
-                    if observed
-                        .exact
-                        .is_some_and(|exact| run.record_step(step, exact))
+                    if let Some(exact) = observed.exact
+                        && run.record_step(step, exact)
                     {
                         return;
                     }
@@ -206,6 +215,7 @@ impl Run {
                 }
             },
         );
+
         run.point = point;
         run
     }
@@ -217,6 +227,7 @@ impl Run {
             self.first = value;
             self.target *= square;
         }
+
         if (step + 1).is_power_of_two() {
             self.blocks.push(Block {
                 root: self.descent.root(),
@@ -227,6 +238,7 @@ impl Run {
             block.sum += square;
             block.count += 1.0;
         }
+
         self.last = value;
         self.peak = self.peak.max(value);
         self.diverged = square.is_nan() || square >= DIVERGED;

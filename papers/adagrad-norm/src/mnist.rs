@@ -19,6 +19,10 @@ const BATCH_SIZE: usize = 256;
 const AVERAGED_EPOCHS: u64 = 5;
 /// The smallest image side that the convolutional network can read.
 const MINIMUM_SIDE: usize = 16;
+/// The mean of MNIST's pixels, on a scale from 0 to 1.
+const PIXEL_MEAN: f64 = 0.1307;
+/// Their standard deviation.
+const PIXEL_DEVIATION: f64 = 0.3081;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -80,8 +84,12 @@ struct State {
 impl State {
     /// Trains for one epoch, and returns the accuracy on its mini-batches before their updates.
     fn epoch(&mut self, network: &mut Sequential, last_layer: usize, images: &TrainingSet) -> f64 {
-        let (mut batch, mut gradient) = (Batch::default(), vec![0.0; self.weights.len()]);
-        let (mut correct, mut seen, mut has_moved) = (0, 0, false);
+        let mut batch = Batch::default();
+        let mut gradient = vec![0.0; self.weights.len()];
+        let mut correct = 0;
+        let mut seen = 0;
+        let mut has_moved = false;
+
         let order = shuffled(images.labels.len(), &mut self.rng);
         for rows in order.chunks_exact(BATCH_SIZE.min(order.len())) {
             images.gather(rows, &mut batch);
@@ -95,6 +103,7 @@ impl State {
             has_moved = has_moved || gradient.iter().any(|g| *g != 0.0);
             self.optimiser.step(&mut self.weights, &gradient);
         }
+
         self.is_stuck = !has_moved;
         correct as f64 / seen as f64
     }
@@ -107,7 +116,7 @@ impl Experiment for Mnist {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let [training, test] = match Images::of(cell.dataset("mnist")?) {
-            Ok(images) => images.normalised(0.1307, 0.3081).split(),
+            Ok(images) => images.normalised(PIXEL_MEAN, PIXEL_DEVIATION).split(),
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
         if self.model == Model::Convolutional && training.shape()[1] < MINIMUM_SIDE {
@@ -115,6 +124,7 @@ impl Experiment for Mnist {
                 format!("the convolutional network needs images of side {MINIMUM_SIDE} or more");
             return Ok(Outcome::Skipped { reason });
         }
+
         let training = training.slice(0..training.rows().min(self.examples.size()));
         let layers = self.model.layers(training.classes());
         let mut network = Sequential::without_biases(training.shape(), &layers);
@@ -127,20 +137,24 @@ impl Experiment for Mnist {
             training: Vec::new(),
             test: Vec::new(),
         };
+
         cell.run_steps_resumable(
             &mut state,
             |state| {
                 // A stuck run keeps its accuracies, as in the paper's figures, at no further cost.
-                let (was_stuck, last) = (state.is_stuck, state.training.last().copied());
-                let value = last.filter(|_| was_stuck);
-                let value =
-                    value.unwrap_or_else(|| state.epoch(&mut network, layers.len() - 1, &training));
-                state.training.push(value);
+                let was_stuck = state.is_stuck;
+                let training_accuracy = match state.training.last() {
+                    Some(&last) if was_stuck => last,
+                    _ => state.epoch(&mut network, layers.len() - 1, &training),
+                };
+                state.training.push(training_accuracy);
+
                 if state.training.len() as u64 + AVERAGED_EPOCHS > *self.epochs {
-                    let value = state.test.last().copied().filter(|_| was_stuck);
-                    let value =
-                        value.unwrap_or_else(|| accuracy(&mut network, &state.weights, &test));
-                    state.test.push(value);
+                    let test_accuracy = match state.test.last() {
+                        Some(&last) if was_stuck => last,
+                        _ => accuracy(&mut network, &state.weights, &test),
+                    };
+                    state.test.push(test_accuracy);
                 }
             },
             |state, _epoch| {
@@ -155,14 +169,15 @@ impl Experiment for Mnist {
 
 /// Returns the range of the incoming weights of each neuron or channel.
 fn neurons(network: &Sequential, layers: usize) -> Vec<Range<usize>> {
-    let of_layer = |layer| {
-        let weights = network.weights(layer);
-        let fan_in = (weights.len() / network.shape(layer)[0]).max(1);
-        weights
-            .step_by(fan_in)
-            .map(move |start| start..start + fan_in)
-    };
-    (0..layers).flat_map(of_layer).collect()
+    (0..layers)
+        .flat_map(|layer| {
+            let weights = network.weights(layer);
+            let fan_in = (weights.len() / network.shape(layer)[0]).max(1);
+            weights
+                .step_by(fan_in)
+                .map(move |start| start..start + fan_in)
+        })
+        .collect()
 }
 
 fn recent_mean(values: &[f64]) -> f64 {
@@ -181,18 +196,18 @@ fn accuracy(network: &mut Sequential, weights: &[f32], images: &Images<'_>) -> f
 /// Counts correct predictions. Ties go to the lowest class, so a dead network scores about 10 %.
 fn count_correct(logits: &[Lanes], labels: &[u8]) -> usize {
     let classes = logits.len() / labels.len().div_ceil(LANES);
-    let is_correct = |(example, label): &(usize, &u8)| {
+    let mut correct = 0;
+    for (example, label) in labels.iter().enumerate() {
         let logit = |class: usize| logits[example / LANES * classes + class][example % LANES];
-        let larger = |best, class| {
-            if logit(class) > logit(best) {
-                class
-            } else {
-                best
+        let mut predicted = 0;
+        for class in 1..classes {
+            if logit(class) > logit(predicted) {
+                predicted = class;
             }
-        };
-        (1..classes).fold(0, larger) == usize::from(**label)
-    };
-    labels.iter().enumerate().filter(is_correct).count()
+        }
+        correct += usize::from(predicted == usize::from(*label));
+    }
+    correct
 }
 
 #[cfg(test)]

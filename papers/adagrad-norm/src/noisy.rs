@@ -4,6 +4,7 @@ use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
 use libm::exp2;
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::landscapes::{Ripple, Robust, Tail, multiply};
@@ -40,6 +41,7 @@ fn record<const N: usize>(
         cell.at(k as u64, &[("steps", steps), ("gradient", block.level())])?;
         cell.at(k as u64, &predictions(steps))?;
     }
+
     cell.scalars(&[("final-root", run.descent.root()), ("highest", run.peak)])?;
     Ok(if run.diverged {
         let step = run.blocks.len() as u64;
@@ -80,6 +82,45 @@ pub(crate) struct RippleRun {
     tuned: bool,
 }
 
+impl RippleRun {
+    /// Returns η and b₀, one of which is multiplied by `factor`.
+    fn hyperparameters(&self) -> (f64, f64) {
+        let factor = self.factor.map_or(1.0, Positive::get);
+        if self.on_start {
+            (*self.step_size, *self.start * factor)
+        } else {
+            (*self.step_size * factor, *self.start)
+        }
+    }
+
+    /// Runs the method. If it is tuned, returns the run whose last block has the smallest gradient.
+    fn best_run(&self, ripple: &Ripple, rng: &ChaCha8Rng) -> Run {
+        let (step_size, start) = self.hyperparameters();
+        let noise = *self.noise;
+        let steps = steps(*self.doublings);
+        let tolerance = if noise > 0.0 { 0.0 } else { NEGLIGIBLE };
+        let descent = Descent::new(self.method, step_size, start);
+        if !self.tuned {
+            let mut problem = ripple.noisy(noise, rng.clone());
+            return Run::new(&mut problem, descent, tolerance, steps);
+        }
+
+        // All step sizes share one noise sequence.
+        let shared_noise = ripple.noise(steps, rng.clone());
+        let problem = ripple.with_noise(noise, &shared_noise);
+        let mut best = Run::new(&mut problem.clone(), descent, tolerance, steps);
+        for doublings in 4..=10 {
+            let start = step_size * exp2(f64::from(doublings));
+            let descent = Descent::new(self.method, step_size, start);
+            let run = Run::new(&mut problem.clone(), descent, tolerance, steps);
+            if run.level() < best.level() {
+                best = run;
+            }
+        }
+        best
+    }
+}
+
 impl Experiment for RippleRun {
     fn validate(&self) -> Result<(), AxisError> {
         reject_methods(self.method, &[Method::Unit])
@@ -87,53 +128,32 @@ impl Experiment for RippleRun {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ripple = Ripple::draw(&mut cell.stream("instance")?);
-        let factor = self.factor.map_or(1.0, Positive::get);
-        let (mut step_size, mut start) = (*self.step_size, *self.start);
-        *(if self.on_start {
-            &mut start
-        } else {
-            &mut step_size
-        }) *= factor;
+        let run = self.best_run(&ripple, &cell.stream("noise")?);
+
+        let (step_size, start) = self.hyperparameters();
         let noise = *self.noise;
         let steps = steps(*self.doublings);
-        let tolerance = if noise > 0.0 { 0.0 } else { NEGLIGIBLE };
-        let rng = cell.stream("noise")?;
-        // When tuning, all step sizes share one noise sequence.
-        let shared_noise = self.tuned.then(|| ripple.noise(steps, rng.clone()));
-        let attempt = |start: f64| {
-            let mut problem = match &shared_noise {
-                Some(shared_noise) => ripple.with_noise(noise, shared_noise),
-                None => ripple.noisy(noise, rng.clone()),
-            };
-            let descent = Descent::new(self.method, step_size, start);
-            Run::new(&mut problem, descent, tolerance, steps)
-        };
-        let mut run = attempt(start);
-        if self.tuned {
-            for doublings in 4..=10 {
-                let other = attempt(step_size * exp2(f64::from(doublings)));
-                if other.level() < run.level() {
-                    run = other;
-                }
-            }
-        }
         let square = ripple.largest_square() + noise * noise;
         let facts = ripple.facts();
         let bound = |steps| facts.stochastic_bound((step_size, start), noise, square, steps);
         // The mean of 1/√j over 2ᵏ ≤ j < 2ᵏ⁺¹ is 2(√2 − 1)/√2ᵏ.
         let predicted = step_size * noise * ripple.noise_curvature() * (2.0_f64.sqrt() - 1.0);
+
         let mean = run.sum() / steps as f64;
-        let last = exp2(*self.doublings as f64);
-        let middle = run.blocks.last().map_or(f64::NAN, |block| block.root);
+        let last_block_steps = exp2(*self.doublings as f64);
+        let halfway_root = run.blocks.last().map_or(f64::NAN, |block| block.root);
         let root = run.descent.root();
         // `mean-share` is the mean of ‖∇F‖² over its bound, `level-share` the last block's mean
         // over its prediction, and `root-share` the final b over √steps.
         cell.scalars(&[
             ("mean-gradient", mean),
             ("mean-share", mean / bound(steps as f64)),
-            ("level-share", run.level() * last.sqrt() / predicted),
+            (
+                "level-share",
+                run.level() * last_block_steps.sqrt() / predicted,
+            ),
             ("root-share", root / (steps as f64).sqrt()),
-            ("root-growth", root / middle),
+            ("root-growth", root / halfway_root),
         ])?;
         cell.scalars(&bound_fractions(facts, &run))?;
         record(cell, &run, |steps| {
@@ -192,6 +212,7 @@ impl Experiment for InfimumAtInfinityRun {
         let (step_size, start) = (*self.step_size, *self.start);
         let descent = Descent::new(self.method, step_size, start);
         let run = Run::new(&mut tail, descent, 0.0, steps(*self.doublings));
+
         let facts = tail.facts();
         cell.scalars(&bound_fractions(facts, &run))?;
         let bound = facts.batch_bound(step_size, start);
@@ -212,6 +233,18 @@ pub(crate) struct ScaleInvariance {
     together: bool,
 }
 
+impl ScaleInvariance {
+    /// Returns x after 100 steps, with the objective and its noise multiplied by `factor`.
+    fn final_point(&self, ripple: &Ripple, factor: f64, rng: &ChaCha8Rng) -> Vec<f64> {
+        let start = *self.start * if self.together { factor } else { 1.0 };
+        let descent = Descent::new(self.method, *self.step_size, start);
+        let mut scaled = ripple.clone();
+        multiply(&mut scaled.weights, factor);
+        let mut problem = scaled.noisy(factor * *self.noise, rng.clone());
+        Run::new(&mut problem, descent, 0.0, 100).point
+    }
+}
+
 impl Experiment for ScaleInvariance {
     fn validate(&self) -> Result<(), AxisError> {
         reject_methods(self.method, &[Method::Unit])
@@ -220,19 +253,15 @@ impl Experiment for ScaleInvariance {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let ripple = Ripple::draw(&mut cell.stream("instance")?);
         let rng = cell.stream("noise")?;
-        let final_point = |factor: f64| {
-            let start = *self.start * if self.together { factor } else { 1.0 };
-            let descent = Descent::new(self.method, *self.step_size, start);
-            let mut scaled = ripple.clone();
-            multiply(&mut scaled.weights, factor);
-            let mut problem = scaled.noisy(factor * *self.noise, rng.clone());
-            Run::new(&mut problem, descent, 0.0, 100).point
-        };
-        let reference = final_point(1.0);
+
+        let reference = self.final_point(&ripple, 1.0, &rng);
         let gap = |factor: f64| {
-            let pairs = reference.iter().zip(final_point(factor));
+            let pairs = reference
+                .iter()
+                .zip(self.final_point(&ripple, factor, &rng));
             pairs.fold(0.0, |max: f64, (x, y)| max.max((x - y).abs())) / norm(&reference)
         };
+        // Scaling by a power of two causes no rounding error.
         cell.scalars(&[("gap", gap(1e-3).max(gap(1e4))), ("exact-gap", gap(1024.0))])?;
         Ok(Outcome::Done)
     }

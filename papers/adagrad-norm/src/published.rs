@@ -103,10 +103,12 @@ impl Experiment for PaperRegression {
         let mut rng = cell.stream("noise")?;
         let mut order: Vec<u32> = (0..*self.rows as u32).collect();
         let batch = self.batch.map_or(order.len(), BoundedInt::size);
+
         let mut point = problem.start.clone();
         let mut gradient = vec![0.0; point.len()];
         let initial_loss = problem.gradient(&point, &order, &mut gradient);
         let initial_norm = dot(&gradient, &gradient).sqrt();
+
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         for step in 0..*self.steps {
             cell.check_stop()?;
@@ -126,6 +128,7 @@ impl Experiment for PaperRegression {
                 return Ok(Outcome::Diverged { step });
             }
         }
+
         problem.gradient(&point, &order, &mut gradient);
         let norm = dot(&gradient, &gradient).sqrt();
         cell.scalars(&[

@@ -89,6 +89,7 @@ impl Dense {
             normal.extend(normal_vector(rng, 1.0, dimension - first));
             let scale = 2.0 / squared_norm(&normal);
             axpy(-scale * dot(&self.start, &normal), &normal, &mut self.start);
+
             // (1 − svvᵀ)H(1 − svvᵀ) = H − vwᵀ − wvᵀ with w = s(Hv − (s/2)(vᵀHv)v).
             let mut other = vec![0.0; dimension];
             matrix_vector(&self.matrix, &normal, &mut other);
@@ -149,6 +150,7 @@ impl Problem for MiniBatch<'_> {
             let square = dot(point, &self.image) / (count * count);
             [0.5 * dot(point, point) / count, square]
         });
+
         let chosen = point.len() / 5;
         select_front(&mut self.random, &mut self.order, chosen);
         gradient.fill(0.0);
@@ -157,6 +159,7 @@ impl Problem for MiniBatch<'_> {
             let products = &self.products[row * point.len()..][..point.len()];
             axpy(point[row] / chosen as f64, products, gradient);
         }
+
         // ‖G‖² = rᵀAAᵀr/n² over the n chosen rows.
         let rows = self.order[..chosen].iter().map(|row| *row as usize);
         let square: f64 = rows.map(|row| point[row] * gradient[row]).sum();
@@ -224,6 +227,24 @@ fn min_steps<P: Problem>(
     })
 }
 
+/// Returns `AAᵀ` for a row-major A.
+fn gram_matrix(data: &[f64], rows: usize, columns: usize) -> Vec<f64> {
+    let mut transposed = Vec::with_capacity(data.len());
+    for column in 0..columns {
+        transposed.extend(data.iter().skip(column).step_by(columns));
+    }
+
+    let mut products = vec![0.0; rows * rows];
+    add_product(
+        View::rows(data, columns),
+        &transposed,
+        columns,
+        rows,
+        &mut products,
+    );
+    products
+}
+
 impl Shared for RegressionSetup {
     const STREAMS: &'static [&'static str] = &["instance", "noise"];
     type Made = RegressionData;
@@ -233,23 +254,16 @@ impl Shared for RegressionSetup {
         let mut rng = setup.stream("instance")?;
         let data = normal_vector(&mut rng, 1.0, rows * unknowns);
         let solution = normal_vector(&mut rng, 1.0, unknowns);
-        let mut transposed = Vec::with_capacity(data.len());
-        for column in 0..unknowns {
-            transposed.extend(data.iter().skip(column).step_by(unknowns));
-        }
-        let mut products = vec![0.0; rows * rows];
-        add_product(
-            View::rows(&data, unknowns),
-            &transposed,
-            unknowns,
-            rows,
-            &mut products,
-        );
+
+        // Runs with mini-batches update the residual.
+        let products = gram_matrix(&data, rows, unknowns);
         let mut residual = vec![0.0; rows];
         matrix_vector(&data, &solution, &mut residual);
         multiply(&mut residual, -1.0);
-        let spectrum = symmetric_eigenvalues(&products, rows);
-        let mut eigenvalues = spectrum.map_err(|error| CellError::Bug(error.to_string()))?;
+
+        // Runs with exact gradients work in the principal axes.
+        let mut eigenvalues = symmetric_eigenvalues(&products, rows)
+            .map_err(|error| CellError::Bug(error.to_string()))?;
         multiply(&mut eigenvalues, 1.0 / rows as f64);
         let smoothness = eigenvalues[rows - 1];
         let start = normals(&mut rng, rows);
@@ -259,6 +273,7 @@ impl Shared for RegressionSetup {
             .zip(&start)
             .map(|(value, x)| value * x * x);
         let gap = 0.5 * squares.sum::<f64>();
+
         let mut instance = RegressionData {
             diagonal: Diagonal { eigenvalues, start },
             facts: Facts { gap, smoothness },
@@ -266,12 +281,15 @@ impl Shared for RegressionSetup {
             residual,
             tuned_steps: [0.0; 2],
         };
+
         let batches = setup.stream("noise")?;
-        let steps = (0..20).map(|index| 1.0 + 0.05 * f64::from(index));
-        let powers = (0..=16).map(|index| exp2(0.25 * f64::from(index) - 3.0));
+        let exact_grid = (0..20).map(|index| 1.0 + 0.05 * f64::from(index));
+        let noisy_grid = (0..=16).map(|index| exp2(0.25 * f64::from(index) - 3.0));
         instance.tuned_steps = [
-            min_steps(smoothness, steps, || instance.diagonal.clone()),
-            min_steps(smoothness, powers, || instance.mini_batch(batches.clone())),
+            min_steps(smoothness, exact_grid, || instance.diagonal.clone()),
+            min_steps(smoothness, noisy_grid, || {
+                instance.mini_batch(batches.clone())
+            }),
         ];
         Ok(instance)
     }
@@ -324,6 +342,7 @@ impl Experiment for Regression {
         };
         let factor = self.factor.map_or(1.0, Positive::get);
         let start = factor * *self.start * scale * facts.smoothness;
+
         let descent = Descent::new(self.method, step_size, start);
         let [exact, noisy] = instance.tuned_steps;
         let tolerance = *self.tolerance;
@@ -335,6 +354,7 @@ impl Experiment for Regression {
             let mut problem = instance.diagonal.clone();
             (Run::new(&mut problem, descent, tolerance, MAX_STEPS), exact)
         };
+
         // ηL: once b exceeds it, the effective step size is below 1/L.
         let critical_root = step_size * facts.smoothness;
         let root = run.descent.root();
@@ -380,6 +400,7 @@ impl Experiment for AxisAlignment {
         if self.rotated {
             problem = problem.rotated(&mut cell.stream("noise")?);
         }
+
         let mut best = f64::INFINITY;
         for exponent in [0.0, 0.5, 1.0, 1.5, 2.0, -0.5, -1.0] {
             let descent = Descent::new(self.method, pow(10.0, exponent), 1e-6);

@@ -10,7 +10,8 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
 /// Returns the best accuracy of SGD with a constant or decaying step size, minus the worst accuracy of
 /// the adaptive method over b₀ ≤ 1.
 fn shortfall(view: &CheckView<'_>) -> f64 {
-    let (mut best, mut worst) = (f64::NEG_INFINITY, f64::INFINITY);
+    let mut best = f64::NEG_INFINITY;
+    let mut worst = f64::INFINITY;
     for (axes, run) in &view.runs {
         let accuracy = accuracy(run);
         let is = |method: &str| axes.get("method") == Some(&Value::from(method));
@@ -25,12 +26,16 @@ fn shortfall(view: &CheckView<'_>) -> f64 {
 
 /// Returns the final test accuracy, which is a scalar on digits and a curve on MNIST.
 fn accuracy(run: &Run) -> f64 {
-    let last = || run.records.curves.get("accuracy")?.values.last();
-    let accuracy = run.records.scalars.get("accuracy").or_else(last);
-    accuracy.copied().unwrap_or(f64::NAN)
+    run.records
+        .scalars
+        .get("accuracy")
+        .or_else(|| run.records.curves.get("accuracy")?.values.last())
+        .copied()
+        .unwrap_or(f64::NAN)
 }
 
 fn start(axes: &Axes) -> f64 {
-    let start = axes.get("start").and_then(Value::as_f64);
-    start.unwrap_or(f64::NAN)
+    axes.get("start")
+        .and_then(Value::as_f64)
+        .unwrap_or(f64::NAN)
 }

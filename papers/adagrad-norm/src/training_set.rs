@@ -29,13 +29,16 @@ impl TrainingSet {
 
     /// Like [`Images::gather`]. It reads the images of a group together, so their cache misses overlap.
     pub(crate) fn gather(&self, rows: &[u32], batch: &mut Batch) {
-        let (width, blank) = (self.width, self.labels.len());
+        let width = self.width;
+        let blank = self.labels.len();
         batch.inputs.reuse(rows.len().div_ceil(LANES) * width);
+
         for (rows, group) in rows.chunks(LANES).zip(batch.inputs.chunks_exact_mut(width)) {
             let images: [&[f32]; LANES] = from_fn(|lane| {
                 let row = rows.get(lane).map_or(blank, |row| *row as usize);
                 &self.pixels[row * width..][..width]
             });
+
             let (squares, rest) = group.as_chunks_mut::<LANES>();
             for (index, square) in squares.iter_mut().enumerate() {
                 for (lane, image) in images.iter().enumerate() {
@@ -49,6 +52,7 @@ impl TrainingSet {
                 *lanes = from_fn(|lane| images[lane][pixel]);
             }
         }
+
         batch.labels.clear();
         batch
             .labels

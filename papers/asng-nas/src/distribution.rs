@@ -15,9 +15,10 @@ use rand::Rng;
 /// The largest value of an integer variable; the smallest is 0.
 pub const LARGEST: f64 = 31.0;
 
-/// The minimum and the maximum variance of an integer variable before rounding. It starts at the
-/// maximum.
-const VARIANCES: [f64; 2] = [1.0 / 16.0, 0.25 * LARGEST * LARGEST];
+/// The minimum variance of an integer variable before rounding.
+const MIN_VARIANCE: f64 = 1.0 / 16.0;
+/// Its maximum and initial variance.
+const MAX_VARIANCE: f64 = 0.25 * LARGEST * LARGEST;
 
 /// The features T(c) of two architectures c.
 pub type Pair = [Vec<f64>; 2];
@@ -55,29 +56,32 @@ impl Distribution {
     pub fn new(categories: &[usize], integers: usize, lower_bound: Option<f64>) -> Self {
         let variables = categories.len();
         let rows = categories.iter().copied().max().unwrap_or_default();
-        let mut new = Self {
-            theta: vec![0.0; rows * variables],
+        let mut theta = vec![0.0; rows * variables];
+        let mut lower_bounds = vec![0.0; rows * variables];
+        let mut bound_sums = vec![0.0; variables];
+        for (variable, count) in categories.iter().enumerate() {
+            let lower_bound = lower_bound.unwrap_or(1.0 / (variables * (count - 1)) as f64);
+            bound_sums[variable] = lower_bound * *count as f64;
+            for row in rows - count..rows {
+                theta[row * variables + variable] = 1.0 / *count as f64;
+                lower_bounds[row * variables + variable] = lower_bound;
+            }
+        }
+
+        let mean = 0.5 * LARGEST;
+        theta.extend(repeat_n(mean, integers));
+        theta.extend(repeat_n(mean * mean + MAX_VARIANCE, integers));
+
+        Self {
+            theta,
             mirrored: false,
             parameters: (categories.iter().sum::<usize>() - variables + 2 * integers) as f64,
             variables,
             integers,
-            lower_bounds: vec![0.0; rows * variables],
-            bound_sums: vec![0.0; variables],
+            lower_bounds,
+            bound_sums,
             buffer: vec![0.0; variables],
-        };
-        for (variable, count) in categories.iter().enumerate() {
-            let lower_bound = lower_bound.unwrap_or(1.0 / (variables * (count - 1)) as f64);
-            new.bound_sums[variable] = lower_bound * *count as f64;
-            for row in rows - count..rows {
-                new.theta[row * variables + variable] = 1.0 / *count as f64;
-                new.lower_bounds[row * variables + variable] = lower_bound;
-            }
         }
-        let mean = 0.5 * LARGEST;
-        new.theta.extend(repeat_n(mean, integers));
-        new.theta
-            .extend(repeat_n(mean * mean + VARIANCES[1], integers));
-        new
     }
 
     /// Allocates a pair for [`Distribution::draw`] to fill.
@@ -97,13 +101,14 @@ impl Distribution {
         for features in &mut *pair {
             // The midpoint of one of 2³² intervals stays below the total probability, which
             // rounding may leave slightly below 1.
-            let draw = || (f64::from(rng.next_u32()) + 0.5) / 4_294_967_296.0;
-            self.buffer.fill_with(draw);
+            self.buffer
+                .fill_with(|| (f64::from(rng.next_u32()) + 0.5) / 4_294_967_296.0);
             vectorised_call(
                 #[inline(always)]
                 || self.choose(features),
             );
         }
+
         for integer in 0..self.integers {
             let [mean, deviation] = self.normal(integer);
             let z = standard_normal(rng);
@@ -113,7 +118,8 @@ impl Distribution {
                 standard_normal(rng)
             };
             for (features, z) in pair.iter_mut().zip([z, other]) {
-                let (y, index) = (mean + deviation * z, self.lower_bounds.len() + integer);
+                let y = mean + deviation * z;
+                let index = self.lower_bounds.len() + integer;
                 features[index] = y;
                 features[index + self.integers] = y * y;
             }
@@ -139,12 +145,15 @@ impl Distribution {
     /// norm of G.
     #[inline(always)]
     pub fn whiten(&self, gradient: &[f64], whitened: &mut [f64]) {
+        // The last category is not a free parameter. Its row temporarily holds a term that all other
+        // categories need.
         let last = self.lower_bounds.len() - self.variables;
         let (rows, rest) = whitened.split_at_mut(last);
         let last_row = self.theta[last..].iter().zip(&gradient[last..]);
         for (rest, (theta, g)) in rest[..self.variables].iter_mut().zip(last_row) {
             *rest = g / (theta + theta.sqrt());
         }
+
         let rows = rows.chunks_exact_mut(self.variables);
         let thetas = self.theta.chunks_exact(self.variables);
         let gradients = gradient.chunks_exact(self.variables);
@@ -160,10 +169,11 @@ impl Distribution {
             }
         }
         rest[..self.variables].fill(0.0);
+
         for integer in 0..self.integers {
             let [mean, deviation] = self.normal(integer);
-            let [first, second] =
-                [0, self.integers].map(|offset| self.lower_bounds.len() + integer + offset);
+            let first = self.lower_bounds.len() + integer;
+            let second = first + self.integers;
             whitened[first] = gradient[first] / deviation;
             whitened[second] = (gradient[second] - 2.0 * mean * gradient[first])
                 / (SQRT_2 * deviation * deviation);
@@ -176,6 +186,7 @@ impl Distribution {
     pub fn flatten(&mut self, gradient: &mut [f64]) {
         let (gradient, integer_part) = gradient.split_at_mut(self.lower_bounds.len());
         integer_part.fill(0.0);
+
         self.buffer.fill(0.0);
         let rows = gradient.chunks_exact_mut(self.variables);
         for (row, thetas) in rows.zip(self.theta.chunks_exact(self.variables)) {
@@ -184,6 +195,7 @@ impl Distribution {
                 *sum += *g;
             }
         }
+
         let rows = gradient.chunks_exact_mut(self.variables);
         for (row, bound) in rows.zip(self.lower_bounds.chunks_exact(self.variables)) {
             let sums = self.buffer.iter().zip(&self.bound_sums);
@@ -215,6 +227,7 @@ impl Distribution {
                 *sum += *theta;
             }
         }
+
         // Remove the excess in proportion to each probability's distance from its lower bound.
         for (sum, bound_sum) in sums.iter_mut().zip(&self.bound_sums) {
             *sum = (*sum - 1.0) / (*sum - bound_sum);
@@ -225,10 +238,11 @@ impl Distribution {
                 *theta -= excess * (*theta - bound);
             }
         }
+
         let (means, squares) = integer_part.split_at_mut(self.integers);
         for (mean, square) in means.iter_mut().zip(squares) {
             *mean = mean.clamp(0.0, LARGEST);
-            let variance = (*square - *mean * *mean).clamp(VARIANCES[0], VARIANCES[1]);
+            let variance = (*square - *mean * *mean).clamp(MIN_VARIANCE, MAX_VARIANCE);
             *square = *mean * *mean + variance;
         }
     }

@@ -1,16 +1,17 @@
 //! The experiments. Each struct's fields are its axes.
 
 use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
-use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::dot;
 use harness_numerics::order::nan_last;
 use harness_numerics::random::unit;
 use harness_numerics::statistics::median;
 use libm::pow;
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::distribution::Distribution;
-use crate::images::{DistractedDigits, TRAINING};
+use crate::images::{DistractedDigits, Examples, TRAINING};
 use crate::one_shot::{OneShot, cosine_schedule};
 use crate::search::{Method, Search};
 use crate::toy::Toy;
@@ -59,63 +60,88 @@ enum PairSampling {
     Mirrored,
 }
 
+impl ToySearch {
+    /// Runs one search, and returns the step at which it first solved the problem.
+    fn solve(
+        &self,
+        cell: &CellContext<'_>,
+        toy: &mut Toy,
+        search: &mut Search,
+        rng: &mut impl Rng,
+    ) -> Result<Option<u64>, CellError> {
+        let rates = cosine_schedule(*self.rate, *self.most_steps);
+        let mut pair = search.distribution.pair();
+        let mut solved_step = None;
+        for step in 1..=*self.most_steps {
+            cell.check_stop()?;
+
+            // The first pair trains the weights.
+            search.distribution.draw(&mut pair, rng);
+            let was_solved = self.released && toy.is_solved(&pair);
+            if self.released {
+                toy.learning_rate = rates.at(step - 1);
+            }
+            toy.learn(&pair, rng);
+
+            // The second pair updates the distribution.
+            search.distribution.draw(&mut pair, rng);
+            if solved_step.is_none() && (was_solved || toy.is_solved(&pair)) {
+                solved_step = Some(step);
+                if self.stops {
+                    break;
+                }
+            }
+            let losses = toy.losses(&pair, rng);
+            search.learn(&pair, losses);
+        }
+        Ok(solved_step)
+    }
+}
+
 impl Experiment for ToySearch {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_supported =
-            matches!(self.method, Method::Adaptive | Method::Fixed) || *self.integers == 0;
-        let error = || {
-            AxisError::invalid(
+        let supports_integers = matches!(self.method, Method::Adaptive | Method::Fixed);
+        if *self.integers > 0 && !supports_integers {
+            return Err(AxisError::invalid(
                 "integers",
                 "this method supports only categorical variables",
-            )
-        };
-        is_supported.then_some(()).ok_or_else(error)
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sizes =
-            (0..self.variables.size()).map(|d| self.categories.size() + d % self.sizes.size());
-        let (sizes, integers) = (sizes.collect::<Vec<usize>>(), self.integers.size());
+        let sizes: Vec<usize> = (0..self.variables.size())
+            .map(|d| self.categories.size() + d % self.sizes.size())
+            .collect();
+        let integers = self.integers.size();
         let lower_bound = (!self.floor).then_some(1e-6);
-        let (mut product, mut solved, mut widths) = (1.0, 0, Vec::new());
+        let again = if self.pairs == PairSampling::Again {
+            " again"
+        } else {
+            ""
+        };
+
+        let mut product = 1.0;
+        let mut solved = 0;
         let mut correct = 0.0;
-        for search in 0..*self.searches {
-            let again = if self.pairs == PairSampling::Again {
-                " again"
-            } else {
-                ""
-            };
-            let rng = &mut cell.substream("search", &format!("{search}{again}"))?;
+        let mut widths = Vec::new();
+        for index in 0..*self.searches {
+            let rng = &mut cell.substream("search", &format!("{index}{again}"))?;
             let mut toy = Toy::new(&sizes, integers, rng);
-            (toy.learning_rate, toy.noise) = (*self.rate, *self.noise);
+            toy.learning_rate = *self.rate;
+            toy.noise = *self.noise;
             let mut distribution = Distribution::new(&sizes, integers, lower_bound);
             distribution.mirrored = self.pairs == PairSampling::Mirrored;
-            let mut pair = distribution.pair();
             let mut search = Search::new(distribution, self.method, *self.initial_step);
-            let (mut solved_step, rates) = (None, cosine_schedule(*self.rate, *self.most_steps));
-            for step in 1..=*self.most_steps {
-                cell.check_stop()?;
-                search.distribution.draw(&mut pair, rng);
-                let was_solved = self.released && toy.is_solved(&pair);
-                if self.released {
-                    toy.learning_rate = rates.at(step - 1);
-                }
-                toy.learn(&pair, rng);
-                search.distribution.draw(&mut pair, rng);
-                if solved_step.is_none() && (was_solved || toy.is_solved(&pair)) {
-                    solved_step = Some(step);
-                    if self.stops {
-                        break;
-                    }
-                }
-                let losses = toy.losses(&pair, rng);
-                search.learn(&pair, losses);
-            }
+
+            let solved_step = self.solve(cell, &mut toy, &mut search, rng)?;
             solved += u64::from(solved_step.is_some());
             product *= solved_step.unwrap_or(*self.most_steps) as f64;
             correct += toy.correct_integers(&search.distribution.theta);
             widths.extend((0..integers).map(|integer| search.distribution.normal(integer)[1]));
         }
+
         let capped_steps = pow(product, 1.0 / *self.searches as f64);
         let steps = if solved == *self.searches {
             capped_steps
@@ -156,9 +182,10 @@ impl Experiment for StepSizeAdaptation {
         let (variables, categories) = (self.variables.size(), self.categories.size());
         let distribution = Distribution::new(&vec![categories; variables], 0, None);
         let parameters = distribution.parameters;
-        let indices = 0..variables * categories;
-        let costs = indices.map(|index| (index / variables) as f64 / categories as f64);
-        let costs: Vec<f64> = costs.collect();
+        let costs: Vec<f64> = (0..variables * categories)
+            .map(|index| (index / variables) as f64 / categories as f64)
+            .collect();
+
         let mut pair = distribution.pair();
         let mut search = Search::new(distribution, Method::Adaptive, 1.0);
         cell.run_steps(
@@ -195,40 +222,64 @@ impl Experiment for MonotoneAscent {
         let rng = &mut cell.stream("search")?;
         let mut min_growth = f64::INFINITY;
         for _ in 0..*self.draws {
-            // Three variables with three categories, hence 27 architectures.
             let mut theta = [[0.0; 3]; 3];
             for row in &mut theta {
                 let parts = [0.0; 3].map(|_: f64| unit(rng) + 1e-3);
                 *row = parts.map(|part| part / parts.iter().sum::<f64>());
             }
             let utilities = [0.0; 27].map(|_: f64| pow(unit(rng), 8.0));
-            let chosen = |c: usize| [c / 9, c / 3 % 3, c % 3];
-            let probability = |theta: &[[f64; 3]; 3], c: usize| {
-                let factors = theta.iter().zip(chosen(c));
-                factors
-                    .map(|(row, category)| row[category])
-                    .product::<f64>()
-            };
-            let expected = |theta: &[[f64; 3]; 3]| {
-                let parts = utilities.iter().enumerate();
-                parts.map(|(c, u)| u * probability(theta, c)).sum::<f64>()
-            };
-            let before = expected(&theta);
-            let mut after = theta;
-            for (c, utility) in utilities.iter().enumerate() {
-                let weight = *self.reach / before * utility * probability(&theta, c);
-                for ((row, old), category) in after.iter_mut().zip(&theta).zip(chosen(c)) {
-                    for (index, (new, old)) in row.iter_mut().zip(old).enumerate() {
-                        let feature = f64::from(u8::from(index == category));
-                        *new += weight * (feature - old);
-                    }
-                }
-            }
-            min_growth = min_growth.min(expected(&after) / before);
+
+            let before = expected_utility(&theta, &utilities);
+            let next = natural_gradient_step(&theta, &utilities, *self.reach / before);
+            min_growth = min_growth.min(expected_utility(&next, &utilities) / before);
         }
+
         cell.scalar("least-growth", min_growth)?;
         Ok(Outcome::Done)
     }
+}
+
+/// The probabilities of three variables with three categories, which make 27 architectures.
+type SmallDistribution = [[f64; 3]; 3];
+
+/// Returns the categories that architecture c chooses.
+fn choices(c: usize) -> [usize; 3] {
+    [c / 9, c / 3 % 3, c % 3]
+}
+
+fn probability(theta: &SmallDistribution, c: usize) -> f64 {
+    theta
+        .iter()
+        .zip(choices(c))
+        .map(|(row, category)| row[category])
+        .product()
+}
+
+fn expected_utility(theta: &SmallDistribution, utilities: &[f64]) -> f64 {
+    utilities
+        .iter()
+        .enumerate()
+        .map(|(c, u)| u * probability(theta, c))
+        .sum()
+}
+
+/// Returns θ + ε Σ u(c) p(c) (onehot(c) − θ), summed over all architectures c.
+fn natural_gradient_step(
+    theta: &SmallDistribution,
+    utilities: &[f64],
+    epsilon: f64,
+) -> SmallDistribution {
+    let mut next = *theta;
+    for (c, utility) in utilities.iter().enumerate() {
+        let weight = epsilon * utility * probability(theta, c);
+        for ((row, old), category) in next.iter_mut().zip(theta).zip(choices(c)) {
+            for (index, (new, old)) in row.iter_mut().zip(old).enumerate() {
+                let feature = f64::from(u8::from(index == category));
+                *new += weight * (feature - old);
+            }
+        }
+    }
+    next
 }
 
 /// The test error of a network on the selected blocks.
@@ -261,20 +312,7 @@ impl Experiment for BlockSelection {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let examples = &*cell.shared::<DistractedDigits>()?;
         let rng = &mut cell.stream("training")?;
-        let masks = |own: f64, others: f64| -> Vec<f64> {
-            let factor = |block| {
-                if block < examples.own_blocks {
-                    own
-                } else {
-                    others
-                }
-            };
-            (0..examples.blocks).map(factor).collect()
-        };
-        let best = |losses: Vec<(f64, Vec<f64>)>| {
-            let best = losses.into_iter().min_by(|a, b| nan_last(&a.0, &b.0));
-            best.map(|(_, mask)| mask).unwrap_or_default()
-        };
+
         let (mask, decay) = match self.choice {
             MaskSelection::Asng => {
                 let mut error = || {
@@ -288,10 +326,10 @@ impl Experiment for BlockSelection {
             MaskSelection::Separate => {
                 let trained = (0..9).map(|_| {
                     let mask = examples.random_mask(rng);
-                    let mut learner = examples.trained(&mask, &TRAINING, 0.0, rng);
+                    let mut learner = examples.train(&mask, &TRAINING, 0.0, rng);
                     (learner.validation_loss(&mask), mask)
                 });
-                (best(trained.collect()), 0.0)
+                (best_mask(trained), 0.0)
             }
             MaskSelection::Shared => {
                 let mut search = OneShot::new(examples, rng);
@@ -300,16 +338,32 @@ impl Experiment for BlockSelection {
                     let mask = examples.random_mask(rng);
                     (search.learner.validation_loss(&mask), mask)
                 });
-                (best(scored.collect()), 0.0)
+                (best_mask(scored), 0.0)
             }
             MaskSelection::Random => (examples.random_mask(rng), 0.0),
-            MaskSelection::All => (masks(1.0, 1.0), 0.0),
-            MaskSelection::Rescaled => (masks(1.0, 0.5), 0.01),
-            MaskSelection::Own => (masks(1.0, 0.0), 0.0),
+            MaskSelection::All => (distractor_mask(examples, 1.0), 0.0),
+            MaskSelection::Rescaled => (distractor_mask(examples, 0.5), 0.01),
+            MaskSelection::Own => (distractor_mask(examples, 0.0), 0.0),
         };
+
         cell.scalar("error", examples.error(&mask, decay, rng))?;
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the mask that keeps an image's own blocks and multiplies the distractors by `factor`.
+fn distractor_mask(examples: &Examples, factor: f64) -> Vec<f64> {
+    let mut mask = vec![factor; examples.blocks];
+    mask[..examples.own_blocks].fill(1.0);
+    mask
+}
+
+/// Returns the mask with the minimum loss, from pairs of a loss and a mask.
+fn best_mask(candidates: impl Iterator<Item = (f64, Vec<f64>)>) -> Vec<f64> {
+    candidates
+        .min_by(|a, b| nan_last(&a.0, &b.0))
+        .map(|(_, mask)| mask)
+        .unwrap_or_default()
 }
 
 /// The probabilities of the blocks during a search.

@@ -15,6 +15,8 @@ pub(crate) const TRAINING: Range<u32> = 0..200;
 pub(crate) const VALIDATION: Range<u32> = 200..400;
 /// The rows that train the final network. The remaining rows are the test set.
 pub(crate) const FINAL_TRAINING: Range<u32> = 0..400;
+/// The four central blocks of the 4 × 4 in an image, which inpainting hides.
+const CENTRE: [usize; 4] = [5, 6, 9, 10];
 
 /// Digits among distractors. The fields are axes.
 #[derive(Debug, Deserialize)]
@@ -48,6 +50,28 @@ enum BlockFeatures {
     /// Twice the mean pixel.
     Means,
     Pixels,
+}
+
+impl BlockFeatures {
+    /// Returns the number of features of a block.
+    const fn count(self) -> usize {
+        match self {
+            Self::Means => 1,
+            Self::Pixels => 4,
+        }
+    }
+
+    fn feature(self, image: &[f64], block: usize, part: usize) -> f64 {
+        match self {
+            Self::Means => 0.5 * (0..4).map(|part| pixel(image, block, part)).sum::<f64>(),
+            Self::Pixels => pixel(image, block, part),
+        }
+    }
+}
+
+/// Returns one of a block's four pixels. An image is four blocks, or eight pixels, wide.
+fn pixel(image: &[f64], block: usize, part: usize) -> f64 {
+    image[16 * (block / 4) + 2 * (block % 4) + 8 * (part / 2) + part % 2]
 }
 
 /// Images with their targets. The first `own_blocks` blocks of each image belong to it; the
@@ -94,40 +118,31 @@ impl Shared for DistractedDigits {
             let message = "more than 400 images of 8 × 8 pixels are needed";
             return Err(CellError::Bug(message.to_owned()));
         }
+
         let images = images.select(&shuffled(count, &mut rng));
-        let is_hidden = |block: &usize| self.task == Task::Paint && [5, 6, 9, 10].contains(block);
-        let (hidden, visible): (Vec<usize>, Vec<usize>) = (0..16).partition(is_hidden);
-        // An image has four blocks per row, and eight pixels per row.
-        let pixel = |image: usize, block: usize, part: usize| {
-            let index = 16 * (block / 4) + 2 * (block % 4) + 8 * (part / 2) + part % 2;
-            images.row(image)[index]
-        };
-        let parts = match self.detail {
-            BlockFeatures::Means => 1,
-            BlockFeatures::Pixels => 4,
-        };
-        let feature = |image, block, part| match self.detail {
-            BlockFeatures::Means => 0.5 * (0..4).map(|part| pixel(image, block, part)).sum::<f64>(),
-            BlockFeatures::Pixels => pixel(image, block, part),
-        };
-        let (mut inputs, mut pixels) = (Vec::new(), Vec::new());
+        let (hidden, visible): (Vec<usize>, Vec<usize>) =
+            (0..16).partition(|block| self.task == Task::Paint && CENTRE.contains(block));
+        let parts = self.detail.count();
+
+        let mut inputs = Vec::new();
+        let mut pixels = Vec::new();
         for image in 0..count {
             let mut other =
                 || (image + 1 + uniform_below(&mut rng, count as u32 - 1) as usize) % count;
             let sources = [(image, 1.0), (other(), 2.0), (other(), 2.0)];
             for part in 0..parts {
-                for (image, contrast) in sources {
-                    inputs.extend(
-                        visible
-                            .iter()
-                            .map(|block| contrast * feature(image, *block, part)),
-                    );
+                for (source, contrast) in sources {
+                    for &block in &visible {
+                        let feature = self.detail.feature(images.row(source), block, part);
+                        inputs.push(contrast * feature);
+                    }
                 }
             }
             for block in &hidden {
-                pixels.extend((0..4).map(|part| pixel(image, *block, part)));
+                pixels.extend((0..4).map(|part| pixel(images.row(image), *block, part)));
             }
         }
+
         let classes = images
             .classes
             .iter()
@@ -137,7 +152,8 @@ impl Shared for DistractedDigits {
             Task::Classify => (classes, Vec::new()),
             Task::Paint => (4 * hidden.len(), centred(pixels, 4 * hidden.len())),
         };
-        let (blocks, width) = (3 * visible.len(), 3 * visible.len() * parts);
+        let blocks = 3 * visible.len();
+        let width = blocks * parts;
         let relu = Activation::Relu { slope_at_zero: 0.0 };
         Ok(Examples {
             blocks,

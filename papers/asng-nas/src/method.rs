@@ -35,6 +35,7 @@ impl Asng {
             widest > 0 && categories.iter().all(|count| *count >= 2),
             "expected at least one variable, each with at least two categories"
         );
+
         let lower_bound = (categories.len() < 10).then(|| 0.1 / (widest - 1) as f64);
         let distribution = Distribution::new(categories, 0, lower_bound);
         Self {
@@ -79,13 +80,14 @@ impl Asng {
     }
 
     fn argmax(&self, features: &[f64]) -> Vec<usize> {
-        let argmax = |variable| {
-            let entries = self.column(features, variable).enumerate();
-            entries
-                .max_by(|a, b| nan_first(&a.1, &b.1))
-                .map_or(0, |(category, _)| category)
-        };
-        (0..self.categories.len()).map(argmax).collect()
+        (0..self.categories.len())
+            .map(|variable| {
+                self.column(features, variable)
+                    .enumerate()
+                    .max_by(|a, b| nan_first(&a.1, &b.1))
+                    .map_or(0, |(category, _)| category)
+            })
+            .collect()
     }
 }
 

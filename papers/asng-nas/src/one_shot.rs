@@ -88,6 +88,7 @@ impl<'a> MaskedNetwork<'a> {
                 &mut self.gradient,
             );
         }
+
         self.momentum
             .step(rate as f32, &mut self.parameters, &self.gradient);
     }
@@ -113,11 +114,13 @@ impl<'a> MaskedNetwork<'a> {
         let end = self.examples.classes.len() as u32;
         self.load_batch(FINAL_TRAINING.end..end);
         let loss = self.loss(mask);
+
         if self.pixels.is_empty() {
-            let (outputs, width) = (self.workspace.outputs(), self.examples.network.outputs());
-            return 1.0
-                - count_correct(outputs, width, &self.classes) as f64 / self.rows.len() as f64;
+            let width = self.examples.network.outputs();
+            let correct = count_correct(self.workspace.outputs(), width, &self.classes);
+            return 1.0 - correct as f64 / self.rows.len() as f64;
         }
+
         let variance: f64 = self.pixels.iter().map(|x| f64::from(x * x)).sum();
         2.0 * loss / variance
     }
@@ -141,7 +144,7 @@ pub(crate) const fn cosine_schedule(rate: f64, steps: u64) -> StepSizes {
 
 impl Examples {
     /// Trains a separate network under one mask.
-    pub(crate) fn trained(
+    pub(crate) fn train(
         &self,
         mask: &[f64],
         rows: &Range<u32>,
@@ -158,7 +161,7 @@ impl Examples {
 
     /// Returns the mean test error of two networks trained under a mask.
     pub(crate) fn error(&self, mask: &[f64], decay: f32, rng: &mut impl Rng) -> f64 {
-        let mut error = || self.trained(mask, &FINAL_TRAINING, decay, rng).error(mask);
+        let mut error = || self.train(mask, &FINAL_TRAINING, decay, rng).error(mask);
         0.5 * (error() + error())
     }
 
@@ -216,6 +219,7 @@ impl<'a> OneShot<'a> {
     /// Updates the weights, and then the distribution on two other architectures.
     pub(crate) fn step(&mut self, rng: &mut impl Rng) {
         self.train(rng);
+
         self.search.distribution.draw(&mut self.pair, rng);
         let blocks = self.learner.examples.blocks;
         self.learner.draw(VALIDATION_BATCH, &VALIDATION, rng);
@@ -231,7 +235,9 @@ impl<'a> OneShot<'a> {
         for _ in 0..self.learner.examples.search_steps {
             self.step(rng);
         }
-        let is_on = |on: &f64| f64::from(u8::from(*on > 0.5));
-        self.probabilities().iter().map(is_on).collect()
+        self.probabilities()
+            .iter()
+            .map(|probability| f64::from(*probability > 0.5))
+            .collect()
     }
 }

@@ -10,11 +10,14 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
 /// Returns the fraction of the error gap between all blocks and the image's own blocks that the
 /// search closes.
 fn gap_closed(view: &CheckView<'_>) -> f64 {
-    let error = |choice| {
-        let wanted = Some(Value::from(choice));
-        let mut runs = view.runs.iter();
-        let run = runs.find(|(label, _)| label.get("choice") == wanted.as_ref());
-        run.map_or(f64::NAN, |(_, run)| run.records.scalars["error"])
-    };
-    (error("all") - error("asng")) / (error("all") - error("own"))
+    let with_all = error(view, "all");
+    (with_all - error(view, "asng")) / (with_all - error(view, "own"))
+}
+
+fn error(view: &CheckView<'_>, choice: &str) -> f64 {
+    let choice = Value::from(choice);
+    view.runs
+        .iter()
+        .find(|(axes, _)| axes.get("choice") == Some(&choice))
+        .map_or(f64::NAN, |(_, run)| run.records.scalars["error"])
 }

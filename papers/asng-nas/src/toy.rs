@@ -38,19 +38,25 @@ impl Toy {
         let variables = categories.len();
         let rows = categories.iter().copied().max().unwrap_or_default();
         let scale = 1.0 / rows as f64;
-        let cost = |index: usize| {
-            let category = index / variables + categories[index % variables];
-            scale * category.saturating_sub(rows) as f64
-        };
+        let costs = (0..rows * variables)
+            .map(|index| {
+                let category = index / variables + categories[index % variables];
+                scale * category.saturating_sub(rows) as f64
+            })
+            .collect();
+
         let mut weights = vec![0.0; rows * variables];
         fill_inverted(rng, &mut weights);
-        let target = |_| f64::from(uniform_below(rng, LARGEST as u32 + 1));
+        let targets = (0..integers)
+            .map(|_| f64::from(uniform_below(rng, LARGEST as u32 + 1)))
+            .collect();
+
         Self {
-            targets: (0..integers).map(target).collect(),
+            targets,
             learning_rate: 0.005,
             noise: 0.0,
             velocity: vec![0.0; weights.len()],
-            costs: (0..weights.len()).map(cost).collect(),
+            costs,
             scale,
             normal: vec![0.0; variables + 2],
             loss_terms: vec![0.0; weights.len()],
@@ -123,6 +129,7 @@ impl Toy {
                 [dot(&self.loss_terms, one), dot(&self.loss_terms, other)]
             },
         );
+
         [
             first + self.integer_error(one),
             second + self.integer_error(other),

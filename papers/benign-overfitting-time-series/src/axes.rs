@@ -15,6 +15,9 @@ use crate::processes::{Process, alternate};
 /// The number of spikes: the coordinates outside the flat tail.
 pub(crate) const SPIKES: usize = 5;
 
+/// The longest series whose n × n matrices we allow.
+const MAX_SAMPLES: usize = 2048;
+
 /// The length of the shortest series.
 pub(crate) type Shortest = BoundedInt<8, 1024>;
 
@@ -23,12 +26,14 @@ pub(crate) type Lengths = BoundedInt<1, 8>;
 
 /// Returns the series lengths, or an error if the longest would need too much memory.
 pub(crate) fn lengths(shortest: Shortest, lengths: Lengths) -> Result<Vec<usize>, AxisError> {
-    let values = (0..*lengths).map(|index| shortest.size() << index);
-    let values: Vec<usize> = values.collect();
+    let values: Vec<usize> = (0..*lengths)
+        .map(|index| shortest.size() << index)
+        .collect();
     match values.last() {
-        Some(longest) if *longest > 2048 => {
-            let message =
-                format!("the longest series would have {longest} samples; the limit is 2048");
+        Some(longest) if *longest > MAX_SAMPLES => {
+            let message = format!(
+                "the longest series would have {longest} samples; the limit is {MAX_SAMPLES}"
+            );
             Err(AxisError::invalid("lengths", message))
         }
         _ => Ok(values),
@@ -84,7 +89,7 @@ impl TailVariance {
 /// Random coefficients, variances and processes, which are the same for all lengths.
 #[derive(Clone, Debug)]
 pub(crate) struct Instance {
-    /// θ* on the spikes.
+    /// β on the spikes.
     pub(crate) target: Vec<f64>,
     /// The spikes' variances, from ½ to 2.
     pub(crate) variances: Vec<f64>,
@@ -95,22 +100,23 @@ pub(crate) struct Instance {
     long: Vec<Process>,
 }
 
+fn draw_short_memory(rng: &mut impl Rng) -> Process {
+    let parameter = uniform(rng, -0.7, 0.7);
+    if unit(rng) < 0.5 {
+        Process::Autoregressive(parameter)
+    } else {
+        Process::MovingAverage(parameter)
+    }
+}
+
 impl Instance {
     pub(crate) fn new(rng: &mut impl Rng) -> Self {
         let target = direction(SPIKES, rng);
         let variances = [(); SPIKES].map(|()| exp2(uniform(rng, -1.0, 1.0)));
-        let mut short = || {
-            let parameter = uniform(rng, -0.7, 0.7);
-            if unit(rng) < 0.5 {
-                Process::Autoregressive(parameter)
-            } else {
-                Process::MovingAverage(parameter)
-            }
-        };
         Self {
             target,
             variances: variances.to_vec(),
-            short: (0..SPIKES + 3).map(|_| short()).collect(),
+            short: (0..SPIKES + 3).map(|_| draw_short_memory(rng)).collect(),
             long: (0..SPIKES + 3)
                 .map(|_| Process::Fractional(uniform(rng, 0.35, 0.45)))
                 .collect(),
@@ -118,7 +124,7 @@ impl Instance {
     }
 
     /// Rescales the instance for a tail of total variance τ, so that the tail's variances sum to 1.
-    /// Dividing the covariates by √τ and multiplying θ* by it changes neither responses nor risks.
+    /// Dividing the covariates by √τ and multiplying β by it changes neither responses nor risks.
     pub(crate) fn rescaled(&self, tail_variance: f64) -> Self {
         let target = self.target.iter().map(|x| x * tail_variance.sqrt());
         Self {
@@ -149,12 +155,15 @@ impl TryFrom<String> for Processes {
 
 impl Processes {
     /// Returns the processes of the spikes, tail and noise. Each part has a single process, or one
-    /// per spike or per half of the tail.
+    /// per spike or per half of the tail, and a flag that says whether it alternates.
     fn of(&self, instance: &Instance, samples: usize) -> [(bool, Vec<Process>); 3] {
-        let ranges = [0..SPIKES, SPIKES + 1..SPIKES + 3, SPIKES..SPIKES + 1];
-        let mut ranges = ranges.into_iter();
-        self.0.map(|choice| {
-            let range = ranges.next().unwrap_or_default();
+        let [spikes, tail, noise] = self.0;
+        let parts = [
+            (spikes, 0..SPIKES),
+            (tail, SPIKES + 1..SPIKES + 3),
+            (noise, SPIKES..SPIKES + 1),
+        ];
+        parts.map(|(choice, range)| {
             let processes = match choice.family {
                 Family::One(process) => vec![process],
                 Family::Short => instance.short[range].to_vec(),
@@ -168,14 +177,16 @@ impl Processes {
     /// Returns the autocorrelations of those processes.
     pub(crate) fn at(&self, instance: &Instance, samples: usize) -> [Vec<Vec<f64>>; 3] {
         self.of(instance, samples).map(|(alternating, processes)| {
-            let values = processes.into_iter().map(|process| {
-                let mut values = process.autocorrelations(samples);
-                if alternating {
-                    alternate(&mut values);
-                }
-                values
-            });
-            values.collect()
+            processes
+                .into_iter()
+                .map(|process| {
+                    let mut values = process.autocorrelations(samples);
+                    if alternating {
+                        alternate(&mut values);
+                    }
+                    values
+                })
+                .collect()
         })
     }
 
@@ -219,10 +230,10 @@ impl FromStr for Choice {
             "long" => Family::Long,
             "growing" => Family::Growing,
             word => {
-                let process = word.parse::<Process>();
-                let extend_message =
-                    |error| format!("{error}, short, long, growing, and alt: before them");
-                Family::One(process.map_err(extend_message)?)
+                let process = word.parse::<Process>().map_err(|error| {
+                    format!("{error}, short, long, growing, and alt: before them")
+                })?;
+                Family::One(process)
             }
         };
         Ok(Self {

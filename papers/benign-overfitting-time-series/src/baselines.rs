@@ -7,7 +7,7 @@ use harness_numerics::normal::normal_vector;
 use serde::Deserialize;
 
 use crate::axes::{Instance, Processes, SPIKES, stream_name};
-use crate::experiments::{Design, Length, coloured};
+use crate::experiments::{Design, Length, spike_series};
 use crate::interpolation::mixed_gram;
 use crate::matrices::{Lower, gram};
 use crate::processes::{Process, colour, colour_columns, is_white, toeplitz};
@@ -27,8 +27,55 @@ struct Observed {
 }
 
 impl Observed {
+    /// Draws X and y = X·β + noise, for the autocorrelations of the spikes, tail and noise.
+    fn draw(
+        cell: &CellContext<'_>,
+        length: &Length,
+        index: usize,
+        processes: &[Vec<Vec<f64>>; 3],
+    ) -> Result<Self, CellError> {
+        let [spike_processes, tail_processes, noise] = processes;
+        let instance = &length.instance;
+        let samples = length.samples;
+        let draw = &length.draws[index];
+        let name = stream_name(samples, index);
+
+        let tail = if let [process] = &tail_processes[..] {
+            gram(&colour_columns(process, draw.factor.dense()), samples)
+        } else {
+            let mut rng = cell.substream("tail", &(name.clone() + " mixed"))?;
+            mixed_gram(tail_processes, length.dimension, &mut rng)
+        };
+
+        // Use the first draw of every spike.
+        let rows = spike_series(&draw.normals, spike_processes);
+        let spikes: Vec<f64> = rows
+            .chunks_exact(rows.len() / SPIKES)
+            .zip(&instance.variances)
+            .flat_map(|(series, variance)| series[..samples].iter().map(|x| x * variance.sqrt()))
+            .collect();
+
+        let mut responses = normal_vector(
+            &mut cell.substream("noise", &name)?,
+            1.0,
+            RESPONSES * samples,
+        );
+        colour(&noise[0], &mut responses);
+        for responses in responses.chunks_exact_mut(samples) {
+            for (spike, target) in spikes.chunks_exact(samples).zip(&instance.target) {
+                axpy(*target, spike, responses);
+            }
+        }
+
+        Ok(Self {
+            tail,
+            spikes,
+            responses,
+        })
+    }
+
     /// Multiplies every series by L⁻¹, where Υ = L Lᵀ is the autocorrelation matrix of `process`.
-    /// Ridge regression on the result equals θ̂ = Xᵀ(XXᵀ + κΥ)⁻¹y on the original data.
+    /// Ridge regression on the result equals b = Xᵀ(XXᵀ + κΥ)⁻¹y on the original data.
     fn whitened(&self, process: &[f64]) -> Option<Self> {
         let samples = process.len();
         let root = Lower::cholesky(&toeplitz(process), samples)?;
@@ -63,8 +110,10 @@ impl Observed {
 
 /// Transposes a matrix with `columns` columns.
 fn transposed(matrix: &[f64], columns: usize) -> Vec<f64> {
-    let column = |first: usize| matrix[first..].iter().step_by(columns);
-    (0..columns).flat_map(column).copied().collect()
+    (0..columns)
+        .flat_map(|first| matrix[first..].iter().step_by(columns))
+        .copied()
+        .collect()
 }
 
 /// Tests whether plain or weighted ridge regression outperforms interpolation.
@@ -89,71 +138,52 @@ struct Risks {
     weighted: f64,
 }
 
-impl Ridge {
-    fn risks(&self, cell: &CellContext<'_>, length: &Length) -> Result<Risks, CellError> {
-        let (instance, samples) = (&length.instance, length.samples);
-        let [spikes, tail, noise] = self.processes.at(instance, samples);
-        let assumed = self
-            .assumed
-            .map(|process| process.autocorrelations(samples));
-        let (noise, assumed) = (&noise[0], assumed.as_ref().unwrap_or(&noise[0]));
-        let mut risks = Risks::default();
-        for (draw, drawn) in length.draws.iter().enumerate() {
-            cell.check_stop()?;
-            let name = stream_name(samples, draw);
-            let tail = if let [one] = &tail[..] {
-                gram(&colour_columns(one, drawn.factor.dense()), samples)
-            } else {
-                let mut rng = cell.substream("tail", &(name.clone() + " mixed"))?;
-                mixed_gram(&tail, length.dimension, &mut rng)
+impl Risks {
+    /// Adds one draw, for the true and the assumed autocorrelations of the noise.
+    fn add(&mut self, observed: &Observed, length: &Length, noise: &[f64], assumed: &[f64]) {
+        let instance = &length.instance;
+        let chosen = observed.chosen_risk(instance, length.dimension, |index, fit| {
+            let Some(fit) = fit else {
+                self.expected[index] = f64::NAN;
+                self.exact = f64::NAN;
+                return;
             };
-            // Use the first draw of every spike.
-            let rows = coloured(&drawn.normals, &spikes);
-            let rows = rows
-                .chunks_exact(rows.len() / SPIKES)
-                .zip(&instance.variances);
-            let scaled = rows.flat_map(|(series, variance)| {
-                series[..samples].iter().map(|x| x * variance.sqrt())
-            });
-            let spikes: Vec<f64> = scaled.collect();
-            let mut responses = normal_vector(
-                &mut cell.substream("noise", &name)?,
-                1.0,
-                RESPONSES * samples,
-            );
-            colour(noise, &mut responses);
-            for responses in responses.chunks_exact_mut(samples) {
-                for (spike, target) in spikes.chunks_exact(samples).zip(&instance.target) {
-                    axpy(*target, spike, responses);
+            self.expected[index] += fit.risk(&instance.target, noise);
+
+            // The first penalty is 0, which interpolates.
+            if index == 0 {
+                for responses in observed.responses.chunks_exact(length.samples) {
+                    let [_, risk] = fit.errors(&instance.target, responses);
+                    self.exact += risk / RESPONSES as f64;
                 }
             }
-            let observed = Observed {
-                tail,
-                spikes,
-                responses,
-            };
-            let chosen = observed.chosen_risk(instance, length.dimension, |index, fit| {
-                let Some(fit) = fit else {
-                    [risks.expected[index], risks.exact] = [f64::NAN; 2];
-                    return;
-                };
-                risks.expected[index] += fit.risk(&instance.target, noise);
-                if index == 0 {
-                    for responses in observed.responses.chunks_exact(samples) {
-                        risks.exact +=
-                            fit.errors(&instance.target, responses)[1] / RESPONSES as f64;
-                    }
-                }
-            });
-            risks.chosen += chosen;
-            risks.weighted += if is_white(assumed) {
-                chosen
-            } else {
-                let risk = |whitened: Observed| {
-                    whitened.chosen_risk(instance, length.dimension, |_, _| ())
-                };
-                observed.whitened(assumed).map_or(f64::NAN, risk)
-            };
+        });
+        self.chosen += chosen;
+
+        self.weighted += if is_white(assumed) {
+            chosen
+        } else if let Some(whitened) = observed.whitened(assumed) {
+            whitened.chosen_risk(instance, length.dimension, |_, _| ())
+        } else {
+            f64::NAN
+        };
+    }
+}
+
+impl Ridge {
+    fn risks(&self, cell: &CellContext<'_>, length: &Length) -> Result<Risks, CellError> {
+        let processes = self.processes.at(&length.instance, length.samples);
+        let [_, _, noise] = &processes;
+        let assumed = match self.assumed {
+            Some(process) => process.autocorrelations(length.samples),
+            None => noise[0].clone(),
+        };
+
+        let mut risks = Risks::default();
+        for index in 0..length.draws.len() {
+            cell.check_stop()?;
+            let observed = Observed::draw(cell, length, index, &processes)?;
+            risks.add(&observed, length, &noise[0], &assumed);
         }
         Ok(risks)
     }
@@ -165,10 +195,15 @@ impl Experiment for Ridge {
         for (index, length) in cell.shared::<Design>()?.iter().enumerate() {
             let risks = self.risks(cell, length)?;
             let draws = length.draws.len() as f64;
-            let pairs = risks.expected.iter().map(|sum| sum / draws).zip(PENALTIES);
-            let best = pairs.reduce(|best, other| if other.0 < best.0 { other } else { best });
-            let (ridge, penalty) = best.unwrap_or((f64::NAN, f64::NAN));
+            let (ridge, penalty) = risks
+                .expected
+                .iter()
+                .map(|sum| sum / draws)
+                .zip(PENALTIES)
+                .reduce(|best, other| if other.0 < best.0 { other } else { best })
+                .unwrap_or((f64::NAN, f64::NAN));
             let exact = risks.expected[0] / draws;
+
             let values = [
                 ("samples", length.samples as f64),
                 ("risk", exact),
@@ -183,6 +218,7 @@ impl Experiment for Ridge {
                 ("over-weighted", risks.exact / risks.weighted),
             ];
         }
+
         cell.scalars(&last)?;
         Ok(Outcome::Done)
     }

@@ -46,12 +46,14 @@ impl Spectrum {
     pub fn rest(self, first: u32, stride: u32) -> [f64; 2] {
         const TERMS: u32 = 10_000;
         let blocks = |count| (0..count).map(move |index| first + index * stride);
+
         // Approximate the remaining terms by an integral (midpoint rule).
         let end = f64::from(first + TERMS * stride) + 1.0 - 0.5 * f64::from(stride);
         let remainder = match self {
             Self::Slow => 1.0 / (end * f64::from(stride)),
             Self::Fast => 0.0,
         };
+
         // Each term is less than half the previous one, so 60 suffice.
         let squares = blocks(60).map(|block| self.mass(block) * self.variance(block));
         let masses = blocks(TERMS).map(|block| self.mass(block));
@@ -66,15 +68,15 @@ pub struct Covariates {
     pub gram: Vec<f64>,
     /// The weighted Gram matrix X Σ Xᵀ, for the covariance Σ.
     pub weighted: Vec<f64>,
-    /// The vectors Xθ* and X Σ θ*.
+    /// The vectors Xβ and X Σ β.
     pub signals: [Vec<f64>; 2],
-    /// The signal power θ*ᵀΣθ*.
+    /// The signal power βᵀΣβ.
     pub power: f64,
 }
 
 impl Covariates {
     /// Draws the covariates. The blocks cycle through `processes`, which are given by their
-    /// autocorrelations. θ* is supported on the three coordinates of the first two blocks.
+    /// autocorrelations. β is supported on the three coordinates of the first two blocks.
     pub fn new(
         spectrum: Spectrum,
         processes: &[Vec<f64>],
@@ -88,6 +90,7 @@ impl Covariates {
             signals: [vec![0.0; samples], vec![0.0; samples]],
             power: 0.0,
         };
+
         let period = processes.len() as u32;
         let sampled_blocks = (16 * samples).next_power_of_two().ilog2() + 1;
         for block in 0..sampled_blocks {
@@ -99,29 +102,38 @@ impl Covariates {
             };
             let columns = white.len() / samples;
             let series = colour_columns(&processes[(block % period) as usize], white);
+
             let block_gram = gram(&series, columns);
             let variance = spectrum.variance(block);
-            covariates.add(&block_gram, [variance, variance * variance]);
+            covariates.add(&block_gram, variance, variance * variance);
+
             let coefficients = target.iter().skip(width - 1).take(width);
             for (column, coefficient) in coefficients.enumerate() {
-                let values = series.iter().skip(column).step_by(columns);
-                let values: Vec<f64> = values.copied().collect();
+                let values: Vec<f64> = series
+                    .iter()
+                    .skip(column)
+                    .step_by(columns)
+                    .copied()
+                    .collect();
                 let weight = coefficient * variance.sqrt();
                 axpy(weight, &values, &mut covariates.signals[0]);
                 axpy(weight * variance, &values, &mut covariates.signals[1]);
                 covariates.power += variance * coefficient * coefficient;
             }
         }
+
+        // The infinitely many remaining blocks enter by their expectation, one sum per process.
         for block in sampled_blocks..sampled_blocks + period {
             let process = &processes[(block % period) as usize];
-            covariates.add(&toeplitz(process), spectrum.rest(block, period));
+            let [variances, squares] = spectrum.rest(block, period);
+            covariates.add(&toeplitz(process), variances, squares);
         }
         covariates
     }
 
-    fn add(&mut self, block_gram: &[f64], [once, twice]: [f64; 2]) {
-        axpy(once, block_gram, &mut self.gram);
-        axpy(twice, block_gram, &mut self.weighted);
+    fn add(&mut self, block_gram: &[f64], variance: f64, squared_variance: f64) {
+        axpy(variance, block_gram, &mut self.gram);
+        axpy(squared_variance, block_gram, &mut self.weighted);
     }
 
     /// Returns the interpolator's bias and variance for noise with the given autocorrelations, or
@@ -131,6 +143,7 @@ impl Covariates {
         let inverse = Lower::cholesky(&self.gram, samples)?.inverse();
         let factors = [&toeplitz(noise), &inverse, &self.weighted, &inverse];
         let variance = trace_of_product(factors.map(Vec::as_slice), samples);
+
         let [signal, weighted] = &self.signals;
         let mut weights = vec![0.0; samples];
         matrix_vector(&inverse, signal, &mut weights);
@@ -163,7 +176,8 @@ enum Memory {
 
 impl Memory {
     fn processes(self) -> (Vec<Process>, Process) {
-        let (white, short) = (Process::White, Process::Autoregressive(0.5));
+        let white = Process::White;
+        let short = Process::Autoregressive(0.5);
         let long = Process::Fractional(0.4);
         match self {
             Self::None => (vec![white], white),
@@ -182,18 +196,24 @@ impl Experiment for Dyadic {
         let target = direction(3, &mut cell.stream("instance")?);
         let (blocks, noise) = self.memory.processes();
         let lengths = lengths(self.shortest, self.lengths).unwrap_or_default();
+
         for (index, samples) in lengths.into_iter().enumerate() {
-            let at = |process: &Process| process.autocorrelations(samples);
-            let blocks: Vec<Vec<f64>> = blocks.iter().map(at).collect();
+            let blocks: Vec<Vec<f64>> = blocks
+                .iter()
+                .map(|process| process.autocorrelations(samples))
+                .collect();
+            let noise = noise.autocorrelations(samples);
+
             let mut means = [0.0; 2];
             for draw in 0..self.draws.size() {
                 let mut rng = cell.substream("tail", &stream_name(samples, draw))?;
                 let covariates = Covariates::new(self.spectrum, &blocks, &target, &mut rng);
-                let risks = covariates.risks(&at(&noise)).unwrap_or([f64::NAN; 2]);
+                let risks = covariates.risks(&noise).unwrap_or([f64::NAN; 2]);
                 for (mean, risk) in means.iter_mut().zip(risks) {
                     *mean += risk / self.draws.size() as f64;
                 }
             }
+
             let [bias, variance] = means;
             let samples = samples as f64;
             let values = [("samples", samples), ("bias", bias), ("variance", variance)];

@@ -43,37 +43,47 @@ fn copy_row(from: &[f64], to: &mut [f64]) {
 
 /// Splits a matrix with `columns` columns into panels, padding the last with zeros.
 fn panels(matrix: &[f64], columns: usize) -> Vec<Panel> {
-    let panel = |first: usize| {
-        let rows = matrix.chunks_exact(columns).map(|row| {
-            let mut entries = [0.0; WIDTH];
-            copy_row(&row[first..], &mut entries);
-            entries
-        });
-        let rows = rows.collect();
-        Panel { top: 0, rows }
-    };
-    (0..columns).step_by(WIDTH).map(panel).collect()
+    (0..columns)
+        .step_by(WIDTH)
+        .map(|first| {
+            let rows = matrix
+                .chunks_exact(columns)
+                .map(|row| {
+                    let mut entries = [0.0; WIDTH];
+                    copy_row(&row[first..], &mut entries);
+                    entries
+                })
+                .collect();
+            Panel { top: 0, rows }
+        })
+        .collect()
 }
 
 /// Splits the transpose of a matrix with `inner` columns into panels.
 fn transposed_panels(matrix: &[f64], inner: usize) -> Vec<Panel> {
-    let panel = |rows: &[f64]| {
-        let lengths = rows.chunks_exact(inner).map(|row| {
-            let last = row.iter().rposition(|entry| *entry != 0.0);
-            last.map_or(0, |last| last + 1)
-        });
-        let mut panel = vec![[0.0; WIDTH]; lengths.max().unwrap_or(0)];
-        for (index, row) in rows.chunks_exact(inner).enumerate() {
-            for (entries, entry) in panel.iter_mut().zip(row) {
-                entries[index] = *entry;
-            }
+    matrix
+        .chunks(WIDTH * inner)
+        .map(|rows| transposed_panel(rows, inner))
+        .collect()
+}
+
+/// Turns up to `WIDTH` rows into the columns of a panel, without their common trailing zeros.
+fn transposed_panel(rows: &[f64], inner: usize) -> Panel {
+    let lengths = rows.chunks_exact(inner).map(|row| {
+        let last = row.iter().rposition(|entry| *entry != 0.0);
+        last.map_or(0, |last| last + 1)
+    });
+    let mut panel = vec![[0.0; WIDTH]; lengths.max().unwrap_or(0)];
+
+    for (index, row) in rows.chunks_exact(inner).enumerate() {
+        for (entries, entry) in panel.iter_mut().zip(row) {
+            entries[index] = *entry;
         }
-        Panel {
-            top: 0,
-            rows: panel,
-        }
-    };
-    matrix.chunks(WIDTH * inner).map(panel).collect()
+    }
+    Panel {
+        top: 0,
+        rows: panel,
+    }
 }
 
 /// Computes sums ← sums + leftᵀ · right for the `HEIGHT` columns of `left` from `first` on.
@@ -98,8 +108,9 @@ fn add_products<const COLUMNS: usize>(
 /// Returns leftᵀ · right for two panels.
 fn block(left: &Panel, right: &Panel) -> [[f64; WIDTH]; WIDTH] {
     let from = left.top.max(right.top);
-    let [left, right] = [left, right].map(|panel| panel.rows.get(from - panel.top..));
-    let (left, right) = (left.unwrap_or_default(), right.unwrap_or_default());
+    let left = left.rows.get(from - left.top..).unwrap_or_default();
+    let right = right.rows.get(from - right.top..).unwrap_or_default();
+
     let mut block = [[0.0; WIDTH]; WIDTH];
     vectorised_call(
         #[inline(always)]
@@ -139,16 +150,16 @@ fn products(panels: &[Panel], order: usize) -> Vec<f64> {
 
 /// Like [`products`], but stores only the upper triangle.
 fn symmetric_products(panels: &[Panel], order: usize) -> Symmetric {
-    let band = |(index, left): (usize, &Panel)| {
+    let mut bands = Vec::with_capacity(panels.len());
+    for (index, left) in panels.iter().enumerate() {
         let first = index * WIDTH;
         let width = order - first;
         let mut entries = vec![0.0; WIDTH.min(width) * width];
         for (column, right) in (0..).step_by(WIDTH).zip(&panels[index..]) {
             write(&block(left, right), [0, column], &mut entries, width);
         }
-        Band { first, entries }
-    };
-    let bands = panels.iter().enumerate().map(band).collect();
+        bands.push(Band { first, entries });
+    }
     Symmetric { order, bands }
 }
 
@@ -185,7 +196,8 @@ impl Lower {
     /// group is padded with rows of the identity.
     pub fn by_rows(order: usize, mut fill: impl FnMut(&mut [f64])) -> Self {
         let mut rows: [Vec<f64>; HEIGHT] = Default::default();
-        let group = |first: usize| {
+        let mut groups = Vec::with_capacity(order.div_ceil(HEIGHT));
+        for first in (0..order).step_by(HEIGHT) {
             for (index, row) in (first..).zip(&mut rows) {
                 row.clear();
                 row.resize(first + HEIGHT, 0.0);
@@ -194,14 +206,12 @@ impl Lower {
                     fill(&mut row[..=index]);
                 }
             }
+
             let [a, b, c, d] = &rows;
             let columns = a.iter().zip(b).zip(c.iter().zip(d));
-            columns.map(|((a, b), (c, d))| [*a, *b, *c, *d]).collect()
-        };
-        Self {
-            order,
-            groups: (0..order).step_by(HEIGHT).map(group).collect(),
+            groups.push(columns.map(|((a, b), (c, d))| [*a, *b, *c, *d]).collect());
         }
+        Self { order, groups }
     }
 
     /// Returns the dense row-major matrix, including its zeros.
@@ -225,8 +235,11 @@ impl Lower {
         for (first, panel) in (0..order).step_by(WIDTH).zip(panels(matrix, order)) {
             let mut panel = panel.rows;
             panel.resize(first + WIDTH, [0.0; WIDTH]);
+
             // Solve for the part above the diagonal, which gives these rows of L as columns.
             lower.solve_panel(0, &mut panel[..first]);
+
+            // Subtract its contribution from the diagonal block, and factorise the remainder.
             let (above, diagonal) = panel.split_at_mut(first);
             for half in [0, HEIGHT] {
                 let mut known = [[0.0; WIDTH]; HEIGHT];
@@ -239,36 +252,19 @@ impl Lower {
                     .zip(known.as_flattened())
                     .for_each(|(entry, known)| *entry -= known);
             }
-            // Factorise the diagonal block, column by column.
-            for column in 0..WIDTH {
-                if first + column >= order {
-                    diagonal[column][column] = 1.0;
-                }
-                let root = diagonal[column][column].sqrt();
-                if root.is_nan() || root == 0.0 {
-                    return None;
-                }
-                for row in &mut diagonal[column..] {
-                    row[column] /= root;
-                }
-                for row in column + 1..WIDTH {
-                    for other in column + 1..=row {
-                        diagonal[row][other] -= diagonal[row][column] * diagonal[other][column];
-                    }
-                }
-            }
+            factorise_block(diagonal, order - first)?;
+
             for half in [0, HEIGHT] {
-                let row = |index: usize| -> [f64; HEIGHT] {
+                let group = (0..first + half + HEIGHT).map(|index| {
                     array::from_fn(|row| match index.checked_sub(first) {
                         None => above[index][half + row],
                         Some(column) => diagonal[half + row][column],
                     })
-                };
-                lower
-                    .groups
-                    .push((0..first + half + HEIGHT).map(row).collect());
+                });
+                lower.groups.push(group.collect());
             }
         }
+
         lower.groups.truncate(order.div_ceil(HEIGHT));
         Some(lower)
     }
@@ -287,6 +283,7 @@ impl Lower {
                     let mut group: [_; HEIGHT] =
                         array::from_fn(|row| rest.get(row).copied().unwrap_or_default());
                     add_products(&factors[..start], 0, known, &mut group);
+
                     for row in 0..HEIGHT {
                         let (known, rest) = group.split_at_mut(row);
                         for (factors, known) in factors[start..].iter().zip(&*known) {
@@ -298,12 +295,14 @@ impl Lower {
                             *entry /= -factors[start + row][row];
                         }
                     }
+
                     for (row, group) in group.iter().enumerate() {
                         if let Some(row) = rest.get_mut(row) {
                             *row = *group;
                         }
                     }
                 }
+
                 for entry in panel.as_flattened_mut() {
                     *entry = -*entry;
                 }
@@ -328,22 +327,28 @@ impl Lower {
 
     /// Returns the panels of L⁻¹B for a lower triangular B, which is the identity if `None`.
     fn solved_panels(&self, right: Option<&[f64]>) -> Vec<Panel> {
-        let panel = |top: usize| {
-            let mut rows = vec![[0.0; WIDTH]; self.order - top];
-            if let Some(right) = right {
-                let entries = right.chunks_exact(self.order).skip(top);
-                for (row, entries) in rows.iter_mut().zip(entries) {
-                    copy_row(&entries[top..], row);
-                }
-            } else {
-                for (index, row) in rows.iter_mut().take(WIDTH).enumerate() {
-                    row[index] = 1.0;
-                }
+        (0..self.order)
+            .step_by(WIDTH)
+            .map(|top| self.solved_panel(top, right))
+            .collect()
+    }
+
+    /// Returns the panel of L⁻¹B that starts at the diagonal entry in row `top`.
+    fn solved_panel(&self, top: usize, right: Option<&[f64]>) -> Panel {
+        let mut rows = vec![[0.0; WIDTH]; self.order - top];
+        if let Some(right) = right {
+            let entries = right.chunks_exact(self.order).skip(top);
+            for (row, entries) in rows.iter_mut().zip(entries) {
+                copy_row(&entries[top..], row);
             }
-            self.solve_panel(top, &mut rows);
-            Panel { top, rows }
-        };
-        (0..self.order).step_by(WIDTH).map(panel).collect()
+        } else {
+            for (index, row) in rows.iter_mut().take(WIDTH).enumerate() {
+                row[index] = 1.0;
+            }
+        }
+
+        self.solve_panel(top, &mut rows);
+        Panel { top, rows }
     }
 
     /// Returns the inverse of L Lᵀ.
@@ -365,6 +370,30 @@ impl Lower {
     pub(crate) fn symmetric_inverse_gram(&self, right: &[f64]) -> Symmetric {
         symmetric_products(&self.solved_panels(Some(right)), self.order)
     }
+}
+
+/// Overwrites the lower triangle of a diagonal block with its Cholesky factor, or returns `None` if
+/// it is not positive definite. The columns from `columns` on are padding.
+fn factorise_block(diagonal: &mut [[f64; WIDTH]], columns: usize) -> Option<()> {
+    for column in 0..WIDTH {
+        if column >= columns {
+            diagonal[column][column] = 1.0;
+        }
+        let root = diagonal[column][column].sqrt();
+        if root.is_nan() || root == 0.0 {
+            return None;
+        }
+
+        for row in &mut diagonal[column..] {
+            row[column] /= root;
+        }
+        for row in column + 1..WIDTH {
+            for other in column + 1..=row {
+                diagonal[row][other] -= diagonal[row][column] * diagonal[other][column];
+            }
+        }
+    }
+    Some(())
 }
 
 /// Returns F Fᵀ for a matrix F with `inner` columns.

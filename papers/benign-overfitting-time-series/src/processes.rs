@@ -52,7 +52,8 @@ impl Process {
     /// Returns the autocorrelations at lags 0, …, samples − 1.
     pub fn autocorrelations(self, samples: usize) -> Vec<f64> {
         let mut value = 1.0;
-        let next = |lag: usize| {
+        let mut values = Vec::with_capacity(samples);
+        for lag in 0..samples {
             let h = lag as f64;
             value *= match self {
                 _ if lag == 0 => 1.0,
@@ -61,9 +62,9 @@ impl Process {
                 Self::Fractional(order) => (h - 1.0 + order) / (h - order),
                 Self::White | Self::MovingAverage(_) => 0.0,
             };
-            value
-        };
-        (0..samples).map(next).collect()
+            values.push(value);
+        }
+        values
     }
 
     /// Returns the memory parameter d of a fractional process, or 0 for short memory.
@@ -93,8 +94,9 @@ pub fn toeplitz(autocorrelations: &[f64]) -> Vec<f64> {
     let samples = autocorrelations.len();
     let past = autocorrelations[1..].iter().rev();
     let mirrored: Vec<f64> = past.chain(autocorrelations).copied().collect();
-    let rows = (0..samples).rev();
-    rows.flat_map(|first| &mirrored[first..first + samples])
+    (0..samples)
+        .rev()
+        .flat_map(|first| &mirrored[first..first + samples])
         .copied()
         .collect()
 }
@@ -112,11 +114,14 @@ pub fn coherence(one: &[f64], other: &[f64]) -> f64 {
 fn predict(autocorrelations: &[f64], mut visit: impl FnMut(&[f64], f64)) {
     let samples = autocorrelations.len();
     // The weights fill the end of the first vector and, reversed, the start of the second.
-    let (mut weights, mut reversed) = (vec![0.0; samples], vec![0.0; samples]);
+    let mut weights = vec![0.0; samples];
+    let mut reversed = vec![0.0; samples];
     let mut variance: f64 = 1.0;
+
     for time in 0..samples {
         let (next, weights) = weights.split_at_mut(samples - time);
         visit(weights, variance.sqrt());
+
         if time + 1 < samples {
             let explained = dot(weights, &autocorrelations[1..=time]);
             let partial = (autocorrelations[time + 1] - explained) / variance;
@@ -158,6 +163,7 @@ pub fn colour(autocorrelations: &[f64], series: &mut [f64]) {
     if is_white(autocorrelations) {
         return;
     }
+
     predict(autocorrelations, |weights, error| {
         vectorised_call(
             #[inline(always)]

@@ -1,10 +1,82 @@
-//! Ridge regression, with the penalty fixed or chosen from the data.
+//! The exact fit of minimum norm, as ridge regression whose penalty κ may be 0.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. X consists of a few strong
+//! covariates (the spikes) and many weak ones (the tail), of which only the Gram matrix is needed.
+//! The estimate b = Xᵀ·weights is therefore represented by its n weights.
+//!
+//! The page's rates use [`crate::interpolation`], which computes the expected risk for κ = 0 faster.
 
 use harness_numerics::kernels::{axpy, dot, matrix_vector};
 
 use crate::interpolation::filter;
 use crate::matrices::{Lower, gram, lag_sums};
 use crate::processes::is_white;
+
+impl<'a> Covariates<'a> {
+    /// Fits ridge regression with `penalty`, or interpolates if it is 0. Returns `None` if the
+    /// regularised Gram matrix is singular to working precision.
+    pub fn fit(self, penalty: f64) -> Option<Fit<'a>> {
+        // 4: b ← Xᵀ·(X·Xᵀ)⁻¹·y. This computes the inverse, which `Fit::weights` applies to y.
+        let samples = self.tail.len().isqrt();
+        let mut total = self.tail.to_vec();
+        for (time, row) in total.chunks_exact_mut(samples).enumerate() {
+            row[time] += penalty;
+            for spike in self.spikes {
+                axpy(spike[time], spike, row);
+            }
+        }
+
+        Some(Fit {
+            covariates: self,
+            penalty,
+            inverse: Lower::cholesky(&total, samples)?.inverse(),
+        })
+    }
+
+    /// Returns the excess risk of b = Xᵀ·weights, where `target` is β on the spikes.
+    fn risk(self, target: &[f64], weights: &[f64]) -> f64 {
+        // 5: R ← (b − β)ᵀ·Σ·(b − β), first over the tail, where β is 0, and then over the spikes.
+        let mut image = vec![0.0; weights.len()];
+        matrix_vector(self.tail, weights, &mut image);
+        let mut risk = self.tail_variance * dot(weights, &image);
+
+        for ((spike, variance), target) in self.spikes.iter().zip(self.variances).zip(target) {
+            let error = dot(spike, weights) - target;
+            risk += variance * error * error;
+        }
+        risk
+    }
+
+    /// Returns the mean excess risk over several response series, with each penalty chosen by
+    /// leave-one-out cross-validation. Calls `visit` with the index and fit of every penalty.
+    pub(crate) fn chosen_risk(
+        self,
+        target: &[f64],
+        responses: &[f64],
+        mut visit: impl FnMut(usize, Option<&Fit<'_>>),
+    ) -> f64 {
+        let samples = self.tail.len().isqrt();
+        let series = responses.chunks_exact(samples);
+        let mut best = vec![(f64::INFINITY, vec![f64::NAN; samples]); series.len()];
+
+        for (index, penalty) in PENALTIES.into_iter().enumerate() {
+            let fit = self.fit(penalty);
+            visit(index, fit.as_ref());
+            let Some(fit) = fit else { continue };
+            for ((best_error, best_weights), responses) in best.iter_mut().zip(series.clone()) {
+                let weights = fit.weights(responses);
+                let error = fit.leave_one_out_error(&weights);
+                if error < *best_error {
+                    *best_error = error;
+                    *best_weights = weights;
+                }
+            }
+        }
+
+        let risks = best.iter().map(|(_, weights)| self.risk(target, weights));
+        risks.sum::<f64>() / series.len() as f64
+    }
+}
 
 /// The ridge penalties; 0 interpolates. The tail itself acts as a penalty of about 1.
 pub(crate) const PENALTIES: [f64; 7] = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
@@ -22,7 +94,7 @@ pub struct Covariates<'a> {
     pub variances: &'a [f64],
 }
 
-/// Ridge regression θ̂ = Xᵀ(XXᵀ + κI)⁻¹y on these covariates.
+/// Ridge regression b = Xᵀ(XXᵀ + κI)⁻¹y on these covariates.
 #[derive(Clone, Debug)]
 pub struct Fit<'a> {
     covariates: Covariates<'a>,
@@ -32,79 +104,30 @@ pub struct Fit<'a> {
     inverse: Vec<f64>,
 }
 
-impl<'a> Covariates<'a> {
-    /// Fits ridge regression with `penalty`. Returns `None` if the regularised Gram matrix is
-    /// singular to working precision.
-    pub fn fit(self, penalty: f64) -> Option<Fit<'a>> {
-        let samples = self.tail.len().isqrt();
-        let mut total = self.tail.to_vec();
-        for (time, row) in total.chunks_exact_mut(samples).enumerate() {
-            row[time] += penalty;
-            for spike in self.spikes {
-                axpy(spike[time], spike, row);
-            }
-        }
-        Some(Fit {
-            covariates: self,
-            penalty,
-            inverse: Lower::cholesky(&total, samples)?.inverse(),
-        })
-    }
-
-    /// Returns the mean excess risk over several response series, with each penalty chosen by
-    /// leave-one-out cross-validation. Calls `visit` with the index and fit of every penalty.
-    pub(crate) fn chosen_risk(
-        self,
-        target: &[f64],
-        responses: &[f64],
-        mut visit: impl FnMut(usize, Option<&Fit<'_>>),
-    ) -> f64 {
-        let samples = self.tail.len().isqrt();
-        let all = responses.chunks_exact(samples);
-        let mut best = vec![(f64::INFINITY, vec![f64::NAN; samples]); all.len()];
-        for (index, penalty) in PENALTIES.into_iter().enumerate() {
-            let fit = self.fit(penalty);
-            visit(index, fit.as_ref());
-            let Some(fit) = fit else { continue };
-            for (best, responses) in best.iter_mut().zip(all.clone()) {
-                let candidate = fit.left_out(responses);
-                if candidate.0 < best.0 {
-                    *best = candidate;
-                }
-            }
-        }
-        let risks = best.iter().map(|(_, weights)| self.risk(target, weights));
-        risks.sum::<f64>() / all.len() as f64
-    }
-
-    /// Returns the excess risk of θ̂ = Xᵀ · weights.
-    fn risk(self, target: &[f64], weights: &[f64]) -> f64 {
-        let mut image = vec![0.0; weights.len()];
-        matrix_vector(self.tail, weights, &mut image);
-        let mut risk = self.tail_variance * dot(weights, &image);
-        for ((spike, variance), target) in self.spikes.iter().zip(self.variances).zip(target) {
-            let error = dot(spike, weights) - target;
-            risk += variance * error * error;
-        }
-        risk
-    }
-}
-
 impl Fit<'_> {
-    /// Returns the exact expected excess risk for coefficients θ* on the spikes and noise with the
+    /// Returns the weights M·y of the estimate for the responses y.
+    fn weights(&self, responses: &[f64]) -> Vec<f64> {
+        let mut weights = vec![0.0; responses.len()];
+        matrix_vector(&self.inverse, responses, &mut weights);
+        weights
+    }
+
+    /// Returns the exact expected excess risk for coefficients β on the spikes and noise with the
     /// given autocorrelations.
     pub fn risk(&self, target: &[f64], noise: &[f64]) -> f64 {
         let samples = noise.len();
         let covariates = &self.covariates;
-        let mut signal = vec![0.0; samples];
-        let mut power = 0.0;
-        let [mut on_spikes, mut explained] = [0.0; 2];
-        for ((spike, variance), target) in covariates
+        let spikes = covariates
             .spikes
             .iter()
             .zip(covariates.variances)
-            .zip(target)
-        {
+            .zip(target);
+
+        // Find the noise's effect on the spikes' coefficients, and the noise-free weights M·X·β.
+        let mut signal = vec![0.0; samples];
+        let mut on_spikes = 0.0;
+        let mut explained = 0.0;
+        for ((spike, variance), target) in spikes.clone() {
             let mut image = vec![0.0; samples];
             matrix_vector(&self.inverse, spike, &mut image);
             let square = dot(&image, &filter(noise, &[&image])[0]);
@@ -112,17 +135,15 @@ impl Fit<'_> {
             explained += square;
             axpy(*target, &image, &mut signal);
         }
-        // Add the error of the noise-free estimate of θ* on the spikes.
-        for ((spike, variance), target) in covariates
-            .spikes
-            .iter()
-            .zip(covariates.variances)
-            .zip(target)
-        {
+
+        // Add the error of the noise-free estimate of β on the spikes.
+        let mut power = 0.0;
+        for ((spike, variance), target) in spikes {
             let estimate = dot(spike, &signal);
             on_spikes += variance * (target - estimate) * (target - estimate);
             power += estimate * (target - estimate);
         }
+
         // M G M = M − κM² − MXXᵀM for the tail's Gram matrix G.
         let mut on_tail = power - self.penalty * dot(&signal, &signal) - explained;
         on_tail += dot(noise, &lag_sums(&self.inverse, samples));
@@ -138,6 +159,7 @@ impl Fit<'_> {
         if !is_white(noise) {
             return dot(noise, &lag_sums(&gram(&self.inverse, samples), samples));
         }
+
         let mut diagonal = vec![0.0; samples];
         for row in self.inverse.chunks_exact(samples) {
             for (sum, entry) in diagonal.iter_mut().zip(row) {
@@ -149,17 +171,18 @@ impl Fit<'_> {
 
     /// Returns the sum of squared leave-one-out errors and the excess risk for these responses.
     pub fn errors(&self, target: &[f64], responses: &[f64]) -> [f64; 2] {
-        let (left_out, weights) = self.left_out(responses);
-        [left_out, self.covariates.risk(target, &weights)]
+        let weights = self.weights(responses);
+        [
+            self.leave_one_out_error(&weights),
+            self.covariates.risk(target, &weights),
+        ]
     }
 
-    /// Returns the sum of squared leave-one-out errors and the weights My.
-    fn left_out(&self, responses: &[f64]) -> (f64, Vec<f64>) {
-        let mut weights = vec![0.0; responses.len()];
-        matrix_vector(&self.inverse, responses, &mut weights);
+    /// Returns the sum of squared leave-one-out errors, given the weights M·y.
+    fn leave_one_out_error(&self, weights: &[f64]) -> f64 {
         // The leave-one-out error of sample t is (My)_t / M_tt.
-        let diagonal = self.inverse.iter().step_by(responses.len() + 1);
+        let diagonal = self.inverse.iter().step_by(weights.len() + 1);
         let errors = weights.iter().zip(diagonal).map(|(x, entry)| x / entry);
-        (errors.map(|error| error * error).sum(), weights)
+        errors.map(|error| error * error).sum()
     }
 }

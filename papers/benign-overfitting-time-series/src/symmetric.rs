@@ -25,10 +25,13 @@ impl Symmetric {
         let count = rows.len() / self.order;
         let columns = transposed(rows, count, self.order);
         let mut images = vec![0.0; columns.len()];
+
         for Band { first, entries } in &self.bands {
             let width = self.order - first;
             let height = entries.len() / width;
-            let (columns, images) = (&columns[first * count..], &mut images[first * count..]);
+            let columns = &columns[first * count..];
+            let images = &mut images[first * count..];
+
             // Use the band as columns from the diagonal down, then as rows right of its first block.
             add_product(
                 View::transposed(entries, width),
@@ -37,8 +40,10 @@ impl Symmetric {
                 count,
                 images,
             );
+
             let right = View::rows(&entries[height..], width);
-            let (columns, images) = (&columns[height * count..], &mut images[..height * count]);
+            let columns = &columns[height * count..];
+            let images = &mut images[..height * count];
             add_product(right, columns, width - height, count, images);
         }
         transposed(&images, self.order, count)

@@ -70,10 +70,12 @@ impl Student {
             let normalise_output = true;
             network = network.normalised(normalisation, normalise_output);
         }
+
         let mut start = network.normal(2.0, rng);
         for weight in &mut start[network.parameter_ranges()[1].weights.clone()] {
             *weight *= 0.5_f64.sqrt();
         }
+
         Self {
             network,
             start,
@@ -113,32 +115,40 @@ impl Student {
         };
         let batches = Batches::of_epochs(samples.rows(), training.batch);
         let mut batches = kit_training::Training::new(&self.network, samples, batches);
+
         let mut parameters = self.start.clone();
-        let (mut training, rate, mut squares) = (*training, training.rate, 0.0);
+        let base_rate = training.rate;
+        let mut training = *training;
+        let mut squares = 0.0;
         for _ in 0..training.steps {
             let gradient = batches.gradient(&parameters, rng);
             if training.adaptive {
                 squares += squared_norm(gradient);
-                training.rate = rate / squares.sqrt();
+                training.rate = base_rate / squares.sqrt();
             }
             self.descend(&training, gradient, &mut parameters);
+
             // The last parameter is added to an output, so the loss cannot recover once it is not
             // finite.
             if parameters.last().is_some_and(|last| !last.is_finite()) {
                 return Scores::DIVERGED;
             }
         }
+
         let workspace = &mut batches.workspace;
         self.network.forward(&parameters, &self.inputs, workspace);
         let loss = samples.mean_loss(workspace);
         if !loss.is_finite() {
             return Scores::DIVERGED;
         }
+
         workspace.hold_statistics(true);
-        let error = self.test.as_ref().map_or(f64::NAN, |test| {
+        let error = if let Some(test) = &self.test {
             self.network.forward(&parameters, &test.inputs, workspace);
             100.0 * (1.0 - Examples::from(test).accuracy(workspace))
-        });
+        } else {
+            f64::NAN
+        };
         Scores { loss, error }
     }
 
@@ -153,6 +163,7 @@ impl Student {
             ] {
                 axpy(-rate, &gradient[range.clone()], &mut parameters[range]);
             }
+
             if training.held {
                 let units = self.network.shape(layer).1;
                 let initial = &self.start[ranges.weights.clone()];
@@ -162,17 +173,19 @@ impl Student {
     }
 }
 
+fn squared_column_norms(matrix: &[f64], columns: usize) -> Vec<f64> {
+    let mut sums = vec![0.0; columns];
+    for row in matrix.chunks_exact(columns) {
+        sums.iter_mut().zip(row).for_each(|(sum, w)| *sum += w * w);
+    }
+    sums
+}
+
 /// Rescales every column to its norm in `initial`.
 fn rescale_columns(weights: &mut [f64], initial: &[f64], columns: usize) {
-    let squares = |matrix: &[f64]| {
-        let mut sums = vec![0.0; columns];
-        for row in matrix.chunks_exact(columns) {
-            sums.iter_mut().zip(row).for_each(|(sum, w)| *sum += w * w);
-        }
-        sums
-    };
-    let pairs = squares(initial).into_iter().zip(squares(weights));
-    let factors: Vec<f64> = pairs
+    let factors: Vec<f64> = squared_column_norms(initial, columns)
+        .into_iter()
+        .zip(squared_column_norms(weights, columns))
         .map(|(initial, current)| (initial / current).sqrt())
         .collect();
     for row in weights.chunks_exact_mut(columns) {

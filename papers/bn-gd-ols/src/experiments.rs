@@ -81,8 +81,9 @@ pub(crate) fn check_condition(condition: Positive) -> Result<(), AxisError> {
 /// Returns a log-spaced grid of normalised learning rates from 10^`lowest` to 10^`highest`.
 pub(crate) fn grid(lowest: f64, highest: f64, per_decade: u64) -> Vec<f64> {
     let intervals = ((highest - lowest) * per_decade as f64).round() as u64;
-    let rate = |index: u64| pow(10.0, lowest + index as f64 / per_decade as f64);
-    (0..=intervals).map(rate).collect()
+    (0..=intervals)
+        .map(|index| pow(10.0, lowest + index as f64 / per_decade as f64))
+        .collect()
 }
 
 /// Maps a run that did not converge to infinitely many steps.
@@ -92,6 +93,9 @@ pub(crate) fn steps_or_infinite(steps: Option<u64>) -> f64 {
 
 /// The step limit for controls, which is enough to show that they fail.
 const CONTROL_STEPS: u64 = 20_000;
+
+/// The step limit of other runs, as a multiple of [`Problem::steps_scale`].
+const STEP_ALLOWANCE: f64 = 60.0;
 
 /// Like [`Run::until`], but checks for interruption periodically.
 fn until(
@@ -138,7 +142,9 @@ impl Experiment for ConvergenceAtAnyRate {
         let rate_ratio = *self.scale_rate_most / *self.scale_rate_least;
         let scale_rate = *self.scale_rate_least * pow(rate_ratio, unit(&mut rng));
         let omega = problem.omega(1.0);
-        let (mut worst, mut budget_fraction) = (f64::NEG_INFINITY, 0.0_f64);
+
+        let mut worst = f64::NEG_INFINITY;
+        let mut budget_fraction = 0.0_f64;
         let (lowest, highest) = (-(*self.decades_below as f64), *self.decades_above as f64);
         for normalised in grid(lowest, highest, 1) {
             let budget = ceil(20.0 * problem.steps_scale(normalised, omega) + 2400.0) as u64;
@@ -157,6 +163,7 @@ impl Experiment for ConvergenceAtAnyRate {
             worst = worst.max(log10(excess));
             budget_fraction = budget_fraction.max(steps as f64 / budget as f64);
         }
+
         cell.scalars(&[("worst-excess", worst), ("budget-used", budget_fraction)])?;
         Ok(Outcome::Done)
     }
@@ -193,21 +200,21 @@ impl Experiment for LinearConvergence {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let problem = Problem::balanced(dimension, condition, &mut cell.stream("problem")?);
-        let max_steps = 60.0 * problem.steps_scale(*self.rate, problem.omega(1.0));
-        let max_steps = ceil(max_steps) as u64;
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::balanced(self.dimension.size(), *self.condition, &mut rng);
+        let max_steps =
+            ceil(STEP_ALLOWANCE * problem.steps_scale(*self.rate, problem.omega(1.0))) as u64;
+
         let mut run = Method::Normalised.normalised(&problem, 1.0, *self.rate);
-        let mut decay = decay(cell, &mut run, max_steps)?;
+        let mut decay = measure_decay(cell, &mut run, max_steps)?;
         let rate = problem.rate(*self.rate);
         let effective = problem.effective_rate(rate, run.method.squared_norm());
         if self.method == Method::Plain {
-            decay = self::decay(
-                cell,
-                &mut Run::new(Plain::new(&problem, effective)),
-                max_steps,
-            )?;
+            // The control is gradient descent at the same effective learning rate.
+            let mut control = Run::new(Plain::new(&problem, effective));
+            decay = measure_decay(cell, &mut control, max_steps)?;
         }
+
         let expected = log(contraction(effective, problem.projected_ends()));
         let error = decay.map_or(f64::INFINITY, |decay| (decay / expected - 1.0).abs());
         cell.scalars(&[
@@ -221,7 +228,7 @@ impl Experiment for LinearConvergence {
 
 /// Returns the mean change in ln √excess per step, while the relative excess falls from 1e-16 to
 /// 1e-26.
-fn decay(
+fn measure_decay(
     cell: &CellContext<'_>,
     run: &mut Run<impl Step>,
     max_steps: u64,
@@ -245,6 +252,38 @@ struct EffectiveRate {
     small_rate: Positive,
 }
 
+impl EffectiveRate {
+    /// Returns ε̂ once the excess loss has fallen to `fraction` of its initial value, or at the step
+    /// limit.
+    fn final_rate(
+        &self,
+        cell: &CellContext<'_>,
+        problem: &Problem,
+        rate: f64,
+        fraction: f64,
+        max_steps: f64,
+    ) -> Result<f64, CellError> {
+        let mut run = self.method.normalised(problem, 1.0, rate);
+        let target = fraction * run.first;
+        until(cell, &mut run, target, ceil(max_steps) as u64)?;
+        Ok(problem.effective_rate(problem.rate(rate), run.method.squared_norm()))
+    }
+
+    /// Returns the logarithm of the number of steps to convergence, if the run converges.
+    fn log_steps(
+        &self,
+        cell: &CellContext<'_>,
+        problem: &Problem,
+        rate: f64,
+    ) -> Result<Option<f64>, CellError> {
+        let max_steps = STEP_ALLOWANCE * problem.steps_scale(rate, problem.omega(1.0));
+        let mut run = self.method.normalised(problem, 1.0, rate);
+        let target = 1e-8 * run.first;
+        let steps = until(cell, &mut run, target, ceil(max_steps) as u64)?;
+        Ok(steps.map(|steps| log(steps as f64)))
+    }
+}
+
 impl Experiment for EffectiveRate {
     fn validate(&self) -> Result<(), AxisError> {
         check_condition(self.condition)?;
@@ -253,50 +292,41 @@ impl Experiment for EffectiveRate {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::dense(self.dimension.size(), *self.condition, &mut rng);
         let omega = problem.omega(1.0);
         let [_, largest] = problem.projected_ends();
-        let final_effective_rate =
-            |rate: f64, fraction: f64, max_steps: f64| -> Result<f64, CellError> {
-                let mut run = self.method.normalised(&problem, 1.0, rate);
-                let target = fraction * run.first;
-                until(cell, &mut run, target, ceil(max_steps) as u64)?;
-                Ok(problem.effective_rate(problem.rate(rate), run.method.squared_norm()))
-            };
-        let max_steps = 60.0 * problem.condition();
-        let mut plateau = [3.0, 10.0, 30.0];
-        for rate in &mut plateau {
-            *rate = 0.5 * largest * final_effective_rate(*rate, 1e-16, max_steps)?;
+
+        // The plateau is the final effective rate over its stability limit, for moderate η.
+        let max_steps = STEP_ALLOWANCE * problem.condition();
+        let mut plateau = Vec::new();
+        for rate in [3.0, 10.0, 30.0] {
+            plateau.push(0.5 * largest * self.final_rate(cell, &problem, rate, 1e-16, max_steps)?);
         }
+        let min = plateau.iter().copied().fold(f64::INFINITY, f64::min);
+
+        // Beyond the plateau, the effective η is compared with Ω₀/η.
         let large_rate = 100.0 * omega;
-        let beyond =
-            0.5 * problem.largest() * final_effective_rate(large_rate, 0.0, 200.0)? * large_rate
-                / omega;
-        let log_steps = |rate: f64| -> Result<Option<f64>, CellError> {
-            let max_steps = 60.0 * problem.steps_scale(rate, omega);
-            let mut run = self.method.normalised(&problem, 1.0, rate);
-            let target = 1e-8 * run.first;
-            let steps = until(cell, &mut run, target, ceil(max_steps) as u64)?;
-            Ok(steps.map(|steps| log(steps as f64)))
-        };
+        let effective = self.final_rate(cell, &problem, large_rate, 0.0, 200.0)?;
+        let beyond = 0.5 * problem.largest() * effective * large_rate / omega;
+
         // While |w| is nearly constant, |w|² grows by 2ε times the initial excess loss.
         let small = *self.small_rate;
-        let max_steps = 60.0 * problem.steps_scale(small, omega);
-        let effective_over_nominal =
-            0.5 * problem.largest() * final_effective_rate(small, 1e-8, max_steps)? / small;
+        let max_steps = STEP_ALLOWANCE * problem.steps_scale(small, omega);
+        let effective = self.final_rate(cell, &problem, small, 1e-8, max_steps)?;
+        let effective_over_nominal = 0.5 * problem.largest() * effective / small;
         let error = problem.first_error();
         let growth = small * problem.product(&error, &error)
             / (problem.largest() * dot(&problem.target, &problem.target));
-        let min = plateau.into_iter().fold(f64::INFINITY, f64::min);
+
         // Skip the second rate if the method does not converge at the first.
-        let slope = match log_steps(10.0 * omega)? {
-            Some(first) => log_steps(large_rate)?.map(|second| (second - first) / LN_10),
+        let slope = match self.log_steps(cell, &problem, 10.0 * omega)? {
+            Some(first) => self
+                .log_steps(cell, &problem, large_rate)?
+                .map(|second| (second - first) / LN_10),
             None => None,
         };
-        // `plateau-*` is the final effective rate over its stability limit, for η = 3, 10 and 30.
-        // `beyond` is the effective η at η = 100Ω₀, over Ω₀/η, and `kept` is the effective over the
-        // nominal η at `small-rate`.
+
         cell.scalars(&[
             ("plateau-least", min),
             ("plateau-largest", plateau.into_iter().fold(0.0, f64::max)),
@@ -328,19 +358,21 @@ impl Experiment for RateSweep {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::dense(self.dimension.size(), *self.condition, &mut rng);
         let omega = problem.omega(1.0);
         let [_, largest] = problem.projected_ends();
         let target = 1e-10 * Run::new(Plain::new(&problem, 0.0)).first;
         let tuned = steps_or_infinite(tuned(&problem, target));
+
         for &index in cell.checkpoints() {
             let exponent = *self.lowest_exponent + index as f64 / *self.per_decade as f64;
             let rate = pow(10.0, exponent);
-            let mut max_steps = ceil(60.0 * problem.steps_scale(rate, omega)) as u64;
+            let mut max_steps = ceil(STEP_ALLOWANCE * problem.steps_scale(rate, omega)) as u64;
             if self.method != Method::Normalised {
                 max_steps = max_steps.min(CONTROL_STEPS);
             }
+
             let (steps, effective) = if self.method == Method::Plain {
                 let rate = 2.0 * rate / problem.largest();
                 let mut run = Run::new(Plain::new(&problem, rate));
@@ -351,6 +383,7 @@ impl Experiment for RateSweep {
                 let square = run.method.squared_norm();
                 (steps, problem.effective_rate(problem.rate(rate), square))
             };
+
             let regime = rate.min(1.0).min(omega / rate);
             let values = [
                 ("rate", rate),
@@ -382,6 +415,17 @@ struct Identities {
     rate_factor: Positive,
 }
 
+impl Identities {
+    /// Returns the factor by which gradient descent shrinks the error in the last of `steps` steps.
+    fn plain_contraction(&self, problem: &Problem, rate: f64, steps: u64) -> f64 {
+        let mut run = Run::new(Plain::new(problem, *self.rate_factor * rate));
+        run.until(0.0, steps - 1);
+        let before = run.excess;
+        run.until(0.0, steps);
+        (run.excess / before).sqrt()
+    }
+}
+
 impl Experiment for Identities {
     fn validate(&self) -> Result<(), AxisError> {
         check_condition(self.condition)?;
@@ -390,24 +434,23 @@ impl Experiment for Identities {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
-        let problem = Problem::dense(dimension, condition, &mut cell.stream("problem")?);
+        let mut rng = cell.stream("problem")?;
+        let problem = Problem::dense(self.dimension.size(), *self.condition, &mut rng);
+
         let scaling = |factor: f64| {
             [0.1, 1.0].map(|rate| scaling_gap(&problem, rate, factor, *self.scaling_power))
         };
         let gaps = [1e-3, 10.0, 1e4].map(scaling);
         let exact = scaling(1024.0);
         let [trace, condition] = operator_statistics(&problem, self.projected);
-        let eigenvalue_sum = problem.eigenvalues[0] + problem.largest();
-        let plain = |rate: f64, steps: u64| {
-            let mut run = Run::new(Plain::new(&problem, *self.rate_factor * rate));
-            run.until(0.0, steps - 1);
-            let before = run.excess;
-            run.until(0.0, steps);
-            (run.excess / before).sqrt()
-        };
+
+        // Gradient descent runs at its optimal learning rate, and 5 % above its stability limit.
+        let optimal_rate = 2.0 / (problem.eigenvalues[0] + problem.largest());
         let expected = (problem.condition() - 1.0) / (problem.condition() + 1.0);
-        let plain_gap = (plain(2.0 / eigenvalue_sum, 3000) / expected - 1.0).abs();
+        let plain_gap =
+            (self.plain_contraction(&problem, optimal_rate, 3000) / expected - 1.0).abs();
+        let plain_growth = self.plain_contraction(&problem, 1.05 * 2.0 / problem.largest(), 200);
+
         cell.scalars(&[
             ("scaling-gap", largest(gaps.as_flattened())),
             ("exact-scaling-gap", largest(&exact)),
@@ -415,7 +458,7 @@ impl Experiment for Identities {
             ("trace-gap", trace),
             ("condition-ratio", condition),
             ("plain-rate-gap", plain_gap),
-            ("plain-growth", plain(1.05 * 2.0 / problem.largest(), 200)),
+            ("plain-growth", plain_growth),
         ])?;
         Ok(Outcome::Done)
     }
@@ -432,6 +475,7 @@ fn scaling_gap(problem: &Problem, normalised: f64, factor: f64, power: f64) -> f
     let mut one = Normalised::new(problem, 1.0, rate, 1.0);
     let other = problem.clone().start_times(factor);
     let mut other = Normalised::new(&other, 1.0, rate * pow(factor, power), 1.0);
+
     let mut gap = 0.0_f64;
     for _ in 0..100 {
         let (excess, scaled) = (one.step(), other.step());
@@ -454,6 +498,7 @@ fn max_norm_decrease(problem: &Problem, method: Method) -> f64 {
         }
         decrease
     }
+
     let decreases = [0.1, 1.0, 10.0].map(|rate| {
         if method == Method::Product {
             let rate = 2.0 * rate / problem.largest();
@@ -468,10 +513,15 @@ fn max_norm_decrease(problem: &Problem, method: Method) -> f64 {
 /// Returns two statistics of H* (or of H, if not `projected`): the relative gap between its
 /// eigenvalue sum and the trace of H*, and its condition number divided by that of H.
 fn operator_statistics(problem: &Problem, projected: bool) -> [f64; 2] {
-    let pairs = || problem.eigenvalues.iter().zip(&problem.target);
-    let removed: f64 = pairs().map(|(l, u)| (l * u) * (l * u)).sum();
+    let removed: f64 = problem
+        .eigenvalues
+        .iter()
+        .zip(&problem.target)
+        .map(|(l, u)| (l * u) * (l * u))
+        .sum();
     let weight = problem.product(&problem.target, &problem.target);
     let trace = problem.eigenvalues.iter().sum::<f64>() - removed / weight;
+
     let count = problem.eigenvalues.len() - 1;
     let values: Vec<f64> = if projected {
         (0..count)

@@ -3,7 +3,7 @@
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt};
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
-use kit_tables::Moments;
+use kit_tables::{Labelled, Moments};
 use kit_training::digits;
 use libm::pow;
 use rand_chacha::ChaCha8Rng;
@@ -36,6 +36,24 @@ enum Method {
     CentredAdaptive,
 }
 
+/// The log-spaced learning rates from 10^−1.5 to 10^`highest`, and those with the `extra` exponents.
+#[derive(Clone, Copy)]
+struct RateGrid {
+    highest: f64,
+    per_decade: u64,
+    extra: &'static [f64],
+}
+
+impl RateGrid {
+    fn exponents(self) -> impl Iterator<Item = f64> {
+        let per_decade = self.per_decade as f64;
+        let intervals = ((self.highest + 1.5) * per_decade).round() as u64;
+        (0..=intervals)
+            .map(move |index| index as f64 / per_decade - 1.5)
+            .chain(self.extra.iter().copied())
+    }
+}
+
 /// The scores of a method at each learning rate.
 #[derive(Clone, Debug)]
 struct Sweep {
@@ -45,17 +63,16 @@ struct Sweep {
 }
 
 impl Sweep {
-    /// Trains at learning rates from 10^−1.5 to 10^`highest`, and at the `extra` exponents.
+    /// Trains at each learning rate of a grid.
     fn new(
         student: &Student,
         method: Method,
         steps: u64,
-        (highest, per_decade, extra): (f64, u64, &[f64]),
+        grid: RateGrid,
         batches: impl Fn() -> Result<ChaCha8Rng, CellError>,
     ) -> Result<Self, CellError> {
-        let intervals = ((highest + 1.5) * per_decade as f64).round() as u64;
-        let grid = (0..=intervals).map(|index| index as f64 / per_decade as f64 - 1.5);
-        let run = |exponent: f64| {
+        let mut runs = Vec::new();
+        for exponent in grid.exponents() {
             let rate = pow(10.0, exponent);
             let training = Training {
                 rate,
@@ -65,11 +82,12 @@ impl Sweep {
                 batch: BATCH,
                 steps,
             };
-            Ok((exponent, student.scores(&training, &mut batches()?)))
-        };
-        let runs = grid.chain(extra.iter().copied()).map(run);
-        let runs = runs.collect::<Result<_, CellError>>()?;
-        Ok(Self { runs, per_decade })
+            runs.push((exponent, student.scores(&training, &mut batches()?)));
+        }
+        Ok(Self {
+            runs,
+            per_decade: grid.per_decade,
+        })
     }
 
     /// Returns the scores at the learning rate with the lowest training loss.
@@ -86,7 +104,7 @@ impl Sweep {
         let good = self
             .runs
             .iter()
-            .filter(|run| run.0 <= 3.0 && is_good(run.1));
+            .filter(|(exponent, scores)| *exponent <= 3.0 && is_good(*scores));
         good.count() as f64 / self.per_decade as f64
     }
 }
@@ -103,8 +121,45 @@ pub(crate) struct DigitsBaselines {
 /// The batch-normalised network, and the two baseline networks with their sweeps.
 pub(crate) struct Networks {
     normalised: Student,
-    plain: (Student, Sweep),
-    centred: (Student, Sweep),
+    plain: Baseline,
+    centred: Baseline,
+}
+
+/// A network without batch normalisation, and its scores under SGD.
+struct Baseline {
+    student: Student,
+    sweep: Sweep,
+}
+
+impl DigitsBaselines {
+    fn student(
+        &self,
+        setup: &Setup<'_, '_>,
+        images: [Labelled; 2],
+        normalised: bool,
+    ) -> Result<Student, CellError> {
+        let [train, test] = images;
+        let mut weights = setup.stream("weights")?;
+        Ok(Student::new(&train, self.hidden.size(), normalised, &mut weights).tested_on(test))
+    }
+
+    fn baseline(
+        &self,
+        setup: &Setup<'_, '_>,
+        images: [Labelled; 2],
+    ) -> Result<Baseline, CellError> {
+        let normalised = false;
+        let student = self.student(setup, images, normalised)?;
+        let grid = RateGrid {
+            highest: 0.5,
+            per_decade: 8,
+            extra: &[1.0],
+        };
+        let sweep = Sweep::new(&student, Method::Plain, *self.steps, grid, || {
+            setup.stream("batches")
+        })?;
+        Ok(Baseline { student, sweep })
+    }
 }
 
 impl Shared for DigitsBaselines {
@@ -112,30 +167,21 @@ impl Shared for DigitsBaselines {
     type Made = Networks;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Networks, CellError> {
-        let (data, count) = (setup.dataset("digits")?, self.samples.size());
-        let images = digits(data, count, &mut setup.stream("samples")?);
+        let data = setup.dataset("digits")?;
+        let images = digits(data, self.samples.size(), &mut setup.stream("samples")?);
+
         let mut centred = images.clone();
         let width = images[0].width;
         let moments = Moments::of(width, images[0].inputs.chunks_exact(width));
         for part in &mut centred {
             moments.centre(&mut part.inputs);
         }
-        let student = |[train, test]: [_; 2], normalised| -> Result<Student, CellError> {
-            let mut weights = setup.stream("weights")?;
-            Ok(Student::new(&train, self.hidden.size(), normalised, &mut weights).tested_on(test))
-        };
-        let baseline = |images| -> Result<_, CellError> {
-            let normalised = false;
-            let (student, rates) = (student(images, normalised)?, (0.5, 8, &[1.0][..]));
-            let batches = || setup.stream("batches");
-            let sweep = Sweep::new(&student, Method::Plain, *self.steps, rates, batches)?;
-            Ok((student, sweep))
-        };
+
         let normalised = true;
         Ok(Networks {
-            normalised: student(images.clone(), normalised)?,
-            plain: baseline(images)?,
-            centred: baseline(centred)?,
+            normalised: self.student(setup, images.clone(), normalised)?,
+            plain: self.baseline(setup, images)?,
+            centred: self.baseline(setup, centred)?,
         })
     }
 
@@ -157,6 +203,29 @@ pub(crate) struct Digits {
     per_half_decade: BoundedInt<1, 50>,
 }
 
+impl Digits {
+    /// Runs the method's sweep, unless the set-up has already done so.
+    fn sweep(&self, cell: &CellContext<'_>, networks: &Networks) -> Result<Sweep, CellError> {
+        let student = match self.method {
+            Method::Plain => return Ok(networks.plain.sweep.clone()),
+            Method::Centred => return Ok(networks.centred.sweep.clone()),
+            Method::Normalised | Method::Held | Method::OneRate => &networks.normalised,
+            Method::Adaptive => &networks.plain.student,
+            Method::CentredAdaptive => &networks.centred.student,
+        };
+
+        let grid = RateGrid {
+            highest: 3.0,
+            per_decade: 2 * *self.per_half_decade,
+            extra: &[4.0, 5.0, 7.0],
+        };
+        Sweep::new(student, self.method, *self.steps, grid, || {
+            cell.check_stop()?;
+            cell.stream("batches")
+        })
+    }
+}
+
 impl Experiment for Digits {
     fn datasets(&self) -> Vec<&'static str> {
         vec!["digits"]
@@ -164,38 +233,26 @@ impl Experiment for Digits {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let shared = cell.shared::<DigitsBaselines>()?;
-        let wide_sweep = |student| {
-            let rates = (3.0, 2 * *self.per_half_decade, &[4.0, 5.0, 7.0][..]);
-            let batches = || cell.check_stop().and_then(|()| cell.stream("batches"));
-            Sweep::new(student, self.method, *self.steps, rates, batches)
+        let sweep = self.sweep(cell, &shared)?;
+        let best = sweep.tuned();
+        let plain = shared.plain.sweep.tuned();
+        let centred = shared.centred.sweep.tuned();
+
+        let relative_loss_at_100 = if best.loss > plain.loss {
+            f64::NAN
+        } else {
+            let run = sweep
+                .runs
+                .iter()
+                .find(|(exponent, _)| (exponent - 2.0).abs() < 1e-9);
+            run.map_or(f64::INFINITY, |(_, scores)| scores.loss) / best.loss
         };
-        let sweep = match self.method {
-            Method::Normalised | Method::Held | Method::OneRate => wide_sweep(&shared.normalised)?,
-            Method::Plain => shared.plain.1.clone(),
-            Method::Adaptive => wide_sweep(&shared.plain.0)?,
-            Method::Centred => shared.centred.1.clone(),
-            Method::CentredAdaptive => wide_sweep(&shared.centred.0)?,
-        };
-        let (best, plain, centred) = (
-            sweep.tuned(),
-            shared.plain.1.tuned(),
-            shared.centred.1.tuned(),
-        );
-        let run_at_100 = sweep.runs.iter().find(|run| (run.0 - 2.0).abs() < 1e-9);
-        let over_best = run_at_100.map_or(f64::INFINITY, |run| run.1.loss) / best.loss;
         let losses = sweep.runs.iter().map(|run| run.1.loss);
         cell.scalars(&[
             ("decades", sweep.decades(|scores| scores.loss <= plain.loss)),
             ("best", best.loss),
             ("best-plain", plain.loss),
-            (
-                "loss-at-100",
-                if best.loss > plain.loss {
-                    f64::NAN
-                } else {
-                    over_best
-                },
-            ),
+            ("loss-at-100", relative_loss_at_100),
             ("worst", losses.fold(0.0, f64::max)),
             ("tuned-error", best.error),
             (
@@ -203,6 +260,7 @@ impl Experiment for Digits {
                 sweep.decades(|scores| scores.error <= centred.error + TOLERANCE),
             ),
         ])?;
+
         for (index, (exponent, scores)) in (1..).zip(&sweep.runs) {
             let rate = ("rate", pow(10.0, *exponent));
             cell.at(

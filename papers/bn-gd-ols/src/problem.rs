@@ -38,8 +38,9 @@ pub fn scaled(mut vector: Vec<f64>, length: f64) -> Vec<f64> {
 /// Returns log-spaced eigenvalues from 1 to `condition`.
 pub fn log_spaced(dimension: usize, condition: f64) -> Vec<f64> {
     let last = (dimension.max(2) - 1) as f64;
-    let eigenvalue = |i: usize| pow(condition, i as f64 / last);
-    (0..dimension).map(eigenvalue).collect()
+    (0..dimension)
+        .map(|i| pow(condition, i as f64 / last))
+        .collect()
 }
 
 impl Problem {
@@ -68,8 +69,9 @@ impl Problem {
 
     /// Draws a problem like [`Problem::dense`] in which all entries of u have similar magnitude.
     pub fn balanced(dimension: usize, condition: f64, rng: &mut impl Rng) -> Self {
-        let mut entry = || (0.5 + unit(rng)).copysign(unit(rng) - 0.5);
-        let target = (0..dimension).map(|_| entry()).collect();
+        let target = (0..dimension)
+            .map(|_| (0.5 + unit(rng)).copysign(unit(rng) - 0.5))
+            .collect();
         Self {
             eigenvalues: log_spaced(dimension, condition),
             target: scaled(target, 1.0),
@@ -85,6 +87,7 @@ impl Problem {
         let inner = (2..dimension).map(|_| pow(condition, unit(rng)));
         let mut eigenvalues: Vec<f64> = [1.0, condition].into_iter().chain(inner).collect();
         eigenvalues.sort_by(f64::total_cmp);
+
         let mut vector = || {
             let drawn = direction(dimension, rng);
             scaled(drawn, pow(10.0, 2.0 * unit(rng) - 1.0))
@@ -101,8 +104,13 @@ impl Problem {
     pub fn aligned(mut self) -> Self {
         let length = dot(&self.start, &self.start).sqrt();
         let along = dot(&self.start, &self.target) / dot(&self.target, &self.target);
-        let across = self.start.iter().zip(&self.target);
-        let across = across.map(|(w, u)| w - along * u).collect();
+        let across = self
+            .start
+            .iter()
+            .zip(&self.target)
+            .map(|(w, u)| w - along * u)
+            .collect();
+
         let across = scaled(across, 0.75_f64.sqrt());
         let forward = scaled(self.target.clone(), 0.5);
         let sum = across.iter().zip(forward).map(|(a, b)| a + b).collect();
@@ -184,6 +192,7 @@ impl Problem {
             let terms = self.eigenvalues.iter().zip(&self.target);
             terms.map(|(l, u)| l * u * u / (l - mu)).sum()
         };
+
         let (mut low, mut high) = (self.eigenvalues[index], self.eigenvalues[index + 1]);
         loop {
             let middle = 0.5 * (low + high);

@@ -11,7 +11,7 @@ use libm::{ceil, log, log10};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::descent::{Adaptive, Plain, Product, Run, race, tuned};
+use crate::descent::{Adaptive, Normalised, Plain, Product, Run, race, tuned};
 use crate::experiments::{Dimension, Method, check_condition, grid, steps_or_infinite};
 use crate::problem::{Problem, window_formula};
 
@@ -26,6 +26,48 @@ pub(crate) struct OutlierSpeedUp {
     start_scale: Positive,
 }
 
+impl OutlierSpeedUp {
+    fn normalised_runs(&self, problem: &Problem, rates: &[f64]) -> Vec<Run<Normalised>> {
+        rates
+            .iter()
+            .map(|rate| self.method.normalised(problem, *self.start_scale, *rate))
+            .collect()
+    }
+
+    /// Returns the steps that the method needs at its best learning rate.
+    fn tuned_steps(&self, problem: &Problem, target: f64, max_steps: u64) -> Option<u64> {
+        let rates = grid(-1.0, 5.0, 20);
+        if self.method == Method::Product {
+            let mut runs: Vec<_> = rates
+                .iter()
+                .map(|rate| Run::new(Product::new(problem, 2.0 * rate / problem.largest())))
+                .collect();
+            race(&mut runs, target, max_steps)
+        } else {
+            race(
+                &mut self.normalised_runs(problem, &rates),
+                target,
+                max_steps,
+            )
+        }
+    }
+
+    /// Returns the largest effective rate that any learning rate has after 1000 steps.
+    fn max_effective_rate(&self, problem: &Problem) -> f64 {
+        let rates = grid(-3.0, 5.0, 10);
+        let mut runs = self.normalised_runs(problem, &rates);
+        race(&mut runs, f64::NEG_INFINITY, 1000);
+
+        rates
+            .iter()
+            .zip(&runs)
+            .map(|(rate, run)| {
+                problem.effective_rate(problem.rate(*rate), run.method.squared_norm())
+            })
+            .fold(0.0, f64::max)
+    }
+}
+
 impl Experiment for OutlierSpeedUp {
     fn validate(&self) -> Result<(), AxisError> {
         check_condition(self.condition)?;
@@ -34,42 +76,25 @@ impl Experiment for OutlierSpeedUp {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
+        let dimension = self.dimension.size();
+        let condition = *self.condition;
         let mut rng = cell.stream("problem")?;
         let problem = Problem::outlier(dimension, condition, *self.outlier_share, &mut rng);
-        let problem = &problem;
+
         let target = 0.5e-12 * problem.product(&problem.target, &problem.target);
-        let plain = tuned(problem, target);
-        let normalised = |rates: &[f64]| -> Vec<_> {
-            let run = |rate: &f64| self.method.normalised(problem, *self.start_scale, *rate);
-            rates.iter().map(run).collect()
-        };
-        let (rates, max_steps) = (grid(-1.0, 5.0, 20), 100 * plain.unwrap_or(0));
-        let steps = if self.method == Method::Product {
-            let run = |rate: &f64| Run::new(Product::new(problem, 2.0 * rate / problem.largest()));
-            race(
-                &mut rates.iter().map(run).collect::<Vec<_>>(),
-                target,
-                max_steps,
-            )
-        } else {
-            race(&mut normalised(&rates), target, max_steps)
-        };
+        let plain = tuned(&problem, target);
+        let steps = self.tuned_steps(&problem, target, 100 * plain.unwrap_or(0));
+        let speed_up = steps_or_infinite(plain) / steps_or_infinite(steps);
+
         let [min, largest] = problem.projected_ends();
         let per_step = |condition: f64| log((condition - 1.0) / (condition + 1.0));
         let predicted = per_step(largest / min) / per_step(problem.condition());
-        let speed_up = steps_or_infinite(plain) / steps_or_infinite(steps);
-        let rates = grid(-3.0, 5.0, 10);
-        let mut runs = normalised(&rates);
-        race(&mut runs, f64::NEG_INFINITY, 1000);
-        let ceiling = rates.iter().zip(&runs).map(|(rate, run)| {
-            problem.effective_rate(problem.rate(*rate), run.method.squared_norm())
-        });
-        let ceiling = ceiling.fold(0.0, f64::max);
-        let ceiling = (0.5 * largest * ceiling).min(1.0);
+
+        // The ceiling is the largest effective rate over its stability limit.
+        let ceiling = (0.5 * largest * self.max_effective_rate(&problem)).min(1.0);
         let fraction = largest / problem.largest();
         let predicted_ceiling = 0.5 * (problem.omega(1.0) * fraction * fraction).sqrt();
-        // `ceiling` is the largest effective rate after 1000 steps, over its stability limit.
+
         cell.scalars(&[
             ("speed-up", speed_up),
             ("predicted", predicted),
@@ -97,6 +122,9 @@ enum Initialisation {
 /// descent.
 const FACTOR: u64 = 4;
 
+/// The fraction of the initial excess loss at which a run has converged.
+const TOLERANCE: f64 = 1e-10;
+
 /// The decades of learning rates above 1 to try for AdaGrad-Norm, whose window has no closed form.
 const ADAPTIVE_DECADES: f64 = 8.0;
 
@@ -122,7 +150,8 @@ pub(crate) struct Baseline {
 
 impl Baselines {
     fn draw(&self, rng: &mut impl Rng) -> Baseline {
-        let (dimension, condition) = (self.dimension.size(), *self.condition);
+        let dimension = self.dimension.size();
+        let condition = *self.condition;
         let fraction = *self.outlier_share;
         let problem = if fraction > 0.0 {
             Problem::outlier(dimension, condition, fraction, rng)
@@ -134,15 +163,18 @@ impl Baselines {
             Initialisation::Aligned => problem.aligned(),
             Initialisation::Short => problem.start_times(0.1),
         };
-        let target = 1e-10 * Run::new(Plain::new(&problem, 0.0)).first;
+
+        let target = TOLERANCE * Run::new(Plain::new(&problem, 0.0)).first;
         let steps = tuned(&problem, target);
         let max_steps = FACTOR * steps.unwrap_or(0);
-        let converges = |rate: &f64| {
-            let method = Plain::new(&problem, 2.0 * rate / problem.largest());
-            Run::new(method).until(target, max_steps).is_some()
-        };
-        let rates = grid(-1.0, 1.0, *self.per_decade);
-        let fast = rates.iter().filter(|rate| converges(rate)).count();
+        let fast = grid(-1.0, 1.0, *self.per_decade)
+            .into_iter()
+            .filter(|rate| {
+                let method = Plain::new(&problem, 2.0 * rate / problem.largest());
+                Run::new(method).until(target, max_steps).is_some()
+            })
+            .count();
+
         Baseline {
             window: fast as f64 / *self.per_decade as f64,
             problem,
@@ -156,14 +188,19 @@ impl Shared for Baselines {
     type Made = Vec<Baseline>;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let stream = |index| setup.substream("problem", &format!("draw={index}"));
-        let draw = |index| Ok(self.draw(&mut stream(index)?));
-        (0..*self.draws).map(draw).collect()
+        (0..*self.draws)
+            .map(|index| {
+                let mut rng = setup.substream("problem", &format!("draw={index}"))?;
+                Ok(self.draw(&mut rng))
+            })
+            .collect()
     }
 
     fn bytes(shared: &Self::Made) -> usize {
-        let bytes = |baseline: &Baseline| 24 * baseline.problem.target.len();
-        shared.iter().map(bytes).sum()
+        shared
+            .iter()
+            .map(|baseline| 3 * size_of_val(&baseline.problem.target[..]))
+            .sum()
     }
 }
 
@@ -199,19 +236,22 @@ impl FastRateWindows {
             _ => ceil(log10(omega)).max(0.0) + 2.0,
         };
         let max_steps = FACTOR * baseline.steps.unwrap_or(0);
-        let (mut fast, mut min) = (0, f64::INFINITY);
+
+        let mut fast = 0;
+        let mut min = f64::INFINITY;
         for rate in grid(-1.0, highest, *self.per_decade) {
             let steps = if self.method == Method::Adaptive {
-                Run::new(Adaptive::new(problem, rate)).until_share(1e-10, max_steps)
+                Run::new(Adaptive::new(problem, rate)).until_share(TOLERANCE, max_steps)
             } else {
                 let mut run = self.method.normalised(problem, *self.start_scale, rate);
-                run.until_share(1e-10, max_steps)
+                run.until_share(TOLERANCE, max_steps)
             };
             if let Some(steps) = steps {
                 fast += 1;
                 min = min.min(steps as f64);
             }
         }
+
         let [low, high] = problem.projected_ends();
         Window {
             width: f64::from(fast) / *self.per_decade as f64,
@@ -236,6 +276,7 @@ impl Experiment for FastRateWindows {
             cell.check_stop()?;
             windows.push(self.window(baseline));
         }
+
         let mean = |statistic: fn(&Window) -> f64| {
             windows.iter().map(statistic).sum::<f64>() / windows.len() as f64
         };
@@ -252,6 +293,7 @@ impl Experiment for FastRateWindows {
             ("relative-steps", mean(|window| window.relative_steps)),
             ("projected-condition", projected),
         ])?;
+
         // Record the draws as a curve for the figure, sorted by predicted width.
         windows.sort_by(|a, b| nan_last(&a.formula, &b.formula));
         for (index, window) in windows.iter().enumerate() {

@@ -9,6 +9,7 @@ use kit_nets::{Activation, Network};
 use kit_optimisers::descend;
 use kit_training::{Batches, Training, digits};
 use libm::{exp, exp2, log, log2};
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::laws::{Family, root};
@@ -16,7 +17,7 @@ use crate::quantise::{
     MAGNITUDES, SYMBOLS, code_lengths, count_symbols, entropy, expected_symbols, levels,
     mean_length, nearest, relative_error, scale,
 };
-use crate::training::TRAINING_IMAGES;
+use crate::training::{CLASSES, TRAINING_IMAGES};
 
 /// A set-up that samples the weight gradients of a network during training.
 #[derive(Debug, Deserialize)]
@@ -46,6 +47,18 @@ impl TrainingPhase {
     }
 }
 
+impl GradientSamples {
+    /// Draws a ReLU classifier with two or three hidden layers of random widths.
+    fn draw_network(&self, inputs: usize, rng: &mut impl Rng) -> Network<f64> {
+        let (min, max) = (self.least_width.get() as u32, self.most_width.get() as u32);
+        let hidden = 2 + uniform_below(rng, 2);
+        let mut widths = vec![inputs];
+        widths.extend((0..hidden).map(|_| (min + uniform_below(rng, max - min + 1)) as usize));
+        widths.push(CLASSES);
+        Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 })
+    }
+}
+
 impl Shared for GradientSamples {
     const STREAMS: &'static [&'static str] = &["network", "batches"];
 
@@ -53,9 +66,13 @@ impl Shared for GradientSamples {
     type Made = Vec<Vec<f64>>;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let is_valid = self.least_width <= self.most_width;
-        let error = || AxisError::invalid("most-width", "must be at least `least-width`");
-        is_valid.then_some(()).ok_or_else(error)
+        if self.least_width > self.most_width {
+            return Err(AxisError::invalid(
+                "most-width",
+                "must be at least `least-width`",
+            ));
+        }
+        Ok(())
     }
 
     fn datasets(&self) -> Vec<&'static str> {
@@ -66,32 +83,33 @@ impl Shared for GradientSamples {
         const BATCH: usize = 32;
         const STEP_SIZE: f64 = 0.2;
         const MIN_ENTRIES: usize = 100;
+
         let mut rng = setup.stream("network")?;
         let [images, _] = digits(setup.dataset("digits")?, TRAINING_IMAGES, &mut rng);
-        let (min, max) = (self.least_width.get() as u32, self.most_width.get() as u32);
-        let hidden = 2 + uniform_below(&mut rng, 2);
-        let mut widths = vec![images.width];
-        widths.extend((0..hidden).map(|_| (min + uniform_below(&mut rng, max - min + 1)) as usize));
-        widths.push(10);
-        let network = Network::dense(&widths, Activation::Relu { slope_at_zero: 0.0 });
+        let network = self.draw_network(images.width, &mut rng);
         let mut parameters = network.normal(2.0, &mut rng);
         let batches = Batches::with_replacement(images.rows(), BATCH);
         let mut training = Training::new(&network, (&images).into(), batches);
         let mut batch_rng = setup.stream("batches")?;
+
         let sample_steps = self.phase.sample_steps();
         let mut matrices = Vec::new();
         for step in 0..=sample_steps[sample_steps.len() - 1] {
             let gradient = training.gradient(&parameters, &mut batch_rng);
             if sample_steps.contains(&step) {
                 for ranges in network.parameter_ranges() {
-                    let entries = gradient[ranges.weights.clone()].iter().copied();
-                    let mut entries: Vec<f64> = entries.filter(|x| x.abs() > 0.0).collect();
+                    let mut entries: Vec<f64> = gradient[ranges.weights.clone()]
+                        .iter()
+                        .copied()
+                        .filter(|x| x.abs() > 0.0)
+                        .collect();
                     entries.sort_by(f64::total_cmp);
                     matrices.push(entries);
                 }
             }
             descend(STEP_SIZE, &mut parameters, gradient);
         }
+
         matrices.retain(|entries| entries.len() >= MIN_ENTRIES);
         Ok(matrices)
     }
@@ -162,9 +180,12 @@ impl Experiment for TailFrequencies {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const FAMILIES: [Family; 3] = [Family::Gennorm, Family::Laplace, Family::Normal];
         let matrices = cell.shared::<GradientSamples>()?;
-        let matrices = matrices.iter().map(|entries| standardised(entries));
-        let fitted = matrices.map(|entries| (FAMILIES.map(|family| family.fit(&entries)), entries));
-        let fitted: Vec<_> = fitted.collect();
+        let fitted: Vec<_> = matrices
+            .iter()
+            .map(|entries| standardised(entries))
+            .map(|entries| (FAMILIES.map(|family| family.fit(&entries)), entries))
+            .collect();
+
         for &step in cell.checkpoints() {
             let size = step as f64 / 10.0;
             let mut fractions = [0.0; 4];
@@ -176,6 +197,7 @@ impl Experiment for TailFrequencies {
                         .map_or(f64::NAN, |distribution| 1.0 - distribution.up_to(size)[0]);
                 }
             }
+
             let [fraction, gennorm, laplace, normal] =
                 fractions.map(|sum| sum / fitted.len() as f64);
             cell.at(
@@ -210,6 +232,7 @@ impl Experiment for DesignMismatch {
             let scale = scale(&distribution);
             let levels = levels(MAGNITUDES, scale);
             let error = relative_error(entries, |x| nearest(&levels, x));
+
             let counts = symbols(&levels, entries);
             let [designed, optimal] = [expected_symbols(&levels, &distribution), counts]
                 .map(|frequencies| mean_length(&counts, &code_lengths(&frequencies)));
@@ -268,7 +291,7 @@ fn multiples(entries: &[f64], step: f64) -> Vec<f64> {
 }
 
 /// Returns the relative error and bits per entry of uniform quantisation.
-fn rounded(entries: &[f64], step: f64) -> [f64; 2] {
+fn uniform(entries: &[f64], step: f64) -> [f64; 2] {
     let counts = multiples(entries, step);
     let error = relative_error(entries, |x| (x / step).round() * step);
     [error, mean_length(&counts, &code_lengths(&counts))]
@@ -296,6 +319,7 @@ impl Experiment for QuantiserErrors {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// The magnitudes of eleven uniform levels with the same range as the 4-bit floats.
         const UNIFORM: [f64; 6] = [0.0, 0.6, 1.2, 1.8, 2.4, 3.0];
+
         let matrices = cell.shared::<GradientSamples>()?;
         let is_limited = self.eleven_levels == Some(true);
         let [error, length] = geometric_mean(&matrices, |entries| {
@@ -312,13 +336,14 @@ impl Experiment for QuantiserErrors {
                     let step = exp2(root([-10.0, 10.0], |power| {
                         entropy(&multiples(entries, exp2(power) / scale)) - target
                     }));
-                    Some(rounded(entries, step / scale))
+                    Some(uniform(entries, step / scale))
                 }
                 Quantiser::LloydMax => {
                     lloyd_max(entries, 1 << (self.bits.map_or(3, BoundedInt::get) - 1))
                 }
             }
         });
+
         cell.scalars(&[("error", error), ("length", length)])?;
         Ok(Outcome::Done)
     }
@@ -342,7 +367,7 @@ impl Experiment for ErrorLengthTradeOff {
                 let scale = factor * scale(&Family::Gennorm.fit(entries)?);
                 match self.quantiser {
                     Quantiser::Co3 => Some(four_bits(entries, scale)),
-                    Quantiser::Multiples => Some(rounded(entries, 1.0 / scale)),
+                    Quantiser::Multiples => Some(uniform(entries, 1.0 / scale)),
                     Quantiser::LloydMax => lloyd_max(entries, step as usize),
                 }
             });

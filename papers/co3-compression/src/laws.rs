@@ -67,12 +67,15 @@ impl Family {
         if !entries.iter().any(|x| (x - first).abs() > 0.0) {
             return None;
         }
+
         let (count, sum) = entries.iter().fold((0_u64, 0.0), |(count, sum), x| {
             (count + u64::from(x.abs() > 0.0), sum + x.abs())
         });
         let count = count as f64;
         let magnitude = sum / count;
         let deviation = (squared_norm(entries) / count).sqrt();
+
+        // The ratio of these two moments determines the exponent.
         let ratio = log(magnitude / deviation);
         let inverse = root(self.inverse_powers(), |inverse| {
             let shape = self.shape(inverse);
@@ -80,6 +83,8 @@ impl Family {
             let squares = lgamma(shape) + lgamma(shape + 2.0 * inverse);
             lgamma(shape + inverse) - 0.5 * squares - ratio
         });
+
+        // The mean square then determines the scale.
         let shape = self.shape(inverse);
         let growth = lgamma(shape + 2.0 * inverse) - lgamma(shape);
         Some(self.law(1.0 / inverse, deviation * exp(-0.5 * growth)))
@@ -89,7 +94,9 @@ impl Family {
 /// Finds a root of `function` in an interval by the Illinois variant of regula falsi. Without a
 /// sign change, returns the endpoint with the smaller absolute value.
 pub fn root([mut before, mut last]: [f64; 2], function: impl Fn(f64) -> f64) -> f64 {
-    let [mut weight, mut value] = [function(before), function(last)];
+    // `weight` is the value at `before`, which is halved whenever that end stays in place.
+    let mut weight = function(before);
+    let mut value = function(last);
     if weight * value >= 0.0 {
         return if weight.abs() < value.abs() {
             before
@@ -97,6 +104,7 @@ pub fn root([mut before, mut last]: [f64; 2], function: impl Fn(f64) -> f64) -> 
             last
         };
     }
+
     for _ in 0..30 {
         let next = before + (last - before) * weight / (weight - value);
         let next_value = function(next);
@@ -127,22 +135,30 @@ impl Law {
     /// Returns the quantiles at the given probabilities, interpolated from 512 points.
     pub fn quantiles(&self, probabilities: impl IntoIterator<Item = f64>) -> Vec<f64> {
         const POINTS: usize = 512;
-        let point = |index: usize| {
-            let fraction = index as f64 / POINTS as f64;
-            let argument = GAMMA_CUTOFF * fraction * fraction;
-            let size = self.scale * pow(argument, 1.0 / self.power);
-            (gamma_probability(self.shape, argument), size)
-        };
-        let points: Vec<(f64, f64)> = (0..=POINTS).map(point).collect();
-        let quantile = |p: f64| {
-            let inside = (2.0 * p - 1.0).abs();
-            let above = points.partition_point(|(probability, _)| *probability < inside);
-            let above = above.clamp(1, POINTS);
-            let ((low, from), (high, to)) = (points[above - 1], points[above]);
-            let size = from + (to - from) * (inside - low) / (high - low);
-            size.copysign(p - 0.5)
-        };
-        probabilities.into_iter().map(quantile).collect()
+
+        // Tabulate P(|X| ≤ size) against the size, most densely near zero.
+        let points: Vec<(f64, f64)> = (0..=POINTS)
+            .map(|index| {
+                let fraction = index as f64 / POINTS as f64;
+                let argument = GAMMA_CUTOFF * fraction * fraction;
+                let size = self.scale * pow(argument, 1.0 / self.power);
+                (gamma_probability(self.shape, argument), size)
+            })
+            .collect();
+
+        probabilities
+            .into_iter()
+            .map(|p| {
+                let inside = (2.0 * p - 1.0).abs();
+                let above = points
+                    .partition_point(|(probability, _)| *probability < inside)
+                    .clamp(1, POINTS);
+                let (low, from) = points[above - 1];
+                let (high, to) = points[above];
+                let size = from + (to - from) * (inside - low) / (high - low);
+                size.copysign(p - 0.5)
+            })
+            .collect()
     }
 
     /// Returns the root-mean-square distance between the sorted entries and the quantiles at (i +
@@ -162,10 +178,13 @@ impl Law {
     /// Returns the magnitudes of the levels ±l that minimise the mean squared quantisation error.
     /// Each level is the conditional mean of its cell (Lloyd 1982, Max 1960).
     pub fn lloyd_max(&self, count: usize) -> Vec<f64> {
-        let start = |index| self.mean * (2 * index + 1) as f64 / count as f64;
-        let mut levels: Vec<f64> = (0..count).map(start).collect();
+        let mut levels: Vec<f64> = (0..count)
+            .map(|index| self.mean * (2 * index + 1) as f64 / count as f64)
+            .collect();
+
         for _ in 0..10_000 {
-            let (mut below, mut change) = ([0.0; 2], 0.0_f64);
+            let mut below = [0.0; 2];
+            let mut change = 0.0_f64;
             for index in 0..count {
                 let next = levels.get(index + 1);
                 let boundary = next.map_or(f64::INFINITY, |next| 0.5 * (levels[index] + next));
@@ -191,7 +210,10 @@ fn gamma_probability(shape: f64, argument: f64) -> f64 {
     if argument >= GAMMA_CUTOFF {
         return 1.0;
     }
-    let (mut term, mut sum, mut divisor) = (1.0, 1.0, shape);
+
+    let mut term = 1.0;
+    let mut sum = 1.0;
+    let mut divisor = shape;
     while term > 1e-16 * sum {
         divisor += 1.0;
         term *= argument / divisor;

@@ -14,6 +14,9 @@ pub const MAGNITUDES: [f64; 6] = [0.0, 0.5, 1.0, 1.5, 2.0, 3.0];
 /// The number of symbols: zero, and five magnitudes with either sign.
 pub const SYMBOLS: usize = 11;
 
+/// The symbol of the level 0.
+const ZERO: usize = SYMBOLS / 2;
+
 /// Returns the factor by which generalised normal entries are multiplied before rounding: the
 /// authors' polynomial in the exponent β, divided by the scale α.
 pub fn scale(distribution: &Law) -> f64 {
@@ -43,7 +46,7 @@ pub fn nearest(levels: &[f64], x: f64) -> f64 {
 pub fn count_symbols(levels: &[f64; 6], rounded: &[f64], counts: &mut [f64; SYMBOLS]) {
     for x in rounded {
         let index = levels.iter().filter(|level| **level < x.abs()).count();
-        counts[if *x < 0.0 { 5 - index } else { 5 + index }] += 1.0;
+        counts[if *x < 0.0 { ZERO - index } else { ZERO + index }] += 1.0;
     }
 }
 
@@ -55,8 +58,8 @@ pub fn expected_symbols(levels: &[f64; 6], distribution: &Law) -> [f64; SYMBOLS]
         let next = levels.get(index + 1);
         let boundary = next.map_or(f64::INFINITY, |next| 0.5 * (levels[index] + next));
         let [up_to, _] = distribution.up_to(boundary);
-        fractions[5 + index] += 0.5 * (up_to - below);
-        fractions[5 - index] += 0.5 * (up_to - below);
+        fractions[ZERO + index] += 0.5 * (up_to - below);
+        fractions[ZERO - index] += 0.5 * (up_to - below);
         below = up_to;
     }
     fractions
@@ -64,7 +67,8 @@ pub fn expected_symbols(levels: &[f64; 6], distribution: &Law) -> [f64; SYMBOLS]
 
 /// Returns Σ (x − q)² / Σ x², where q = `round(x)`.
 pub fn relative_error(entries: &[f64], round: impl Fn(f64) -> f64) -> f64 {
-    let (mut error, mut square) = (0.0, 0.0);
+    let mut error = 0.0;
+    let mut square = 0.0;
     for x in entries {
         let residual = x - round(*x);
         error += residual * residual;
@@ -76,12 +80,15 @@ pub fn relative_error(entries: &[f64], round: impl Fn(f64) -> f64) -> f64 {
 /// Returns the Huffman codeword lengths for symbols with the given frequencies.
 pub fn code_lengths(frequencies: &[f64]) -> Vec<u32> {
     let total: f64 = frequencies.iter().sum();
-    let mut lengths = vec![0; frequencies.len()];
-    let leaves = frequencies.iter().enumerate();
     // Unseen symbols also need a codeword.
-    let mut groups: Vec<(f64, Vec<usize>)> = leaves
+    let mut groups: Vec<(f64, Vec<usize>)> = frequencies
+        .iter()
+        .enumerate()
         .map(|(symbol, frequency)| ((frequency / total).max(1e-9), vec![symbol]))
         .collect();
+
+    // Merging the two rarest groups adds one bit to each of their codewords.
+    let mut lengths = vec![0; frequencies.len()];
     while groups.len() > 1 {
         groups.sort_by(|a, b| b.0.total_cmp(&a.0));
         let rarest = groups.split_off(groups.len() - 2);
@@ -98,18 +105,21 @@ pub fn code_lengths(frequencies: &[f64]) -> Vec<u32> {
 /// Returns the mean number of bits per symbol.
 pub fn mean_length(frequencies: &[f64], lengths: &[u32]) -> f64 {
     let total: f64 = frequencies.iter().sum();
-    let bits = frequencies.iter().zip(lengths);
-    bits.map(|(frequency, length)| frequency * f64::from(*length))
-        .sum::<f64>()
-        / total
+    let bits: f64 = frequencies
+        .iter()
+        .zip(lengths)
+        .map(|(frequency, length)| frequency * f64::from(*length))
+        .sum();
+    bits / total
 }
 
 /// Returns the entropy in bits, a lower bound on the mean length of any symbol code.
 pub fn entropy(frequencies: &[f64]) -> f64 {
     let total: f64 = frequencies.iter().sum();
-    let fractions = frequencies.iter().map(|frequency| frequency / total);
-    let positive = fractions.filter(|fraction| *fraction > 0.0);
-    positive
+    frequencies
+        .iter()
+        .map(|frequency| frequency / total)
+        .filter(|fraction| *fraction > 0.0)
         .map(|fraction| -fraction * libm::log2(fraction))
         .sum()
 }

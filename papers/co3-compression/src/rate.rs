@@ -39,14 +39,17 @@ impl Shared for Quadratic {
         let logarithms = (0..DIMENSION).map(|_| uniform(&mut rng, libm::log(0.3), 0.0));
         let curvatures = logarithms.map(libm::exp).collect();
         let start = normal_vector(&mut rng, 1.0, DIMENSION);
+
         // −ln(1 − U) − 1 has mean 0 and variance 1.
         let mut rng = setup.stream("noise")?;
-        let draws = (0..DIMENSION * self.steps.size()).map(|_| 1.0 - unit(&mut rng));
-        let mut noise: Vec<f64> = draws.collect();
+        let mut noise: Vec<f64> = (0..DIMENSION * self.steps.size())
+            .map(|_| 1.0 - unit(&mut rng))
+            .collect();
         ln_in_place(&mut noise);
         for x in &mut noise {
             *x = -1.0 - *x;
         }
+
         Ok(Instance {
             curvatures,
             start,
@@ -83,11 +86,15 @@ impl Experiment for ConvergenceRate {
             start,
             noise,
         } = &*instance;
-        let mut co3 = Co3::new(Design::Shared, *self.memory, 1, &[DIMENSION]);
-        let (mut x, mut exact_gradient) = (start.clone(), start.clone());
-        let (mut gradient, mut sent) = (start.clone(), start.clone());
         let steps = noise.len() / DIMENSION;
-        let (step_size, mut mean_squared_gradient) = (1.0 / (steps as f64).sqrt(), 0.0);
+        let step_size = 1.0 / (steps as f64).sqrt();
+
+        let mut co3 = Co3::new(Design::Shared, *self.memory, 1, &[DIMENSION]);
+        let mut x = start.clone();
+        let mut exact_gradient = vec![0.0; DIMENSION];
+        let mut gradient = vec![0.0; DIMENSION];
+        let mut sent = vec![0.0; DIMENSION];
+        let mut mean_squared_gradient = 0.0;
         for (step, noise) in noise.chunks_exact(DIMENSION).enumerate() {
             cell.check_stop()?;
             for index in 0..DIMENSION {
@@ -97,6 +104,7 @@ impl Experiment for ConvergenceRate {
             if step >= steps / 2 {
                 mean_squared_gradient += squared_norm(&exact_gradient);
             }
+
             if self.method == Method::Co3 {
                 co3.exchange(&gradient, &mut sent);
                 if (step + 1).is_multiple_of(EPOCH) {
@@ -108,6 +116,7 @@ impl Experiment for ConvergenceRate {
             axpy(-step_size, &sent, &mut x);
         }
         mean_squared_gradient /= (DIMENSION * (steps - steps / 2)) as f64;
+
         // SGD's stationary level is η/2 times the mean of h/(1 − ηh/2), for the step size η and the
         // curvatures h.
         let terms = curvatures.iter().map(|h| h / (1.0 - 0.5 * step_size * h));

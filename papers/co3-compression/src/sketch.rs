@@ -22,17 +22,11 @@ impl Sketch {
         let width = (entries as f64 * bits / (32 * ROWS) as f64)
             .round()
             .max(1.0) as u32;
-        let mut cell = |row: usize| {
-            let sign = if uniform_below(rng, 2) == 0 {
-                1.0
-            } else {
-                -1.0
-            };
-            (row as u32 * width + uniform_below(rng, width), sign)
-        };
         Self {
             sums: vec![0.0; ROWS * width as usize],
-            cells: (0..entries).map(|_| from_fn(&mut cell)).collect(),
+            cells: (0..entries)
+                .map(|_| from_fn(|row| draw_bucket(row, width, rng)))
+                .collect(),
         }
     }
 
@@ -44,11 +38,22 @@ impl Sketch {
                 self.sums[*cell as usize] += sign * x;
             }
         }
+
         let read = |(cell, sign): (u32, f64)| sign * self.sums[cell as usize];
         for (x, [a, b, c, d, e]) in entries.iter_mut().zip(&self.cells) {
             *x = median([read(*a), read(*b), read(*c), read(*d), read(*e)]);
         }
     }
+}
+
+/// Draws an entry's bucket and sign in a row of `width` buckets.
+fn draw_bucket(row: usize, width: u32, rng: &mut impl Rng) -> (u32, f64) {
+    let sign = if uniform_below(rng, 2) == 0 {
+        1.0
+    } else {
+        -1.0
+    };
+    (row as u32 * width + uniform_below(rng, width), sign)
 }
 
 /// Returns the median of five values.

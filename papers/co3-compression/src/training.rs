@@ -14,6 +14,8 @@ use crate::sketch::Sketch;
 
 /// The number of training images. The rest form the test set.
 pub(crate) const TRAINING_IMAGES: usize = 1400;
+/// The number of digit classes.
+pub(crate) const CLASSES: usize = 10;
 /// The batch size of each client.
 const BATCH: usize = 4;
 /// The number of steps between measurements of the message length.
@@ -66,9 +68,10 @@ impl Shared for DigitsSetup {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Problem, CellError> {
         let mut rng = setup.stream("start")?;
         let [images, test] = digits(setup.dataset("digits")?, TRAINING_IMAGES, &mut rng);
+
         let mut widths = vec![images.width];
         widths.extend((0..self.hidden_layers.get()).map(|layer| self.hidden_width.size() >> layer));
-        widths.push(10);
+        widths.push(CLASSES);
         let network = Network::dense(&widths, Activation::Tanh);
         Ok(Problem {
             start: network.normal(1.0, &mut rng),
@@ -126,6 +129,7 @@ impl<'a> Federation<'a> {
             images,
             ..
         } = problem;
+
         let rows = images.rows() / clients;
         let inputs = images.inputs.chunks_exact(rows * images.width);
         let parts = inputs.zip(images.classes.chunks_exact(rows)).take(clients);
@@ -137,6 +141,7 @@ impl<'a> Federation<'a> {
             };
             Training::new(network, part, Batches::of_epochs(rows, BATCH))
         });
+
         Self {
             clients: training.collect(),
             parameters: start.clone(),
@@ -172,6 +177,7 @@ impl<'a> Federation<'a> {
                 axpy(weight, gradient, &mut self.mean);
             }
         }
+
         let mut factor = step_size;
         match &mut self.channel {
             Channel::Sketched(sketch) => sketch.pass(&mut self.mean),
@@ -201,9 +207,12 @@ impl FederatedTraining {
             Method::OwnScale => Design::Own,
             Method::LloydMax => Design::LloydMax,
         };
-        let ranges = network.parameter_ranges().iter();
-        let sizes = ranges.flat_map(|ranges| [ranges.weights.len(), ranges.bias.len()]);
-        let sizes: Vec<usize> = sizes.collect();
+
+        let sizes: Vec<usize> = network
+            .parameter_ranges()
+            .iter()
+            .flat_map(|ranges| [ranges.weights.len(), ranges.bias.len()])
+            .collect();
         let co3 = Co3::new(design, *self.memory, self.clients.size(), &sizes);
         Ok(Channel::Quantised(co3))
     }
@@ -211,10 +220,13 @@ impl FederatedTraining {
 
 impl Experiment for FederatedTraining {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_valid = (self.method == Method::Sketch) == (*self.sketch_bits > 0.0);
-        let error =
-            || AxisError::invalid("sketch-bits", "must be positive for `sketch`, otherwise 0");
-        is_valid.then_some(()).ok_or_else(error)
+        if (self.method == Method::Sketch) != (*self.sketch_bits > 0.0) {
+            return Err(AxisError::invalid(
+                "sketch-bits",
+                "must be positive for `sketch`, otherwise 0",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -226,8 +238,9 @@ impl Experiment for FederatedTraining {
             ..
         } = &*problem;
         let channel = self.channel(network, cell)?;
-        let (clients, rng) = (self.clients.size(), cell.stream("order")?);
-        let mut federation = Federation::new(&problem, clients, channel, rng);
+        let rng = cell.stream("order")?;
+        let mut federation = Federation::new(&problem, self.clients.size(), channel, rng);
+
         let mut workspace = Workspace::default();
         let last = cell.last_step() as f64;
         let outcome = cell.run_steps(
@@ -238,6 +251,7 @@ impl Experiment for FederatedTraining {
                 [("loss", Examples::from(images).mean_loss(&mut workspace))]
             },
         )?;
+
         network.forward(&federation.parameters, &test.inputs, &mut workspace);
         let accuracy = Examples::from(test).accuracy(&workspace);
         let length = match federation.channel {

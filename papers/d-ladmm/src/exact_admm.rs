@@ -15,10 +15,12 @@ fn inverse<T: Real>(problem: &Problem<T>) -> Vec<T> {
     let (m, d) = (problem.rows, problem.columns);
     let matrix: Vec<f64> = problem.matrix.iter().map(|a| a.to_f64()).collect();
     let row = |i: usize| &matrix[i * d..(i + 1) * d];
-    let unit = |index: usize| f64::from(u8::from(index / m == index % m));
-    let sum = (0..m * m).map(|index| dot(row(index / m), row(index % m)) + unit(index));
-    let sum: Vec<f64> = sum.collect();
-    let mut inverse: Vec<f64> = (0..m * m).map(unit).collect();
+    let identity = |index: usize| f64::from(index / m == index % m);
+    let sum: Vec<f64> = (0..m * m)
+        .map(|index| dot(row(index / m), row(index % m)) + identity(index))
+        .collect();
+
+    let mut inverse: Vec<f64> = (0..m * m).map(identity).collect();
     for column in inverse.chunks_exact_mut(m) {
         // No eigenvalue is below 1, so this cannot fail.
         solve_positive_definite(&sum, column);
@@ -37,10 +39,14 @@ pub fn states<T: Real>(
     let (m, d) = (problem.rows, problem.columns);
     let [gamma, rho] = parameters.map(T::from_f64);
     let inverse = inverse(problem);
+
     let mut states = vec![State::new(problem, x)];
     let mut state = states[0].clone();
-    let (mut z, mut e) = (state.z.clone(), state.e.clone());
-    let (mut minus_reflected, mut minus_nu) = (z.clone(), e.clone());
+    let mut z = state.z.clone();
+    let mut e = state.e.clone();
+    let mut minus_reflected = z.clone();
+    let mut minus_nu = e.clone();
+
     for _ in 0..depth {
         // Z = S(z), E = S(e)
         for i in 0..z.len() {
@@ -51,12 +57,14 @@ pub fn states<T: Real>(
             state.e[i] = soft_threshold(e[i], gamma);
             state.t[i] = state.e[i] + state.e[i] - e[i] - x[i];
         }
+
         // ν = M(A(2Z − z) + 2E − e − X), stored as −ρν
         let minus = View::rows(&minus_reflected, d);
         add_product(minus, &problem.minus_transposed, d, m, &mut state.t);
         state.t.iter_mut().for_each(|t| *t = -(rho * *t));
         minus_nu.fill(T::ZERO);
         add_product(View::rows(&state.t, m), &inverse, m, m, &mut minus_nu);
+
         // z ← z + ρ(Z − z − Aᵀν), e ← e + ρ(E − e − ν)
         for (z, new) in z.iter_mut().zip(&state.z) {
             *z += rho * (*new - *z);

@@ -2,6 +2,13 @@
 //! D-LADMM.
 //!
 //! Problems are solved in batches: each X is a row of a row-major matrix, as are its Z, E and L.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. Its symbols have these names here:
+//!
+//! | Page | λ | r | x − A·z | b | c | θ | φ |
+//! |---|---|---|---|---|---|---|---|
+//! | Field | `l` | `t` | `r` | `b1` | `b2` | `theta1` | `theta2` |
+//! | Comments | L | T | R | b₁ | b₂ | θ₁ | θ₂ |
 
 #![expect(
     clippy::inline_always,
@@ -13,6 +20,98 @@ use harness_numerics::order::nan_last;
 use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
 use harness_numerics::spectrum::largest_singular_value;
+
+impl<T: Real> Layer<T> {
+    /// Applies the layer to a batch.
+    #[inline(always)]
+    pub(crate) fn apply(&self, problem: &Problem<T>, x: &[T], state: &mut State<T>) {
+        let (m, d) = (problem.rows, problem.columns);
+        let (b1, b2, theta2) = (&self.b1[..m], &self.b2[..m], &self.theta2[..m]);
+
+        // 4: z ← shrink(z − W·(λ + b∘r), θ), with V = λ + b∘r
+        let duals = state.l.chunks_exact(m).zip(state.t.chunks_exact(m));
+        for (minus_v, (l, t)) in state.minus_v.chunks_exact_mut(m).zip(duals) {
+            for i in 0..m {
+                minus_v[i] = -(l[i] + b1[i] * t[i]);
+            }
+        }
+        let minus_v = View::rows(&state.minus_v, m);
+        add_product(minus_v, &self.matrix, m, d, &mut state.z);
+        for z in state.z.chunks_exact_mut(d) {
+            for (z, theta1) in z.iter_mut().zip(&self.theta1) {
+                *z = soft_threshold(*z, *theta1);
+            }
+        }
+
+        problem.residual(x, &state.z, &mut state.r);
+        for row in (0..x.len()).step_by(m).map(|start| start..start + m) {
+            let (r, e) = (&state.r[row.clone()], &mut state.e[row.clone()]);
+            let (t, l) = (&mut state.t[row.clone()], &mut state.l[row]);
+            for i in 0..m {
+                // 5: e ← shrink(x − A·z − c∘λ, φ)
+                e[i] = soft_threshold(r[i] - b2[i] * l[i], theta2[i]);
+                // 6: r ← A·z + e − x
+                t[i] = e[i] - r[i];
+                // 7: λ ← λ + b∘r
+                l[i] += b1[i] * t[i];
+            }
+        }
+    }
+
+    /// Returns the parameter vectors in field order.
+    pub fn parts(&mut self) -> [&mut Vec<T>; 5] {
+        [
+            &mut self.matrix,
+            &mut self.theta1,
+            &mut self.theta2,
+            &mut self.b1,
+            &mut self.b2,
+        ]
+    }
+
+    /// Creates a matched layer: W = diag(s)Aᵀ, θ₁ = αs, b₁ = β and b₂ = θ₂ = 1/β. Every solution of
+    /// every problem is a fixed point of it.
+    pub fn matched(problem: &Problem<T>, s: &[T], beta: &[T]) -> Self {
+        let entries = problem.matrix.iter().zip(s.iter().cycle());
+        let inverse: Vec<T> = beta.iter().map(|beta| T::ONE / *beta).collect();
+        Self {
+            matrix: entries.map(|(a, s)| *a * *s).collect(),
+            theta1: s.iter().map(|s| problem.weight * *s).collect(),
+            theta2: inverse.clone(),
+            b1: beta.to_vec(),
+            b2: inverse,
+        }
+    }
+
+    /// Returns s and β of a matched layer.
+    pub fn matched_parameters(&self, problem: &Problem<T>) -> [Vec<T>; 2] {
+        let s = self.theta1.iter().map(|theta| *theta / problem.weight);
+        [s.collect(), self.b1.clone()]
+    }
+
+    /// Creates one iteration of linearised ADMM with penalty β and linearisation constant
+    /// η = e‖A‖².
+    pub fn ladmm(problem: &Problem<T>, [beta, e]: [f64; 2]) -> Self {
+        let s = T::from_f64(1.0 / (beta * e * problem.squared_norm));
+        let beta = vec![T::from_f64(beta); problem.rows];
+        Self::matched(problem, &vec![s; problem.columns], &beta)
+    }
+}
+
+/// The parameters of a layer.
+#[derive(Clone, Debug)]
+pub struct Layer<T> {
+    /// Wᵀ, of shape m × d like A.
+    pub matrix: Vec<T>,
+    /// The threshold θ₁ for Z.
+    pub theta1: Vec<T>,
+    /// The threshold θ₂ for E.
+    pub theta2: Vec<T>,
+    /// The penalty b₁, which is the step size of L.
+    pub b1: Vec<T>,
+    /// The weight b₂ of L in the update of E.
+    pub b2: Vec<T>,
+}
 
 /// The data shared by all problems.
 #[derive(Clone, Debug)]
@@ -44,6 +143,7 @@ impl<T: Real> Problem<T> {
             weight: T::from_f64(weight),
             squared_norm: 0.0,
         };
+
         transpose(&transposed, rows, &mut problem.matrix);
         problem.squared_norm = problem.curvature(&vec![T::ONE; columns], &vec![T::ONE; rows]);
         problem
@@ -52,11 +152,13 @@ impl<T: Real> Problem<T> {
     /// Returns the largest eigenvalue of diag(β)^½ A diag(s) Aᵀ diag(β)^½.
     pub fn curvature(&self, s: &[T], beta: &[T]) -> f64 {
         let rows = self.matrix.chunks_exact(self.columns).zip(beta);
-        let scaled = rows.flat_map(|(row, beta)| {
-            let entries = row.iter().zip(s);
-            entries.map(|(a, s)| a.to_f64() * (s.to_f64() * beta.to_f64()).sqrt())
-        });
-        let scaled: Vec<f64> = scaled.collect();
+        let scaled: Vec<f64> = rows
+            .flat_map(|(row, beta)| {
+                let entries = row.iter().zip(s);
+                entries.map(|(a, s)| a.to_f64() * (s.to_f64() * beta.to_f64()).sqrt())
+            })
+            .collect();
+
         // The SVD fails on non-finite entries.
         let largest = largest_singular_value(&scaled, self.rows, self.columns);
         largest.map_or(f64::NAN, |value| value * value)
@@ -117,6 +219,7 @@ pub struct State<T> {
 impl<T: Real> State<T> {
     /// Creates the initial state Z = 0, E = 0 and L = 0.
     pub fn new(problem: &Problem<T>, x: &[T]) -> Self {
+        // 2: z ← 0;  λ ← 0;  r ← −x
         let zeros = vec![T::ZERO; x.len()];
         Self {
             z: vec![T::ZERO; x.len() / problem.rows * problem.columns],
@@ -142,93 +245,10 @@ impl<T: Real> State<T> {
     }
 }
 
-/// The parameters of a layer.
-#[derive(Clone, Debug)]
-pub struct Layer<T> {
-    /// Wᵀ, of shape m × d like A.
-    pub matrix: Vec<T>,
-    /// The threshold θ₁ for Z.
-    pub theta1: Vec<T>,
-    /// The threshold θ₂ for E.
-    pub theta2: Vec<T>,
-    /// The penalty b₁, which is the step size of L.
-    pub b1: Vec<T>,
-    /// The weight b₂ of L in the update of E.
-    pub b2: Vec<T>,
-}
-
-impl<T: Real> Layer<T> {
-    /// Returns the parameter vectors in field order.
-    pub fn parts(&mut self) -> [&mut Vec<T>; 5] {
-        let [matrix, theta1] = [&mut self.matrix, &mut self.theta1];
-        [matrix, theta1, &mut self.theta2, &mut self.b1, &mut self.b2]
-    }
-
-    /// Creates a matched layer: W = diag(s)Aᵀ, θ₁ = αs, b₁ = β and b₂ = θ₂ = 1/β. Every solution of
-    /// every problem is a fixed point of it.
-    pub fn matched(problem: &Problem<T>, s: &[T], beta: &[T]) -> Self {
-        let entries = problem.matrix.iter().zip(s.iter().cycle());
-        let inverse: Vec<T> = beta.iter().map(|beta| T::ONE / *beta).collect();
-        Self {
-            matrix: entries.map(|(a, s)| *a * *s).collect(),
-            theta1: s.iter().map(|s| problem.weight * *s).collect(),
-            theta2: inverse.clone(),
-            b1: beta.to_vec(),
-            b2: inverse,
-        }
-    }
-
-    /// Returns s and β of a matched layer.
-    pub fn matched_parameters(&self, problem: &Problem<T>) -> [Vec<T>; 2] {
-        let s = self.theta1.iter().map(|theta| *theta / problem.weight);
-        [s.collect(), self.b1.clone()]
-    }
-
-    /// Creates one iteration of linearised ADMM with penalty β and linearisation constant
-    /// η = e‖A‖².
-    pub fn ladmm(problem: &Problem<T>, [beta, e]: [f64; 2]) -> Self {
-        let s = T::from_f64(1.0 / (beta * e * problem.squared_norm));
-        let beta = vec![T::from_f64(beta); problem.rows];
-        Self::matched(problem, &vec![s; problem.columns], &beta)
-    }
-
-    /// Applies the layer to a batch.
-    #[inline(always)]
-    pub(crate) fn apply(&self, problem: &Problem<T>, x: &[T], state: &mut State<T>) {
-        let (m, d) = (problem.rows, problem.columns);
-        let (b1, b2, theta2) = (&self.b1[..m], &self.b2[..m], &self.theta2[..m]);
-        // V = L + b₁T
-        let duals = state.l.chunks_exact(m).zip(state.t.chunks_exact(m));
-        for (minus_v, (l, t)) in state.minus_v.chunks_exact_mut(m).zip(duals) {
-            for i in 0..m {
-                minus_v[i] = -(l[i] + b1[i] * t[i]);
-            }
-        }
-        // Z ← S(Z − WV)
-        let minus_v = View::rows(&state.minus_v, m);
-        add_product(minus_v, &self.matrix, m, d, &mut state.z);
-        for z in state.z.chunks_exact_mut(d) {
-            for (z, theta1) in z.iter_mut().zip(&self.theta1) {
-                *z = soft_threshold(*z, *theta1);
-            }
-        }
-        // E ← S(R − b₂L), T ← E − R, L ← L + b₁T
-        problem.residual(x, &state.z, &mut state.r);
-        for row in (0..x.len()).step_by(m).map(|start| start..start + m) {
-            let (r, e) = (&state.r[row.clone()], &mut state.e[row.clone()]);
-            let (t, l) = (&mut state.t[row.clone()], &mut state.l[row]);
-            for i in 0..m {
-                e[i] = soft_threshold(r[i] - b2[i] * l[i], theta2[i]);
-                t[i] = e[i] - r[i];
-                l[i] += b1[i] * t[i];
-            }
-        }
-    }
-}
-
 /// Returns the initial state and the state after each layer.
 pub fn states<T: Real>(problem: &Problem<T>, x: &[T], layers: &[Layer<T>]) -> Vec<State<T>> {
     let mut states = vec![State::new(problem, x)];
+    // 3: for each layer, with its own W, b, c, θ, φ:
     for layer in layers {
         let mut state = states[states.len() - 1].clone();
         state.step(problem, x, layer);
@@ -247,8 +267,11 @@ pub fn tuned_ladmm<T: Real>(
     score: impl Fn(&State<T>) -> f64,
 ) -> Layer<T> {
     let best = grid_search(grid, |parameters| {
-        let (layer, mut state) = (Layer::ladmm(problem, parameters), State::new(problem, x));
-        (0..depth).for_each(|_| state.step(problem, x, &layer));
+        let layer = Layer::ladmm(problem, parameters);
+        let mut state = State::new(problem, x);
+        for _ in 0..depth {
+            state.step(problem, x, &layer);
+        }
         score(&state)
     });
     Layer::ladmm(problem, best)
@@ -256,14 +279,16 @@ pub fn tuned_ladmm<T: Real>(
 
 /// Returns the first grid point with the minimum score.
 pub(crate) fn grid_search(grid: Vec<[f64; 2]>, score: impl Fn([f64; 2]) -> f64) -> [f64; 2] {
-    let scores = grid.into_iter().map(|pair| (score(pair), pair));
-    let best = scores.min_by(|a, b| nan_last(&a.0, &b.0));
-    best.map_or([1.0; 2], |(_, pair)| pair)
+    grid.into_iter()
+        .map(|pair| (score(pair), pair))
+        .min_by(|a, b| nan_last(&a.0, &b.0))
+        .map_or([1.0; 2], |(_, pair)| pair)
 }
 
 /// Returns all pairs of 2ᵏ, for k from `first` to `last` in steps of ½, with a value from `others`.
 pub(crate) fn grid(first: f64, last: f64, others: &[f64]) -> Vec<[f64; 2]> {
-    let powers = (0..=(2.0 * (last - first)) as usize).map(|k| libm::exp2(first + 0.5 * k as f64));
-    let pairs = powers.flat_map(|power| others.iter().map(move |other| [power, *other]));
-    pairs.collect()
+    (0..=(2.0 * (last - first)) as usize)
+        .map(|k| libm::exp2(first + 0.5 * k as f64))
+        .flat_map(|power| others.iter().map(move |other| [power, *other]))
+        .collect()
 }

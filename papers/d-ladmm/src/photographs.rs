@@ -10,7 +10,7 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::exact_admm;
-use crate::layer::{Problem, State, grid, states, tuned_ladmm};
+use crate::layer::{Layer, Problem, State, grid, states, tuned_ladmm};
 use crate::script;
 use crate::training::{Family, Loss, train};
 
@@ -20,6 +20,9 @@ const HEIGHT: usize = 427;
 
 /// The regularisation weight α.
 const WEIGHT: f64 = 1.0;
+
+/// The fraction of pixels that the noise turns black or white, half of them each.
+const CORRUPTED: f64 = 0.1;
 
 /// Measures the denoising quality (PSNR) after each layer.
 #[derive(Debug, Deserialize)]
@@ -87,22 +90,12 @@ impl Photographs {
         count: usize,
         rng: &mut impl Rng,
     ) -> Patches {
-        let (mut patches, side) = (Patches::default(), self.side.size());
+        let side = self.side.size();
+        // Include a one-pixel border for the median filter.
         let padded = side + 2;
+        let mut patches = Patches::default();
         for photograph in photographs.into_iter().cycle().take(count) {
-            let mut start =
-                |length: usize| uniform_below(rng, (length - padded + 1) as u32) as usize;
-            let (top, left) = (start(photograph.rows / WIDTH), start(WIDTH / 2));
-            // Include a one-pixel border for the median filter.
-            let window = (0..padded * padded).map(|index| {
-                let (row, column) = (top + index / padded, first_column + left + index % padded);
-                let colours = photograph.row(row * WIDTH + column);
-                let grey = 0.299 * colours[0] + 0.587 * colours[1] + 0.114 * colours[2];
-                let (clean, draw) = ((grey / 255.0) as f32, unit(rng));
-                let corrupted = if draw < 0.05 { 0.0 } else { 1.0 };
-                [clean, if draw < 0.1 { corrupted } else { clean }]
-            });
-            let window: Vec<[f32; 2]> = window.collect();
+            let window = draw_window(photograph, first_column, padded, rng);
             let start = patches.x.len();
             for corner in (0..side * side).map(|index| index / side * padded + index % side) {
                 let neighbour = |k: usize| window[corner + k / 3 * padded + k % 3];
@@ -113,6 +106,7 @@ impl Photographs {
                     _ => noisy,
                 });
             }
+
             if let Method::CentredLadmm | Method::CentredFree = self.method {
                 let median = median(patches.x[start..].to_vec());
                 let pixels = patches.x[start..]
@@ -129,11 +123,14 @@ impl Photographs {
         cell: &CellContext<'_>,
         photographs: [&Dataset; 2],
     ) -> Result<Problem<f32>, CellError> {
-        let (side, frequencies) = (self.side.size(), self.frequencies.size());
-        let (area, cosines) = (side * side, || dictionary(side, frequencies));
+        let side = self.side.size();
+        let frequencies = self.frequencies.size();
+        let area = side * side;
         Ok(match self.dictionary {
-            None => Problem::new(area, &cosines(), WEIGHT),
-            Some(Atoms::Cosines) => Problem::new(area, &cosines(), script::WEIGHT),
+            None => Problem::new(area, &dictionary(side, frequencies), WEIGHT),
+            Some(Atoms::Cosines) => {
+                Problem::new(area, &dictionary(side, frequencies), script::WEIGHT)
+            }
             Some(Atoms::Patches) => {
                 let rng = &mut cell.substream("patches", "dictionary")?;
                 let clean = self
@@ -145,6 +142,87 @@ impl Photographs {
             }
         })
     }
+
+    /// Returns the LADMM iteration with the best score, over a grid of β and the given η/‖A‖².
+    fn tune_ladmm(
+        &self,
+        problem: &Problem<f32>,
+        x: &[f32],
+        depth: usize,
+        factors: &[f64],
+        score: impl Fn(&State<f32>) -> f64,
+    ) -> Layer<f32> {
+        // The best penalty depends on the dictionary, so other dictionaries get a wider grid.
+        let largest = if self.dictionary.is_some() { 10.0 } else { 5.5 };
+        tuned_ladmm(problem, x, depth, grid(-2.0, largest, factors), score)
+    }
+
+    /// Tunes or trains the method, and returns its states on the test patches `x`.
+    fn denoise(
+        &self,
+        problem: &Problem<f32>,
+        x: &[f32],
+        depth: usize,
+        tuning: &Patches,
+        batches: impl ExactSizeIterator<Item = Vec<f32>>,
+    ) -> Vec<State<f32>> {
+        let error = |state: &State<f32>| -tuning.psnr(&state.r);
+        let objective = |state: &State<f32>| state.objective(problem);
+
+        let layers = match self.method {
+            Method::Ladmm | Method::CentredLadmm => {
+                vec![self.tune_ladmm(problem, &tuning.x, depth, &[1.0, 0.75], error); depth]
+            }
+            Method::Untrained => {
+                vec![self.tune_ladmm(problem, &tuning.x, depth, &[1.0], objective); depth]
+            }
+            Method::Free | Method::CentredFree => {
+                let start = self.tune_ladmm(problem, &tuning.x, depth, &[1.0], objective);
+                let kind = (Family::Free, Loss::Objective);
+                train(problem, &start, depth, kind, 0.005, batches)
+            }
+            Method::ReleasedStart => vec![script::start(problem); depth],
+            Method::ReleasedScript => {
+                script::train(problem, &script::start(problem), depth, batches)
+            }
+            Method::ExactAdmm => {
+                let parameters = exact_admm::tuned(problem, &tuning.x, depth, error);
+                return exact_admm::states(problem, x, depth, parameters);
+            }
+            Method::MedianFilter => {
+                // `draw` has already filtered the patches, so nothing more is subtracted.
+                let mut state = State::new(problem, x);
+                state.r.fill(0.0);
+                return vec![state; depth + 1];
+            }
+        };
+        states(problem, x, &layers)
+    }
+}
+
+/// Draws a square from one half of a photograph, and returns each pixel's clean and noisy grey value.
+fn draw_window(
+    photograph: &Dataset,
+    first_column: usize,
+    side: usize,
+    rng: &mut impl Rng,
+) -> Vec<[f32; 2]> {
+    let top = uniform_below(rng, (photograph.rows / WIDTH - side + 1) as u32) as usize;
+    let left = first_column + uniform_below(rng, (WIDTH / 2 - side + 1) as u32) as usize;
+
+    let mut window = Vec::with_capacity(side * side);
+    for row in top..top + side {
+        for column in left..left + side {
+            let colours = photograph.row(row * WIDTH + column);
+            let grey = 0.299 * colours[0] + 0.587 * colours[1] + 0.114 * colours[2];
+            let clean = (grey / 255.0) as f32;
+
+            let draw = unit(rng);
+            let corrupted = if draw < CORRUPTED / 2.0 { 0.0 } else { 1.0 };
+            window.push([clean, if draw < CORRUPTED { corrupted } else { clean }]);
+        }
+    }
+    window
 }
 
 fn median(mut values: Vec<f32>) -> f32 {
@@ -171,19 +249,24 @@ pub fn dictionary(side: usize, frequencies: usize) -> Vec<f64> {
         for (r, entry) in column.iter_mut().enumerate() {
             *entry = libm::cos((r as f64 + 0.5) * j as f64 * PI / frequencies as f64);
         }
-        let mean = column.iter().sum::<f64>() / side as f64;
-        for entry in column.iter_mut().filter(|_| j > 0) {
-            *entry -= mean;
+        if j > 0 {
+            let mean = column.iter().sum::<f64>() / side as f64;
+            for entry in column {
+                *entry -= mean;
+            }
         }
     }
     unit_rows(&mut cosines, side);
-    let (area, columns) = (side * side, frequencies * frequencies);
-    let entry = |index: usize| {
-        let (column, pixel) = (index / area, index % area);
-        cosines[column / frequencies * side + pixel / side]
-            * cosines[column % frequencies * side + pixel % side]
-    };
-    (0..area * columns).map(entry).collect()
+
+    let area = side * side;
+    let columns = frequencies * frequencies;
+    (0..area * columns)
+        .map(|index| {
+            let (column, pixel) = (index / area, index % area);
+            cosines[column / frequencies * side + pixel / side]
+                * cosines[column % frequencies * side + pixel % side]
+        })
+        .collect()
 }
 
 impl Experiment for Photographs {
@@ -194,49 +277,18 @@ impl Experiment for Photographs {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let depth = cell.last_step() as usize;
         let photographs = [cell.dataset("china")?, cell.dataset("flower")?];
-        let sample = |name, first_column| {
-            let rng = &mut cell.substream("patches", name)?;
-            Ok::<_, CellError>(self.draw(photographs, first_column, self.patches.size(), rng))
-        };
-        let (tuning, test) = (sample("tuning", 0)?, sample("test", WIDTH / 2)?);
         let problem = self.problem(cell, photographs)?;
-        // The best penalty depends on the dictionary, so other dictionaries get a wider grid.
-        let largest = if self.dictionary.is_some() { 10.0 } else { 5.5 };
+
+        // Tuning and training use the left halves, and testing the right ones.
+        let rng = &mut cell.substream("patches", "tuning")?;
+        let tuning = self.draw(photographs, 0, self.patches.size(), rng);
+        let rng = &mut cell.substream("patches", "test")?;
+        let test = self.draw(photographs, WIDTH / 2, self.patches.size(), rng);
         let rng = &mut cell.substream("patches", "training")?;
-        let batch = |_| self.draw(photographs, 0, self.batch.size(), rng).x;
-        let batches = (0..self.training_steps.size()).map(batch);
-        let quality = |state: &State<f32>| -tuning.psnr(&state.r);
-        let ladmm = |e: &[f64], score: &dyn Fn(&State<f32>) -> f64| {
-            tuned_ladmm(&problem, &tuning.x, depth, grid(-2.0, largest, e), score)
-        };
-        let start = || ladmm(&[1.0], &|state| state.objective(&problem));
-        let solve = |layers: &[_]| states(&problem, &test.x, layers);
-        let states = match self.method {
-            Method::Ladmm | Method::CentredLadmm => {
-                solve(&vec![ladmm(&[1.0, 0.75], &quality); depth])
-            }
-            Method::Untrained => solve(&vec![start(); depth]),
-            Method::Free | Method::CentredFree => {
-                let kind = (Family::Free, Loss::Objective);
-                solve(&train(&problem, &start(), depth, kind, 0.005, batches))
-            }
-            Method::ReleasedStart => solve(&vec![script::start(&problem); depth]),
-            Method::ReleasedScript => solve(&script::train(
-                &problem,
-                &script::start(&problem),
-                depth,
-                batches,
-            )),
-            Method::ExactAdmm => {
-                let parameters = exact_admm::tuned(&problem, &tuning.x, depth, quality);
-                exact_admm::states(&problem, &test.x, depth, parameters)
-            }
-            Method::MedianFilter => {
-                let mut state = State::new(&problem, &test.x);
-                state.r.fill(0.0);
-                vec![state; depth + 1]
-            }
-        };
+        let batches = (0..self.training_steps.size())
+            .map(|_| self.draw(photographs, 0, self.batch.size(), rng).x);
+        let states = self.denoise(&problem, &test.x, depth, &tuning, batches);
+
         for (step, state) in states.iter().enumerate() {
             cell.at(step as u64, &[("psnr", test.psnr(&state.r))])?;
         }

@@ -33,7 +33,8 @@ pub(crate) fn start<T: Real>(problem: &Problem<T>) -> Layer<T> {
 /// Returns the loss that the script prints for a layer's state: the duality gap, with each term averaged over its
 /// entries.
 pub(crate) fn loss<T: Real>(problem: &Problem<T>, x: &[T], state: &State<T>) -> f64 {
-    let (m, d, weight) = (problem.rows, problem.columns, problem.weight.to_f64());
+    let (m, d) = (problem.rows, problem.columns);
+    let weight = problem.weight.to_f64();
     let mut products = vec![T::ZERO; state.z.len()];
     add_product(
         View::rows(&state.l, m),
@@ -42,17 +43,21 @@ pub(crate) fn loss<T: Real>(problem: &Problem<T>, x: &[T], state: &State<T>) -> 
         d,
         &mut products,
     );
-    let softplus = |y: f64| y.max(0.0) + log1p(exp(-y.abs()));
-    let barrier = |values: &[T], limit: f64| -> f64 {
-        let values = values.iter().map(|y| y.to_f64());
-        values
-            .map(|y| softplus(y - limit) + softplus(-y - limit))
-            .sum()
-    };
+
     let dual: f64 = state.l.iter().zip(x).map(|(l, x)| (*l * *x).to_f64()).sum();
     let of_columns = weight * size(&state.z) + barrier(&products, weight);
     let of_rows = size(&state.e) + barrier(&state.l, 1.0) + dual;
     of_columns / products.len() as f64 + of_rows / x.len() as f64
+}
+
+/// Returns a smooth penalty on the entries whose magnitude exceeds `limit`.
+fn barrier<T: Real>(values: &[T], limit: f64) -> f64 {
+    let softplus = |y: f64| y.max(0.0) + log1p(exp(-y.abs()));
+    values
+        .iter()
+        .map(|y| y.to_f64())
+        .map(|y| softplus(y - limit) + softplus(-y - limit))
+        .sum()
 }
 
 /// Trains the matrices and penalties of `depth` layers with Adam, on the duality gap with each term
@@ -65,19 +70,17 @@ pub(crate) fn train<T: Real>(
 ) -> Vec<Layer<T>> {
     let (m, d) = (problem.rows, problem.columns);
     // `Gradients` sums over the m rows where the script averages, so Adam's ε grows likewise.
-    let optimiser = || {
-        Adam::new(
-            depth * m * (d + 2),
-            STEP_SIZE,
-            Betas::DEFAULT,
-            1e-8 * m as f64,
-        )
-    };
-    let (mut layers, mut adam, mut gradients) = (vec![start.clone(); depth], optimiser(), None);
+    let epsilon = 1e-8 * m as f64;
+    let fresh_adam = Adam::new(depth * m * (d + 2), STEP_SIZE, Betas::DEFAULT, epsilon);
+
+    let mut layers = vec![start.clone(); depth];
+    let mut adam = fresh_adam.clone();
+    let mut gradients = None;
     for (step, x) in (1..).zip(batches) {
         let gradients = gradients.get_or_insert_with(|| Gradients::new(problem, &layers, &x));
         gradients.column_weight = T::from_f64(m as f64 / d as f64);
         gradients.find(problem, &x, &layers, Loss::Released);
+
         adam.begin();
         let mut offset = 0;
         for (layer, gradient) in layers.iter_mut().zip(&gradients.layers) {
@@ -93,8 +96,9 @@ pub(crate) fn train<T: Real>(
                 offset += parameters.len();
             }
         }
+
         if step % EPOCH == 0 {
-            adam = optimiser();
+            adam.clone_from(&fresh_adam);
         }
     }
     layers

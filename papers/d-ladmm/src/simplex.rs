@@ -19,6 +19,8 @@ pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
     let (rows, columns) = (x.len(), matrix.len() / x.len());
     let width = columns + rows + 1;
     let cost = |column: usize| if column < columns { weight } else { 1.0 };
+
+    // Start from z = 0, where the basis consists of the residuals.
     let mut tableau = vec![0.0; rows * width];
     for (i, row) in tableau.chunks_exact_mut(width).enumerate() {
         let sign = if x[i] < 0.0 { -1.0 } else { 1.0 };
@@ -27,6 +29,7 @@ pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
         row[width - 1] = x[i].abs();
     }
     let mut basis: Vec<usize> = (columns..columns + rows).collect();
+
     let mut values = vec![0.0; width];
     let mut improved = true;
     for _ in 0..MAX_PIVOTS {
@@ -35,6 +38,7 @@ pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
         for (row, column) in tableau.chunks_exact(width).zip(&basis) {
             axpy(cost(*column), row, &mut values);
         }
+
         let gain = |column: usize| values[column].abs() - cost(column);
         let mut gaining = (0..width - 1).filter(|column| gain(*column) > TOLERANCE);
         let entering = if improved {
@@ -45,30 +49,39 @@ pub fn optimum(matrix: &[f64], weight: f64, x: &[f64]) -> f64 {
         let Some(entering) = entering else {
             return values[width - 1];
         };
+
+        // The first row to reach 0 leaves the basis, and ties go to the lowest column.
         let sign = values[entering].signum();
-        let ratio = |row: usize| {
-            let entry = sign * tableau[row * width + entering];
-            let last = tableau[row * width + width - 1];
-            (entry > TOLERANCE).then(|| (row, last / entry))
-        };
-        let leaving = (0..rows).filter_map(ratio);
-        let order = |a: usize, b: usize| basis[a].cmp(&basis[b]);
-        let leaving = leaving.min_by(|a, b| nan_last(&a.1, &b.1).then(order(a.0, b.0)));
+        let leaving = (0..rows)
+            .filter_map(|row| {
+                let entry = sign * tableau[row * width + entering];
+                let last = tableau[row * width + width - 1];
+                (entry > TOLERANCE).then(|| (row, last / entry))
+            })
+            .min_by(|a, b| nan_last(&a.1, &b.1).then(basis[a.0].cmp(&basis[b.0])));
         let Some((leaving, length)) = leaving else {
             return f64::NAN;
         };
+
         improved = length > 0.0;
         basis[leaving] = entering;
-        let pivot = sign * tableau[leaving * width + entering];
-        let row = tableau[leaving * width..(leaving + 1) * width].iter();
-        let row: Vec<f64> = row.map(|entry| entry / pivot).collect();
-        for (i, other) in tableau.chunks_exact_mut(width).enumerate() {
-            if i == leaving {
-                other.copy_from_slice(&row);
-            } else {
-                axpy(-sign * other[entering], &row, other);
-            }
-        }
+        eliminate(&mut tableau, width, leaving, entering, sign);
     }
     f64::NAN
+}
+
+/// Pivots on one entry, so that `sign` times the entering column becomes a unit vector.
+fn eliminate(tableau: &mut [f64], width: usize, leaving: usize, entering: usize, sign: f64) {
+    let pivot = sign * tableau[leaving * width + entering];
+    let row: Vec<f64> = tableau[leaving * width..(leaving + 1) * width]
+        .iter()
+        .map(|entry| entry / pivot)
+        .collect();
+    for (i, other) in tableau.chunks_exact_mut(width).enumerate() {
+        if i == leaving {
+            other.copy_from_slice(&row);
+        } else {
+            axpy(-sign * other[entering], &row, other);
+        }
+    }
 }

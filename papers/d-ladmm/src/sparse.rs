@@ -33,6 +33,9 @@ const MAX_CURVATURE: f64 = 1.3;
 /// The iteration limit when counting iterations to a given accuracy.
 const MAX_ITERATIONS: usize = 10_000;
 
+/// The relative excess at which a warm start is compared with a start from 0.
+const TARGET_EXCESS: f64 = 0.01;
+
 /// The solver or trained network that supplies the layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -60,8 +63,35 @@ enum Method {
 impl Method {
     /// Rejects methods that have no layers to repeat.
     fn check_layers(self) -> Result<(), AxisError> {
-        let error = || AxisError::invalid("method", "exact ADMM has no layers");
-        (self != Self::ExactAdmm).then_some(()).ok_or_else(error)
+        if self == Self::ExactAdmm {
+            return Err(AxisError::invalid("method", "exact ADMM has no layers"));
+        }
+        Ok(())
+    }
+
+    /// Returns the method's layers, which are trained from `start` if it is a network.
+    fn layers(
+        self,
+        problem: &Problem<f32>,
+        ladmm: &Layer<f32>,
+        start: &Layer<f32>,
+        depth: usize,
+        batches: impl ExactSizeIterator<Item = Vec<f32>>,
+    ) -> Vec<Layer<f32>> {
+        let (family, loss, step_size) = match self {
+            Self::ExactAdmm => return Vec::new(),
+            Self::Ladmm => return vec![ladmm.clone(); depth],
+            Self::Untrained => return vec![start.clone(); depth],
+            Self::ReleasedScript => return script::train(problem, start, depth, batches),
+            Self::Matched => (Family::Matched, Loss::Objective, 0.02),
+            Self::FixedMatrices => (Family::FixedMatrices, Loss::Objective, 0.02),
+            Self::FixedThresholds => (Family::FixedThresholds, Loss::Objective, 0.01),
+            Self::ReleasedLoss => (Family::FixedThresholds, Loss::Released, 0.01),
+            Self::Free | Self::HalfDepth | Self::HalfDepthLonger => {
+                (Family::Free, Loss::Objective, 0.01)
+            }
+        };
+        train(problem, start, depth, (family, loss), step_size, batches)
     }
 }
 
@@ -87,6 +117,7 @@ impl ProblemDistribution {
             let value = if is_drawn { normal.draw(rng) } else { 0.0 };
             (deviation * value) as f32
         };
+
         let (m, d) = (problem.rows, problem.columns);
         // Draw −Z, which has the same distribution as Z.
         let minus_z: Vec<f32> = (0..count * d).map(|_| entry()).collect();
@@ -128,45 +159,36 @@ impl Shared for SparseSetup {
         let mut transposed = normal_vector(rng, 1.0, rows * columns);
         unit_rows(&mut transposed, rows);
         let problem = Problem::new(rows, &transposed, WEIGHT);
-        let rng = &mut setup.substream("problems", "tuning")?;
-        let tuning = ProblemDistribution::LikeTraining.draw(&problem, self.problems.size(), rng);
-        let (full_depth, steps) = (self.layers.size(), self.training_steps.size());
+
+        let full_depth = self.layers.size();
+        let steps = self.training_steps.size();
         let (depth, steps) = match self.method {
             Method::HalfDepth => (full_depth / 2, steps),
             Method::HalfDepthLonger => (full_depth / 2, 2 * steps),
             _ => (full_depth, steps),
         };
+
+        let rng = &mut setup.substream("problems", "tuning")?;
+        let tuning = ProblemDistribution::LikeTraining.draw(&problem, self.problems.size(), rng);
         let score = |state: &State<f32>| state.objective(&problem);
-        let tuned = |e| tuned_ladmm(&problem, &tuning, depth, grid(-1.0, 2.5, e), score);
-        let (ladmm, start) = (tuned(&[1.0, 0.75]), tuned(&[1.0]));
+        let ladmm = tuned_ladmm(
+            &problem,
+            &tuning,
+            depth,
+            grid(-1.0, 2.5, &[1.0, 0.75]),
+            score,
+        );
+        let start = tuned_ladmm(&problem, &tuning, depth, grid(-1.0, 2.5, &[1.0]), score);
+
         let rng = &mut setup.stream("training")?;
         let batch_size = match self.method {
             Method::ReleasedScript => script::BATCH,
             _ => BATCH,
         };
-        let mut batches =
+        let batches =
             (0..steps).map(|_| ProblemDistribution::LikeTraining.draw(&problem, batch_size, rng));
-        let mut train = |family, loss, step_size| {
-            train(
-                &problem,
-                &start,
-                depth,
-                (family, loss),
-                step_size,
-                &mut batches,
-            )
-        };
-        let layers = match self.method {
-            Method::ExactAdmm => Vec::new(),
-            Method::Ladmm => vec![ladmm.clone(); depth],
-            Method::Untrained => vec![start.clone(); depth],
-            Method::Matched => train(Family::Matched, Loss::Objective, 0.02),
-            Method::FixedMatrices => train(Family::FixedMatrices, Loss::Objective, 0.02),
-            Method::FixedThresholds => train(Family::FixedThresholds, Loss::Objective, 0.01),
-            Method::ReleasedLoss => train(Family::FixedThresholds, Loss::Released, 0.01),
-            Method::ReleasedScript => script::train(&problem, &start, depth, batches),
-            _ => train(Family::Free, Loss::Objective, 0.01),
-        };
+        let layers = self.method.layers(&problem, &ladmm, &start, depth, batches);
+
         Ok(UnrolledNetwork {
             problem,
             layers,
@@ -179,6 +201,17 @@ impl Shared for SparseSetup {
     }
 }
 
+/// Draws problems like those of training from a named random stream.
+fn draw_problems(
+    cell: &CellContext<'_>,
+    problem: &Problem<f32>,
+    name: &str,
+    count: usize,
+) -> Result<Vec<f32>, CellError> {
+    let rng = &mut cell.substream("problems", name)?;
+    Ok(ProblemDistribution::LikeTraining.draw(problem, count, rng))
+}
+
 /// A batch of problems with the sum of their optimal values F*.
 struct ProblemBatch<'a> {
     problem: &'a Problem<f32>,
@@ -189,7 +222,8 @@ struct ProblemBatch<'a> {
 impl<'a> ProblemBatch<'a> {
     fn new(problem: &'a Problem<f32>, x: Vec<f32>) -> Self {
         let double = |values: &[f32]| values.iter().copied().map(f64::from).collect::<Vec<_>>();
-        let (matrix, problems) = (double(&problem.matrix), x.chunks_exact(problem.rows));
+        let matrix = double(&problem.matrix);
+        let problems = x.chunks_exact(problem.rows);
         Self {
             optimum: problems.map(|x| optimum(&matrix, WEIGHT, &double(x))).sum(),
             problem,
@@ -205,20 +239,21 @@ impl<'a> ProblemBatch<'a> {
     /// Returns the state after applying `layers`.
     fn state_after<'l>(&self, layers: impl IntoIterator<Item = &'l Layer<f32>>) -> State<f32> {
         let mut state = State::new(self.problem, &self.x);
-        let layers = layers.into_iter();
-        layers.for_each(|layer| state.step(self.problem, &self.x, layer));
+        for layer in layers {
+            state.step(self.problem, &self.x, layer);
+        }
         state
     }
 
     /// Returns how often `layer` must be repeated to reach the given excess.
     fn iterations(&self, mut state: State<f32>, layer: &Layer<f32>, excess: f64) -> f64 {
-        let is_reached = |_: &usize| {
-            let is_reached = self.excess(&state) <= excess;
+        for count in 0..MAX_ITERATIONS {
+            if self.excess(&state) <= excess {
+                return count as f64;
+            }
             state.step(self.problem, &self.x, layer);
-            is_reached
-        };
-        let count = (0..MAX_ITERATIONS).find(is_reached);
-        count.map_or(f64::INFINITY, |count| count as f64)
+        }
+        f64::INFINITY
     }
 }
 
@@ -234,23 +269,19 @@ impl Experiment for LayerwiseQuality {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<SparseSetup>()?;
         let problem = &network.problem;
-        let draw = |name| {
-            let rng = &mut cell.substream("problems", name)?;
-            Ok::<_, CellError>(ProblemDistribution::LikeTraining.draw(
-                problem,
-                self.problems.size(),
-                rng,
-            ))
-        };
-        let sample = ProblemBatch::new(problem, draw("test")?);
+        let count = self.problems.size();
+        let sample = ProblemBatch::new(problem, draw_problems(cell, problem, "test", count)?);
+
         let states = if self.method == Method::ExactAdmm {
-            let (depth, tuning) = (cell.last_step() as usize, draw("tuning")?);
+            let depth = cell.last_step() as usize;
+            let tuning = draw_problems(cell, problem, "tuning", count)?;
             let score = |state: &State<f32>| state.objective(problem);
             let parameters = exact_admm::tuned(problem, &tuning, depth, score);
             exact_admm::states(problem, &sample.x, depth, parameters)
         } else {
             states(problem, &sample.x, &network.layers)
         };
+
         for (state, step) in states.iter().zip(0..) {
             let residual = l1_norm(&state.t) / l1_norm(&sample.x);
             let excess = sample.excess(state);
@@ -288,10 +319,13 @@ impl Experiment for ContinuedIteration {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<SparseSetup>()?;
-        let (problem, layers) = (&network.problem, &network.layers);
+        let UnrolledNetwork {
+            problem, layers, ..
+        } = &*network;
         let rng = &mut cell.substream("problems", "onward")?;
         let x = self.data.draw(problem, self.few_problems.size(), rng);
         let sample = ProblemBatch::new(problem, x);
+
         let mut repeated = match self.then {
             Continuation::LastLayer => layers[layers.len() - 1..].to_vec(),
             Continuation::AllLayers => layers.clone(),
@@ -302,6 +336,8 @@ impl Experiment for ContinuedIteration {
             problem.curvature(&s, &beta)
         });
         let curvature = curvatures.max_by(nan_first).unwrap_or(f64::NAN);
+
+        // Shorten the step of a repeated matched layer until it is known to converge.
         if self.method == Method::Matched
             && self.then == Continuation::LastLayer
             && curvature > MAX_CURVATURE
@@ -311,7 +347,9 @@ impl Experiment for ContinuedIteration {
                 .for_each(|s| *s *= (MAX_CURVATURE / curvature) as f32);
             repeated[0] = Layer::matched(problem, &s, &beta);
         }
-        let (mut state, extra_steps) = (sample.state_after([]), cell.last_step() as usize);
+
+        let mut state = State::new(problem, &sample.x);
+        let extra_steps = cell.last_step() as usize;
         let all = layers
             .iter()
             .chain(repeated.iter().cycle().take(extra_steps));
@@ -321,6 +359,7 @@ impl Experiment for ContinuedIteration {
                 cell.at(step, &[("excess", sample.excess(&state))])?;
             }
         }
+
         // The final excess of LADMM, if it decayed like 1/k from here.
         let ladmm = sample.state_after(layers.iter().map(|_| &network.ladmm));
         let predicted = sample.excess(&ladmm) * layers.len() as f64 / extra_steps as f64;
@@ -349,34 +388,32 @@ impl Experiment for WarmStart {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let network = cell.shared::<SparseSetup>()?;
         let problem = &network.problem;
-        let sample = |name| {
-            let rng = &mut cell.substream("problems", name)?;
-            let x = ProblemDistribution::LikeTraining.draw(problem, self.few_problems.size(), rng);
-            Ok::<_, CellError>(ProblemBatch::new(problem, x))
-        };
-        let (tuning, sample) = (sample("long-run")?, sample("onward")?);
+        let count = self.few_problems.size();
+        let tuning = ProblemBatch::new(problem, draw_problems(cell, problem, "long-run", count)?);
+        let sample = ProblemBatch::new(problem, draw_problems(cell, problem, "onward", count)?);
+
         let parameters = grid_search(grid(-1.0, 2.5, &[0.75]), |parameters| {
             tuning.iterations(
                 tuning.state_after([]),
                 &Layer::ladmm(problem, parameters),
-                0.01,
+                TARGET_EXCESS,
             )
         });
         let ladmm = Layer::ladmm(problem, parameters);
-        let iterations_after =
-            |layers, excess| sample.iterations(sample.state_after(layers), &ladmm, excess);
-        let network_excess = sample.excess(&sample.state_after(&network.layers));
+
+        let cold = State::new(problem, &sample.x);
+        let warm = sample.state_after(&network.layers);
+        let network_excess = sample.excess(&warm);
         let excess = if self.to_own_excess {
             network_excess
         } else {
-            0.01
+            TARGET_EXCESS
         };
         let layers = network.layers.len() as f64;
-        let (to_match, from_scratch) = (
-            iterations_after(&[][..], network_excess),
-            iterations_after(&[], excess),
-        );
-        let with_warm_start = layers + iterations_after(&network.layers, excess);
+        let to_match = sample.iterations(cold.clone(), &ladmm, network_excess);
+        let from_scratch = sample.iterations(cold, &ladmm, excess);
+        let with_warm_start = layers + sample.iterations(warm, &ladmm, excess);
+
         // LADMM needs `as-good` iterations to match the network. It reaches the target in `alone`
         // iterations from 0, and in `after` from the network's output, counting the layers.
         cell.scalars(&[

@@ -16,6 +16,12 @@ use crate::layer::{Layer, Problem, State, transpose};
 /// The lower bound on all parameters except the matrices.
 const MIN_PARAMETER: f64 = 1e-3;
 
+// The indices of parameter groups in `Layer::parts`.
+const MATRIX: usize = 0;
+const THETA1: usize = 1;
+const THETA2: usize = 2;
+const B1: usize = 3;
+
 /// The trainable parameters of a layer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
@@ -51,61 +57,106 @@ pub fn train<T: Real>(
 ) -> Vec<Layer<T>> {
     let mut layers = vec![start.clone(); depth];
     let mut gradients = None;
-    // Use one optimiser per parameter group.
-    let adam = |part: &mut Vec<T>| Adam::new(depth * part.len(), step_size, Betas::DEFAULT, 1e-8);
-    let mut adams = start.clone().parts().map(adam);
-    let mut change = start.matrix.clone();
+    let mut optimiser = Optimiser::new(start, depth, step_size);
     let steps = batches.len() as f64;
+
     for (step, x) in batches.enumerate() {
         let gradients = gradients.get_or_insert_with(|| Gradients::new(problem, &layers, &x));
         gradients.find(problem, &x, &layers, loss);
-        adams.iter_mut().for_each(Adam::begin);
-        let factor = T::from_f64(1.0 - step as f64 / steps);
-        let mut descend = |kind: usize, index: usize, parameters: &mut [T], gradient: &[T]| {
-            let lower_bound = T::from_f64(if kind == 0 {
-                f64::NEG_INFINITY
-            } else {
-                MIN_PARAMETER
-            });
-            let change = &mut change[..parameters.len()];
-            vectorised_call(
-                #[inline(always)]
-                || {
-                    change.fill(T::ZERO);
-                    adams[kind].update(index * change.len(), change, gradient);
-                    for (parameter, change) in parameters.iter_mut().zip(&*change) {
-                        let updated = *parameter + factor * *change;
-                        *parameter = if updated < lower_bound {
-                            lower_bound
-                        } else {
-                            updated
-                        };
-                    }
-                },
-            );
-        };
+
+        optimiser.begin(T::from_f64(1.0 - step as f64 / steps));
         for (index, layer) in layers.iter_mut().enumerate() {
-            let gradient = &mut gradients.layers[index];
-            if family == Family::Matched {
-                let [mut s, mut beta] = layer.matched_parameters(problem);
-                let [g_s, g_beta] = matched_gradient(problem, gradient, &beta);
-                descend(1, index, &mut s, &g_s);
-                descend(3, index, &mut beta, &g_beta);
-                *layer = Layer::matched(problem, &s, &beta);
-                continue;
-            }
-            let fixed = match family {
-                Family::FixedMatrices => 0..1,
-                Family::FixedThresholds => 1..3,
-                _ => 0..0,
-            };
-            let parts = layer.parts().into_iter().zip(gradient.parts()).enumerate();
-            for (kind, (parameters, gradient)) in parts.filter(|(kind, _)| !fixed.contains(kind)) {
-                descend(kind, index, parameters, gradient);
-            }
+            optimiser.update_layer(problem, family, index, layer, &mut gradients.layers[index]);
         }
     }
     layers
+}
+
+/// Adam with a decaying step size and a lower bound on the parameters.
+struct Optimiser<T> {
+    /// One optimiser per parameter group, which covers all layers.
+    adams: [Adam<T>; 5],
+    /// The current multiple of the initial step size.
+    factor: T,
+    /// A buffer for Adam's update.
+    change: Vec<T>,
+}
+
+impl<T: Real> Optimiser<T> {
+    fn new(start: &Layer<T>, depth: usize, step_size: f64) -> Self {
+        let adams = start
+            .clone()
+            .parts()
+            .map(|part| Adam::new(depth * part.len(), step_size, Betas::DEFAULT, 1e-8));
+        Self {
+            adams,
+            factor: T::ONE,
+            change: start.matrix.clone(),
+        }
+    }
+
+    fn begin(&mut self, factor: T) {
+        self.adams.iter_mut().for_each(Adam::begin);
+        self.factor = factor;
+    }
+
+    /// Updates the parameters that the family trains in the layer with the given index.
+    fn update_layer(
+        &mut self,
+        problem: &Problem<T>,
+        family: Family,
+        index: usize,
+        layer: &mut Layer<T>,
+        gradient: &mut Layer<T>,
+    ) {
+        if family == Family::Matched {
+            let [mut s, mut beta] = layer.matched_parameters(problem);
+            let [g_s, g_beta] = matched_gradient(problem, gradient, &beta);
+            // s and β borrow the optimisers of the groups with their shapes.
+            self.update_group(THETA1, index, &mut s, &g_s);
+            self.update_group(B1, index, &mut beta, &g_beta);
+            *layer = Layer::matched(problem, &s, &beta);
+            return;
+        }
+
+        let fixed: &[usize] = match family {
+            Family::FixedMatrices => &[MATRIX],
+            Family::FixedThresholds => &[THETA1, THETA2],
+            Family::Free | Family::Matched => &[],
+        };
+        let parts = layer.parts().into_iter().zip(gradient.parts()).enumerate();
+        for (group, (parameters, gradient)) in parts {
+            if !fixed.contains(&group) {
+                self.update_group(group, index, parameters, gradient);
+            }
+        }
+    }
+
+    fn update_group(&mut self, group: usize, index: usize, parameters: &mut [T], gradient: &[T]) {
+        let lower_bound = T::from_f64(if group == MATRIX {
+            f64::NEG_INFINITY
+        } else {
+            MIN_PARAMETER
+        });
+        let factor = self.factor;
+        let change = &mut self.change[..parameters.len()];
+
+        vectorised_call(
+            #[inline(always)]
+            || {
+                change.fill(T::ZERO);
+                self.adams[group].update(index * change.len(), change, gradient);
+                for (parameter, change) in parameters.iter_mut().zip(&*change) {
+                    let updated = *parameter + factor * *change;
+                    *parameter = if updated < lower_bound {
+                        lower_bound
+                    } else {
+                        updated
+                    };
+                }
+            },
+        );
+    }
 }
 
 /// Returns the gradient with respect to s and β of a matched layer, given the gradient with respect
@@ -115,8 +166,10 @@ pub fn matched_gradient<T: Real>(
     gradient: &Layer<T>,
     beta: &[T],
 ) -> [Vec<T>; 2] {
-    let thresholds = gradient.theta1.iter();
-    let mut g_s: Vec<T> = thresholds
+    // θ₁ = αs and W = diag(s)Aᵀ
+    let mut g_s: Vec<T> = gradient
+        .theta1
+        .iter()
         .map(|derivative| problem.weight * *derivative)
         .collect();
     let rows = gradient.matrix.chunks_exact(problem.columns);
@@ -125,6 +178,7 @@ pub fn matched_gradient<T: Real>(
             *g_s += *derivative * *a;
         }
     }
+
     // b₂ = θ₂ = 1/β
     let inverse = |i: usize| (gradient.b2[i] + gradient.theta2[i]) / (beta[i] * beta[i]);
     let g_beta = gradient.b1.iter().enumerate();
@@ -175,6 +229,7 @@ impl<T: Real> Gradients<T> {
         for gradient in [&mut self.g.z, &mut self.g.l, &mut self.g.t] {
             gradient.fill(T::ZERO);
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -186,6 +241,7 @@ impl<T: Real> Gradients<T> {
                     new.t.copy_from_slice(&old.t);
                     layer.apply(problem, x, new);
                 }
+
                 for (index, layer) in layers.iter().enumerate().rev() {
                     if loss == Loss::Released {
                         self.add_released_gradient(problem, x, index + 1);
@@ -201,12 +257,14 @@ impl<T: Real> Gradients<T> {
     fn backward_layer(&mut self, problem: &Problem<T>, layer: &Layer<T>, index: usize, loss: Loss) {
         let (m, d) = (problem.rows, problem.columns);
         let (old, new) = (&self.states[index], &self.states[index + 1]);
-        let (g, count) = (&mut self.g, new.r.len() / m);
+        let g = &mut self.g;
+        let count = new.r.len() / m;
         let factor = T::from_f64(1.0 / count as f64);
         let (on_r, on_e) = match loss {
             Loss::Objective => (factor, T::ZERO),
             Loss::Released => (T::ZERO, factor),
         };
+
         let parts = self.layers[index].parts();
         let [g_matrix, g_theta1, g_theta2, g_b1, g_b2] = parts.map(|part| {
             part.fill(T::ZERO);
@@ -274,6 +332,7 @@ impl<T: Real> Gradients<T> {
             let y = y.to_f64();
             factor * T::from_f64(sigmoid(y - a) - sigmoid(-y - a))
         };
+
         self.products.fill(T::ZERO);
         add_product(View::rows(l, m), &problem.matrix, m, d, &mut self.products);
         for product in &mut self.products {
@@ -287,6 +346,7 @@ impl<T: Real> Gradients<T> {
             m,
             &mut self.g.l,
         );
+
         for ((g_l, l), x) in self.g.l.iter_mut().zip(l).zip(x) {
             *g_l += derivative(*l, 1.0) + factor * *x;
         }

@@ -61,14 +61,17 @@ impl Shared for TrainingSetup {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<TrainedNetwork, CellError> {
-        let (method, iterations, pixels) =
-            (self.method, self.iterations.size(), self.pixels.size());
+        let method = self.method;
+        let iterations = self.iterations.size();
+        let pixels = self.pixels.size();
         let scenes = Scenes::new(pixels, *self.texture, *self.length);
         let network = Network::random(self.channels.size(), &mut setup.stream("weights")?);
+
         let updates = method.updates(iterations, self.updates.size());
         let mut training = Training::new(network, pixels, method.gradient(iterations));
         let rng = &mut setup.stream("training")?;
         training.train(&scenes, self.batch.size(), updates, *self.step_size, rng);
+
         Ok(TrainedNetwork {
             stored_states: training.stored_states(),
             network: training.network,
@@ -91,14 +94,14 @@ impl TrainedNetwork {
     /// Draws `count` frames in groups of eight.
     fn groups(&self, rule: Rule, count: usize, rng: &mut impl Rng) -> Vec<FrameGroup> {
         let length = self.network.state(self.scenes.pixels).len();
-        let firsts = (0..count).step_by(LANES);
-        let frames = firsts.map(|first| Frames::draw(&self.scenes, count - first, rng));
-        frames
+        (0..count)
+            .step_by(LANES)
+            .map(|first| Frames::draw(&self.scenes, count - first, rng))
             .map(|frames| (frames, Solver::new(rule, length)))
             .collect()
     }
 
-    fn evaluate(&self, times: usize, (frames, solver): (&Frames<f32>, &mut Solver<f32>)) {
+    fn evaluate(&self, times: usize, frames: &Frames<f32>, solver: &mut Solver<f32>) {
         for _ in 0..times {
             solver.evaluate(|z, next| self.network.step(frames, z, next));
         }
@@ -111,11 +114,20 @@ impl TrainedNetwork {
         flow
     }
 
+    /// Returns the squared error of a solver's solution, summed over its frames.
+    fn error(&self, frames: &Frames<f32>, solver: &Solver<f32>) -> f64 {
+        frames
+            .squared_errors(&self.flow(solver.solution()))
+            .iter()
+            .sum()
+    }
+
     /// Returns the squared error of the optimal estimate, summed over all frames.
     fn optimal_error(&self, groups: &[FrameGroup]) -> f64 {
-        let frames = groups.iter().map(|(frames, _)| frames);
-        let errors = frames.flat_map(|f| f.squared_errors(&f.posterior_mean(&self.scenes)));
-        errors.sum()
+        groups
+            .iter()
+            .flat_map(|(frames, _)| frames.squared_errors(&frames.posterior_mean(&self.scenes)))
+            .sum()
     }
 }
 
@@ -133,33 +145,43 @@ impl Experiment for TestError {
         let rng = &mut cell.stream("test")?;
         let mut groups = trained.groups(self.solver, self.test_frames.size(), rng);
         let optimal_error = trained.optimal_error(&groups);
-        let (checkpoints, trained_for) = (cell.checkpoints(), trained.evaluations as u64);
-        let (mut first, mut last) = (f64::NAN, f64::NAN);
+        let checkpoints = cell.checkpoints();
+        let trained_for = trained.evaluations as u64;
+
+        let mut error_as_trained = f64::NAN;
+        let mut error = f64::NAN;
         for evaluation in 0..=cell.last_step() {
             cell.check_stop()?;
-            for (frames, solver) in &mut groups {
-                trained.evaluate(usize::from(evaluation > 0), (frames, solver));
+            if evaluation > 0 {
+                for (frames, solver) in &mut groups {
+                    trained.evaluate(1, frames, solver);
+                }
             }
             if evaluation != trained_for && !checkpoints.contains(&evaluation) {
                 continue;
             }
+
             let errors = groups.iter().flat_map(|(frames, solver)| {
                 frames.squared_errors(&trained.flow(solver.solution()))
             });
-            last = errors.sum::<f64>() / optimal_error;
+            error = errors.sum::<f64>() / optimal_error;
             if evaluation <= trained_for {
-                first = last;
+                error_as_trained = error;
             }
             if checkpoints.contains(&evaluation) {
                 cell.at(
                     evaluation,
-                    &[("error", last), ("avoidable-error", last - 1.0)],
+                    &[("error", error), ("avoidable-error", error - 1.0)],
                 )?;
             }
         }
+
         let stored = trained.stored_states as f64;
         // `running-on` is the final error over the error at the trained number of evaluations.
-        cell.scalars(&[("running-on", last / first), ("stored-states", stored)])?;
+        cell.scalars(&[
+            ("running-on", error / error_as_trained),
+            ("stored-states", stored),
+        ])?;
         cell.scalar("passes", trained.passes as f64)?;
         Ok(Outcome::Done)
     }
@@ -184,19 +206,24 @@ impl Experiment for SolverSpeed {
         let rng = &mut cell.stream("test")?;
         let mut groups = trained.groups(self.solver, self.solved_frames.size(), rng);
         let optimal_error = trained.optimal_error(&groups);
+
         // Each frame's evaluation count and error, updated until it is solved.
-        let mut needed = vec![[0.0; 2]; self.solved_frames.size()];
+        let mut needed = vec![0.0; self.solved_frames.size()];
+        let mut solved_errors = vec![0.0; needed.len()];
         let mut residuals = vec![f64::INFINITY; needed.len()];
         for evaluation in 1..=cell.last_step() {
-            let (mut errors, before) = (Vec::new(), std::mem::take(&mut residuals));
+            let previous_residuals = std::mem::take(&mut residuals);
+            let mut errors = Vec::new();
             for (frames, solver) in &mut groups {
-                trained.evaluate(1, (frames, solver));
+                trained.evaluate(1, frames, solver);
                 errors.extend(frames.squared_errors(&trained.flow(&solver.best)));
                 residuals.extend(&solver.residual[..frames.count]);
             }
-            for ((needed, before), error) in needed.iter_mut().zip(before).zip(&errors) {
-                if before > *self.tolerance {
-                    *needed = [evaluation as f64, *error];
+
+            for (frame, residual) in previous_residuals.into_iter().enumerate() {
+                if residual > *self.tolerance {
+                    needed[frame] = evaluation as f64;
+                    solved_errors[frame] = errors[frame];
                 }
             }
             cell.at(evaluation, &[("residual", median(&residuals))])?;
@@ -204,10 +231,16 @@ impl Experiment for SolverSpeed {
                 cell.scalar("early-error", errors.iter().sum::<f64>() / optimal_error)?;
             }
         }
-        let sum = |k: usize| needed.iter().map(|needed| needed[k]).sum::<f64>();
+
         cell.scalars(&[
-            ("evaluations-needed", sum(0) / needed.len() as f64),
-            ("solved-error", sum(1) / optimal_error),
+            (
+                "evaluations-needed",
+                needed.iter().sum::<f64>() / needed.len() as f64,
+            ),
+            (
+                "solved-error",
+                solved_errors.iter().sum::<f64>() / optimal_error,
+            ),
         ])?;
         Ok(Outcome::Done)
     }
@@ -255,9 +288,12 @@ impl Experiment for VideoWarmStart {
         let rng = &mut cell.stream("videos")?;
         let mut groups = trained.groups(Rule::Plain, self.videos.size(), rng);
         let cut = cell.last_step().div_ceil(2);
-        let mut totals = [0.0; 2];
+
+        let mut total_error = 0.0;
+        let mut total_solved_error = 0.0;
         for &step in cell.checkpoints() {
-            let mut errors = [0.0; 2];
+            let mut error = 0.0;
+            let mut solved_error = 0.0;
             for (frames, solver) in &mut groups {
                 match self.scenes {
                     _ if step == 0 => {}
@@ -265,31 +301,33 @@ impl Experiment for VideoWarmStart {
                     SceneChange::OneCut if step == cut => frames.cut(&trained.scenes, rng),
                     _ => frames.drift(&trained.scenes, DRIFT, rng),
                 }
+
+                // The reference solves every frame from zero.
                 let mut solved = solver.clone();
                 solved.restart();
-                trained.evaluate(trained.solve_evaluations, (frames, &mut solved));
+                trained.evaluate(trained.solve_evaluations, frames, &mut solved);
+
                 if self.start == FrameInitialisation::Zero {
                     solver.restart();
                 }
                 if step == 0 || self.start == FrameInitialisation::Solved {
                     solver.clone_from(&solved);
                 } else {
-                    trained.evaluate(1, (frames, solver));
+                    trained.evaluate(1, frames, solver);
                 }
-                for (error, solver) in errors.iter_mut().zip([&*solver, &solved]) {
-                    let flow = trained.flow(solver.solution());
-                    *error += frames.squared_errors(&flow).iter().sum::<f64>();
-                }
+
+                error += trained.error(frames, solver);
+                solved_error += trained.error(frames, &solved);
             }
-            cell.at(
-                step,
-                &[("error", errors[0] / trained.optimal_error(&groups))],
-            )?;
+
+            cell.at(step, &[("error", error / trained.optimal_error(&groups))])?;
             if step > 0 {
-                totals = [totals[0] + errors[0], totals[1] + errors[1]];
+                total_error += error;
+                total_solved_error += solved_error;
             }
         }
-        cell.scalar("over-solved", totals[0] / totals[1])?;
+
+        cell.scalar("over-solved", total_error / total_solved_error)?;
         Ok(Outcome::Done)
     }
 }
@@ -319,8 +357,9 @@ impl Experiment for ExampleFlow {
         let trained = cell.shared::<TrainingSetup>()?;
         let rng = &mut cell.stream("test")?;
         let (frames, solver) = &mut trained.groups(Rule::Plain, LANES, rng)[0];
+
         let mut after = |evaluations| {
-            trained.evaluate(evaluations, (frames, solver));
+            trained.evaluate(evaluations, frames, solver);
             trained.flow(solver.solution())
         };
         let flow = match self.shown {
@@ -334,11 +373,13 @@ impl Experiment for ExampleFlow {
                 pixels.map(|(y, m)| lanes(|f| y[f] / m[f])).collect()
             }
         };
+
         // Use the first frame with at least two textured pixels.
-        let textured = |frame: &usize| frames.texture.iter().map(|m| m[*frame]).sum::<f32>();
-        let frame = (0..LANES).find(|frame| textured(frame) > 1.0);
+        let frame = (0..LANES)
+            .find(|frame| frames.texture.iter().map(|m| m[*frame]).sum::<f32>() > 1.0)
+            .unwrap_or_default();
         for &pixel in cell.checkpoints() {
-            let flow = flow[pixel as usize - 1][frame.unwrap_or_default()];
+            let flow = flow[pixel as usize - 1][frame];
             cell.at(pixel, &[("flow", f64::from(flow))])?;
         }
         Ok(Outcome::Done)

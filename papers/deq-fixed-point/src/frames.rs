@@ -78,15 +78,19 @@ impl<T: Real> Frames<T> {
     /// Advances to the next frames of the same videos. New flow is mixed in with weight `fraction`,
     /// and the texture is unchanged.
     pub fn drift(&mut self, scenes: &Scenes, fraction: f64, rng: &mut impl Rng) {
-        let (r, decay) = (scenes.correlation, (1.0 - fraction * fraction).sqrt());
+        let r = scenes.correlation;
+        let decay = (1.0 - fraction * fraction).sqrt();
         for frame in 0..self.count {
+            // The new flow is a stationary AR(1) process along the pixels.
             fill_inverted(rng, &mut self.normal);
-            let (mut new, mut deviation) = (0.0, FLOW_DEVIATION);
+            let mut new = 0.0;
+            let mut deviation = FLOW_DEVIATION;
             for (flow, normal) in self.flow.iter_mut().zip(&self.normal) {
                 new = r * new + deviation * normal;
                 deviation = FLOW_DEVIATION * (1.0 - r * r).sqrt();
                 flow[frame] = T::from_f64(decay * flow[frame].to_f64() + fraction * new);
             }
+
             fill_inverted(rng, &mut self.normal);
             let truth = self.flow.iter().zip(&self.texture).zip(&self.normal);
             for (seen, ((flow, texture), normal)) in self.seen.iter_mut().zip(truth) {
@@ -98,14 +102,15 @@ impl<T: Real> Frames<T> {
 
     /// Returns the squared error of `flow` for each frame.
     pub fn squared_errors(&self, flow: &[Lanes<T>]) -> Vec<f64> {
-        let square = |frame: usize| {
-            let errors = flow
-                .iter()
-                .zip(&self.flow)
-                .map(|(u, truth)| u[frame] - truth[frame]);
-            errors.map(|error| error.to_f64() * error.to_f64()).sum()
-        };
-        (0..self.count).map(square).collect()
+        (0..self.count)
+            .map(|frame| {
+                let errors = flow
+                    .iter()
+                    .zip(&self.flow)
+                    .map(|(u, truth)| u[frame] - truth[frame]);
+                errors.map(|error| error.to_f64() * error.to_f64()).sum()
+            })
+            .collect()
     }
 
     /// Returns the optimal estimate, the posterior mean of the flow. It solves (C⁻¹ + m/σ²) u =
@@ -115,24 +120,26 @@ impl<T: Real> Frames<T> {
         let r = scenes.correlation;
         let scale = 1.0 / (FLOW_DEVIATION * FLOW_DEVIATION * (1.0 - r * r));
         let precision = 1.0 / (NOISE_DEVIATION * NOISE_DEVIATION);
+
         // Forward elimination leaves a uᵢ = b + scale r uᵢ₊₁ for each pixel.
-        let (mut a, mut b) = ([f64::INFINITY; LANES], [0.0; LANES]);
-        let rows = self.texture.iter().zip(&self.seen).enumerate();
-        let rows = rows.map(|(pixel, (texture, seen))| {
+        let mut a = [f64::INFINITY; LANES];
+        let mut b = [0.0; LANES];
+        let mut rows = Vec::with_capacity(self.texture.len());
+        for (pixel, (texture, seen)) in self.texture.iter().zip(&self.seen).enumerate() {
             let is_inner = (1..scenes.pixels - 1).contains(&pixel);
             let prior = scale * if is_inner { 1.0 + r * r } else { 1.0 };
             b = lanes(|f| precision * seen[f].to_f64() + scale * r / a[f] * b[f]);
             a = lanes(|f| prior + precision * texture[f].to_f64() - scale * r * scale * r / a[f]);
-            [a, b]
-        });
-        let rows: Vec<_> = rows.collect();
+            rows.push([a, b]);
+        }
+
+        // Substitute backwards from the last pixel.
         let mut u = [0.0; LANES];
-        let back = rows.into_iter().rev().map(|[a, b]| {
+        let mut mean = vec![Lanes::default(); rows.len()];
+        for (pixel, [a, b]) in rows.into_iter().enumerate().rev() {
             u = lanes(|f| (b[f] + scale * r * u[f]) / a[f]);
-            u.map(T::from_f64)
-        });
-        let mut mean: Vec<_> = back.collect();
-        mean.reverse();
+            mean[pixel] = u.map(T::from_f64);
+        }
         mean
     }
 }

@@ -26,12 +26,14 @@ pub fn weighted<T: Real>(sum: Lanes<T>, weights: &[T], x: &[Lanes<T>]) -> Lanes<
     let length = weights.len().min(x.len());
     let (weights, last_weights) = weights[..length].as_chunks::<3>();
     let (x, last_x) = x[..length].as_chunks::<3>();
+
     let mut sums = [sum, Lanes::default(), Lanes::default()];
     for (weights, x) in weights.iter().zip(x) {
         for k in 0..3 {
             sums[k] = lanes(|f| sums[k][f] + weights[k] * x[k][f]);
         }
     }
+
     let [mut first, second, third] = sums;
     for (weight, x) in last_weights.iter().zip(last_x) {
         first = lanes(|f| first[f] + *weight * x[f]);

@@ -45,19 +45,21 @@ impl<T: Real> Network<T> {
             let normal = (0..count).map(|_| variance.sqrt() * standard_normal(rng));
             parameters.extend(normal.map(T::from_f64));
         };
+
         let c = channels as f64;
         for _ in 0..channels {
-            draw(3 * channels, 0.25 / (3.0 * c));
-            draw(3, 0.09);
-            draw(1, 0.0);
+            draw(3 * channels, 0.25 / (3.0 * c)); // K₋, K₀ and K₊
+            draw(3, 0.09); // a, U₀ and U₁
+            draw(1, 0.0); // U₂
         }
-        draw(channels, 0.25 / c);
+        draw(channels, 0.25 / c); // v
         Self::new(channels, parameters)
     }
 
     /// Modifies the parameters with `change` and refreshes their transposed copy.
     pub fn change(&mut self, change: impl FnOnce(&mut [T])) {
         change(&mut self.parameters);
+
         let c = self.channels;
         let (kernels, lookup) = self.transposed.split_at_mut(3 * c * c);
         for (to, row) in self.parameters.chunks_exact(3 * c + 4).take(c).enumerate() {
@@ -105,6 +107,7 @@ impl<T: Real> Network<T> {
                         *channel = weighted(inner, rest, &[mismatch, *texture, *observed]);
                     }
                 }
+
                 // A separate loop, so that the square roots do not wait for the sums.
                 for p in next[c..].iter_mut().take(frames.texture.len() * c) {
                     *p = lanes(|f| p[f] / (T::ONE + p[f] * p[f]).sqrt());
@@ -166,17 +169,21 @@ impl<T: Real> Network<T> {
                 for (mismatch, (texture, observed)) in scratch.iter_mut().zip(observed) {
                     *mismatch = lanes(|f| texture[f] * mismatch[f] - observed[f]);
                 }
+
+                // Each output channel has c triples of kernel entries, then (a, U₀, U₁), then U₂.
                 let rows = gradient.chunks_exact_mut(3 * c + 4).take(c);
                 for (to, row) in rows.enumerate() {
                     let upstream = || upstream[c..].chunks_exact(c).map(|pixel| &pixel[to]);
                     let (triples, rest) = row.as_chunks_mut::<3>();
                     for (index, triple) in triples[..c].iter_mut().enumerate() {
-                        let neighbours = before.windows(3 * c).step_by(c);
-                        let neighbours = neighbours
+                        let neighbours = before
+                            .windows(3 * c)
+                            .step_by(c)
                             .map(|neighbours| &neighbours[3 * index..][..3])
                             .map(|z| [&z[0], &z[1], &z[2]]);
                         add_products(triple, upstream(), neighbours);
                     }
+
                     let observed = scratch.iter().zip(frames.texture.iter().zip(&frames.seen));
                     add_products(
                         &mut triples[c],
@@ -187,6 +194,7 @@ impl<T: Real> Network<T> {
                         *constant = upstream().fold(*constant, |sum, x| lanes(|f| sum[f] + x[f]));
                     }
                 }
+
                 // The cell reads its own flow, so v contributes here too.
                 let lookup = &self.transposed[3 * c * c..];
                 let pixels = upstream[c..].chunks_exact(c).zip(&frames.texture);
@@ -211,6 +219,7 @@ impl<T: Real> Network<T> {
     ) {
         let scale = weight / T::from_f64((frames.count * frames.flow.len()) as f64);
         let scales = lanes(|f| if f < frames.count { scale } else { T::ZERO });
+
         self.flow(state, scratch);
         let pixels = upstream[self.channels..].chunks_exact_mut(self.channels);
         for ((error, truth), pixel) in scratch.iter_mut().zip(&frames.flow).zip(pixels) {

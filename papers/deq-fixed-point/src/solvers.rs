@@ -96,6 +96,7 @@ impl<T: Real> Solver<T> {
         add([-T::ONE; _], &self.state, &mut self.change);
         let squares = [&self.change, &self.value].map(|x| dot(x, x));
         let residual = lanes(|f| (squares[0][f] / squares[1][f]).sqrt().to_f64());
+
         let is_better = lanes(|f| residual[f] < self.residual[f]);
         if is_better.contains(&true) {
             // Select by multiplying with 0 and 1, because a branch would not be vectorised.
@@ -105,6 +106,7 @@ impl<T: Real> Solver<T> {
             }
             self.residual = lanes(|f| residual[f].min(self.residual[f]));
         }
+
         match self.rule {
             Rule::Plain => std::mem::swap(&mut self.state, &mut self.value),
             Rule::Anderson | Rule::AndersonFixedRidge => {
@@ -140,10 +142,9 @@ impl<T: Real> Anderson<T> {
         ridge: Option<f64>,
         x: &mut [Lanes<T>],
     ) {
-        let (newest, stored) = (
-            self.evaluations % HISTORY,
-            HISTORY.min(self.evaluations + 1),
-        );
+        // Overwrite the oldest evaluation.
+        let newest = self.evaluations % HISTORY;
+        let stored = HISTORY.min(self.evaluations + 1);
         self.evaluations += 1;
         self.values[newest].resize(x.len(), Lanes::default());
         std::mem::swap(&mut self.values[newest], value);
@@ -151,11 +152,13 @@ impl<T: Real> Anderson<T> {
         for (row, change) in self.residuals[newest].iter_mut().zip(change) {
             *row = lanes(|f| change[f].to_f64());
         }
+
         for other in 0..stored {
             let product = dot(&self.residuals[newest], &self.residuals[other]);
             self.gram[newest][other] = product;
             self.gram[other][newest] = product;
         }
+
         let mut matrix = self.gram;
         let trace = (0..stored).fold([0.0; _], |sum, i| lanes(|f| sum[f] + matrix[i][i][f]));
         for (i, row) in matrix.iter_mut().enumerate() {
@@ -163,6 +166,7 @@ impl<T: Real> Anderson<T> {
             let relative = |f: usize| 1e-8 * trace[f] / stored as f64 + 1e-300;
             row[i] = lanes(|f| row[i][f] + ridge.unwrap_or_else(|| relative(f)));
         }
+
         let weights = solve_for_ones(&mut matrix, stored);
         let sum = dot(&weights, &[[1.0; _]; HISTORY]);
         x.fill(Lanes::default());
@@ -189,6 +193,7 @@ pub fn solve_for_ones(
             x[row] = lanes(|f| x[row][f] + factor[f] * x[pivot][f]);
         }
     }
+
     for row in (0..order).rev() {
         let solved_terms = dot(&matrix[row][row + 1..order], &x[row + 1..order]);
         x[row] = lanes(|f| (x[row][f] - solved_terms[f]) / matrix[row][row][f]);
@@ -211,7 +216,7 @@ impl<T: Real> Broyden<T> {
         if let Some([dx, mut dg]) = self.last.take() {
             // `dg` becomes the negated change in g.
             add([-T::ONE; _], g, &mut dg);
-            let v = self.product(&dx, [0, 1]);
+            let v = self.transposed_product(&dx);
             let size = dot(&v, &dg);
             // Skip the update in lanes where nothing changed.
             let is_new = size.map(|size| size != T::ZERO);
@@ -222,23 +227,35 @@ impl<T: Real> Broyden<T> {
                     T::ZERO
                 }
             });
-            let mut u = self.product(&dg, [1, 0]);
+
+            let mut u = self.product(&dg);
             add([T::ONE; _], &dx, &mut u);
             u.iter_mut().for_each(|u| *u = lanes(|f| factor[f] * u[f]));
             self.pairs.push([u, v]);
         }
-        let mut dx = self.product(g, [1, 0]);
+
+        let mut dx = self.product(g);
         dx.iter_mut().for_each(|dx| *dx = lanes(|f| -dx[f]));
         add([T::ONE; _], &dx, x);
         self.last = Some([dx, g.to_vec()]);
     }
 
-    /// Returns B x for the order [1, 0], and Bᵀ x for [0, 1].
+    /// Returns B x.
     #[inline(always)]
-    fn product(&self, x: &[Lanes<T>], [with, along]: [usize; 2]) -> Vec<Lanes<T>> {
+    fn product(&self, x: &[Lanes<T>]) -> Vec<Lanes<T>> {
         let mut product: Vec<Lanes<T>> = x.iter().map(|x| lanes(|f| -x[f])).collect();
-        for pair in &self.pairs {
-            add(dot(&pair[with], x), &pair[along], &mut product);
+        for [u, v] in &self.pairs {
+            add(dot(v, x), u, &mut product);
+        }
+        product
+    }
+
+    /// Returns Bᵀ x.
+    #[inline(always)]
+    fn transposed_product(&self, x: &[Lanes<T>]) -> Vec<Lanes<T>> {
+        let mut product: Vec<Lanes<T>> = x.iter().map(|x| lanes(|f| -x[f])).collect();
+        for [u, v] in &self.pairs {
+            add(dot(u, x), v, &mut product);
         }
         product
     }

@@ -13,7 +13,7 @@ use harness_numerics::statistics::median;
 use kit_tables::{Labelled, shuffled, unit_rows};
 use serde::Deserialize;
 
-use crate::experiments::{Method, Threshold, noise, nonnegative_log2, powers_of_two};
+use crate::experiments::{Method, Threshold, draw_noise, nonnegative_log2, powers_of_two};
 use crate::privacy::Epsilon;
 use crate::server::{Bound, Clients, Round, TOGETHER, Training};
 
@@ -35,6 +35,7 @@ pub struct Logistic {
     step_size: f64,
     /// The number of local steps E.
     local_steps: usize,
+    // The remaining fields are buffers, which every client and round reuses.
     weights: Vec<Lanes>,
     margins: Vec<Lanes>,
     derivatives: Vec<Lanes>,
@@ -58,6 +59,7 @@ impl Logistic {
             let rows = || client.chunks_exact(dimension);
             rows().flat_map(move |one| rows().map(|other| dot(one, other)))
         });
+
         let zeros = |count| vec![[0.0; TOGETHER]; count];
         Self {
             dimension,
@@ -83,12 +85,15 @@ impl Logistic {
         matrix_vector(&self.examples, weights, &mut margins);
         let mut losses: Vec<f64> = margins.iter().map(|margin| -margin).collect();
         softplus_in_place(&mut losses);
+
         let scale = 1.0 / margins.len() as f64;
-        let examples = losses.iter().zip(margins);
-        examples.fold([0.0; 2], |[loss, accuracy], (example_loss, margin)| {
-            let is_correct = f64::from(u8::from(margin > 0.0));
-            [loss + scale * example_loss, accuracy + scale * is_correct]
-        })
+        let mut loss = 0.0;
+        let mut accuracy = 0.0;
+        for (example_loss, margin) in losses.iter().zip(margins) {
+            loss += scale * example_loss;
+            accuracy += scale * f64::from(margin > 0.0);
+        }
+        [loss, accuracy]
     }
 
     /// Returns each client's update norm ‖`u_i(w)`‖.
@@ -124,17 +129,17 @@ impl Logistic {
     /// margins through the Gram matrix without forming intermediate weights.
     #[inline(always)]
     fn accumulate(&mut self, client: usize) -> Lanes {
-        let (rows, width, scale) = (self.rows, self.dimension, 1.0 / self.rows as f64);
+        let (rows, width) = (self.rows, self.dimension);
+        let scale = 1.0 / rows as f64;
         let examples = &self.examples[client * rows * width..][..rows * width];
         let gram = &self.gram[client * rows * rows..][..rows * rows];
         for (margin, example) in self.margins.iter_mut().zip(examples.chunks_exact(width)) {
             *margin = dots(example, &self.weights, |x| [x; TOGETHER]);
         }
+
         self.sums.fill(Lanes::default());
-        let (margins, sums) = (
-            self.margins.as_flattened_mut(),
-            self.sums.as_flattened_mut(),
-        );
+        let margins = self.margins.as_flattened_mut();
+        let sums = self.sums.as_flattened_mut();
         for step in 1..=self.local_steps {
             let entries = self
                 .derivatives
@@ -150,6 +155,7 @@ impl Logistic {
                 axpy(-self.step_size, self.margin_changes.as_flattened(), margins);
             }
         }
+
         combine(examples, &self.sums, &mut self.messages);
         dots(&self.messages, &self.messages, |x| x)
     }
@@ -190,7 +196,9 @@ fn plus_product(sum: Lanes, x: Lanes, y: Lanes) -> Lanes {
 /// Returns Σ xᵢ yᵢ in each lane, with the summation order of [`dot`].
 #[inline(always)]
 fn dots<X: Copy>(x: &[X], y: &[Lanes], broadcast: impl Fn(X) -> Lanes) -> Lanes {
-    let ((x_blocks, x_rest), (y_blocks, y_rest)) = (x.as_chunks::<8>(), y.as_chunks::<8>());
+    let (x_blocks, x_rest) = x.as_chunks::<8>();
+    let (y_blocks, y_rest) = y.as_chunks::<8>();
+
     // Compute four of the eight partial sums at a time, which fills the registers.
     let mut halves = [Lanes::default(); 2];
     for (first, half) in [0, 4].into_iter().zip(&mut halves) {
@@ -286,19 +294,11 @@ enum Partition {
 /// The local step size, for losses whose curvature is at most ¼.
 const STEP_SIZE: f64 = 4.0;
 
-impl Experiment for Digits {
-    fn validate(&self) -> Result<(), AxisError> {
-        let level = self.epsilon.level(1, 1);
-        self.threshold.medians(self.method, level, 1.0).map(|_| ())
-    }
-
-    fn datasets(&self) -> Vec<&'static str> {
-        vec!["digits"]
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let all = Labelled::of(cell.dataset("digits")?, 16.0);
-        let (clients, per_client) = (self.clients.size(), self.images_per_client.size());
+impl Digits {
+    /// Partitions a random selection of the images across the clients.
+    fn partition(&self, cell: &CellContext<'_>, all: &Labelled) -> Result<Logistic, CellError> {
+        let clients = self.clients.size();
+        let per_client = self.images_per_client.size();
         let mut order = shuffled(all.rows(), &mut cell.stream("images")?);
         if order.len() < clients * per_client {
             let message = format!(
@@ -311,34 +311,69 @@ impl Experiment for Digits {
         if self.images == Partition::Sorted {
             order.sort_by_key(|row| all.classes[*row as usize]);
         }
+
         // Pad with zeros to full SIMD vectors, which does not affect the results.
         let dimension = (all.width + 1).next_multiple_of(8);
-        let mut examples = Vec::with_capacity(order.len() * dimension);
-        for row in &order {
-            examples.extend(all.row(*row as usize));
-            examples.push(1.0);
-            examples.resize(examples.len().next_multiple_of(dimension), 0.0);
-        }
-        unit_rows(&mut examples, dimension);
-        for (example, row) in examples.chunks_exact_mut(dimension).zip(&order) {
-            if all.classes[*row as usize] % 2 == 1 {
-                for x in example {
-                    *x = -*x;
-                }
+        let examples = signed_examples(all, &order, dimension);
+        let shape = (per_client, dimension);
+        Ok(Logistic::new(
+            examples,
+            shape,
+            STEP_SIZE,
+            self.local_steps.size(),
+        ))
+    }
+}
+
+/// Returns the given images with a constant feature and unit norm, negated if their digit is odd.
+fn signed_examples(all: &Labelled, order: &[u32], dimension: usize) -> Vec<f64> {
+    let mut examples = Vec::with_capacity(order.len() * dimension);
+    for row in order {
+        examples.extend(all.row(*row as usize));
+        examples.push(1.0);
+        examples.resize(examples.len().next_multiple_of(dimension), 0.0);
+    }
+    unit_rows(&mut examples, dimension);
+
+    for (example, row) in examples.chunks_exact_mut(dimension).zip(order) {
+        if all.classes[*row as usize] % 2 == 1 {
+            for x in example {
+                *x = -*x;
             }
         }
-        let shape = (per_client, dimension);
-        let mut learners = Logistic::new(examples, shape, STEP_SIZE, self.local_steps.size());
+    }
+    examples
+}
+
+impl Experiment for Digits {
+    fn validate(&self) -> Result<(), AxisError> {
+        let level = self.epsilon.level(1, 1);
+        self.threshold.medians(self.method, level, 1.0).map(|_| ())
+    }
+
+    fn datasets(&self) -> Vec<&'static str> {
+        vec!["digits"]
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let all = Labelled::of(cell.dataset("digits")?, 16.0);
+        let mut learners = self.partition(cell, &all)?;
+        let clients = self.clients.size();
+        let dimension = learners.dimension;
+
         let start = vec![0.0; dimension];
         let median = median(&learners.lengths(&start));
         // The examples have unit norm, so each gradient has norm at most 1.
         let longest = *self.local_steps as f64 / median;
         let level = self.epsilon.level(clients, all.width + 1);
-        let threshold = self.threshold.medians(self.method, level, longest);
         // `validate` has rejected the cases without a threshold.
-        let threshold = threshold.unwrap_or(f64::NAN);
+        let threshold = self
+            .threshold
+            .medians(self.method, level, longest)
+            .unwrap_or(f64::NAN);
+
         let sigma = self.epsilon.noise(clients, self.rounds.size());
-        let noise = noise(cell, self.draws.size(), self.rounds.size() * dimension)?;
+        let noise = draw_noise(cell, self.draws.size(), self.rounds.size() * dimension)?;
         let (draws, offset) = if sigma > 0.0 {
             (&noise[..], 0.0)
         } else {
@@ -351,16 +386,21 @@ impl Experiment for Digits {
             noise: sigma,
             draws,
         };
+
         let step_lengths =
             powers_of_two(cell, *self.least_reach + offset, *self.most_reach + offset);
-        let measure = |weights: &[f64]| learners.loss_and_accuracy(weights);
-        let best = training.tune(step_lengths, |weights| measure(weights)[0]);
+        let best = training.tune(step_lengths, |weights| {
+            learners.loss_and_accuracy(weights)[0]
+        });
         cell.check_stop()?;
         let Some(best) = best else {
             return Ok(Outcome::Diverged { step: *self.rounds });
         };
+
         let final_weights = &best.ends;
-        let accuracies = final_weights.iter().map(|weights| measure(weights)[1]);
+        let accuracies = final_weights
+            .iter()
+            .map(|weights| learners.loss_and_accuracy(weights)[1]);
         cell.scalars(&[
             ("loss", best.loss),
             (

@@ -69,21 +69,28 @@ impl Threshold {
             (Method::Clip, Self::Named(NamedThreshold::NoiseLevel)) => level,
             (Method::Clip, Self::Named(NamedThreshold::Longest)) => longest,
         };
-        let error = || AxisError::invalid("threshold", "clipping needs a numeric threshold");
-        (medians > 0.0).then_some(medians).ok_or_else(error)
+        if medians > 0.0 {
+            Ok(medians)
+        } else {
+            Err(AxisError::invalid(
+                "threshold",
+                "clipping needs a numeric threshold",
+            ))
+        }
     }
 }
 
 /// Draws standard normal noise for K rounds in d dimensions, once per draw. All methods use the
 /// same noise.
-pub(crate) fn noise(
+pub(crate) fn draw_noise(
     cell: &CellContext<'_>,
     draws: usize,
     count: usize,
 ) -> Result<Vec<Vec<f64>>, CellError> {
     let mut rng = cell.stream("noise")?;
-    let draw = |_| normal_vector(&mut rng, 1.0, count);
-    Ok((0..draws).map(draw).collect())
+    Ok((0..draws)
+        .map(|_| normal_vector(&mut rng, 1.0, count))
+        .collect())
 }
 
 /// Returns log₂ of `ratio`, rounded to the nearest integer and at least 0.
@@ -130,14 +137,18 @@ impl Experiment for TunedGap {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<QuadraticSetup>()?;
         let (clients, dimension) = (instance.losses.clients(), instance.losses.dimension);
-        let (mean, messages) = (instance.losses.mean(), instance.messages());
+        let mean = instance.losses.mean();
+        let messages = instance.messages();
         let start = shifted(&mean.minimiser, &instance.offset);
+
         let level = self.epsilon.level(clients, dimension);
-        let threshold = self.threshold.medians(self.method, level, 0.0);
         // `validate` has rejected the cases without a threshold.
-        let threshold = threshold.unwrap_or(f64::NAN);
+        let threshold = self
+            .threshold
+            .medians(self.method, level, 0.0)
+            .unwrap_or(f64::NAN);
         let bound = self.method.bound(threshold * instance.median_update_norm);
-        let noise = noise(cell, self.draws.size(), self.rounds.size() * dimension)?;
+        let noise = draw_noise(cell, self.draws.size(), self.rounds.size() * dimension)?;
         let mut training = Training {
             clients: Packed::new(&messages),
             start: &start,
@@ -146,6 +157,7 @@ impl Experiment for TunedGap {
             // Without noise all draws are the same.
             draws: if level > 0.0 { &noise } else { &noise[..1] },
         };
+
         let max = self.most_reach.max(nonnegative_log2(threshold));
         let step_lengths = powers_of_two(cell, *self.least_reach, max)
             .map(|step_length| step_length * instance.distance);
@@ -155,6 +167,7 @@ impl Experiment for TunedGap {
         let Some(best) = best else {
             return Ok(Outcome::Diverged { step: *self.rounds });
         };
+
         let final_weights = &best.ends;
         let lengths = final_weights
             .iter()
@@ -194,7 +207,8 @@ enum ThresholdUnit {
 impl Experiment for ClippingBias {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<QuadraticSetup>()?;
-        let (losses, messages) = (instance.losses.mean(), instance.messages());
+        let losses = instance.losses.mean();
+        let messages = instance.messages();
         let averaging = messages.mean().minimiser;
         let training_median = median_norm(&messages, &averaging);
         let median = match self.unit {
@@ -203,6 +217,7 @@ impl Experiment for ClippingBias {
         };
         let length = *self.threshold * median;
         let bound = self.method.bound(length);
+
         // A small threshold needs a larger step size to converge.
         let round = Round::exact(bound, 0.5 * (0.3 * training_median / length).max(1.0));
         let start = shifted(&losses.minimiser, &instance.offset);
@@ -243,9 +258,11 @@ enum StepRule {
 impl Experiment for ConvergenceOrder {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<QuadraticSetup>()?;
-        let (losses, mut clients) = (instance.losses.mean(), Packed::new(&instance.messages()));
+        let losses = instance.losses.mean();
+        let mut clients = Packed::new(&instance.messages());
         let start = shifted(&losses.minimiser, &instance.offset);
         let fewest = *self.fewest_rounds as f64;
+
         for &index in cell.checkpoints() {
             let rounds = fewest * exp2(index as f64 - 1.0);
             let bound = match self.steps {
@@ -280,37 +297,44 @@ const TARGET: f64 = 1e-3;
 /// A run that misses the target counts as this multiple of its round budget.
 const MISS_PENALTY: f64 = 10.0;
 
+/// Counts the rounds until the gap falls to [`TARGET`], with a budget of `max` rounds.
+fn count_rounds(clients: &mut Packed, losses: &Mean, start: &[f64], bound: Bound, max: f64) -> f64 {
+    let target = TARGET * losses.gap(start);
+    let round = Round::exact(bound, 1.0);
+
+    let mut weights = start.to_vec();
+    let mut rounds = 0.0;
+    while losses.gap(&weights) > target {
+        if rounds >= max {
+            return MISS_PENALTY * max;
+        }
+        round.run(clients, &mut weights, &[]);
+        rounds += 1.0;
+    }
+    rounds
+}
+
 impl Experiment for RoundsToTarget {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<QuadraticSetup>()?;
         let messages = instance.messages();
         let mut clients = Packed::new(&messages);
+
         // Measure gaps from the limit of federated averaging, which is w* if all clients share it.
         let losses = Mean {
             minimiser: messages.mean().minimiser,
             ..instance.losses.mean()
         };
         let start = shifted(&losses.minimiser, &instance.offset);
-        let target = TARGET * losses.gap(&start);
-        let mut count = |bound, max: f64| {
-            let (round, mut weights) = (Round::exact(bound, 1.0), start.clone());
-            let mut rounds = 0.0;
-            while losses.gap(&weights) > target {
-                if rounds >= max {
-                    return MISS_PENALTY * max;
-                }
-                round.run(&mut clients, &mut weights, &[]);
-                rounds += 1.0;
-            }
-            rounds
-        };
-        let averaging = count(Bound::clip(f64::INFINITY), 1e6);
+        let unbounded = Bound::clip(f64::INFINITY);
+        let averaging = count_rounds(&mut clients, &losses, &start, unbounded, 1e6);
+
         let length = *self.threshold
             * instance.median_update_norm
             * self.factor.map_or(1.0, |factor| *factor);
         let expected = averaging + instance.distance / length;
         let bound = self.method.bound(length);
-        let rounds = count(bound, 4.0 * expected);
+        let rounds = count_rounds(&mut clients, &losses, &start, bound, 4.0 * expected);
         cell.scalars(&[("rounds", rounds), ("over-expected", rounds / expected)])?;
         Ok(Outcome::Done)
     }
@@ -330,11 +354,10 @@ impl Experiment for BoundCheck {
         let instance = cell.shared::<QuadraticSetup>()?;
         let messages = instance.messages();
         let (clients, dimension) = (messages.clients(), messages.dimension);
-        let noise = &noise(cell, 1, self.rounds.size() * dimension)?[0];
-        let (rounds, sigma) = (
-            *self.rounds as f64,
-            self.epsilon.noise(clients, self.rounds.size()),
-        );
+        let noise = &draw_noise(cell, 1, self.rounds.size() * dimension)?[0];
+        let rounds = *self.rounds as f64;
+        let sigma = self.epsilon.noise(clients, self.rounds.size());
+
         // Each round adds β² times the squared norms of the noise and the update to the squared
         // distance. For clipping, progress absorbs the update term if β ≤ 1/L = 1.
         let (bound, update_term, max) = match self.method {
@@ -343,8 +366,9 @@ impl Experiment for BoundCheck {
         };
         let added = bound.length * bound.length * (update_term + dimension as f64 * sigma * sigma);
         let step_size = (instance.distance / sqrt(rounds * added)).min(max);
-        let distance = instance.distance * instance.distance;
-        let allowed = distance / (2.0 * step_size * rounds) + 0.5 * step_size * added;
+        let squared_distance = instance.distance * instance.distance;
+        let allowed = squared_distance / (2.0 * step_size * rounds) + 0.5 * step_size * added;
+
         let round = Round {
             bound,
             step_size,
@@ -354,12 +378,14 @@ impl Experiment for BoundCheck {
             Method::Normalise => sqrt(2.0 * gap),
             Method::Clip => gap * (bound.length / length).min(1.0),
         };
-        let (mut packed, mut weights, mut sum) =
-            (Packed::new(&messages), instance.offset.clone(), 0.0);
+        let mut packed = Packed::new(&messages);
+        let mut weights = instance.offset.clone();
+        let mut sum = 0.0;
         for z in noise.chunks_exact(dimension) {
             sum += messages.each(&weights).map(progress).sum::<f64>();
             round.run(&mut packed, &mut weights, z);
         }
+
         let mean = sum / (rounds * clients as f64);
         cell.scalar("over-bound", mean / allowed)?;
         Ok(Outcome::Done)

@@ -40,24 +40,31 @@ pub(crate) struct Fashion {
     rounds: BoundedInt<SCORED_ROUNDS, 10_000>,
 }
 
-/// Sorts the images by class, cuts them into shards, and deals the shards at random.
-fn deal(images: &Images<'_>, clients: usize, rng: &mut impl Rng) -> Vec<Client> {
+/// Sorts the images by class, cuts them into shards, and assigns the shards to clients at random.
+fn partition(images: &Images<'_>, clients: usize, rng: &mut impl Rng) -> Vec<Client> {
     let mut order = shuffled(images.rows(), rng);
     order.sort_by_key(|row| images.label(*row as usize));
     let size = images.rows() / (SHARDS * clients);
-    let client = |shards: &[u32]| {
-        let shard = |index: &u32| &order[*index as usize * size..][..size];
-        let rows: Vec<u32> = shards.iter().flat_map(shard).copied().collect();
-        Client::new(Examples::gather(images, &rows))
-    };
-    let shards = shuffled(SHARDS * clients, rng);
-    shards.chunks(SHARDS).map(client).collect()
+
+    shuffled(SHARDS * clients, rng)
+        .chunks(SHARDS)
+        .map(|shards| {
+            let rows: Vec<u32> = shards
+                .iter()
+                .flat_map(|index| &order[*index as usize * size..][..size])
+                .copied()
+                .collect();
+            Client::new(Examples::gather(images, &rows))
+        })
+        .collect()
 }
 
 impl Experiment for Fashion {
     fn validate(&self) -> Result<(), AxisError> {
-        let error = || AxisError::invalid("participation", "must be above 0");
-        (*self.participation > 0.0).then_some(()).ok_or_else(error)
+        if *self.participation <= 0.0 {
+            return Err(AxisError::invalid("participation", "must be above 0"));
+        }
+        Ok(())
     }
 
     fn datasets(&self) -> Vec<&'static str> {
@@ -74,9 +81,11 @@ impl Experiment for Fashion {
             let reason = format!("each client needs {SHARDS} training images; reduce `clients`");
             return Ok(Outcome::Skipped { reason });
         }
-        let clients = deal(&images, self.clients.size(), &mut cell.stream("images")?);
+
+        let clients = partition(&images, self.clients.size(), &mut cell.stream("images")?);
         let test = Examples::gather(&test, &(0..test.rows() as u32).collect::<Vec<_>>());
-        let (sampling, noise) = (&mut cell.stream("clients")?, &mut cell.stream("noise")?);
+        let sampling = &mut cell.stream("clients")?;
+        let noise = &mut cell.stream("noise")?;
 
         let (width, classes) = (images.pixels() + 1, images.classes());
         let bound = self.method.bound(*self.bound);
@@ -84,12 +93,18 @@ impl Experiment for Fashion {
             .epsilon
             .sampled_noise(*self.participation, *self.rounds);
         let expected_clients = (*self.participation * clients.len() as f64) as f32;
+
         let mut descent = LocalDescent::new(self.local_steps.size(), rows, classes);
-        let [mut weights, mut velocity, mut total] = [0; 3].map(|_| vec![0.0; width * classes]);
+        let mut weights = vec![0.0; width * classes];
+        let mut velocity = vec![0.0; weights.len()];
+        let mut total = vec![0.0; weights.len()];
         let mut z = vec![0.0; weights.len()];
-        let (mut step_size, mut accuracy) = (*self.step_size as f32, 0.0);
+        let mut step_size = *self.step_size as f32;
+        let mut accuracy = 0.0;
         for round in 1..=*self.rounds {
             cell.check_stop()?;
+
+            // Sum the noise and the sampled clients' bounded updates.
             fill_normal(noise, multiplier * bound.length, &mut z);
             total.iter_mut().zip(&z).for_each(|(x, z)| *x = *z as f32);
             for client in &clients {
@@ -98,15 +113,18 @@ impl Experiment for Fashion {
                     descent.add_update(client, weights, step_size, bound, &mut total);
                 }
             }
+
             for ((w, v), total) in weights.iter_mut().zip(&mut velocity).zip(&total) {
                 *v = MOMENTUM * *v + total / expected_clients;
                 *w -= step_size * *v;
             }
             step_size *= DECAY;
+
             if round + SCORED_ROUNDS > *self.rounds {
                 accuracy += test.accuracy(Matrix::new(&weights, width, classes), classes);
             }
         }
+
         cell.scalar("test-accuracy", accuracy / SCORED_ROUNDS as f64)?;
         Ok(Outcome::Done)
     }

@@ -55,21 +55,16 @@ impl Epsilon {
         let Self::Finite(target) = self else {
             return 0.0;
         };
-        let epsilon = |sigma: f64| {
-            let at_order = |order| {
-                rounds as f64 * sampled_divergence(q, sigma, order)
-                    - log(DELTA) / f64::from(order - 1)
-            };
-            (2..=256).map(at_order).fold(f64::INFINITY, f64::min)
-        };
+
+        // ε decreases with σ, so bisect on a logarithmic scale.
         let (mut low, mut high) = (1e-2, 1e6);
         for _ in 0..40 {
             let middle = sqrt(low * high);
-            *(if epsilon(middle) > *target {
-                &mut low
+            if sampled_epsilon(q, middle, rounds) > *target {
+                low = middle;
             } else {
-                &mut high
-            }) = middle;
+                high = middle;
+            }
         }
         high
     }
@@ -78,6 +73,15 @@ impl Epsilon {
     pub fn level(self, clients: usize, dimension: usize) -> f64 {
         sqrt(dimension as f64 / self.concentrated()) / clients as f64
     }
+}
+
+/// Returns the ε of several rounds of the sampled Gaussian mechanism, at the best Rényi order.
+fn sampled_epsilon(q: f64, sigma: f64, rounds: u64) -> f64 {
+    (2..=256)
+        .map(|order| {
+            rounds as f64 * sampled_divergence(q, sigma, order) - log(DELTA) / f64::from(order - 1)
+        })
+        .fold(f64::INFINITY, f64::min)
 }
 
 /// Returns the Rényi divergence of one round of the sampled Gaussian mechanism (Mironov, Talwar and

@@ -98,7 +98,7 @@ fn direction(length: f64, dimension: usize, rng: &mut impl Rng) -> Vec<f64> {
 }
 
 /// Doubles `min` a random number of times without exceeding `max`.
-fn doubled(min: u64, max: Option<u64>, rng: &mut impl Rng) -> usize {
+fn draw_size(min: u64, max: Option<u64>, rng: &mut impl Rng) -> usize {
     let doublings = (max.unwrap_or(min) / min).max(1).ilog2();
     (min << uniform_below(rng, doublings + 1)) as usize
 }
@@ -111,17 +111,20 @@ impl QuadraticSetup {
             Family::Even => (0.5, 0.0),
         };
         let condition = *self.condition as f64;
-        let spectrum = (0..dimension).map(|index| {
-            let index = index as f64 + uniform(rng, 0.0, 1.0);
-            pow(condition, -index / dimension as f64)
-        });
-        let spectrum: Vec<f64> = spectrum.collect();
+        let spectrum: Vec<f64> = (0..dimension)
+            .map(|index| {
+                let index = index as f64 + uniform(rng, 0.0, 1.0);
+                pow(condition, -index / dimension as f64)
+            })
+            .collect();
+
         let mut curvatures = Vec::with_capacity(clients * dimension);
         for _ in 0..clients {
             let scale = scales * standard_normal(rng);
             let eigenvalues = spectrum.iter();
             curvatures.extend(eigenvalues.map(|h| h * exp(scale + uniform(rng, -spread, spread))));
         }
+
         let largest = curvatures.iter().copied().fold(0.0, f64::max);
         curvatures.iter().map(|h| h / largest).collect()
     }
@@ -148,14 +151,15 @@ impl Shared for QuadraticSetup {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
         let rng = &mut setup.stream("problem")?;
-        let clients = doubled(*self.clients, self.most_clients.map(|n| *n), rng);
-        let dimension = doubled(*self.dimension, self.most_dimension.map(|d| *d), rng);
+        let clients = draw_size(*self.clients, self.most_clients.map(|n| *n), rng);
+        let dimension = draw_size(*self.dimension, self.most_dimension.map(|d| *d), rng);
         let drawn_steps = [1, 5, 20][uniform_below(rng, 3) as usize];
         let distance = self.distance.map_or(1.0, |distance| *distance);
         let offset = direction(distance, dimension, rng);
         let curvatures = self.curvatures(clients, dimension, rng);
         let different = self.minimisers(clients, dimension, rng);
         let common = vec![0.0; clients * dimension];
+
         // The threshold's unit depends only on the family, even if a control changes the
         // minimisers.
         let (step_size, reference) = match self.family {
@@ -174,11 +178,13 @@ impl Shared for QuadraticSetup {
             distance,
             median_update_norm: 0.0,
         };
+
         let minimiser = instance.losses.mean().minimiser;
         instance.median_update_norm = match self.family {
             Family::Uneven => median_norm(&instance.messages(), &instance.offset),
             Family::Even => median_norm(&instance.messages(), &minimiser),
         };
+
         instance.losses.minimisers = match self.minimisers {
             Minimisers::Common => minimiser.repeat(clients),
             Minimisers::Different => different,

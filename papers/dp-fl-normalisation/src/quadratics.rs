@@ -28,9 +28,12 @@ pub struct Mean {
 impl Mean {
     /// Returns f(w) − f*, computed as a sum of squares to avoid cancellation near the minimiser.
     pub fn gap(&self, weights: &[f64]) -> f64 {
-        let entries = self.curvatures.iter().zip(&self.minimiser).zip(weights);
-        let terms = entries.map(|((h, m), w)| 0.5 * h * (w - m) * (w - m));
-        terms.sum()
+        self.curvatures
+            .iter()
+            .zip(&self.minimiser)
+            .zip(weights)
+            .map(|((h, m), w)| 0.5 * h * (w - m) * (w - m))
+            .sum()
     }
 }
 
@@ -56,13 +59,14 @@ impl Quadratics {
 
     /// Returns the mean loss over the clients.
     pub fn mean(&self) -> Mean {
-        let (mut curvatures, mut minimiser) =
-            (vec![0.0; self.dimension], vec![0.0; self.dimension]);
+        let mut curvatures = vec![0.0; self.dimension];
+        let mut minimiser = vec![0.0; self.dimension];
         let scale = 1.0 / self.clients() as f64;
         for (index, (h, m)) in self.curvatures.iter().zip(&self.minimisers).enumerate() {
             curvatures[index % self.dimension] += scale * h;
             minimiser[index % self.dimension] += scale * h * m;
         }
+
         for (m, h) in minimiser.iter_mut().zip(&curvatures) {
             *m /= h;
         }
@@ -77,7 +81,8 @@ impl Quadratics {
         let curvatures = self.curvatures.chunks_exact(self.dimension);
         let clients = curvatures.zip(self.minimisers.chunks_exact(self.dimension));
         clients.map(move |(curvatures, minimisers)| {
-            let (mut gap, mut square) = (0.0, 0.0);
+            let mut gap = 0.0;
+            let mut square = 0.0;
             for ((h, m), w) in curvatures.iter().zip(minimisers).zip(weights) {
                 let derivative = h * (w - m);
                 gap += 0.5 * derivative * (w - m);
@@ -121,26 +126,33 @@ fn gradients<const HAS_OFFSETS: bool>(
     gradients
 }
 
+/// Arranges one value per client and coordinate in the layout of [`Packed`].
+fn pack(quadratics: &Quadratics, value: impl Fn(usize) -> f64) -> Vec<[f64; LANES]> {
+    let dimension = quadratics.dimension;
+    let groups = quadratics.clients().div_ceil(LANES);
+    let mut packed = vec![[0.0; LANES]; groups * dimension];
+    for index in 0..quadratics.curvatures.len() {
+        let (client, coordinate) = (index / dimension, index % dimension);
+        packed[client / LANES * dimension + coordinate][client % LANES] = value(index);
+    }
+    packed
+}
+
 impl Packed {
     /// Packs the given quadratics.
     pub fn new(quadratics: &Quadratics) -> Self {
         let dimension = quadratics.dimension;
-        let groups = quadratics.clients().div_ceil(LANES);
-        let pack = |value: &dyn Fn(usize) -> f64| {
-            let mut packed = vec![[0.0; LANES]; groups * dimension];
-            for index in 0..quadratics.curvatures.len() {
-                let (client, coordinate) = (index / dimension, index % dimension);
-                packed[client / LANES * dimension + coordinate][client % LANES] = value(index);
-            }
-            packed
-        };
-        let (curvatures, minimisers) = (&quadratics.curvatures, &quadratics.minimisers);
+        let Quadratics {
+            curvatures,
+            minimisers,
+            ..
+        } = quadratics;
         let has_offsets = minimisers.iter().any(|m| m.abs() > 0.0);
         Self {
             clients: quadratics.clients(),
-            curvatures: pack(&|index| curvatures[index]),
+            curvatures: pack(quadratics, |index| curvatures[index]),
             offsets: if has_offsets {
-                pack(&|index| curvatures[index] * minimisers[index])
+                pack(quadratics, |index| curvatures[index] * minimisers[index])
             } else {
                 Vec::new()
             },
@@ -158,13 +170,16 @@ impl Packed {
     fn sum<const HAS_OFFSETS: bool>(&mut self, weights: &[f64], bound: Bound) {
         self.sums.fill([0.0; LANES]);
         let dimension = weights.len();
+        // Without offsets, any slice of the right length will do, because it is not read.
         let offsets = if HAS_OFFSETS {
             &self.offsets
         } else {
             &self.curvatures
         };
+
         let groups = self.curvatures.chunks_exact(dimension);
         for (curvatures, offsets) in groups.zip(offsets.chunks_exact(dimension)) {
+            // The first pass finds each client's squared norm, and from it the factor.
             let mut factors = [0.0; LANES];
             for ((h, offset), w) in curvatures.iter().zip(offsets).zip(weights) {
                 let gradients = gradients::<HAS_OFFSETS>(h, offset, *w);
@@ -175,6 +190,7 @@ impl Packed {
             for factor in &mut factors {
                 *factor = bound.factor(*factor);
             }
+
             let entries = curvatures.iter().zip(offsets).zip(weights);
             for (sum, ((h, offset), w)) in self.sums.iter_mut().zip(entries) {
                 let gradients = gradients::<HAS_OFFSETS>(h, offset, *w);
@@ -198,6 +214,7 @@ impl Clients for Packed {
                 }
             },
         );
+
         let clients = self.clients as f64;
         for (mean, sums) in self.mean.iter_mut().zip(&self.sums) {
             *mean = sums.iter().sum::<f64>() / clients;

@@ -1,20 +1,70 @@
 //! Private federated averaging: clients take local steps and bound their updates, and the server
 //! adds noise to the mean.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. Each implementation of [`Clients`]
+//! takes the local steps for its own loss.
 
 use std::iter::once;
 
 use harness_numerics::kernels::axpy;
 
-/// The rule by which a client bounds its update u before sending it.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Bound {
-    /// The norm bound C.
-    pub length: f64,
-    /// The largest factor by which an update may be scaled.
-    max_factor: f64,
+impl Round {
+    /// Computes w ← w − β (mean update + σCz) for a standard normal z, which is empty if there is
+    /// no noise.
+    pub fn run(&self, clients: &mut impl Clients, weights: &mut [f64], z: &[f64]) {
+        // 2: for each client i = 1, …, n:
+        // 3: v ← w
+        // 4: repeat E times:  v ← v − η·∇fᵢ(v)
+        // 5: u ← (w − v)/η, which the client scales by `Bound::factor`
+        let mean = clients.mean_message(weights, self.bound);
+        self.apply(mean, weights, z);
+    }
+
+    /// Like [`Round::run`], given the mean update.
+    pub fn apply(&self, mean: &[f64], weights: &mut [f64], z: &[f64]) {
+        // 7: w ← w − β·(mean of the gᵢ + σ·C·z),  with z ~ N(0, I)
+        axpy(-self.step_size, mean, weights);
+        let noise = self.noise * self.bound.length;
+        axpy(-self.step_size * noise, z, weights);
+    }
+
+    /// Returns the weights after `rounds` rounds without noise.
+    pub fn repeat(&self, clients: &mut impl Clients, start: &[f64], rounds: u64) -> Vec<f64> {
+        let mut weights = start.to_vec();
+        for _ in 0..rounds {
+            self.run(clients, &mut weights, &[]);
+        }
+        weights
+    }
+
+    /// Creates a round without noise.
+    pub const fn exact(bound: Bound, step_size: f64) -> Self {
+        Self {
+            bound,
+            step_size,
+            noise: 0.0,
+        }
+    }
 }
 
 impl Bound {
+    /// Returns the scale factor for an update with the given ‖u‖². A zero update stays zero.
+    #[inline(always)]
+    #[expect(
+        clippy::inline_always,
+        reason = "must be inlined into loops that are compiled for wider vectors"
+    )]
+    pub fn factor(self, squared_length: f64) -> f64 {
+        // 6: gᵢ ← C·u/‖u‖, or u·min(1, C/‖u‖) for clipping
+        let ratio = self.length / squared_length.sqrt();
+        let ratio = if squared_length > 0.0 { ratio } else { 0.0 };
+        if ratio > self.max_factor {
+            self.max_factor
+        } else {
+            ratio
+        }
+    }
+
     /// Clipping: u · min(1, C/‖u‖). With C = ∞ this is federated averaging.
     pub const fn clip(length: f64) -> Self {
         Self {
@@ -30,22 +80,26 @@ impl Bound {
             max_factor: f64::INFINITY,
         }
     }
+}
 
-    /// Returns the scale factor for an update with the given ‖u‖². A zero update stays zero.
-    #[inline(always)]
-    #[expect(
-        clippy::inline_always,
-        reason = "must be inlined into loops that are compiled for wider vectors"
-    )]
-    pub fn factor(self, squared_length: f64) -> f64 {
-        let ratio = self.length / squared_length.sqrt();
-        let ratio = if squared_length > 0.0 { ratio } else { 0.0 };
-        if ratio > self.max_factor {
-            self.max_factor
-        } else {
-            ratio
-        }
-    }
+/// The parameters of a training round.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Round {
+    /// The bound on updates.
+    pub bound: Bound,
+    /// The server's step size β.
+    pub step_size: f64,
+    /// The noise scale σ, in units of C.
+    pub noise: f64,
+}
+
+/// The rule by which a client bounds its update u before sending it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Bound {
+    /// The norm bound C.
+    pub length: f64,
+    /// The largest factor by which an update may be scaled.
+    max_factor: f64,
 }
 
 /// The number of training runs processed together, so that the data is read once for all of them.
@@ -62,48 +116,6 @@ pub trait Clients {
         for (round, weights) in trainings {
             round.apply(self.mean_message(weights, round.bound), weights, z);
         }
-    }
-}
-
-/// The parameters of a training round.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Round {
-    /// The bound on updates.
-    pub bound: Bound,
-    /// The server's step size β.
-    pub step_size: f64,
-    /// The noise scale σ, in units of C.
-    pub noise: f64,
-}
-
-impl Round {
-    /// Creates a round without noise.
-    pub const fn exact(bound: Bound, step_size: f64) -> Self {
-        Self {
-            bound,
-            step_size,
-            noise: 0.0,
-        }
-    }
-
-    /// Computes w ← w − β (mean update + σCz) for a standard normal z, which is empty if there is
-    /// no noise.
-    pub fn run(&self, clients: &mut impl Clients, weights: &mut [f64], z: &[f64]) {
-        self.apply(clients.mean_message(weights, self.bound), weights, z);
-    }
-
-    /// Like [`Round::run`], given the mean update.
-    pub fn apply(&self, mean: &[f64], weights: &mut [f64], z: &[f64]) {
-        axpy(-self.step_size, mean, weights);
-        let noise = self.noise * self.bound.length;
-        axpy(-self.step_size * noise, z, weights);
-    }
-
-    /// Returns the weights after `rounds` rounds without noise.
-    pub fn repeat(&self, clients: &mut impl Clients, start: &[f64], rounds: u64) -> Vec<f64> {
-        let mut weights = start.to_vec();
-        (0..rounds).for_each(|_| self.run(clients, &mut weights, &[]));
-        weights
     }
 }
 
@@ -141,20 +153,19 @@ impl<C: Clients> Training<'_, C> {
 
     /// Like [`Training::run`], for 1 to [`TOGETHER`] step sizes at once.
     fn run_together(&mut self, step_sizes: &[f64]) -> Vec<Vec<Vec<f64>>> {
-        let (bound, noise) = (self.bound, self.noise);
         let mut ends = vec![Vec::new(); step_sizes.len()];
         for draw in self.draws {
-            let begin = |&step_size| {
-                (
-                    Round {
-                        bound,
-                        step_size,
-                        noise,
-                    },
-                    self.start.to_vec(),
-                )
-            };
-            let mut trainings: Vec<_> = step_sizes.iter().map(begin).collect();
+            let mut trainings = Vec::with_capacity(step_sizes.len());
+            for &step_size in step_sizes {
+                let round = Round {
+                    bound: self.bound,
+                    step_size,
+                    noise: self.noise,
+                };
+                trainings.push((round, self.start.to_vec()));
+            }
+
+            // 1: for each of K rounds:
             for z in draw.chunks_exact(self.start.len()) {
                 self.clients.rounds(&mut trainings, z);
             }
@@ -186,7 +197,10 @@ impl<C: Clients> Training<'_, C> {
                 results.push(Tuned { reach, loss, ends });
             }
         }
-        let finite = results.into_iter().filter(|tuned| tuned.loss.is_finite());
-        finite.min_by(|one, other| one.loss.total_cmp(&other.loss))
+
+        results
+            .into_iter()
+            .filter(|tuned| tuned.loss.is_finite())
+            .min_by(|one, other| one.loss.total_cmp(&other.loss))
     }
 }

@@ -37,8 +37,8 @@ impl Examples {
         multiply(self.matrix(), weights, &mut logits);
         let rows = logits.chunks_exact(classes).zip(&self.labels);
         let correct = rows.filter(|(logits, label)| {
-            let own = logits[usize::from(**label)];
-            logits.iter().filter(|other| **other < own).count() + 1 == classes
+            let true_logit = logits[usize::from(**label)];
+            logits.iter().filter(|other| **other < true_logit).count() + 1 == classes
         });
         correct.count() as f64 / self.labels.len() as f64
     }
@@ -91,9 +91,11 @@ impl LocalDescent {
         bound: Bound,
         total: &mut [f32],
     ) {
-        let (examples, classes) = (&client.examples, self.classes);
+        let examples = &client.examples;
+        let classes = self.classes;
         let rows = examples.labels.len();
         let gram = Matrix::new(&client.gram, rows, rows);
+
         multiply(examples.matrix(), weights, &mut self.logits);
         self.sums.fill(0.0);
         for _ in 0..self.steps {
@@ -101,6 +103,7 @@ impl LocalDescent {
             let residuals = Matrix::new(&self.residuals, rows, classes);
             add_product(-step_size, gram, residuals, &mut self.logits);
         }
+
         // ‖XᵀS‖² = ⟨S, GS⟩.
         let sums = Matrix::new(&self.sums, rows, classes);
         multiply(gram, sums, &mut self.residuals);
@@ -120,12 +123,14 @@ impl LocalDescent {
             }
         }
         f32::exp_in_place(&mut self.residuals);
+
         let scale = 1.0 / labels.len() as f32;
         for (residuals, label) in self.residuals.chunks_exact_mut(self.classes).zip(labels) {
             let factor = scale / residuals.iter().sum::<f32>();
             residuals.iter_mut().for_each(|p| *p *= factor);
             residuals[usize::from(*label)] -= scale;
         }
+
         for (sum, residual) in self.sums.iter_mut().zip(&self.residuals) {
             *sum += residual;
         }

@@ -11,11 +11,14 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
 
 /// Returns the log-log slope of the optimality gap against the noise level ν.
 fn power_of_noise(view: &CheckView<'_>) -> f64 {
-    let points = view.runs.iter().map(|(_, run)| {
-        let scalars = &run.records.scalars;
-        let read = |metric| scalars.get(metric).map_or(f64::NAN, |x| log(*x));
-        (read("level"), read("gap"))
-    });
-    let points: Vec<(f64, f64)> = points.collect();
+    let points: Vec<(f64, f64)> = view
+        .runs
+        .iter()
+        .map(|(_, run)| {
+            let scalars = &run.records.scalars;
+            let read = |metric| scalars.get(metric).map_or(f64::NAN, |x| log(*x));
+            (read("level"), read("gap"))
+        })
+        .collect();
     fit_line(&points).map_or(f64::NAN, |line| line.slope)
 }

@@ -48,6 +48,30 @@ impl First {
     }
 }
 
+/// The joint states of the latent variables, which a decoder's rows enumerate twice.
+#[derive(Clone, Copy)]
+struct Latents {
+    levels: usize,
+    count: usize,
+}
+
+impl Latents {
+    fn level(self, row: usize, node: usize) -> usize {
+        row % self.count / self.levels.pow(node as u32) % self.levels
+    }
+
+    /// Returns the offsets of the embeddings that each row uses, given its senders.
+    fn embedding_offsets(self, senders: &[Vec<usize>], units: usize) -> Vec<Vec<usize>> {
+        let mut offsets = vec![Vec::new(); senders.len()];
+        for (row, senders) in senders.iter().enumerate() {
+            for (index, &sender) in senders.iter().enumerate() {
+                offsets[row].push((index * self.levels + self.level(row, sender)) * units);
+            }
+        }
+        offsets
+    }
+}
+
 /// A trainable decoder with two GNN layers. Each node has a latent variable that is uniform on K
 /// levels.
 ///
@@ -85,52 +109,56 @@ impl Decoder {
         rng: &mut impl Rng,
     ) -> Self {
         let parents = &query.graph.parents;
-        let half = levels.pow(parents.len() as u32);
-        let (mut first, mut second, mut senders) = (Vec::new(), Vec::new(), Vec::new());
+        let count = levels.pow(parents.len() as u32);
+        let latents = Latents { levels, count };
+        let rows = 2 * count;
+
+        let mut first = Vec::new();
+        let mut second = Vec::new();
+        let mut senders = Vec::new();
         for (node, parents) in parents.iter().enumerate() {
             // A node receives from itself and its parents. In the second half, X receives only from
             // itself.
-            let received = |row| {
-                let arrives = row < half || node != query.cause;
-                let count = if arrives { parents.len() } else { 0 };
-                [&[node], &parents[..count]].concat()
-            };
-            let level = |row: usize, sender: usize| row % half / levels.pow(sender as u32) % levels;
-            let indices = |row: usize| {
-                let senders = received(row).into_iter().enumerate();
-                let index = |(index, sender)| (index * levels + level(row, sender)) * units;
-                senders.map(index).collect()
-            };
+            let mut node_senders = vec![[&[node], &parents[..]].concat(); rows];
+            if node == query.cause {
+                node_senders[count..].fill(vec![node]);
+            }
+
             let width = (parents.len() + 1) * units;
             first.push(First {
                 tables: Parameters::new(normal_vector(rng, 1.0, levels * width)),
-                received: (0..2 * half).map(indices).collect(),
-                values: vec![0.0; 2 * half * units],
-                gradient: vec![0.0; 2 * half * units],
+                received: latents.embedding_offsets(&node_senders, units),
+                values: vec![0.0; rows * units],
+                gradient: vec![0.0; rows * units],
             });
+            senders.push(node_senders);
+
             // The placeholder only identifies distinct rows. A root's input depends only on its own
             // variable.
-            let messages = (0..2 * half).map(|row| {
-                let mut message = vec![0.0; width];
-                message[0] = [row, level(row, node)][usize::from(parents.is_empty())] as f64;
-                message
-            });
-            let messages: Vec<_> = messages.collect();
+            let mut messages = vec![vec![0.0; width]; rows];
+            for (row, message) in messages.iter_mut().enumerate() {
+                let placeholder = if parents.is_empty() {
+                    latents.level(row, node)
+                } else {
+                    row
+                };
+                message[0] = placeholder as f64;
+            }
             let deviations = [1.0 / (units as f64).sqrt(), 0.3];
             second.push(Layer::new(&messages, units, deviations, rng));
-            senders.push((0..2 * half).map(received).collect());
         }
+
         let distribution = Distribution::new(parents.len(), vec![0.0; 1 << parents.len()]);
         Self {
             first,
             second,
             senders,
-            states: States::new(&vec![Vec::new(); parents.len()], 2 * half),
+            states: States::new(&vec![Vec::new(); parents.len()], rows),
             units,
             query: query.clone(),
             direction,
             schedule: Schedule::new(steps),
-            joint: vec![0.0; (2 * half) << parents.len()],
+            joint: vec![0.0; rows << parents.len()],
             laws: [distribution.clone(), distribution],
         }
     }
@@ -139,6 +167,7 @@ impl Decoder {
     pub fn forward(&mut self) {
         let (rows, units) = (self.states.hidden, self.units);
         self.first.iter_mut().for_each(First::forward);
+
         self.joint.fill(2.0 / rows as f64);
         for (node, (layer, senders)) in self.second.iter_mut().zip(&self.senders).enumerate() {
             let width = layer.messages.len() / layer.rows.len();
@@ -151,6 +180,7 @@ impl Decoder {
             layer.forward();
             self.states.multiply(node, &layer.table, &mut self.joint);
         }
+
         for (state, joint) in self.joint.chunks_exact(rows).enumerate() {
             for (distribution, joint) in self.laws.iter_mut().zip(joint.chunks_exact(rows / 2)) {
                 distribution.shares[state] = joint.iter().sum();
@@ -172,13 +202,22 @@ impl Decoder {
     /// Accumulates the gradient.
     pub fn differentiate(&mut self, truth: &Truth, with_trial: bool, lambda: f64) {
         self.forward();
+        self.weigh_joint(truth, with_trial, lambda);
+        self.backward();
+    }
+
+    /// Multiplies each joint probability by the derivative of the loss with respect to it.
+    fn weigh_joint(&mut self, truth: &Truth, with_trial: bool, lambda: f64) {
         let [observational, deleted] = &self.laws;
-        let (nodes, x, y) = (self.second.len(), self.query.cause, self.query.outcome);
+        let nodes = self.second.len();
+        let (x, y) = (self.query.cause, self.query.outcome);
         let probability = [0, 1].map(|value| deleted.given(&[(x, value)], &[]));
         let outcome_probability = [0, 1].map(|value| deleted.given(&[(y, 1)], &[(x, value)]));
-        let (rows, units) = (self.states.hidden, self.units);
+        let rows = self.states.hidden;
+
         for (state, weights) in self.joint.chunks_exact_mut(rows).enumerate() {
-            let (cause, outcome) = (bit(nodes, state, x), bit(nodes, state, y) as f64);
+            let cause = bit(nodes, state, x);
+            let outcome = bit(nodes, state, y) as f64;
             let effect =
                 sign(nodes, state, x) * (outcome - outcome_probability[cause]) / probability[cause];
             let trial = f64::from(with_trial) * truth.trial.shares[state];
@@ -192,15 +231,17 @@ impl Decoder {
                 }
             }
         }
+    }
+
+    /// Backpropagates the weights through both layers.
+    fn backward(&mut self) {
+        let units = self.units;
         for (node, (layer, senders)) in self.second.iter_mut().zip(&self.senders).enumerate() {
-            let Layer {
-                table,
-                slopes: gradient,
-                ..
-            } = &mut *layer;
-            gradient.fill(0.0);
-            self.states.add_slopes(node, table, &self.joint, gradient);
+            layer.slopes.fill(0.0);
+            self.states
+                .add_slopes(node, &layer.table, &self.joint, &mut layer.slopes);
             layer.backward();
+
             let width = layer.messages.len() / layer.rows.len();
             let (messages, distinct) = layer.message_slopes();
             for (messages, &row) in messages.chunks_exact(width).zip(distinct) {
@@ -213,6 +254,7 @@ impl Decoder {
                 }
             }
         }
+
         self.first.iter_mut().for_each(First::backward);
     }
 }

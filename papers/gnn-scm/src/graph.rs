@@ -88,11 +88,14 @@ impl Query {
     pub fn new(shape: Shape, reversed: bool, covariate: bool) -> Self {
         let [nodes, edges, usual, alternative] = shape.text();
         let hidden = if reversed { alternative } else { usual };
-        let (mut all, mut edges) = (nodes.to_owned(), edges.to_owned());
+
+        let mut all = nodes.to_owned();
+        let mut edges = edges.to_owned();
         if covariate {
             all.insert(0, 'C');
             edges.extend(nodes.chars().map(|node| format!(" C{node}")));
         }
+
         let index = |letter| all.find(letter).unwrap_or_default();
         Self {
             cause: index('X'),

@@ -28,18 +28,10 @@ impl States {
     /// Creates the enumeration for nodes with the given parents.
     pub fn new(parents: &[Vec<usize>], hidden: usize) -> Self {
         let nodes = parents.len();
-        let parent_states = |node_parents: &Vec<usize>| {
-            let bits = |state| {
-                node_parents
-                    .iter()
-                    .map(move |parent| bit(nodes, state, *parent))
-            };
-            let states = 0..1 << nodes;
-            states
-                .map(|state| bits(state).fold(0, |row, bit| 2 * row + bit))
-                .collect()
-        };
-        let of_parents = parents.iter().map(parent_states).collect();
+        let of_parents = parents
+            .iter()
+            .map(|parents| parent_states(nodes, parents))
+            .collect();
         Self {
             nodes,
             hidden,
@@ -103,6 +95,17 @@ impl States {
     }
 }
 
+/// Returns the state of one node's parents in each joint state.
+fn parent_states(nodes: usize, parents: &[usize]) -> Vec<usize> {
+    (0..1 << nodes)
+        .map(|state| {
+            parents
+                .iter()
+                .fold(0, |row, parent| 2 * row + bit(nodes, state, *parent))
+        })
+        .collect()
+}
+
 /// Returns a node's value in a state.
 pub(crate) const fn bit(nodes: usize, state: usize, node: usize) -> usize {
     (state >> (nodes - 1 - node)) & 1
@@ -116,13 +119,13 @@ pub(crate) const fn sign(nodes: usize, state: usize, node: usize) -> f64 {
 /// Returns P(node = 1) = σ(b + Σ a s) for each state of the node's causes s = ±1. Here σ is the
 /// sigmoid, b the bias and a the coefficients.
 pub(crate) fn additive(bias: f64, coefficients: &[f64]) -> Vec<f64> {
-    let entry = |state| {
-        let terms = coefficients.iter().enumerate();
-        let terms =
-            terms.map(|(index, coefficient)| coefficient * sign(coefficients.len(), state, index));
-        sigmoid(bias + terms.sum::<f64>())
-    };
-    (0..1 << coefficients.len()).map(entry).collect()
+    let causes = coefficients.len();
+    (0..1 << causes)
+        .map(|state| {
+            let terms = (0..causes).map(|cause| coefficients[cause] * sign(causes, state, cause));
+            sigmoid(bias + terms.sum::<f64>())
+        })
+        .collect()
 }
 
 /// A probability distribution over the nodes' joint states.
@@ -147,22 +150,24 @@ impl Distribution {
 
     /// Returns the conditional probability of `values` given `others`.
     pub fn given(&self, values: &Values, others: &Values) -> f64 {
-        let agrees = |state: usize, values: &Values| {
-            let mut values = values.iter();
-            values.all(|(node, value)| bit(self.nodes, state, *node) == *value)
-        };
-        let (mut joint, mut marginal) = (0.0, 0.0);
+        let mut joint = 0.0;
+        let mut marginal = 0.0;
         for (state, probability) in self.shares.iter().enumerate() {
-            if agrees(state, others) {
+            if self.agrees(state, others) {
                 marginal += probability;
-                joint += if agrees(state, values) {
-                    *probability
-                } else {
-                    0.0
-                };
+                if self.agrees(state, values) {
+                    joint += probability;
+                }
             }
         }
         joint / marginal
+    }
+
+    /// Returns whether the nodes have the given values in a state.
+    fn agrees(&self, state: usize, values: &Values) -> bool {
+        values
+            .iter()
+            .all(|(node, value)| bit(self.nodes, state, *node) == *value)
     }
 
     /// Returns the observed association P(Y=1|X=1) − P(Y=1|X=0). In a randomised trial of X, this
@@ -193,18 +198,32 @@ impl Distribution {
     /// Returns the minimum variance of an effect estimator times the sample size, for the graph
     /// X→Y.
     pub fn variance(&self) -> f64 {
-        let outcome_probability = |x| self.given(&[(1, 1)], &[(0, x)]);
-        let side = |x| {
-            outcome_probability(x) * (1.0 - outcome_probability(x)) / self.given(&[(0, x)], &[])
-        };
-        side(0) + side(1)
+        let [untreated, treated] = [0, 1].map(|x| {
+            let p = self.given(&[(1, 1)], &[(0, x)]);
+            p * (1.0 - p) / self.given(&[(0, x)], &[])
+        });
+        untreated + treated
     }
 
     /// Returns the width of the interval of effects consistent with this distribution, for graphs
     /// in which the effect is not identifiable.
     pub fn width(&self, shape: Shape, query: &Query, covariate: bool) -> f64 {
+        if !covariate {
+            return self.stratum_width(shape, query, &[]);
+        }
+
+        // Average over the covariate, which is node 0.
+        let [without, with] = [0, 1].map(|value| {
+            let stratum = [(0, value)];
+            self.given(&stratum, &[]) * self.stratum_width(shape, query, &stratum)
+        });
+        without + with
+    }
+
+    /// Returns that width conditional on the values in `stratum`.
+    fn stratum_width(&self, shape: Shape, query: &Query, stratum: &Values) -> f64 {
         let (x, y) = (query.cause, query.outcome);
-        let within = |stratum: &Values| match shape {
+        match shape {
             Shape::Instrument => instrument_width(|value, cause, instrument| {
                 let given = [stratum, &[(x - 1, instrument)]].concat();
                 self.given(&[(x, cause), (y, value)], &given)
@@ -214,12 +233,6 @@ impl Distribution {
                 (given(1) - given(0)).abs()
             }
             _ => 1.0,
-        };
-        if covariate {
-            let stratum = |c| self.given(&[(0, c)], &[]) * within(&[(0, c)]);
-            stratum(0) + stratum(1)
-        } else {
-            within(&[])
         }
     }
 }
@@ -270,20 +283,21 @@ impl Truth {
     /// (−½, ½).
     pub fn draw(query: &Query, rng: &mut impl Rng) -> Self {
         let graph = &query.graph;
-        let tables = graph.parents.iter().enumerate().map(|(node, parents)| {
+        let mut tables = Vec::new();
+        for (node, parents) in graph.parents.iter().enumerate() {
             let bias = uniform(rng, -0.5, 0.5);
-            let mut coefficient = || uniform(rng, 1.0, 2.0).copysign(unit(rng) - 0.5);
-            let mut coefficients: Vec<f64> = parents.iter().map(|_| coefficient()).collect();
-            let hidden = graph.hidden.iter();
-            coefficients.extend(hidden.map(|children| {
-                if children.contains(&node) {
-                    coefficient()
-                } else {
-                    0.0
-                }
-            }));
-            additive(bias, &coefficients)
-        });
-        Self::new(query, &tables.collect::<Vec<_>>())
+            let mut coefficients: Vec<f64> =
+                parents.iter().map(|_| draw_coefficient(rng)).collect();
+            for children in &graph.hidden {
+                let acts = children.contains(&node);
+                coefficients.push(if acts { draw_coefficient(rng) } else { 0.0 });
+            }
+            tables.push(additive(bias, &coefficients));
+        }
+        Self::new(query, &tables)
     }
+}
+
+fn draw_coefficient(rng: &mut impl Rng) -> f64 {
+    uniform(rng, 1.0, 2.0).copysign(unit(rng) - 0.5)
 }

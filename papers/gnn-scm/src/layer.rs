@@ -50,10 +50,9 @@ pub struct Schedule {
 impl Schedule {
     /// Creates a schedule of `steps` steps.
     pub const fn new(steps: u64) -> Self {
-        let (completed_steps, steps) = (0.0, steps as f64);
         Self {
-            completed_steps,
-            steps,
+            completed_steps: 0.0,
+            steps: steps as f64,
         }
     }
 
@@ -100,28 +99,21 @@ impl Layer {
         deviations: [f64; 2],
         rng: &mut impl Rng,
     ) -> Self {
-        let bits = |row: usize| messages[row].iter().map(|value| value.to_bits());
-        let (mut rows, mut indices) = (Vec::new(), Vec::new());
-        for row in 0..messages.len() {
-            let duplicate_of = rows.iter().position(|other| bits(*other).eq(bits(row)));
-            indices.push(duplicate_of.unwrap_or(rows.len()));
-            rows.extend(duplicate_of.is_none().then_some(row));
-        }
-        let widths = [messages[0].len(), units, 1];
-        let widths = widths.into_iter().filter(|width| *width > 0);
-        let network = Network::dense(&widths.collect::<Vec<_>>(), Activation::Tanh);
+        let (rows, indices) = find_distinct(messages);
+
+        let mut widths = vec![messages[0].len(), units, 1];
+        widths.retain(|width| *width > 0);
+        let network = Network::dense(&widths, Activation::Tanh);
         let mut values = network.normal(1.0, rng);
         if units > 0 {
-            let indices = &network.parameter_ranges()[0];
-            for (range, deviation) in [&indices.weights, &indices.bias]
-                .into_iter()
-                .zip(deviations)
-            {
+            let hidden = &network.parameter_ranges()[0];
+            for (range, deviation) in [&hidden.weights, &hidden.bias].into_iter().zip(deviations) {
                 for value in &mut values[range.clone()] {
                     *value = deviation * standard_normal(rng);
                 }
             }
         }
+
         Self {
             network,
             parameters: Parameters::new(values),
@@ -137,9 +129,9 @@ impl Layer {
 
     /// Computes the table.
     pub fn forward(&mut self) {
-        let (parameters, workspace) = (&self.parameters.values, &mut self.workspace);
-        self.network.forward(parameters, &self.messages, workspace);
-        self.values.copy_from_slice(workspace.outputs());
+        self.network
+            .forward(&self.parameters.values, &self.messages, &mut self.workspace);
+        self.values.copy_from_slice(self.workspace.outputs());
         sigmoid_in_place(&mut self.values);
         for (entry, index) in self.table.iter_mut().zip(&self.indices) {
             *entry = self.values[*index];
@@ -148,18 +140,17 @@ impl Layer {
 
     /// Accumulates the parameter gradient, given the gradient with respect to the logits.
     pub fn backward(&mut self) {
-        let (parameters, workspace) = (&mut self.parameters, &mut self.workspace);
         self.values.fill(0.0);
         for (derivative, index) in self.slopes.iter().zip(&self.indices) {
             self.values[*index] += derivative;
         }
-        workspace.set_output_gradient(&self.values);
-        let (network, messages) = (&self.network, &self.messages);
-        network.backward(
-            &parameters.values,
-            messages,
-            workspace,
-            &mut parameters.gradient,
+
+        self.workspace.set_output_gradient(&self.values);
+        self.network.backward(
+            &self.parameters.values,
+            &self.messages,
+            &mut self.workspace,
+            &mut self.parameters.gradient,
         );
     }
 
@@ -170,4 +161,20 @@ impl Layer {
         let gradient = self.network.input_gradient(parameters, &mut self.workspace);
         (gradient, &self.rows)
     }
+}
+
+/// Returns the first row of each distinct message, and each row's index among the distinct ones.
+fn find_distinct(messages: &[Vec<f64>]) -> (Vec<usize>, Vec<usize>) {
+    let bits = |row: usize| messages[row].iter().map(|value| value.to_bits());
+    let mut rows = Vec::new();
+    let mut indices = Vec::new();
+    for row in 0..messages.len() {
+        if let Some(index) = rows.iter().position(|other| bits(*other).eq(bits(row))) {
+            indices.push(index);
+        } else {
+            indices.push(rows.len());
+            rows.push(row);
+        }
+    }
+    (rows, indices)
 }

@@ -1,107 +1,26 @@
 //! Structural causal models whose equations are GNN layers. They are fitted to a distribution while
 //! maximising or minimising a causal quantity. If two such fits disagree, the quantity is not
 //! identifiable.
+//!
+//! This is the test of Xia et al. (2021). Numbered comments quote the pseudo-code of the paper's
+//! page, whose loops over the signs and the steps are in `experiments.rs`.
 
 use harness_numerics::elementary::exp;
 use harness_numerics::kernels::inlined::axpy;
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::graph::Query;
+use crate::graph::{Graph, Query};
 use crate::law::{Distribution, States, bit, sign};
 use crate::layer::{Layer, Parameters, Schedule};
 
-/// A causal quantity of X and Y.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Quantity {
-    /// The average treatment effect P(Y=1|do(X=1)) − P(Y=1|do(X=0)).
-    #[default]
-    Effect,
-    /// The fraction of units that have Y=1 if X=1 and Y=0 if X=0. Defined only for a graph with
-    /// just X and Y.
-    Helped,
-}
-
-/// A trainable causal model.
-#[derive(Clone, Debug)]
-pub struct Model {
-    /// The structural equation of each node.
-    pub layers: Vec<Layer>,
-    /// One logit per level of each hidden cause. The softmax of their sums is the distribution of
-    /// the hidden causes.
-    pub logits: Parameters,
-    /// For each state of the hidden causes, the indices of its logits.
-    levels: Vec<Vec<usize>>,
-    states: States,
-    query: Query,
-    /// The quantity and its direction: 1 to maximise, −1 to minimise, 0 for neither.
-    objective: (Quantity, f64),
-    schedule: Schedule,
-    /// The probability of each state of the hidden causes.
-    prior: Vec<f64>,
-    /// The gradient of the loss with respect to the log-prior.
-    prior_gradient: Vec<f64>,
-    /// The joint distribution of nodes and hidden causes. The backward pass overwrites it with
-    /// weights.
-    joint: Vec<f64>,
-    /// The same product without the factor of X, as if the messages into X were deleted.
-    deleted: Vec<f64>,
-}
-
 impl Model {
-    /// Creates a model with K = `levels` per hidden cause and `units` tanh units per layer, to be
-    /// trained for `steps` steps.
-    pub fn new(
-        query: &Query,
-        (levels, units): (usize, usize),
-        objective: (Quantity, f64),
-        steps: u64,
-        rng: &mut impl Rng,
-    ) -> Self {
-        let graph = &query.graph;
-        let causes = graph.hidden.len();
-        let count = levels.pow(causes as u32);
-        let index = |state, cause| cause * levels + state / levels.pow(cause as u32) % levels;
-        let indices = |state| (0..causes).map(|cause| index(state, cause)).collect();
-        let layers = graph.parents.iter().enumerate().map(|(node, parents)| {
-            // A message holds the parents' values and the one-hot levels of the hidden causes.
-            let message = |row: usize| {
-                let values =
-                    (0..parents.len()).map(|parent| sign(parents.len(), row / count, parent));
-                let mut message: Vec<f64> = values.collect();
-                for (cause, children) in graph.hidden.iter().enumerate() {
-                    let active = index(row % count, cause);
-                    let one_hot =
-                        (0..levels).map(|level| f64::from(cause * levels + level == active));
-                    message.extend(one_hot.filter(|_| children.contains(&node)));
-                }
-                message.resize(message.len().max(1), 0.0);
-                message
-            };
-            let rows: Vec<_> = (0..count << parents.len()).map(message).collect();
-            Layer::new(&rows, units, [1.0; 2], rng)
-        });
-        let joint = vec![0.0; count << graph.parents.len()];
-        Self {
-            layers: layers.collect(),
-            logits: Parameters::new(vec![0.0; causes * levels]),
-            levels: (0..count).map(indices).collect(),
-            states: States::new(&graph.parents, count),
-            query: query.clone(),
-            objective,
-            schedule: Schedule::new(steps),
-            prior: vec![0.0; count],
-            prior_gradient: vec![0.0; count],
-            joint: joint.clone(),
-            deleted: joint,
-        }
-    }
-
     /// Takes one descent step on KL(target ‖ model) − λ · quantity.
     pub fn step(&mut self, target: &Distribution) {
         let [step_size, lambda] = self.schedule.advance();
         self.differentiate(target, lambda);
+
+        // 6: take an Adam step on KL(Q ‖ P) − s·λₜ·effect
         for layer in &mut self.layers {
             layer.parameters.step(step_size);
         }
@@ -111,7 +30,7 @@ impl Model {
     /// Accumulates the gradient of KL(target ‖ model) − λ · quantity.
     pub fn differentiate(&mut self, target: &Distribution, lambda: f64) {
         self.forward();
-        self.backward(target, self.objective.1 * lambda);
+        self.backward(target, self.direction * lambda);
     }
 
     /// Computes the prior and the joint distribution, with and without the factor of X.
@@ -123,6 +42,8 @@ impl Model {
         for prior in &mut self.prior {
             *prior /= total;
         }
+
+        // 4: P ← product of these distributions. X's factor comes last, because do(X) omits it.
         for joint in self.deleted.chunks_exact_mut(self.prior.len()) {
             joint.copy_from_slice(&self.prior);
         }
@@ -141,51 +62,17 @@ impl Model {
     /// Accumulates the gradient. The weight of a joint probability q is q · ∂loss/∂q.
     fn backward(&mut self, target: &Distribution, lambda: f64) {
         let count = self.prior.len();
+        // The divergence KL(Q ‖ P), where P is summed over the confounders.
         for (joint, target) in self.joint.chunks_exact_mut(count).zip(&target.shares) {
-            let distribution: f64 = joint.iter().sum();
+            let probability: f64 = joint.iter().sum();
             for weight in joint {
-                *weight *= -target / distribution;
+                *weight *= -target / probability;
             }
         }
-        // The fraction helped multiplies two entries of Y's table that share one factor of the
-        // prior.
-        let prior_weight = match self.objective.0 {
-            Quantity::Effect => {
-                let (nodes, cause, outcome) =
-                    (self.layers.len(), self.query.cause, self.query.outcome);
-                for (state, weights) in self.deleted.chunks_exact_mut(count).enumerate() {
-                    let derivative =
-                        -lambda * sign(nodes, state, cause) * bit(nodes, state, outcome) as f64;
-                    for weight in weights {
-                        *weight *= derivative;
-                    }
-                }
-                1.0
-            }
-            Quantity::Helped => {
-                let (zero, others) = self.deleted.split_at_mut(count);
-                let (between, one) = others.split_at_mut(2 * count);
-                between.fill(0.0);
-                for ((zero, one), prior) in zero.iter_mut().zip(one).zip(&self.prior) {
-                    *zero *= -lambda * *one / prior;
-                    *one = *zero;
-                }
-                0.5
-            }
-        };
-        self.prior_gradient.fill(0.0);
-        for (weights, factor) in [(&self.joint, 1.0), (&self.deleted, prior_weight)] {
-            for weights in weights.chunks_exact(count) {
-                axpy(factor, weights, &mut self.prior_gradient);
-            }
-        }
-        let total: f64 = self.prior_gradient.iter().sum();
-        axpy(-total, &self.prior, &mut self.prior_gradient);
-        for (derivative, indices) in self.prior_gradient.iter().zip(&self.levels) {
-            for index in indices {
-                self.logits.gradient[*index] += derivative;
-            }
-        }
+
+        self.weigh_quantity(lambda);
+        self.backward_prior();
+
         for (node, layer) in self.layers.iter_mut().enumerate() {
             layer.slopes.fill(0.0);
             let Layer {
@@ -198,6 +85,61 @@ impl Model {
                 self.states.add_slopes(node, table, &self.deleted, gradient);
             }
             layer.backward();
+        }
+    }
+
+    /// Overwrites `deleted` with its weights in the term −λ · quantity.
+    fn weigh_quantity(&mut self, lambda: f64) {
+        let count = self.prior.len();
+        match self.quantity {
+            // 5: effect ← P(Y = 1 | do(X = 1)) − P(Y = 1 | do(X = 0))
+            Quantity::Effect => {
+                let nodes = self.layers.len();
+                let Query { cause, outcome, .. } = self.query;
+                for (state, weights) in self.deleted.chunks_exact_mut(count).enumerate() {
+                    let derivative =
+                        -lambda * sign(nodes, state, cause) * bit(nodes, state, outcome) as f64;
+                    for weight in weights {
+                        *weight *= derivative;
+                    }
+                }
+            }
+            // Only the first state (X = Y = 0) and the last (X = Y = 1) contribute.
+            Quantity::Helped => {
+                let (zero, others) = self.deleted.split_at_mut(count);
+                let (between, one) = others.split_at_mut(2 * count);
+                between.fill(0.0);
+                for ((zero, one), prior) in zero.iter_mut().zip(one).zip(&self.prior) {
+                    *zero *= -lambda * *one / prior;
+                    *one = *zero;
+                }
+            }
+        }
+    }
+
+    /// Accumulates the gradient with respect to the logits of the hidden causes.
+    fn backward_prior(&mut self) {
+        let count = self.prior.len();
+        // The fraction helped multiplies two entries of Y's table that share one factor of the
+        // prior.
+        let prior_weight = match self.quantity {
+            Quantity::Effect => 1.0,
+            Quantity::Helped => 0.5,
+        };
+        self.prior_gradient.fill(0.0);
+        for (weights, factor) in [(&self.joint, 1.0), (&self.deleted, prior_weight)] {
+            for weights in weights.chunks_exact(count) {
+                axpy(factor, weights, &mut self.prior_gradient);
+            }
+        }
+
+        // Backpropagate through the softmax.
+        let total: f64 = self.prior_gradient.iter().sum();
+        axpy(-total, &self.prior, &mut self.prior_gradient);
+        for (derivative, indices) in self.prior_gradient.iter().zip(&self.levels) {
+            for index in indices {
+                self.logits.gradient[*index] += derivative;
+            }
         }
     }
 
@@ -219,4 +161,119 @@ impl Model {
         };
         [value, target.divergence(&distribution)]
     }
+
+    /// Creates a model with K = `levels` per hidden cause and `units` tanh units per layer, to be
+    /// trained for `steps` steps.
+    pub fn new(
+        query: &Query,
+        (levels, units): (usize, usize),
+        objective: (Quantity, f64),
+        steps: u64,
+        rng: &mut impl Rng,
+    ) -> Self {
+        let graph = &query.graph;
+        let causes = graph.hidden.len();
+        let count = levels.pow(causes as u32);
+        let (quantity, direction) = objective;
+
+        // 2: create one network per variable: P(variable = 1 | its parents)
+        let mut layers = Vec::new();
+        for (node, parents) in graph.parents.iter().enumerate() {
+            let messages: Vec<_> = (0..count << parents.len())
+                .map(|row| message(graph, node, row / count, row % count, levels))
+                .collect();
+            layers.push(Layer::new(&messages, units, [1.0; 2], rng));
+        }
+
+        let logit_indices = (0..count).map(|state| {
+            (0..causes)
+                .map(|cause| cause * levels + level(state, cause, levels))
+                .collect()
+        });
+        let joint = vec![0.0; count << graph.parents.len()];
+        Self {
+            layers,
+            logits: Parameters::new(vec![0.0; causes * levels]),
+            levels: logit_indices.collect(),
+            states: States::new(&graph.parents, count),
+            query: query.clone(),
+            quantity,
+            direction,
+            schedule: Schedule::new(steps),
+            prior: vec![0.0; count],
+            prior_gradient: vec![0.0; count],
+            joint: joint.clone(),
+            deleted: joint,
+        }
+    }
+}
+
+/// Returns one hidden cause's level in a joint state of all of them.
+const fn level(state: usize, cause: usize, levels: usize) -> usize {
+    state / levels.pow(cause as u32) % levels
+}
+
+/// Returns a node's input: its parents' values, and the one-hot levels of its hidden causes.
+fn message(
+    graph: &Graph,
+    node: usize,
+    parent_state: usize,
+    hidden_state: usize,
+    levels: usize,
+) -> Vec<f64> {
+    let parents = graph.parents[node].len();
+    let mut message: Vec<f64> = (0..parents)
+        .map(|parent| sign(parents, parent_state, parent))
+        .collect();
+    for (cause, children) in graph.hidden.iter().enumerate() {
+        if children.contains(&node) {
+            let active = level(hidden_state, cause, levels);
+            message.extend((0..levels).map(|level| f64::from(level == active)));
+        }
+    }
+
+    // A layer needs at least one input.
+    if message.is_empty() {
+        message.push(0.0);
+    }
+    message
+}
+
+/// A trainable causal model.
+#[derive(Clone, Debug)]
+pub struct Model {
+    /// The structural equation of each node.
+    pub layers: Vec<Layer>,
+    /// One logit per level of each hidden cause. The softmax of their sums is the distribution of
+    /// the hidden causes.
+    pub logits: Parameters,
+    /// For each state of the hidden causes, the indices of its logits.
+    levels: Vec<Vec<usize>>,
+    states: States,
+    query: Query,
+    quantity: Quantity,
+    /// The sign s: 1 to maximise the quantity, −1 to minimise it, 0 for neither.
+    direction: f64,
+    schedule: Schedule,
+    /// The probability of each state of the hidden causes.
+    prior: Vec<f64>,
+    /// The gradient of the loss with respect to the log-prior.
+    prior_gradient: Vec<f64>,
+    /// The joint distribution of nodes and hidden causes. The backward pass overwrites it with
+    /// weights.
+    joint: Vec<f64>,
+    /// The same product without the factor of X, as if the messages into X were deleted.
+    deleted: Vec<f64>,
+}
+
+/// A causal quantity of X and Y.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Quantity {
+    /// The average treatment effect P(Y=1|do(X=1)) − P(Y=1|do(X=0)).
+    #[default]
+    Effect,
+    /// The fraction of units that have Y=1 if X=1 and Y=0 if X=0. Defined only for a graph with
+    /// just X and Y.
+    Helped,
 }

@@ -40,39 +40,48 @@ pub type Counts = Vec<Vec<[f64; 2]>>;
 impl Network {
     /// Builds the model. A random one has `nodes` nodes with at most `max_parents` parents each.
     pub fn scm(self, nodes: usize, max_parents: usize, rng: &mut impl Rng) -> Scm {
-        let (nodes, edges, tables) = match self {
+        let (nodes, edges, tables): (_, _, &[&[f64]]) = match self {
             Self::Additive | Self::Table => return self.draw(nodes, max_parents, rng),
             Self::Asia => (
                 "ASTLBEXD",
                 "AT SL SB TE LE EX ED BD",
-                ".01|.5|.01 .05|.01 .1|.3 .6|0 1 1 1|.05 .98|.1 .8 .7 .9",
+                &[
+                    &[0.01],
+                    &[0.5],
+                    &[0.01, 0.05],
+                    &[0.01, 0.1],
+                    &[0.3, 0.6],
+                    &[0.0, 1.0, 1.0, 1.0],
+                    &[0.05, 0.98],
+                    &[0.1, 0.8, 0.7, 0.9],
+                ],
             ),
             Self::Earthquake => (
                 "BEAJM",
                 "BA EA AJ AM",
-                ".001|.002|.001 .29 .94 .95|.05 .9|.01 .7",
+                &[
+                    &[0.001],
+                    &[0.002],
+                    &[0.001, 0.29, 0.94, 0.95],
+                    &[0.05, 0.9],
+                    &[0.01, 0.7],
+                ],
             ),
         };
-        let table = |text: &str| text.split(' ').flat_map(str::parse).collect();
+
         Scm {
             parents: Graph::new(nodes, edges, "").parents,
-            tables: tables.split('|').map(table).collect(),
+            tables: tables.iter().map(|table| table.to_vec()).collect(),
         }
     }
 
-    /// Draws a random model. Each earlier node is a parent with probability 0.6, and every node but
-    /// the first has at least one parent.
+    /// Draws a random model.
     fn draw(self, nodes: usize, max_parents: usize, rng: &mut impl Rng) -> Scm {
-        let (mut parents, mut tables) = (Vec::new(), Vec::new());
+        let mut parents = Vec::new();
+        let mut tables = Vec::new();
         let mut normal = Paired::default();
         for node in 0..nodes {
-            let mut node_parents: Vec<usize> = (0..node).filter(|_| unit(rng) < 0.6).collect();
-            if node_parents.is_empty() && node > 0 {
-                node_parents.push(uniform_below(rng, node as u32) as usize);
-            }
-            select_front(rng, &mut node_parents, max_parents);
-            node_parents.truncate(max_parents);
-            node_parents.sort_unstable();
+            let node_parents = draw_parents(node, max_parents, rng);
             tables.push(if self == Self::Additive && node > 0 {
                 let deviation = 1.5 / (node_parents.len() as f64).sqrt();
                 let bias = 0.5 * normal.draw(rng);
@@ -88,12 +97,34 @@ impl Network {
     }
 }
 
+/// Makes each earlier node a parent with probability 0.6. Every node but the first gets at least one.
+fn draw_parents(node: usize, max_parents: usize, rng: &mut impl Rng) -> Vec<usize> {
+    let mut node_parents = Vec::new();
+    for earlier in 0..node {
+        if unit(rng) < 0.6 {
+            node_parents.push(earlier);
+        }
+    }
+    if node_parents.is_empty() && node > 0 {
+        node_parents.push(uniform_below(rng, node as u32) as usize);
+    }
+
+    select_front(rng, &mut node_parents, max_parents);
+    node_parents.truncate(max_parents);
+    node_parents.sort_unstable();
+    node_parents
+}
+
 impl Scm {
     /// Draws `samples` samples and returns their counts.
     pub fn sample(&self, samples: u64, rng: &mut impl Rng) -> Counts {
         let states = States::new(&self.parents, 1);
-        let zeros = self.tables.iter().map(|table| vec![[0.0; 2]; table.len()]);
-        let mut counts: Counts = zeros.collect();
+        let mut counts: Counts = self
+            .tables
+            .iter()
+            .map(|table| vec![[0.0; 2]; table.len()])
+            .collect();
+
         for _ in 0..samples {
             let mut state = 0;
             for (node, counts) in counts.iter_mut().enumerate() {
@@ -138,51 +169,66 @@ impl Method {
         size: (usize, u64),
         rng: &mut impl Rng,
     ) -> Scm {
-        let nodes = 0..parents.len();
-        let rows: Vec<_> = nodes.map(|node| self.messages(parents, node)).collect();
+        let (units, steps) = size;
+        let rows: Vec<_> = (0..parents.len())
+            .map(|node| self.messages(parents, node))
+            .collect();
+
         let tables = match self {
             Self::Frequencies | Self::NoEffect => frequencies(counts),
             Self::SharedNamed | Self::SharedReceiver | Self::SharedAnonymous => {
-                let mut table = fit(&rows.concat(), &counts.concat(), size, rng).into_iter();
-                let node_table = |counts: &Vec<_>| table.by_ref().take(counts.len()).collect();
-                counts.iter().map(node_table).collect()
+                // Fit one layer to the rows of all nodes, and divide its table among them.
+                let mut table =
+                    fit(&rows.concat(), &counts.concat(), units, steps, rng).into_iter();
+                counts
+                    .iter()
+                    .map(|counts| table.by_ref().take(counts.len()).collect())
+                    .collect()
             }
-            _ => {
-                let node_table = |(rows, counts): (&Vec<_>, &Vec<_>)| {
+            Self::Gnn | Self::Seeing | Self::Logistic => rows
+                .iter()
+                .zip(counts)
+                .map(|(rows, counts)| {
                     let is_linear = self == Self::Logistic || rows.len() == 1;
-                    let units = if is_linear { 0 } else { size.0 };
-                    fit(rows, counts, (units, size.1), rng)
-                };
-                rows.iter().zip(counts).map(node_table).collect()
-            }
+                    let units = if is_linear { 0 } else { units };
+                    fit(rows, counts, units, steps, rng)
+                })
+                .collect(),
         };
+
         let parents = parents.to_vec();
         Scm { parents, tables }
     }
 
     /// Returns the input of a node's layer for each state of its parents.
     fn messages(self, parents: &[Vec<usize>], node: usize) -> Vec<Vec<f64>> {
-        let (node_parents, nodes) = (&parents[node], parents.len());
-        let message = |state: usize| {
-            let values =
-                (0..node_parents.len()).map(|index| sign(node_parents.len(), state, index));
-            let values: Vec<f64> = values.collect();
-            let ones = f64::from(state.count_ones());
-            let numbers = [node_parents.len() as f64 - ones, ones];
-            let (mut receiver, mut senders) = (vec![0.0; nodes], vec![0.0; nodes]);
-            receiver[node] = 1.0;
-            for (parent, value) in node_parents.iter().zip(&values) {
-                senders[*parent] = *value;
-            }
-            match self {
-                Self::SharedNamed => [receiver, senders].concat(),
-                Self::SharedReceiver => [&receiver[..], &numbers].concat(),
-                Self::SharedAnonymous => numbers.to_vec(),
-                _ if node_parents.is_empty() => vec![0.0],
-                _ => values,
-            }
-        };
-        (0..1 << node_parents.len()).map(message).collect()
+        (0..1 << parents[node].len())
+            .map(|state| self.message(parents, node, state))
+            .collect()
+    }
+
+    fn message(self, parents: &[Vec<usize>], node: usize, state: usize) -> Vec<f64> {
+        let node_parents = &parents[node];
+        let values: Vec<f64> = (0..node_parents.len())
+            .map(|index| sign(node_parents.len(), state, index))
+            .collect();
+        let ones = f64::from(state.count_ones());
+        let numbers = [node_parents.len() as f64 - ones, ones];
+
+        let mut receiver = vec![0.0; parents.len()];
+        let mut senders = vec![0.0; parents.len()];
+        receiver[node] = 1.0;
+        for (parent, value) in node_parents.iter().zip(&values) {
+            senders[*parent] = *value;
+        }
+
+        match self {
+            Self::SharedNamed => [receiver, senders].concat(),
+            Self::SharedReceiver => [&receiver[..], &numbers].concat(),
+            Self::SharedAnonymous => numbers.to_vec(),
+            _ if node_parents.is_empty() => vec![0.0],
+            _ => values,
+        }
     }
 
     /// Returns the row-major matrix of effects P(j=1|do(i=1)) − P(j=1|do(i=0)).
@@ -211,12 +257,14 @@ impl Method {
 fn fit(
     rows: &[Vec<f64>],
     counts: &[[f64; 2]],
-    (units, steps): (usize, u64),
+    units: usize,
+    steps: u64,
     rng: &mut impl Rng,
 ) -> Vec<f64> {
     let deviation = 1.0 / (rows[0].len() as f64 + 1.0).sqrt();
     let mut layer = Layer::new(rows, units, [deviation; 2], rng);
     let samples: f64 = counts.iter().flatten().sum();
+
     let mut schedule = Schedule::new(steps);
     for _ in 0..steps {
         let [step_size, _] = schedule.advance();
@@ -227,6 +275,7 @@ fn fit(
         layer.backward();
         layer.parameters.step(step_size);
     }
+
     layer.forward();
     layer.table
 }
@@ -234,21 +283,30 @@ fn fit(
 /// Returns the smoothed frequencies (n₁ + α)/(n₀ + n₁ + 2α), with α chosen by leave-one-out
 /// likelihood.
 fn frequencies(counts: &Counts) -> Vec<Vec<f64>> {
-    let smoothed = |[zeros, ones]: [f64; 2], alpha| (ones + alpha) / (zeros + ones + 2.0 * alpha);
-    let likelihood = |alpha| {
-        let mut sum = 0.0;
-        for &[zeros, ones] in counts.iter().flatten() {
-            for [others, count] in [[zeros, ones], [ones, zeros]] {
-                if count > 0.0 {
-                    sum += count * libm::log(smoothed([others, count - 1.0], alpha));
-                }
+    let alpha = [0.1, 0.25, 0.5, 1.0, 2.0, 4.0]
+        .into_iter()
+        .map(|alpha| (leave_one_out_likelihood(counts, alpha), alpha))
+        .max_by(|a, b| nan_first(&a.0, &b.0))
+        .map_or(1.0, |(_, alpha)| alpha);
+    counts
+        .iter()
+        .map(|rows| rows.iter().map(|row| smooth(*row, alpha)).collect())
+        .collect()
+}
+
+fn smooth([zeros, ones]: [f64; 2], alpha: f64) -> f64 {
+    (ones + alpha) / (zeros + ones + 2.0 * alpha)
+}
+
+/// Sums the log-probability of each observed value under the frequencies of the other samples.
+fn leave_one_out_likelihood(counts: &Counts, alpha: f64) -> f64 {
+    let mut sum = 0.0;
+    for &[zeros, ones] in counts.iter().flatten() {
+        for [others, count] in [[zeros, ones], [ones, zeros]] {
+            if count > 0.0 {
+                sum += count * libm::log(smooth([others, count - 1.0], alpha));
             }
         }
-        sum
-    };
-    let alphas = [0.1, 0.25, 0.5, 1.0, 2.0, 4.0].map(|alpha| (likelihood(alpha), alpha));
-    let best = alphas.into_iter().max_by(|a, b| nan_first(&a.0, &b.0));
-    let alpha = best.map_or(1.0, |(_, alpha)| alpha);
-    let table = |counts: &Vec<_>| counts.iter().map(|c| smoothed(*c, alpha)).collect();
-    counts.iter().map(table).collect()
+    }
+    sum
 }

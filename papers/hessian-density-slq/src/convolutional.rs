@@ -10,7 +10,7 @@ mod tests;
 use std::collections::VecDeque;
 
 use harness_cell::ranges::{BoundedInt, Positive};
-use harness_cell::{AxisError, CellContext, CellResult, End, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, End, Experiment, Outcome};
 use harness_numerics::kernels::{dot, squared_norm};
 use harness_numerics::normal::normal_vector;
 use harness_numerics::random::shuffle;
@@ -26,8 +26,10 @@ use crate::training::CLASSES;
 const CONVOLUTIONS: [[usize; 2]; 4] = [[8, 2], [16, 2], [16, 1], [32, 2]];
 const BATCH: usize = 64;
 const MAX_EPOCHS: u64 = 300;
-/// The mean and standard deviation of Fashion-MNIST's pixels.
-const PIXELS: [f64; 2] = [0.286, 0.353];
+/// The mean of Fashion-MNIST's pixels, on a scale from 0 to 1.
+const PIXEL_MEAN: f64 = 0.286;
+/// Their standard deviation.
+const PIXEL_DEVIATION: f64 = 0.353;
 /// The eleventh eigenvalue is also computed this many products before the end, to show convergence.
 const LOOK_BACK: u64 = 10;
 
@@ -52,9 +54,13 @@ pub(crate) struct ConvolutionalSpectrum {
 
 impl Experiment for ConvolutionalSpectrum {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_multiple = self.samples.size().is_multiple_of(BATCH);
-        let error = || AxisError::invalid("samples", "must be a multiple of the batch size, 64");
-        is_multiple.then_some(()).ok_or_else(error)
+        if !self.samples.size().is_multiple_of(BATCH) {
+            return Err(AxisError::invalid(
+                "samples",
+                "must be a multiple of the batch size, 64",
+            ));
+        }
+        Ok(())
     }
 
     fn datasets(&self) -> Vec<&'static str> {
@@ -63,7 +69,7 @@ impl Experiment for ConvolutionalSpectrum {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let images = match Images::of(cell.dataset("fashion-mnist")?) {
-            Ok(images) => images.normalised(PIXELS[0], PIXELS[1]).split()[0].clone(),
+            Ok(images) => images.normalised(PIXEL_MEAN, PIXEL_DEVIATION).split()[0].clone(),
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
         if images.rows() < self.samples.size() {
@@ -73,6 +79,7 @@ impl Experiment for ConvolutionalSpectrum {
             );
             return Ok(Outcome::Skipped { reason });
         }
+
         let mut rows: Vec<u32> = (0..images.rows() as u32).collect();
         shuffle(&mut cell.stream("digits")?, &mut rows);
         rows.truncate(self.samples.size());
@@ -83,68 +90,108 @@ impl Experiment for ConvolutionalSpectrum {
             images.classes(),
             normalised,
         );
-        let mut point = network.initial(&mut cell.stream("weights")?);
+        let point = network.initial(&mut cell.stream("weights")?);
         let mut loss = TrainingLoss::new(network, &images, &rows, point.len());
 
-        let (mut order, mut batch) = (cell.stream("order")?, Batch::default());
-        let (mut gradient, mut full_gradient) = (vec![0.0; point.len()], vec![0.0; point.len()]);
-        let (mut iterates, mut steps) = (VecDeque::from([point.clone()]), 0);
-        let mut value = loss.gradient(&point, &mut full_gradient);
+        let mut order = cell.stream("order")?;
+        let mut full_gradient = vec![0.0; point.len()];
+        let mut sgd = Sgd::new(point, *self.step_size as f32);
+        let mut value = loss.gradient(&sgd.point, &mut full_gradient);
         while value > *self.loss {
             cell.check_stop()?;
-            if steps == MAX_EPOCHS * (rows.len() / BATCH) as u64 {
-                return Ok(End::OutOfBudget.at(steps));
+            if sgd.steps == MAX_EPOCHS * (rows.len() / BATCH) as u64 {
+                return Ok(End::OutOfBudget.at(sgd.steps));
             }
             shuffle(&mut order, &mut rows);
-            for rows in rows.chunks(BATCH) {
-                images.gather(rows, &mut batch);
-                loss.network.gradient(&point, &batch, &mut gradient);
-                for (w, g) in point.iter_mut().zip(&gradient) {
-                    *w -= *self.step_size as f32 * g;
-                }
-                let oldest = (iterates.len() == ITERATES).then(|| iterates.pop_front());
-                let mut iterate = oldest.flatten().unwrap_or_default();
-                iterate.clone_from(&point);
-                iterates.push_back(iterate);
-                steps += 1;
-            }
-            value = loss.gradient(&point, &mut full_gradient);
+            sgd.epoch(&mut loss.network, &images, &rows);
+            value = loss.gradient(&sgd.point, &mut full_gradient);
         }
         if !value.is_finite() {
-            return Ok(End::Diverged.at(steps));
+            return Ok(End::Diverged.at(sgd.steps));
         }
 
-        let probe = normal_vector(&mut cell.stream("probe")?, 1.0, point.len());
+        cell.scalars(&[("training-loss", value), ("steps", sgd.steps as f64)])?;
+        self.record_spectrum(cell, &mut loss, &sgd)?;
+        Ok(Outcome::Done)
+    }
+}
+
+impl ConvolutionalSpectrum {
+    /// Records the top eigenvalues at the last iterate, and the gradient's concentration.
+    fn record_spectrum(
+        &self,
+        cell: &CellContext<'_>,
+        loss: &mut TrainingLoss,
+        sgd: &Sgd,
+    ) -> Result<(), CellError> {
+        let probe = normal_vector(&mut cell.stream("probe")?, 1.0, sgd.point.len());
         let reorthogonalise = true;
-        let (mut lanczos, mut earlier) = (Lanczos::new(&probe, reorthogonalise), f64::NAN);
-        let eleventh = |values: &[f64]| values.get(CLASSES).copied().unwrap_or(f64::NAN);
+        let mut lanczos = Lanczos::new(&probe, reorthogonalise);
+        let mut earlier = f64::NAN;
         for product in 1..=self.products.get() {
             cell.check_stop()?;
-            lanczos.step(|x, out| loss.hessian_product(&point, x, out));
+            lanczos.step(|x, out| loss.hessian_product(&sgd.point, x, out));
             if product + LOOK_BACK == self.products.get() {
                 earlier = eleventh(&lanczos.largest(CLASSES + 1).0);
             }
         }
+
         let (values, vectors) = lanczos.largest(CLASSES + 1);
-        let (mut inside, mut all) = (0.0, 0.0);
-        for iterate in &iterates {
-            loss.gradient(iterate, &mut full_gradient);
-            for vector in vectors.chunks(point.len()).take(CLASSES) {
-                let coefficient = dot(vector, &full_gradient);
-                inside += coefficient * coefficient;
-            }
-            all += squared_norm(&full_gradient);
-        }
         cell.scalars(&[
-            ("training-loss", value),
-            ("steps", steps as f64),
             ("largest", values[0]),
             ("eleventh", eleventh(&values)),
             ("isolation", values[0] / eleventh(&values)),
-            ("concentration", inside / all),
+            ("concentration", loss.concentration(&sgd.iterates, &vectors)),
             ("drift", 1.0 - earlier / eleventh(&values)),
-        ])?;
-        Ok(Outcome::Done)
+        ])
+    }
+}
+
+/// Returns the largest eigenvalue after one outlier per class.
+fn eleventh(values: &[f64]) -> f64 {
+    values.get(CLASSES).copied().unwrap_or(f64::NAN)
+}
+
+/// SGD that keeps its last [`ITERATES`] iterates.
+struct Sgd {
+    point: Vec<f32>,
+    step_size: f32,
+    steps: u64,
+    iterates: VecDeque<Vec<f32>>,
+    batch: Batch,
+    gradient: Vec<f32>,
+}
+
+impl Sgd {
+    fn new(point: Vec<f32>, step_size: f32) -> Self {
+        Self {
+            step_size,
+            steps: 0,
+            iterates: VecDeque::from([point.clone()]),
+            batch: Batch::default(),
+            gradient: vec![0.0; point.len()],
+            point,
+        }
+    }
+
+    fn epoch(&mut self, network: &mut Network, images: &Images<'_>, rows: &[u32]) {
+        for rows in rows.chunks(BATCH) {
+            images.gather(rows, &mut self.batch);
+            network.gradient(&self.point, &self.batch, &mut self.gradient);
+            for (w, g) in self.point.iter_mut().zip(&self.gradient) {
+                *w -= self.step_size * g;
+            }
+            self.steps += 1;
+
+            // Reuse the oldest iterate's buffer.
+            let mut iterate = if self.iterates.len() == ITERATES {
+                self.iterates.pop_front().unwrap_or_default()
+            } else {
+                Vec::new()
+            };
+            iterate.clone_from(&self.point);
+            self.iterates.push_back(iterate);
+        }
     }
 }
 
@@ -174,12 +221,29 @@ impl TrainingLoss {
     /// Returns the loss and writes its gradient to `out`.
     fn gradient(&mut self, point: &[f32], out: &mut [f64]) -> f64 {
         out.fill(0.0);
-        let (mut loss, weight) = (0.0, 1.0 / self.batches.len() as f64);
+        let weight = 1.0 / self.batches.len() as f64;
+        let mut loss = 0.0;
         for batch in &self.batches {
             loss += weight * self.network.gradient(point, batch, &mut self.term);
             accumulate(weight, &self.term, out);
         }
         loss
+    }
+
+    /// Returns the fraction of the gradients' squared norms in the first ten of the `vectors`.
+    fn concentration(&mut self, iterates: &VecDeque<Vec<f32>>, vectors: &[f64]) -> f64 {
+        let mut gradient = vec![0.0; self.term.len()];
+        let mut inside = 0.0;
+        let mut all = 0.0;
+        for iterate in iterates {
+            self.gradient(iterate, &mut gradient);
+            for vector in vectors.chunks(gradient.len()).take(CLASSES) {
+                let coefficient = dot(vector, &gradient);
+                inside += coefficient * coefficient;
+            }
+            all += squared_norm(&gradient);
+        }
+        inside / all
     }
 
     fn hessian_product(&mut self, point: &[f32], direction: &[f64], out: &mut [f64]) {

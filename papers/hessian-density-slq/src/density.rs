@@ -51,6 +51,7 @@ pub fn density(measure: &Measure, width: f64, grid: &Grid) -> Vec<f64> {
     let mut kernel = Vec::new();
     let peak = 1.0 / (width * (2.0 * PI).sqrt());
     let first_index = |t: f64| ((t - grid.first) / grid.spacing).ceil().max(0.0) as usize;
+
     for (node, weight) in measure.nodes.iter().zip(&measure.weights) {
         let start = first_index(node - CUTOFF * width).min(grid.count);
         let end = first_index(node + CUTOFF * width).min(grid.count);
@@ -120,6 +121,7 @@ impl Chebyshev {
         for ((image, last), before) in self.image.iter_mut().zip(&self.last).zip(&self.before) {
             *image = factor * (*image - self.centre * last) / self.radius - before;
         }
+
         let odd = dot(&self.image, &self.last);
         // 2 T_j T_{j−1} = T_{2j−1} + T_1 and 2 T_j² = T_{2j} + 1.
         self.moments.push(if is_first {
@@ -128,6 +130,7 @@ impl Chebyshev {
             2.0 * odd - self.moments[1]
         });
         self.moments.push(2.0 * dot(&self.image, &self.image) - 1.0);
+
         std::mem::swap(&mut self.before, &mut self.last);
         std::mem::swap(&mut self.last, &mut self.image);
     }
@@ -140,18 +143,21 @@ impl Chebyshev {
         let nodes = 6 * count + (12.0 * self.radius / width).floor() as usize;
         let angle = |index: usize| PI * (index as f64 + 0.5) / nodes as f64;
         let points: Vec<f64> = (0..nodes).map(|index| libm::cos(angle(index))).collect();
-        let (mut before, mut last) = (points.clone(), vec![1.0; nodes]);
+
+        // T_{−1} = T_1 begins the recursion.
+        let mut before = points.clone();
+        let mut last = vec![1.0; nodes];
         let mut weights = vec![0.0; nodes];
         for (degree, moment) in self.moments.iter().enumerate() {
             let damping = if damped { jackson(degree, count) } else { 1.0 };
             let twice = if degree == 0 { 1.0 } else { 2.0 };
             axpy(twice * damping * moment / nodes as f64, &last, &mut weights);
-            // T_{−1} = T_1 begins the recursion.
             for ((before, last), point) in before.iter_mut().zip(&last).zip(&points) {
                 *before = 2.0 * point * last - *before;
             }
             std::mem::swap(&mut before, &mut last);
         }
+
         let nodes = points.iter().map(|x| self.centre + self.radius * x);
         Measure {
             nodes: nodes.collect(),

@@ -1,7 +1,7 @@
 //! Experiments on the accuracy of Lanczos quadrature, against exact spectra.
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::exp;
 use harness_numerics::normal::normal_vector;
 use harness_numerics::order::nan_last;
@@ -18,6 +18,11 @@ impl Spectrum {
     /// Returns the kernel width of the authors' code, whose constant is a variance.
     fn authors_width(&self) -> f64 {
         (1e-5 * self.range().max(1.0)).sqrt()
+    }
+
+    /// Returns the kernel width of [`Resolution::Coarse`].
+    fn coarse_width(&self) -> f64 {
+        0.01 * self.range()
     }
 
     /// Draws a probe in the eigenbasis, where it has the same distribution and products are cheap.
@@ -42,7 +47,9 @@ impl Spectrum {
     /// Returns the Chebyshev moments of a probe in the eigenbasis.
     fn moments(&self, probe: &[f64], products: u64) -> Chebyshev {
         let mut moments = Chebyshev::new(probe, self.extreme_eigenvalues());
-        (0..products).for_each(|_| moments.step(|x, out| self.multiply(x, out)));
+        for _ in 0..products {
+            moments.step(|x, out| self.multiply(x, out));
+        }
         moments
     }
 }
@@ -79,6 +86,7 @@ impl QuadratureError {
         let exact = density(&spectrum.probe_measure, width, &grid);
         let noise = expected_distance(&spectrum.exact, width, &grid);
         let error = |rule: &Measure| grid.distance(&density(rule, width, &grid), &exact);
+
         // `copies` counts the Ritz values near the largest eigenvalue, and `noise` is the expected
         // sampling error of one probe.
         let values = |error: f64, copies: f64| {
@@ -89,6 +97,7 @@ impl QuadratureError {
                 ("noise-of-ten", noise / 10.0_f64.sqrt()),
             ]
         };
+
         let mut landscape = spectrum.landscape();
         let mut multiply = |x: &[f64], out: &mut [f64]| landscape.multiply(x, out);
         if self.method == Method::Chebyshev {
@@ -103,6 +112,7 @@ impl QuadratureError {
                 },
             );
         }
+
         let [_, largest] = spectrum.extreme_eigenvalues();
         let threshold = largest - 1e-3 * spectrum.range();
         cell.run_steps(
@@ -160,11 +170,33 @@ impl ProbeSamplingError {
             let moments = spectrum.moments(probe, *self.products);
             return Vec::from([false, true].map(|damped| moments.measure(width, damped)));
         }
+
         let rule = spectrum.rule(probe, *self.products, method == Method::Lanczos);
         match self.weights {
             NodeWeights::Gauss => vec![rule],
             NodeWeights::Equal => vec![Measure::uniform(rule.nodes)],
         }
+    }
+
+    /// Draws the probes and returns their densities, indexed by variant and then by probe.
+    fn densities(
+        &self,
+        cell: &CellContext<'_>,
+        spectrum: &Spectrum,
+        width: f64,
+        grid: &Grid,
+    ) -> Result<Vec<Vec<Vec<f64>>>, CellError> {
+        let mut rng = cell.substream("probe", "several")?;
+        let mut variants: Vec<Vec<Vec<f64>>> = Vec::new();
+        for _ in 0..*self.draws {
+            cell.check_stop()?;
+            let estimates = self.estimates(spectrum, &spectrum.draw(&mut rng), width);
+            variants.resize(estimates.len(), Vec::new());
+            for (draws, estimate) in variants.iter_mut().zip(&estimates) {
+                draws.push(density(estimate, width, grid));
+            }
+        }
+        Ok(variants)
     }
 }
 
@@ -172,36 +204,25 @@ impl Experiment for ProbeSamplingError {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         on_spectrum(cell, |spectrum| {
             let width = match self.resolution {
-                None | Some(Resolution::Coarse) => 0.01 * spectrum.range(),
+                None | Some(Resolution::Coarse) => spectrum.coarse_width(),
                 Some(Resolution::Fine) => spectrum.authors_width(),
             };
             let grid = Grid::around(spectrum.extreme_eigenvalues(), width);
             let exact = density(&spectrum.exact, width, &grid);
-            let mut rng = cell.substream("probe", "several")?;
-            // Indexed by variant, then by probe.
-            let mut variants: Vec<Vec<Vec<f64>>> = Vec::new();
-            for _ in 0..*self.draws {
-                cell.check_stop()?;
-                let estimates = self.estimates(spectrum, &spectrum.draw(&mut rng), width);
-                variants.resize(estimates.len(), Vec::new());
-                for (draws, estimate) in variants.iter_mut().zip(&estimates) {
-                    draws.push(density(estimate, width, &grid));
-                }
-            }
+
+            // Keep the variant that is most accurate with all probes.
             let pooled_error = |draws: &[Vec<f64>]| grid.distance(&mean(draws), &exact);
-            let nearest = variants
+            let draws = self
+                .densities(cell, spectrum, width, &grid)?
                 .into_iter()
-                .min_by(|a, b| nan_last(&pooled_error(a), &pooled_error(b)));
-            let draws = nearest.unwrap_or_default();
-            let error = |probes: usize| {
-                let groups = draws.chunks_exact(probes);
-                let count = groups.len() as f64;
-                let errors = groups.map(|group| grid.distance(&mean(group), &exact));
-                errors.sum::<f64>() / count
-            };
+                .min_by(|a, b| nan_last(&pooled_error(a), &pooled_error(b)))
+                .unwrap_or_default();
+
+            let error = |probes| mean_group_error(&draws, probes, &exact, &grid);
             for probes in cell.checkpoints() {
                 cell.at(*probes, &[("error", error(*probes as usize))])?;
             }
+
             let expected = expected_distance(&spectrum.exact, width, &grid);
             cell.scalars(&[
                 ("error-of-one", error(1)),
@@ -212,6 +233,14 @@ impl Experiment for ProbeSamplingError {
             Ok(Outcome::Done)
         })
     }
+}
+
+/// Averages the densities in groups of `probes`, and returns the groups' mean error.
+fn mean_group_error(draws: &[Vec<f64>], probes: usize, exact: &[f64], grid: &Grid) -> f64 {
+    let groups = draws.chunks_exact(probes);
+    let count = groups.len() as f64;
+    let errors = groups.map(|group| grid.distance(&mean(group), exact));
+    errors.sum::<f64>() / count
 }
 
 /// Returns the mean of densities on one grid.
@@ -246,19 +275,24 @@ impl Experiment for DensityPlot {
                 count,
                 ..around
             };
+
             let mut rng = cell.substream("probe", "several")?;
-            let (mut lanczos, mut chebyshev) = (Vec::new(), Vec::new());
+            let mut lanczos = Vec::new();
+            let mut chebyshev = Vec::new();
             for _ in 0..*self.probes {
                 cell.check_stop()?;
                 let probe = spectrum.draw(&mut rng);
-                let (reorthogonalise, damped) = (true, true);
+                let reorthogonalise = true;
+                let damped = true;
                 let rule = spectrum.rule(&probe, *self.products, reorthogonalise);
                 lanczos.push(density(&rule, width, &grid));
                 let moments = spectrum.moments(&probe, *self.products);
                 chebyshev.push(density(&moments.measure(width, damped), width, &grid));
             }
+
             let exact = density(&spectrum.exact, width, &grid);
-            let (lanczos, chebyshev) = (mean(&lanczos), mean(&chebyshev));
+            let lanczos = mean(&lanczos);
+            let chebyshev = mean(&chebyshev);
             for (index, step) in cell.checkpoints().iter().enumerate() {
                 let values = [
                     ("eigenvalue", grid.point(index)),
@@ -319,15 +353,18 @@ impl Identities {
         let multiply = |x: &[f64], out: &mut [f64]| landscape.multiply(x, out);
         let reorthogonalise = true;
         let rule = quadrature(&spectrum.probe, *self.products, reorthogonalise, multiply);
-        let gap = |degree: u64| {
+
+        let highest = 2 * *self.products - 1 + *self.degrees_above;
+        let mut largest_gap = 0.0_f64;
+        for degree in 0..=highest {
             let polynomial = |value: f64| {
                 let x = (2.0 * value - smallest - largest) / (largest - smallest);
                 libm::cos(degree as f64 * libm::acos(x.clamp(-1.0, 1.0)))
             };
-            (rule.integral(polynomial) - spectrum.probe_measure.integral(polynomial)).abs()
-        };
-        let highest = 2 * *self.products - 1 + *self.degrees_above;
-        (0..=highest).map(gap).fold(0.0, f64::max)
+            let gap = rule.integral(polynomial) - spectrum.probe_measure.integral(polynomial);
+            largest_gap = largest_gap.max(gap.abs());
+        }
+        largest_gap
     }
 
     /// Returns the fraction of probes whose density error at the median eigenvalue exceeds 2‖f‖_F
@@ -336,16 +373,21 @@ impl Identities {
     fn exceedances(&self, spectrum: &Spectrum, rng: &mut ChaCha8Rng) -> f64 {
         const X: f64 = 3.0;
         let values = &spectrum.exact.nodes;
-        let (count, width) = (values.len(), 0.01 * spectrum.range());
-        let kernel = |value: &f64| {
-            let distance = (value - values[count / 2]) / width;
-            exp(-0.5 * distance * distance)
-        };
-        let kernel: Vec<f64> = values.iter().map(kernel).collect();
+        let count = values.len();
+        let width = spectrum.coarse_width();
+        let kernel: Vec<f64> = values
+            .iter()
+            .map(|value| {
+                let distance = (value - values[count / 2]) / width;
+                exp(-0.5 * distance * distance)
+            })
+            .collect();
         let sum: f64 = kernel.iter().sum();
         let squares: f64 = kernel.iter().map(|f| f * f).sum();
         let bound = 2.0 * (squares * X).sqrt() + 2.0 * X;
-        let exceeds = |_: &u64| {
+
+        let mut exceedances = 0_u64;
+        for _ in 0..*self.draws {
             let estimate = match self.probes {
                 ProbeDistribution::Normal => {
                     let terms = normal_vector(rng, 1.0, count).into_iter().zip(&kernel);
@@ -355,8 +397,8 @@ impl Identities {
                     count as f64 * kernel[uniform_below(rng, count as u32) as usize]
                 }
             };
-            (estimate - sum).abs() > bound
-        };
-        (0..*self.draws).filter(exceeds).count() as f64 / *self.draws as f64
+            exceedances += u64::from((estimate - sum).abs() > bound);
+        }
+        exceedances as f64 / *self.draws as f64
     }
 }

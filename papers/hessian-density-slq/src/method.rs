@@ -1,5 +1,8 @@
 //! Stochastic Lanczos quadrature (SLQ) for your own matrix.
 //!
+//! Numbered comments quote the pseudo-code of the paper's page. The Lanczos step itself is
+//! [`Lanczos::step`] in the crate `kit-spectra`.
+//!
 #![doc = include_str!("../EXAMPLE.md")]
 
 use harness_numerics::normal::normal_vector;
@@ -8,13 +11,6 @@ use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::density::{Grid, density};
-
-/// An estimate of a matrix's eigenvalue distribution, as weighted nodes.
-#[derive(Clone, Debug)]
-pub struct SpectralEstimate {
-    dimension: usize,
-    measure: Measure,
-}
 
 /// Estimates the spectrum of a symmetric matrix H from `probes` Gaussian vectors, with `steps`
 /// Lanczos iterations each. `matvec(x, out)` must overwrite `out` with H x.
@@ -35,8 +31,10 @@ pub fn slq(
         dimension > 0 && steps > 0 && probes > 0,
         "`dimension`, `steps` and `probes` must be at least 1"
     );
+
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut measure = Measure::default();
+    // 1: for each of k random unit vectors v₁:
     for _ in 0..probes {
         let probe = normal_vector(&mut rng, 1.0, dimension);
         let reorthogonalise = true;
@@ -46,6 +44,8 @@ pub fn slq(
             reorthogonalise,
             &mut matvec,
         );
+
+        // 7: density(t) += Σᵢ U[0, i]²·gaussian(t − λᵢ) / k. `density` applies the Gaussian later.
         measure.nodes.extend(rule.nodes);
         measure
             .weights
@@ -62,8 +62,23 @@ pub(crate) fn quadrature(
     mut matvec: impl FnMut(&[f64], &mut [f64]),
 ) -> Measure {
     let mut lanczos = Lanczos::new(probe, reorthogonalise);
-    (0..steps).for_each(|_| lanczos.step(&mut matvec));
+    // 2: for j = 1, …, m:
+    for _ in 0..steps {
+        // 3: w ← H·vⱼ;  aⱼ ← wᵀvⱼ
+        // 4: orthogonalise w against v₁, …, vⱼ
+        // 5: bⱼ ← ‖w‖;  vⱼ₊₁ ← w / bⱼ
+        lanczos.step(&mut matvec);
+    }
+
+    // 6: λ, U ← eigh(tridiagonal(a, b)). The nodes are λ, and the weights U[0, i]².
     lanczos.rule()
+}
+
+/// An estimate of a matrix's eigenvalue distribution, as weighted nodes.
+#[derive(Clone, Debug)]
+pub struct SpectralEstimate {
+    dimension: usize,
+    measure: Measure,
 }
 
 impl SpectralEstimate {

@@ -65,6 +65,7 @@ impl Experiment for SpectrumAtLoss {
         if self.noise == MiniBatchNoise::Off {
             self.continue_full_batch(&problem, &mut trained);
         }
+
         let freeze_batch_statistics = self.network == NetworkVariant::Held;
         let mut landscape = Landscape::new(&problem, freeze_batch_statistics);
         let top = TopEigenpairs::at_last_iterate(cell, &trained, &mut landscape, *self.products)?;
@@ -78,6 +79,7 @@ impl Experiment for SpectrumAtLoss {
         } else {
             concentration
         };
+
         let negative = top.rule.integral(|l| (-l).max(0.0)) / top.rule.integral(f64::abs);
         cell.scalars(&[
             ("training-loss", top.loss),
@@ -116,6 +118,7 @@ impl TopEigenpairs {
     ) -> Result<Self, CellError> {
         let point = &trained.iterates[trained.iterates.len() - 1];
         let loss = landscape.visit(point);
+
         let probe = normal_vector(&mut cell.stream("probe")?, 1.0, point.len());
         let reorthogonalise = true;
         let mut lanczos = Lanczos::new(&probe, reorthogonalise);
@@ -123,6 +126,7 @@ impl TopEigenpairs {
             cell.check_stop()?;
             lanczos.step(|x, out| landscape.multiply(x, out));
         }
+
         let (values, mut vectors) = lanczos.largest(20);
         vectors.truncate(CLASSES * point.len());
         Ok(Self {
@@ -152,6 +156,7 @@ impl TopEigenpairs {
         if top[0] * step_size >= 2.0 {
             return 1.0;
         }
+
         let inside: f64 = top.iter().map(|value| energy(*value)).sum();
         let edge = top[top.len() - 1];
         let bulk = |value: f64| {
@@ -173,6 +178,7 @@ impl SpectrumAtLoss {
         let mut landscape = Landscape::new(problem, freeze_batch_statistics);
         let mut point = trained.iterates.pop_back().unwrap_or_default();
         let mut gradient = vec![0.0; point.len()];
+
         trained.iterates.clear();
         for step in 0..ITERATES {
             landscape.visit(&point);
@@ -206,6 +212,7 @@ impl Experiment for SpectrumDuringTraining {
         let freeze_batch_statistics = self.network == NetworkVariant::Held;
         let mut landscape = Landscape::new(&problem, freeze_batch_statistics);
         let mut start = None;
+
         for &checkpoint in cell.checkpoints() {
             let fraction = libm::pow(FINAL_FRACTION, checkpoint as f64 / cell.last_step() as f64);
             let shuffle_rng = cell.stream("order")?;
@@ -214,15 +221,17 @@ impl Experiment for SpectrumDuringTraining {
                 Ok(trained) => trained,
                 Err(outcome) => return Ok(outcome),
             };
+
             let top =
                 TopEigenpairs::at_last_iterate(cell, &trained, &mut landscape, *self.products)?;
-            let (loss, largest) = *start.get_or_insert((top.loss, top.values[0]));
+            let (initial_loss, initial_largest) = *start.get_or_insert((top.loss, top.values[0]));
             let renew_statistics = false;
             let concentration =
                 landscape.concentration(&trained.iterates, &top.vectors, renew_statistics);
+
             let values = [
-                ("fall", loss - top.loss),
-                ("growth", top.values[0] / largest),
+                ("fall", initial_loss - top.loss),
+                ("growth", top.values[0] / initial_largest),
                 ("isolation", top.isolation()),
                 ("concentration", concentration),
                 ("noise-law", top.predicted_concentration(*self.step_size)),
@@ -265,6 +274,7 @@ impl Experiment for TrainingSpeed {
                 limit = trained.steps.saturating_sub(LOSS_INTERVAL);
             }
         }
+
         let Some((steps, step_size)) = fastest else {
             return Ok(End::OutOfBudget.at(*self.most_steps));
         };

@@ -80,8 +80,10 @@ impl ProblemSize {
             &mut shuffle_rng,
         );
         let images = images.pooled(8 / self.pixels.size().isqrt());
-        let hidden = self.hidden_width();
-        let hidden = hidden.map_err(|error| CellError::Bug(error.to_string()))?;
+
+        let hidden = self
+            .hidden_width()
+            .map_err(|error| CellError::Bug(error.to_string()))?;
         let mut weights = setup.stream("weights")?;
         Ok(Problem::new(
             images,
@@ -200,7 +202,6 @@ impl Spectrum {
     pub(crate) fn landscape(&self) -> Landscape<'_> {
         let freeze_batch_statistics = false;
         let mut landscape = Landscape::new(&self.problem, freeze_batch_statistics);
-        // Evaluate the loss at the trained parameters.
         landscape.visit(&self.point);
         landscape
     }
@@ -231,9 +232,12 @@ impl Shared for TrainedNetwork {
             Ok(mut trained) => trained.iterates.pop_back().unwrap_or_default(),
             Err(outcome) => return Ok(Err(outcome)),
         };
+
         let freeze_batch_statistics = false;
         let mut landscape = Landscape::new(&problem, freeze_batch_statistics);
         landscape.visit(&point);
+
+        // The eigensolver also rotates the probe into the eigenbasis.
         let probe = normal_vector(&mut setup.stream("probe")?, 1.0, point.len());
         let mut weights = probe.clone();
         let reduced = tridiagonalise(&mut landscape.hessian(), &mut weights);
@@ -242,6 +246,7 @@ impl Shared for TrainedNetwork {
         for x in &mut weights {
             *x = *x * *x / square;
         }
+
         Ok(Ok(Spectrum {
             problem,
             point,

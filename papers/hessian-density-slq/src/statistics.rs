@@ -10,19 +10,23 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
 /// Returns the growth factor of `λ_1` with batch normalisation, divided by that without. The runs
 /// are those at initialisation, which has the highest loss, and at one later loss.
 fn growth_over_plain(view: &CheckView<'_>) -> f64 {
-    let growth = |network: &str| {
-        let runs = view.runs.iter();
-        let runs = runs.filter(|(label, _)| label.get("network") == Some(&Value::from(network)));
-        let points = runs.filter_map(|(label, run)| {
+    growth(view, "normalised") / growth(view, "plain")
+}
+
+fn growth(view: &CheckView<'_>, network: &str) -> f64 {
+    let mut points: Vec<(f64, f64)> = view
+        .runs
+        .iter()
+        .filter(|(label, _)| label.get("network") == Some(&Value::from(network)))
+        .filter_map(|(label, run)| {
             let loss = label.get("loss")?.as_f64()?;
             Some((loss, *run.records.scalars.get("largest")?))
-        });
-        let mut points: Vec<(f64, f64)> = points.collect();
-        points.sort_by(|a, b| a.0.total_cmp(&b.0));
-        match points[..] {
-            [(_, later), (_, start)] => later / start,
-            _ => f64::NAN,
-        }
-    };
-    growth("normalised") / growth("plain")
+        })
+        .collect();
+    points.sort_by(|a, b| a.0.total_cmp(&b.0));
+
+    match points[..] {
+        [(_, later), (_, start)] => later / start,
+        _ => f64::NAN,
+    }
 }

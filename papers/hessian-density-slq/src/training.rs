@@ -35,6 +35,7 @@ impl Inputs {
         let moments = Moments::of(width, images.inputs.chunks_exact(width));
         let mut centred = images.inputs.clone();
         moments.centre(&mut centred);
+
         match self {
             Self::Raw => {}
             Self::Centred => images.inputs = centred,
@@ -51,8 +52,7 @@ impl Inputs {
 /// parameters, if there is one.
 pub fn hidden_width(inputs: usize, parameters: usize) -> Option<usize> {
     let count = |hidden: usize| hidden * hidden + (inputs + 12) * hidden + CLASSES;
-    let mut widths = 1..=parameters;
-    widths
+    (1..=parameters)
         .find(|hidden| count(*hidden) >= parameters)
         .filter(|hidden| count(*hidden) == parameters)
 }
@@ -89,6 +89,7 @@ impl Problem {
             let normalise_output = false;
             network = network.normalised(normalisation, normalise_output);
         }
+
         let start = network.normal(1.0, rng);
         Self {
             network,
@@ -140,6 +141,7 @@ impl<'p> Landscape<'p> {
         self.is_prepared = false;
         self.point.clear();
         self.point.extend_from_slice(point);
+
         self.workspace.hold_statistics(false);
         network.forward(point, &images.inputs, &mut self.workspace);
         self.workspace.hold_statistics(self.held);
@@ -172,8 +174,10 @@ impl<'p> Landscape<'p> {
             tangents,
             ..
         } = self;
-        let (inputs, targets) = (&images.inputs, Targets::Classes(&images.classes));
+        let inputs = &images.inputs;
+        let targets = Targets::Classes(&images.classes);
         let factor = 1.0 / images.rows() as f64;
+
         if !self.is_prepared {
             network.prepare_hessian(point, inputs, targets, factor, workspace, tangents);
             self.is_prepared = true;
@@ -206,7 +210,8 @@ impl<'p> Landscape<'p> {
         vectors: &[f64],
         renewed: bool,
     ) -> f64 {
-        let (mut inside, mut all) = (0.0, 0.0);
+        let mut inside = 0.0;
+        let mut all = 0.0;
         let mut gradient = vec![0.0; self.point.len()];
         for point in points {
             if renewed {
@@ -215,6 +220,7 @@ impl<'p> Landscape<'p> {
                 self.point.clone_from(point);
             }
             self.gradient(&mut gradient);
+
             for vector in vectors.chunks_exact(point.len()) {
                 let coefficient = dot(vector, &gradient);
                 inside += coefficient * coefficient;
@@ -290,6 +296,7 @@ impl<'p> Descent<'p> {
             network.forward(&self.parameters, &images.inputs, workspace);
             workspace.hold_statistics(true);
         }
+
         let gradient = self.training.gradient(&self.parameters, &mut self.rng);
         axpy(-self.step_size, gradient, &mut self.parameters);
         self.steps += 1;
@@ -319,6 +326,7 @@ impl Path {
         let freeze_batch_statistics = false;
         let mut landscape = Landscape::new(descent.problem, freeze_batch_statistics);
         let mut iterates = VecDeque::from([descent.parameters.clone()]);
+
         loop {
             let steps = descent.steps;
             if steps.is_multiple_of(READING) {
@@ -332,6 +340,8 @@ impl Path {
                 }
             }
             descent.step();
+
+            // Reuse the oldest iterate's buffer.
             let mut buffer = if iterates.len() < max_iterates {
                 Vec::new()
             } else {

@@ -35,21 +35,24 @@ impl Network {
         classes: usize,
         normalised: bool,
     ) -> Self {
-        let (mut layers, mut size, mut inputs, mut start) = (Vec::new(), [side; 2], 1, 0);
+        let mut layers = Vec::new();
+        let mut size = [side; 2];
+        let mut inputs = 1;
+        let mut start = 0;
         for &[outputs, stride] in convolutions {
             let window = Window::new(size, [3; 2], [stride; 2], [1; 2]);
-            let layer = Layer::new(window, [outputs, inputs, 9], start, normalised);
-            (size, inputs, start) = (window.output(), outputs, layer.biases.end);
+            let layer = Layer::new(window, outputs, inputs, 3 * 3, start, normalised);
+            size = window.output();
+            inputs = outputs;
+            start = layer.biases.end;
             layers.push(layer);
         }
+
         // A dense layer is a convolution whose window covers the image.
         let window = Window::new(size, size, [1; 2], [0; 2]);
-        layers.push(Layer::new(
-            window,
-            [classes, inputs, size[0] * size[1]],
-            start,
-            false,
-        ));
+        let taps = size[0] * size[1];
+        layers.push(Layer::new(window, classes, inputs, taps, start, false));
+
         Self {
             layers,
             gradient_tangents: Default::default(),
@@ -100,7 +103,14 @@ impl Network {
         out: &mut [f32],
     ) {
         self.forward_and_backward(parameters, batch);
-        let (last, scratch) = (self.layers.len() - 1, &mut self.scratch);
+        self.forward_tangents(parameters, direction, batch);
+        self.backward_tangents(parameters, direction, batch, out);
+    }
+
+    /// Computes the tangent of each layer's output. For z = W x, it is ż = Ẇ x + W ẋ.
+    fn forward_tangents(&mut self, parameters: &[f32], direction: &[f32], batch: &Batch) {
+        let last = self.layers.len() - 1;
+        let scratch = &mut self.scratch;
         for depth in 0..=last {
             let (before, layer) = split(&mut self.layers, depth);
             let x = before.as_ref().map_or(&batch.inputs, |before| &before.y);
@@ -117,23 +127,41 @@ impl Network {
                 );
                 add(scratch, &mut layer.tangent);
             }
+
             layer.activate_tangent(direction);
             if depth < last {
                 relu::backward(&layer.y, &mut layer.tangent);
             }
         }
+    }
 
+    /// Writes the tangent of the gradient, by applying the product rule to the backward pass.
+    fn backward_tangents(
+        &mut self,
+        parameters: &[f32],
+        direction: &[f32],
+        batch: &Batch,
+        out: &mut [f32],
+    ) {
+        let last = self.layers.len() - 1;
+        let scratch = &mut self.scratch;
         let [dz, dx] = &mut self.gradient_tangents;
         self.layers[last].loss_gradient_tangent(batch.labels.len(), dz);
+
         out.fill(0.0);
         for depth in (0..=last).rev() {
             let (before, layer) = split(&mut self.layers, depth);
             layer.backward_tangent(dz, &mut out[layer.biases.clone()]);
-            let (weights, convolution) = (layer.weights.clone(), &mut layer.convolution);
+
+            // The weights' gradient is a product of the input and the output's gradient.
+            let weights = layer.weights.clone();
+            let convolution = &mut layer.convolution;
             let x = before.as_ref().map_or(&batch.inputs, |before| &before.y);
             convolution.add_gradient(x, dz, &mut out[weights.clone()]);
             let Some(before) = before else { break };
             convolution.add_gradient(&before.tangent, &layer.dz, &mut out[weights.clone()]);
+
+            // The input's gradient is a product of the weights and the output's gradient.
             dx.reuse(before.y.len());
             scratch.reuse(before.y.len());
             convolution.backward(&parameters[weights.clone()], dz, dx);
@@ -146,11 +174,13 @@ impl Network {
 
     /// Returns the loss, and leaves each layer's output and gradients in its buffers.
     fn forward_and_backward(&mut self, parameters: &[f32], batch: &Batch) -> f64 {
-        let (examples, last) = (batch.labels.len(), self.layers.len() - 1);
+        let examples = batch.labels.len();
+        let last = self.layers.len() - 1;
         assert!(
             examples.is_multiple_of(LANES),
             "a group of examples is incomplete"
         );
+
         let mut x = &batch.inputs;
         for (depth, layer) in self.layers.iter_mut().enumerate() {
             layer.forward(parameters, examples / LANES, x);
@@ -159,6 +189,7 @@ impl Network {
             }
             x = &layer.y;
         }
+
         let head = &mut self.layers[last];
         head.dz.copy_from_slice(&head.y);
         let groups = head
@@ -168,6 +199,7 @@ impl Network {
         let losses =
             groups.map(|(logits, labels)| loss_and_gradient(logits, labels, 1.0 / examples as f32));
         let loss = losses.sum::<f64>() / examples as f64;
+
         for depth in (0..=last).rev() {
             let (before, layer) = split(&mut self.layers, depth);
             layer.backward();
@@ -211,10 +243,13 @@ struct Layer {
 }
 
 impl Layer {
-    /// Creates a layer whose weights, of the given shape, begin at index `start` of the parameters.
+    /// Creates a layer whose `outputs` × `inputs` × `taps` weights begin at index `start` of the
+    /// parameters.
     fn new(
         window: Window,
-        [outputs, inputs, taps]: [usize; 3],
+        outputs: usize,
+        inputs: usize,
+        taps: usize,
         start: usize,
         normalised: bool,
     ) -> Self {
@@ -275,12 +310,14 @@ impl Layer {
         for ((logits, tangent), out) in groups.zip(out.chunks_mut(classes)) {
             for lane in 0..LANES {
                 let largest = logits.iter().fold(f32::MIN, |max, y| max.max(y[lane]));
-                let (mut sum, mut weighted) = (0.0, 0.0);
+                let mut sum = 0.0;
+                let mut weighted = 0.0;
                 for ((y, tangent), out) in logits.iter().zip(tangent).zip(&mut *out) {
                     out[lane] = exp(f64::from(y[lane] - largest).max(-40.0)) as f32;
                     sum += out[lane];
                     weighted += out[lane] * tangent[lane];
                 }
+
                 for (tangent, out) in tangent.iter().zip(&mut *out) {
                     out[lane] *= (tangent[lane] - weighted / sum) / (sum * examples as f32);
                 }

@@ -69,7 +69,8 @@ impl Normalisation {
     pub(super) fn backward_tangent(&self, dz: &[Lanes], tangent: &mut [Lanes]) {
         let (u, u_tangent, du) = (&*self.u, &*self.u_tangent, &*self.du);
         for channel in channels(self.scales.len()) {
-            let (s, stretch) = (self.scales[channel.index], self.stretches[channel.index]);
+            let s = self.scales[channel.index];
+            let stretch = self.stretches[channel.index];
             let along = channel.mean([du, u], |[du, u]| du * u);
             let along_tangent = channel.mean([du, u_tangent], |[du, u_tangent]| du * u_tangent);
             self.apply_jacobian(channel, tangent);
@@ -81,7 +82,8 @@ impl Normalisation {
 
     /// Replaces v by J v in one channel, and returns mean(u v).
     fn apply_jacobian(&self, channel: Channel, v: &mut [Lanes]) -> f32 {
-        let (s, mean) = (self.scales[channel.index], channel.mean([v], |[v]| v));
+        let s = self.scales[channel.index];
+        let mean = channel.mean([v], |[v]| v);
         let along = channel.mean([&self.u, v], |[u, v]| u * v);
         channel.update(v, [&self.u], |v, [u]| s * (v - mean - along * u));
         along

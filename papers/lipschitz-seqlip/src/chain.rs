@@ -1,5 +1,8 @@
 //! Bounds on a network's Lipschitz constant: AutoLip (AL) for any computation graph, and SeqLip
 //! (SL) and related bounds for sequential networks.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. An [`Interface`] is the maximisation
+//! over σ between two consecutive layers.
 
 use harness_numerics::kernels::{axpy, dot, squared_norm};
 use kit_spectra::{Matrix, Svd};
@@ -7,19 +10,66 @@ use libm::{exp, ldexp, lgamma};
 
 use crate::interface::Interface;
 
-/// Returns AutoLip's bound for the last node: `L_k = Σ max‖∂ᵢg_k‖ Lᵢ`, with `L₀ = 1` for the input.
-/// Each node lists its parents and the maximum norm of its derivative with respect to each. A node
-/// without parents is a constant.
-pub fn autolip(nodes: &[Vec<(usize, f64)>]) -> f64 {
-    let mut constants = vec![1.0];
-    for parents in nodes {
-        let terms = parents.iter().map(|(node, norm)| norm * constants[*node]);
-        constants.push(terms.sum());
-    }
-    constants[constants.len() - 1]
+/// A chain with SeqLip's bound on its Lipschitz constant.
+#[derive(Clone, Debug)]
+pub struct SeqLip {
+    /// The layers.
+    pub chain: Chain,
+    /// The result of [`Chain::interfaces`].
+    pub interfaces: Vec<Interface>,
+    /// The maximum norm over all patterns, for each interface.
+    pub maxima: Vec<f64>,
 }
 
-/// The linear layers `M₁`, …, `M_K` of a network whose activations have derivatives in [0, 1].
+impl SeqLip {
+    /// Solves the problem of each interface exactly.
+    pub fn new(chain: Chain) -> Self {
+        let interfaces = chain.interfaces();
+        Self {
+            // 6: max over σ of ‖Sₖ₊₁·Vₖ₊₁ᵀ·diag(σ)·Uₖ·Sₖ‖₂
+            maxima: interfaces.iter().map(Interface::exact).collect(),
+            interfaces,
+            chain,
+        }
+    }
+
+    /// Returns SL.
+    pub fn bound(&self) -> f64 {
+        // 4–6: the bound is the product of these maxima.
+        self.maxima.iter().product()
+    }
+
+    /// Returns AL/SL.
+    pub fn gain(&self) -> f64 {
+        self.chain.autolip() / self.bound()
+    }
+
+    /// Returns the fraction by which a search underestimates SL.
+    pub fn loss(&self, search: impl FnMut(&Interface) -> f64) -> f64 {
+        1.0 - self.interfaces.iter().map(search).product::<f64>() / self.bound()
+    }
+}
+
+/// Returns the interface between two layers. `full_values` selects each layer's singular values
+/// instead of their square roots.
+pub fn interface([earlier, later]: [&Svd; 2], full_values: [bool; 2]) -> Interface {
+    // The two sides of diag(σ) in line 6: Sₖ₊₁·Vₖ₊₁ᵀ and Uₖ·Sₖ.
+    Interface::new(
+        scale_vectors(&later.right, &later.values, full_values[1]),
+        scale_vectors(&earlier.left, &earlier.values, full_values[0]),
+    )
+}
+
+/// Multiplies singular vectors by their values, or by the square roots, and returns one row per unit.
+pub(crate) fn scale_vectors(vectors: &Matrix, values: &[f64], full_values: bool) -> Matrix {
+    let factors: Vec<f64> = values
+        .iter()
+        .map(|s| if full_values { *s } else { s.sqrt() })
+        .collect();
+    vectors.scaled(&factors).transposed()
+}
+
+/// The linear layers `W₁`, …, `W_K` of a network whose activations have derivatives in [0, 1].
 #[derive(Clone, Debug)]
 pub struct Chain {
     /// The layers, from input to output.
@@ -29,12 +79,26 @@ pub struct Chain {
 impl Chain {
     /// Creates a chain from matrices with one row per output.
     pub fn new(matrices: &[Matrix]) -> Self {
+        // 2: Uₖ, Sₖ, Vₖᵀ ← svd(Wₖ)
         Self {
             layers: matrices.iter().map(Matrix::svd).collect(),
         }
     }
 
-    /// Returns AL = Π ‖`M_k`‖, which is [`autolip`] for a chain.
+    /// Returns the K − 1 problems whose maxima multiply to SL. An inner layer contributes the
+    /// square roots of its singular values to each of its two interfaces.
+    pub fn interfaces(&self) -> Vec<Interface> {
+        let last = self.layers.len() - 1;
+        (0..last)
+            .map(|k| {
+                // 3: if 1 < k < K:  Sₖ ← √Sₖ
+                let full_values = [k == 0, k + 1 == last];
+                interface([&self.layers[k], &self.layers[k + 1]], full_values)
+            })
+            .collect()
+    }
+
+    /// Returns AL = Π ‖`W_k`‖, which is [`autolip`] for a chain.
     pub fn autolip(&self) -> f64 {
         let layers = self.layers.iter().enumerate();
         let nodes: Vec<_> = layers.map(|(k, layer)| vec![(k, layer.norm())]).collect();
@@ -43,20 +107,11 @@ impl Chain {
 
     /// Returns the product of the Frobenius norms.
     pub fn frobenius(&self) -> f64 {
-        let layers = self.layers.iter();
-        let squares = layers.map(|layer| layer.values.iter().map(|s| s * s).sum::<f64>());
-        squares.product::<f64>().sqrt()
-    }
-
-    /// Returns the K − 1 problems whose maxima multiply to SL. An inner layer contributes the
-    /// square roots of its singular values to each of its two interfaces.
-    pub fn interfaces(&self) -> Vec<Interface> {
-        let last = self.layers.len() - 1;
-        let pairs = (0..last).map(|k| {
-            let full_values = [k == 0, k + 1 == last];
-            interface([&self.layers[k], &self.layers[k + 1]], full_values)
-        });
-        pairs.collect()
+        self.layers
+            .iter()
+            .map(|layer| layer.values.iter().map(|s| s * s).sum::<f64>())
+            .product::<f64>()
+            .sqrt()
     }
 
     /// Returns the bound of the authors' released function with its transpose corrected, given the
@@ -79,9 +134,9 @@ impl Chain {
     }
 
     /// Returns the search-free bound AV = 2^(1−K) `t_K`, with `t₀ = 1` and `t_m = Σ_{k<m} t_k
-    /// ‖M_m⋯M_{k+1}‖`. It follows from writing each activation's derivative as ½ ± ½.
+    /// ‖W_m⋯W_{k+1}‖`. It follows from writing each activation's derivative as ½ ± ½.
     pub fn searchless(&self) -> f64 {
-        // M_m⋯M_{k+1} for every k < m.
+        // W_m⋯W_{k+1} for every k < m.
         let mut products: Vec<Matrix> = Vec::new();
         average_over_splits(self.layers.len(), |last| {
             let matrix = self.layers[last].matrix();
@@ -98,13 +153,15 @@ impl Chain {
     /// m for r, r′ → 0. Here r and r′ are each layer's ratio of the second singular value to the
     /// first, and m is [`largest_partial_sum`] of their top singular vectors.
     pub fn theorem(&self) -> Vec<[f64; 2]> {
-        let pairs = self.layers.windows(2).map(|pair| {
-            let second = |layer: &Svd| layer.values.get(1).map_or(0.0, |s| s / layer.norm());
-            let (r, s) = (second(&pair[0]), second(&pair[1]));
-            let m = largest_partial_sum(pair[0].left.row(0), pair[1].right.row(0));
-            [((1.0 - r - s) * m * m + r + s + r * s).sqrt(), m]
-        });
-        pairs.collect()
+        self.layers
+            .windows(2)
+            .map(|pair| {
+                let second = |layer: &Svd| layer.values.get(1).map_or(0.0, |s| s / layer.norm());
+                let (r, s) = (second(&pair[0]), second(&pair[1]));
+                let m = largest_partial_sum(pair[0].left.row(0), pair[1].right.row(0));
+                [((1.0 - r - s) * m * m + r + s + r * s).sqrt(), m]
+            })
+            .collect()
     }
 
     /// Keeps the `rank` largest singular values of each layer, which is the authors' heuristic for
@@ -144,14 +201,29 @@ impl Chain {
                 .zip(target)
                 .map(|(v, u)| v - u)
                 .collect();
+
             let square = squared_norm(&mirror);
-            for row in (0..right.rows).filter(|_| square > 0.0) {
-                let row = right.row_mut(row);
-                axpy(-2.0 * dot(row, &mirror) / square, &mirror, row);
+            if square > 0.0 {
+                for row in 0..right.rows {
+                    let row = right.row_mut(row);
+                    axpy(-2.0 * dot(row, &mirror) / square, &mirror, row);
+                }
             }
         }
         aligned
     }
+}
+
+/// Returns AutoLip's bound for the last node: `L_k = Σ max‖∂ᵢg_k‖ Lᵢ`, with `L₀ = 1` for the input.
+/// Each node lists its parents and the maximum norm of its derivative with respect to each. A node
+/// without parents is a constant.
+pub fn autolip(nodes: &[Vec<(usize, f64)>]) -> f64 {
+    let mut constants = vec![1.0];
+    for parents in nodes {
+        let terms = parents.iter().map(|(node, norm)| norm * constants[*node]);
+        constants.push(terms.sum());
+    }
+    constants[constants.len() - 1]
 }
 
 /// Returns the bound of [`Chain::searchless`]. `norms` is called for each layer in turn, and returns
@@ -165,69 +237,17 @@ pub(crate) fn average_over_splits(layers: usize, mut norms: impl FnMut(usize) ->
     ldexp(sums[layers], 1 - layers as i32)
 }
 
-/// A chain with SeqLip's bound on its Lipschitz constant.
-#[derive(Clone, Debug)]
-pub struct SeqLip {
-    /// The layers.
-    pub chain: Chain,
-    /// The result of [`Chain::interfaces`].
-    pub interfaces: Vec<Interface>,
-    /// The maximum norm over all patterns, for each interface.
-    pub maxima: Vec<f64>,
-}
-
-impl SeqLip {
-    /// Solves the problem of each interface exactly.
-    pub fn new(chain: Chain) -> Self {
-        let interfaces = chain.interfaces();
-        Self {
-            maxima: interfaces.iter().map(Interface::exact).collect(),
-            interfaces,
-            chain,
-        }
-    }
-
-    /// Returns SL.
-    pub fn bound(&self) -> f64 {
-        self.maxima.iter().product()
-    }
-
-    /// Returns AL/SL.
-    pub fn gain(&self) -> f64 {
-        self.chain.autolip() / self.bound()
-    }
-
-    /// Returns the fraction by which a search underestimates SL.
-    pub fn loss(&self, search: impl FnMut(&Interface) -> f64) -> f64 {
-        1.0 - self.interfaces.iter().map(search).product::<f64>() / self.bound()
-    }
-}
-
-/// Returns the interface between two layers. `full_values` selects each layer's singular values
-/// instead of their square roots.
-pub fn interface([earlier, later]: [&Svd; 2], full_values: [bool; 2]) -> Interface {
-    let scaled = |vectors: &Matrix, values: &[f64], full_values: bool| {
-        let roots = values
-            .iter()
-            .map(|s| if full_values { *s } else { s.sqrt() });
-        vectors.scaled(&roots.collect::<Vec<_>>()).transposed()
-    };
-    Interface::new(
-        scaled(&later.right, &later.values, full_values[1]),
-        scaled(&earlier.left, &earlier.values, full_values[0]),
-    )
-}
-
 /// Returns m = `max_σ` |Σ σᵢuᵢvᵢ|: the larger of the sums of the positive and of the negative
 /// terms.
 pub fn largest_partial_sum(u: &[f64], v: &[f64]) -> f64 {
-    let [mut positive, mut negative] = [0.0; 2];
+    let mut positive = 0.0;
+    let mut negative = 0.0;
     for (u, v) in u.iter().zip(v) {
         let term = u * v;
         positive += term.max(0.0);
         negative -= term.min(0.0);
     }
-    positive.max(negative)
+    f64::max(positive, negative)
 }
 
 /// Returns `f_n`, the mean of [`largest_partial_sum`] over independent uniform unit vectors in Rⁿ,

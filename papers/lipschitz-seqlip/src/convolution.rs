@@ -50,10 +50,16 @@ impl Convolution {
         convolution_norm(&self.kernel, [self.channels; 2], [KERNEL, self.side])
     }
 
-    /// Writes the convolution of an image to `out`, or the transposed convolution if `is_transposed`.
-    fn convolve(&mut self, image: &[f64], out: &mut [f64], is_transposed: bool) {
-        let (side, channels, area) = (self.side, self.channels, self.side * self.side);
-        let length = area + 2 * side + BLOCK;
+    /// Returns the length of one padded copy of a channel.
+    const fn copy_length(&self) -> usize {
+        self.side * (self.side + 2) + BLOCK
+    }
+
+    /// Fills `rotated`, so that each tap reads consecutive pixels.
+    fn rotate(&mut self, image: &[f64]) {
+        let Self { side, channels, .. } = *self;
+        let area = side * side;
+        let length = self.copy_length();
         for (position, rotated) in self.rotated.chunks_exact_mut(length).enumerate() {
             let (column, channel) = (position / channels, position % channels);
             let image = &image[channel * area..][..area];
@@ -62,22 +68,32 @@ impl Convolution {
                 rotated.rotate_left((column + side - 1) % side);
             }
         }
-        // A weight of an output channel, and the offset of the first pixel that it multiplies.
-        let tap = |channel: usize, index: usize| {
-            let (other, position) = (index / TAPS, index % TAPS);
-            let (pair, kernel_index) = if is_transposed {
-                (other * channels + channel, TAPS - 1 - position)
-            } else {
-                (channel * channels + other, position)
-            };
-            let start =
-                (kernel_index % KERNEL * channels + other) * length + kernel_index / KERNEL * side;
-            (self.kernel[pair * TAPS + position], start)
+    }
+
+    /// Returns a weight of an output channel, and the offset of the first pixel that it multiplies.
+    fn tap(&self, channel: usize, index: usize, is_transposed: bool) -> (f64, usize) {
+        let channels = self.channels;
+        let (other, position) = (index / TAPS, index % TAPS);
+        let (pair, kernel_index) = if is_transposed {
+            (other * channels + channel, TAPS - 1 - position)
+        } else {
+            (channel * channels + other, position)
         };
-        let mut taps = Vec::with_capacity(channels * TAPS);
-        for (channel, out) in out.chunks_exact_mut(area).enumerate() {
+
+        let copy = kernel_index % KERNEL * channels + other;
+        let start = copy * self.copy_length() + kernel_index / KERNEL * self.side;
+        (self.kernel[pair * TAPS + position], start)
+    }
+
+    /// Writes the convolution of an image to `out`, or the transposed convolution if `is_transposed`.
+    fn convolve(&mut self, image: &[f64], out: &mut [f64], is_transposed: bool) {
+        self.rotate(image);
+
+        let count = self.channels * TAPS;
+        let mut taps = Vec::with_capacity(count);
+        for (channel, out) in out.chunks_exact_mut(self.side * self.side).enumerate() {
             taps.clear();
-            taps.extend((0..channels * TAPS).map(|index| tap(channel, index)));
+            taps.extend((0..count).map(|index| self.tap(channel, index, is_transposed)));
             vectorised_call(
                 #[inline(always)]
                 || {

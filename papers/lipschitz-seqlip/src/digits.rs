@@ -23,16 +23,20 @@ pub(crate) struct Classifier<const WIDEST: u64> {
 }
 
 impl<const WIDEST: u64> Classifier<WIDEST> {
-    fn trained(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
+    /// Returns the trained layers and their test accuracy.
+    fn train(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
         let [train, test] = digits(setup.dataset("digits")?, 1400, &mut setup.stream("data")?);
         let mut rng = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
         let widths = [train.width, self.width.size(), 10];
         let mut network = Perceptron::new(widths, self.layers.size(), &mut rng);
         let data = (&train.inputs[..], Targets::Classes(&train.classes));
         network.train(data, (0.002, self.training_steps.get()), &mut rng);
-        let (examples, mut workspace) = (Examples::from(&test), Workspace::default());
-        let shape = &network.network;
-        shape.forward(&network.parameters, examples.inputs, &mut workspace);
+
+        let examples = Examples::from(&test);
+        let mut workspace = Workspace::default();
+        network
+            .network
+            .forward(&network.parameters, examples.inputs, &mut workspace);
         Ok((Chain::new(&network.maps()), examples.accuracy(&workspace)))
     }
 }
@@ -53,7 +57,7 @@ impl Shared for NarrowClassifier {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<(SeqLip, f64), CellError> {
-        let (chain, accuracy) = self.trained(setup)?;
+        let (chain, accuracy) = self.train(setup)?;
         Ok((SeqLip::new(chain), accuracy))
     }
 
@@ -74,7 +78,7 @@ impl Shared for WideClassifier {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<(Chain, f64), CellError> {
-        self.trained(setup)
+        self.train(setup)
     }
 
     fn bytes((chain, _): &(Chain, f64)) -> usize {
@@ -101,6 +105,7 @@ impl Experiment for Digits {
         } else {
             seqlip.loss(|interface| interface.product(&vec![1.0; interface.units()]).norm())
         };
+
         cell.scalars(&[
             ("gain", seqlip.gain()),
             ("search-loss", loss),
@@ -127,8 +132,10 @@ impl Experiment for WideDigits {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (original, accuracy) = &*cell.shared::<WideClassifier>()?;
         let chain = self.bases.apply_to(original.clone());
-        let (greedy, searchless) = (chain.greedy(), chain.searchless());
+        let greedy = chain.greedy();
+        let searchless = chain.searchless();
         let truncated = chain.truncated(self.kept_values.size()).greedy();
+
         cell.scalars(&[
             ("gain", chain.autolip() / greedy),
             ("searchless-gain", chain.autolip() / searchless),

@@ -45,6 +45,7 @@ impl Network {
         if inputs == 0 || layers.is_empty() {
             return Err(WeightsError::Empty);
         }
+
         let mut matrices = Vec::new();
         for (layer, entries) in layers.iter().enumerate() {
             let weights = entries.len();
@@ -58,6 +59,7 @@ impl Network {
             if !entries.iter().all(|weight| weight.is_finite()) {
                 return Err(WeightsError::NotFinite(layer));
             }
+
             matrices.push(Matrix::new(inputs, entries.to_vec()));
             inputs = weights / inputs;
         }

@@ -1,7 +1,7 @@
 //! The paper's four-layer convolutional network on MNIST, trained as in the authors' `models/mnist_4.py`.
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{CellContext, CellResult, End, Experiment, Outcome};
+use harness_cell::{CellContext, CellError, CellResult, End, Experiment, Outcome};
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::random::shuffle;
 use kit_optimisers::{Adam, Betas};
@@ -43,15 +43,21 @@ fn linear_maps(model: &Sequential, parameters: &[f32], mut shape: [usize; 3]) ->
     for (index, kernel) in KERNELS.into_iter().enumerate() {
         maps.push(Strided::new(
             weights(index),
-            [shape[0], shape[1]],
-            [kernel, STRIDE],
+            shape[0],
+            shape[1],
+            kernel,
+            STRIDE,
         ));
         shape = model.shape(2 * index);
     }
+
+    // The dense layer is a 1 × 1 convolution of a single pixel.
     maps.push(Strided::new(
         weights(KERNELS.len()),
-        [shape.iter().product(), 1],
-        [1, 1],
+        shape.iter().product(),
+        1,
+        1,
+        1,
     ));
     maps
 }
@@ -78,13 +84,13 @@ impl Training {
             .resumed(steps, std::mem::take(&mut self.moments));
         let mut order: Vec<u32> = (0..images.rows() as u32).collect();
         shuffle(&mut self.rng, &mut order);
-        let (mut batch, mut gradient) = (Batch::default(), vec![0.0; model.parameters()]);
+
+        let mut batch = Batch::default();
+        let mut gradient = vec![0.0; model.parameters()];
         for rows in order.chunks(BATCH) {
             images.gather(rows, &mut batch);
-            if model
-                .gradient(&self.parameters, &batch, &mut gradient)
-                .is_nan()
-            {
+            let loss = model.gradient(&self.parameters, &batch, &mut gradient);
+            if loss.is_nan() {
                 return Some(End::Diverged);
             }
             adam.begin();
@@ -93,6 +99,7 @@ impl Training {
                 || adam.update(0, &mut self.parameters, &gradient),
             );
         }
+
         self.moments = (adam.first, adam.second);
         self.epochs += 1;
         None
@@ -127,11 +134,13 @@ impl Experiment for MnistNetwork {
             }
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
+
         let mut model = network(&training, self.channels.size());
         let architecture = model.clone();
         let maps =
             |state: &Training| linear_maps(&architecture, &state.parameters, training.shape());
-        let (mut weights, mut search) = (cell.stream("weights")?, cell.stream("search")?);
+        let mut weights = cell.stream("weights")?;
+        let mut search = cell.stream("search")?;
         let zeros = vec![0.0; model.parameters()];
         let mut state = Training {
             parameters: model.initial(&mut weights),
@@ -139,6 +148,7 @@ impl Experiment for MnistNetwork {
             epochs: 0,
             rng: cell.stream("data")?,
         };
+
         let outcome = cell.run_steps_resumable(
             &mut state,
             |state| state.epoch(&mut model, &training),
@@ -148,34 +158,48 @@ impl Experiment for MnistNetwork {
             return Ok(outcome);
         }
 
-        let (mut layers, rank) = (maps(&state), self.kept_values.size());
-        let (mut decompositions, mut residual) = (Vec::new(), 0.0_f64);
+        cell.scalar(
+            "accuracy",
+            model.evaluate(&state.parameters, &test).accuracy,
+        )?;
+        self.record_bounds(cell, maps(&state), &mut search)?;
+        Ok(Outcome::Done)
+    }
+}
+
+impl MnistNetwork {
+    fn record_bounds(
+        &self,
+        cell: &CellContext<'_>,
+        mut layers: Vec<Strided>,
+        rng: &mut ChaCha8Rng,
+    ) -> Result<(), CellError> {
+        let rank = self.kept_values.size();
+        let mut decompositions = Vec::new();
+        let mut residual = 0.0_f64;
         for layer in &mut layers {
             cell.check_stop()?;
-            let (svd, error) = layer.truncated_svd(rank, &mut search);
+            let (svd, error) = layer.truncated_svd(rank, rng);
             decompositions.push(svd);
             residual = residual.max(error);
         }
         let chain = self.bases.apply_to(Chain {
             layers: decompositions,
         });
+
         let seqlip = greedy_seqlip(&layers, &chain);
         cell.check_stop()?;
         let half_rank = greedy_seqlip(&layers, &chain.truncated(rank.div_ceil(2)));
-        let searchless = searchless(&mut layers, &mut search);
+        let searchless = searchless(&mut layers, rng);
+
         cell.scalars(&[
-            (
-                "accuracy",
-                model.evaluate(&state.parameters, &test).accuracy,
-            ),
             ("seqlip", seqlip),
             ("gain", chain.autolip() / seqlip),
             ("half-rank-seqlip", half_rank),
             ("searchless", searchless),
             ("searchless-over-seqlip", searchless / seqlip),
             ("residual", residual),
-        ])?;
-        Ok(Outcome::Done)
+        ])
     }
 }
 

@@ -39,24 +39,30 @@ pub(crate) fn smooth_inputs(samples: usize, rng: &mut impl Rng) -> Vec<f64> {
 pub fn smooth_function(samples: usize, rng: &mut impl Rng) -> (Vec<f64>, Vec<f64>) {
     const WAVES: usize = 256;
     let inputs = smooth_inputs(samples, rng);
-    let mut wave = || {
-        let [amplitude, x, y] = [0; 3].map(|_| standard_normal(rng));
-        [amplitude, x, y, uniform(rng, 0.0, std::f64::consts::TAU)]
-    };
-    let waves: Vec<[f64; 4]> = (0..WAVES).map(|_| wave()).collect();
-    let value = |point: &[f64]| {
-        let term = |[a, x, y, b]: &[f64; 4]| a * cos(x * point[0] + y * point[1] + b);
-        (2.0 / WAVES as f64).sqrt() * waves.iter().map(term).sum::<f64>()
-    };
-    let values = inputs.chunks_exact(2).map(value).collect();
+
+    let waves: Vec<[f64; 4]> = (0..WAVES)
+        .map(|_| {
+            let [amplitude, x, y] = [0; 3].map(|_| standard_normal(rng));
+            [amplitude, x, y, uniform(rng, 0.0, std::f64::consts::TAU)]
+        })
+        .collect();
+
+    let values = inputs
+        .chunks_exact(2)
+        .map(|point| {
+            let term = |[a, x, y, b]: &[f64; 4]| a * cos(x * point[0] + y * point[1] + b);
+            (2.0 / WAVES as f64).sqrt() * waves.iter().map(term).sum::<f64>()
+        })
+        .collect();
     (inputs, values)
 }
 
 /// Returns the concatenated points of a grid on |x|∞ ≤ `half_side`.
 pub(crate) fn grid(half_side: f64, count: i32) -> Vec<f64> {
     let position = |k: i32| half_side * (2.0 * f64::from(k) / f64::from(count - 1) - 1.0);
-    let points = (0..count * count).flat_map(|k| [position(k / count), position(k % count)]);
-    points.collect()
+    (0..count * count)
+        .flat_map(|k| [position(k / count), position(k % count)])
+        .collect()
 }
 
 /// A multilayer perceptron with ReLU activations.
@@ -72,8 +78,11 @@ impl Perceptron {
     /// Creates a network with He initialisation and zero biases. `widths` holds the input, hidden
     /// and output width.
     pub fn new(widths: [usize; 3], layers: usize, rng: &mut impl Rng) -> Self {
-        let mut all = vec![widths[1]; layers + 1];
-        (all[0], all[layers]) = (widths[0], widths[2]);
+        let [inputs, hidden, outputs] = widths;
+        let mut all = vec![hidden; layers + 1];
+        all[0] = inputs;
+        all[layers] = outputs;
+
         let network = Network::dense(&all, Activation::Relu { slope_at_zero: 0.0 });
         let parameters = network.normal(2.0, rng);
         Self {
@@ -82,18 +91,17 @@ impl Perceptron {
         }
     }
 
-    /// Returns M₁, …, `M_K`, with one row per output.
+    /// Returns W₁, …, `W_K`, with one row per output.
     pub fn maps(&self) -> Vec<Matrix> {
-        let layers = self
-            .network
+        self.network
             .parameter_ranges()
             .iter()
-            .zip(self.network.layers());
-        let map = layers.map(|(ranges, layer)| {
-            let weights = self.parameters[ranges.weights.clone()].to_vec();
-            Matrix::new(layer.outputs, weights).transposed()
-        });
-        map.collect()
+            .zip(self.network.layers())
+            .map(|(ranges, layer)| {
+                let weights = self.parameters[ranges.weights.clone()].to_vec();
+                Matrix::new(layer.outputs, weights).transposed()
+            })
+            .collect()
     }
 
     /// Replaces the weight matrices and keeps the biases.
@@ -118,6 +126,7 @@ impl Perceptron {
         let batches = Batches::with_replacement(examples.rows(), 64);
         let mut training = Training::new(&self.network, examples, batches);
         let mut adam = Adam::new(self.parameters.len(), step_size, Betas::DEFAULT, 1e-8);
+
         for _ in 0..steps {
             let gradient = training.gradient(&self.parameters, rng);
             adam.begin();
@@ -132,12 +141,20 @@ impl Perceptron {
     pub fn largest_gradient(&self, inputs: &[f64]) -> f64 {
         /// The batch size, small enough for the working set to stay in cache.
         const ROWS: usize = 64;
-        let (network, parameters) = (&self.network, &self.parameters);
+
+        let Self {
+            network,
+            parameters,
+        } = self;
         let mut workspace = Workspace::default();
-        let (mut gradients, mut next, mut transposed) = (Vec::new(), Vec::new(), Vec::new());
+        let mut gradients = Vec::new();
+        let mut next = Vec::new();
+        let mut transposed = Vec::new();
         let mut largest = 0.0_f64;
         for inputs in inputs.chunks(ROWS * network.inputs()) {
             network.forward(parameters, inputs, &mut workspace);
+
+            // Backpropagate from the output to the inputs.
             gradients.clear();
             gradients.resize(inputs.len() / network.inputs(), 1.0);
             for (layer, ranges) in network.parameter_ranges().iter().enumerate().rev() {
@@ -151,6 +168,7 @@ impl Perceptron {
                 add_input_gradient(&gradients, weights, shape, &mut transposed, &mut next);
                 std::mem::swap(&mut gradients, &mut next);
             }
+
             let norms = gradients.chunks_exact(network.inputs()).map(kernels::norm);
             largest = norms.fold(largest, f64::max);
         }
@@ -168,18 +186,20 @@ impl Perceptron {
     /// Returns the maximum gradient norm on a polygon where all earlier layers are affine. `inputs`
     /// holds their outputs: the coefficients of x, then those of y, then the constants.
     fn largest_from(&self, layer: usize, inputs: &[f64], polygon: Vec<[f64; 2]>) -> f64 {
-        let (shape, ranges) = (
-            self.network.shape(layer),
-            &self.network.parameter_ranges()[layer],
-        );
+        // Each unit's pre-activation is an affine function on the polygon.
+        let shape = self.network.shape(layer);
+        let count = shape.1;
+        let ranges = &self.network.parameter_ranges()[layer];
         let weights = &self.parameters[ranges.weights.clone()];
-        let (count, mut units) = (shape.1, Vec::new());
+        let mut units = Vec::new();
         affine(inputs, weights, &[], shape, &mut units);
         let bias = &self.parameters[ranges.bias.clone()];
         kernels::axpy(1.0, bias, &mut units[2 * count..]);
         if layer + 1 == self.network.layers().len() {
             return kernels::norm(&units[..2]);
         }
+
+        // Cut the polygon wherever a unit switches on.
         let line = |unit: usize| [units[unit], units[count + unit], units[2 * count + unit]];
         let mut pieces = vec![polygon];
         for unit in 0..count {
@@ -188,8 +208,11 @@ impl Perceptron {
                 pieces.extend(other);
             }
         }
+
+        // This layer is affine on each piece, with the activation pattern of the piece's centre.
         let mut outputs = units.clone();
-        let largest = pieces.into_iter().map(|piece| {
+        let mut largest = 0.0_f64;
+        for piece in pieces {
             let sum = |axis: usize| piece.iter().map(|corner| corner[axis]).sum::<f64>();
             let centre = [0, 1].map(|axis| sum(axis) / piece.len() as f64);
             for unit in 0..count {
@@ -198,9 +221,9 @@ impl Perceptron {
                     outputs[position] = if is_on { units[position] } else { 0.0 };
                 }
             }
-            self.largest_from(layer + 1, &outputs, piece)
-        });
-        largest.fold(0.0, f64::max)
+            largest = largest.max(self.largest_from(layer + 1, &outputs, piece));
+        }
+        largest
     }
 }
 
@@ -210,7 +233,8 @@ fn evaluate_line([x, y, constant]: [f64; 3], point: [f64; 2]) -> f64 {
 
 /// Splits a convex polygon along a line that crosses it. Keeps one part and returns the other.
 fn cut(polygon: &mut Vec<[f64; 2]>, line: [f64; 3]) -> Option<Vec<[f64; 2]>> {
-    let (mut is_above, mut is_below) = (false, false);
+    let mut is_above = false;
+    let mut is_below = false;
     for corner in &*polygon {
         let value = evaluate_line(line, *corner);
         is_above |= value > ON_THE_LINE;
@@ -219,6 +243,7 @@ fn cut(polygon: &mut Vec<[f64; 2]>, line: [f64; 3]) -> Option<Vec<[f64; 2]>> {
     if !(is_above && is_below) {
         return None;
     }
+
     let sides = [1.0, -1.0];
     let mut parts = sides.map(|_| Vec::with_capacity(polygon.len() + 1));
     for (position, corner) in polygon.iter().enumerate() {
@@ -229,6 +254,7 @@ fn cut(polygon: &mut Vec<[f64; 2]>, line: [f64; 3]) -> Option<Vec<[f64; 2]>> {
                 part.push(*corner);
             }
         }
+
         let is_between = values.iter().all(|value| value.abs() > ON_THE_LINE);
         if is_between && values[0] * values[1] < 0.0 {
             let fraction = values[0] / (values[0] - values[1]);
@@ -238,6 +264,7 @@ fn cut(polygon: &mut Vec<[f64; 2]>, line: [f64; 3]) -> Option<Vec<[f64; 2]>> {
             }
         }
     }
+
     let [kept, other] = parts;
     *polygon = kept;
     Some(other)

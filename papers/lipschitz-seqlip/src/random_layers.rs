@@ -8,6 +8,7 @@ use harness_numerics::kernels::{axpy, dot, norm};
 use harness_numerics::normal::normal_vector;
 use kit_spectra::{Matrix, Svd, orthonormal};
 use libm::{exp, log, pow};
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::chain::{Chain, autolip, largest_partial_sum, mean_partial_sum};
@@ -48,6 +49,17 @@ enum Spectrum {
     Entries(Entries),
 }
 
+impl Spectrum {
+    fn draw(self, n: usize, rng: &mut impl Rng) -> Svd {
+        match self {
+            Self::Spiked(second) => spiked(n, n, *second, rng),
+            Self::Entries(Entries::Gaussian) => {
+                Matrix::new(n, normal_vector(rng, 1.0, n * n)).svd()
+            }
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Entries {
@@ -68,20 +80,18 @@ impl Experiment for TwoLayers {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut rng = cell.stream("matrices")?;
         let n = self.width.size();
-        let mut map = || match self.spectrum {
-            Spectrum::Spiked(second) => spiked(n, n, *second, &mut rng),
-            Spectrum::Entries(Entries::Gaussian) => {
-                Matrix::new(n, normal_vector(&mut rng, 1.0, n * n)).svd()
-            }
-        };
         let mut sum = 0.0;
         for _ in 0..self.networks.get() {
             cell.check_stop()?;
-            let layers = vec![map(), map()];
+            let layers = vec![
+                self.spectrum.draw(n, &mut rng),
+                self.spectrum.draw(n, &mut rng),
+            ];
             let chain = self.bases.apply_to(Chain { layers });
-            // M₁ is invertible, so every pattern occurs and this is the exact constant.
+            // W₁ is invertible, so every pattern occurs and this is the exact constant.
             sum += log(chain.autolip() / chain.interfaces()[0].exact());
         }
+
         let overestimate = exp(sum / self.networks.get() as f64);
         cell.scalars(&[
             ("overestimate", overestimate),
@@ -114,16 +124,20 @@ impl Shared for BoundsByDepth {
         let n = self.width.size();
         let mut map = |outputs, inputs| spiked(outputs, inputs, *self.second_value, &mut rng);
         let output = map(1, n);
+
         let mut layers: Vec<Svd> = Vec::new();
-        let (mut inner, mut bounds) = (1.0, vec![[1.0; 3]]);
+        let mut inner = 1.0;
+        let mut bounds = vec![[1.0; 3]];
         for depth in 2..=self.layers.size() {
             layers.push(map(n, if depth == 2 { 2 } else { n }));
             let all = [&layers[..], std::slice::from_ref(&output)].concat();
             let chain = self.bases.apply_to(Chain { layers: all });
+
             // Adding a layer changes only the last interface.
             let mut interfaces = chain.interfaces();
             let outer = interfaces.pop().map_or(1.0, |last| last.greedy());
             inner *= interfaces.pop().map_or(1.0, |last| last.greedy());
+
             let theorem = chain.theorem();
             let [full, first] =
                 [0, 1].map(|term| theorem.iter().map(|terms| terms[term]).product());
@@ -151,16 +165,22 @@ impl Experiment for IndependentBases {
         let predicted = mean_partial_sum(self.width.get() as f64);
         let mut last = [0.0; 3];
         for (interfaces, bounds) in cell.shared::<BoundsByDepth>()?.iter().enumerate() {
-            let theorem = bounds[if self.second_terms { 1 } else { 2 }];
+            let [seqlip, with_second, without_second] = *bounds;
+            let theorem = if self.second_terms {
+                with_second
+            } else {
+                without_second
+            };
             let values = [
-                ("seqlip", bounds[0]),
+                ("seqlip", seqlip),
                 ("theorem", theorem),
                 ("law", pow(predicted, interfaces as f64)),
                 ("limit", pow(PI, -(interfaces as f64))),
             ];
             cell.at(interfaces as u64 + 1, &values)?;
-            last = [bounds[0], theorem, interfaces as f64];
+            last = [seqlip, theorem, interfaces as f64];
         }
+
         let [seqlip, theorem, interfaces] = last;
         cell.scalars(&[
             ("seqlip-over-law", pow(seqlip, 1.0 / interfaces) / predicted),
@@ -227,46 +247,60 @@ pub(crate) struct Convolutions {
     method: Method,
 }
 
+impl Convolutions {
+    /// Returns the relative error of the norm and the change of the vector, for iterations 0, 1, ….
+    fn errors(
+        &self,
+        mut convolution: Convolution,
+        start: Vec<f64>,
+        iterations: usize,
+    ) -> Vec<[f64; 2]> {
+        if self.reshaped_kernel {
+            let error = (1.0 - convolution.reshaped().norm() / convolution.norm()).abs();
+            return vec![[error, 0.0]; iterations + 1];
+        }
+
+        let mut other = OneLarger(0.98);
+        let (norm, map): (_, &mut dyn Linear) = if self.one_larger {
+            (1.0, &mut other)
+        } else {
+            (convolution.norm(), &mut convolution)
+        };
+        self.method
+            .rounds(map, start, iterations)
+            .into_iter()
+            .map(|[value, movement]| [1.0 - value / norm, movement])
+            .collect()
+    }
+}
+
 impl Experiment for Convolutions {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const CHANNELS: usize = 4;
-        let (mut kernels, mut starts) = (cell.stream("matrices")?, cell.stream("weights")?);
+        const TARGET_ERROR: f64 = 0.01;
+
+        let mut kernels = cell.stream("matrices")?;
+        let mut starts = cell.stream("weights")?;
         let count = self.kernels.get() as f64;
-        let mut means = vec![[0.0; 2]; cell.last_step() as usize + 1];
+        let iterations = cell.last_step() as usize;
+
+        let mut means = vec![[0.0; 2]; iterations + 1];
         let mut needed = 0.0;
         for _ in 0..self.kernels.get() {
             cell.check_stop()?;
             let kernel = normal_vector(&mut kernels, 1.0, CHANNELS * CHANNELS * 9);
-            let mut convolution = Convolution::new(kernel, CHANNELS, self.side.size());
+            let convolution = Convolution::new(kernel, CHANNELS, self.side.size());
             let start = normal_vector(&mut starts, 1.0, convolution.size());
-            if self.reshaped_kernel {
-                let error = (1.0 - convolution.reshaped().norm() / convolution.norm()).abs();
-                for mean in &mut means {
-                    mean[0] += error / count;
-                }
-                needed += if error <= 0.01 {
-                    0.0
-                } else {
-                    cell.last_step() as f64 / count
-                };
-                continue;
+            let history = self.errors(convolution, start, iterations);
+
+            for ([mean_error, mean_movement], [error, movement]) in means.iter_mut().zip(&history) {
+                *mean_error += error / count;
+                *mean_movement += movement / count;
             }
-            let mut other = OneLarger(0.98);
-            let (norm, map): (_, &mut dyn Linear) = if self.one_larger {
-                (1.0, &mut other)
-            } else {
-                (convolution.norm(), &mut convolution)
-            };
-            let history = self.method.rounds(map, start, means.len() - 1);
-            let mut rounds = None;
-            for (round, (means, [value, movement])) in means.iter_mut().zip(history).enumerate() {
-                let error = 1.0 - value / norm;
-                rounds = rounds.or((error <= 0.01).then_some(round));
-                means[0] += error / count;
-                means[1] += movement / count;
-            }
-            needed += rounds.map_or(cell.last_step() as f64, |rounds| rounds as f64) / count;
+            let reached = history.iter().position(|[error, _]| *error <= TARGET_ERROR);
+            needed += reached.unwrap_or(iterations) as f64 / count;
         }
+
         for step in cell.checkpoints() {
             let [error, movement] = means[*step as usize];
             cell.at(*step, &[("error", error), ("movement", movement)])?;
@@ -291,32 +325,42 @@ pub(crate) struct ResidualNetworks {
 /// W₁, a column of W₂ and an entry of b.
 type Block = [([f64; 2], [f64; 2], f64); 8];
 
+fn draw_block(rng: &mut impl Rng) -> Block {
+    let mut draw = |deviation| {
+        let pair = normal_vector(rng, deviation, 2);
+        [pair[0], pair[1]]
+    };
+    std::array::from_fn(|_| (draw(0.3), draw(0.3), draw(1.0)[0]))
+}
+
+impl ResidualNetworks {
+    /// Returns AutoLip's bound, from a computation graph with two nodes per block.
+    fn bound(&self, blocks: &[Block]) -> f64 {
+        let mut nodes = Vec::new();
+        for block in blocks {
+            let start = nodes.len();
+            for matrix in [block.map(|unit| unit.0), block.map(|unit| unit.1)] {
+                nodes.push(vec![(nodes.len(), Matrix::new(2, matrix.concat()).norm())]);
+            }
+            if self.skips {
+                nodes[start + 1].push((start, 1.0));
+            }
+        }
+        autolip(&nodes)
+    }
+}
+
 impl Experiment for ResidualNetworks {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut rng = cell.stream("matrices")?;
         let mut worst = 0.0_f64;
         for _ in 0..self.networks.get() {
-            let mut draw = |deviation| {
-                let pair = normal_vector(&mut rng, deviation, 2);
-                [pair[0], pair[1]]
-            };
-            let blocks: [Block; 3] =
-                [0; 3].map(|_| [0; 8].map(|_| (draw(0.3), draw(0.3), draw(1.0)[0])));
-            let mut nodes = Vec::new();
-            for block in &blocks {
-                let start = nodes.len();
-                for matrix in [block.map(|unit| unit.0), block.map(|unit| unit.1)] {
-                    nodes.push(vec![(nodes.len(), Matrix::new(2, matrix.concat()).norm())]);
-                }
-                if self.skips {
-                    nodes[start + 1].push((start, 1.0));
-                }
-            }
+            let blocks: [Block; 3] = std::array::from_fn(|_| draw_block(&mut rng));
             let points = grid(5.0, 41);
             let norms = points
                 .chunks_exact(2)
                 .map(|h| jacobian_norm(&blocks, [h[0], h[1]]));
-            worst = worst.max(norms.fold(0.0, f64::max) / autolip(&nodes));
+            worst = worst.max(norms.fold(0.0, f64::max) / self.bound(&blocks));
         }
         cell.scalar("jacobian-over-autolip", worst)?;
         Ok(Outcome::Done)
@@ -328,7 +372,8 @@ fn jacobian_norm(blocks: &[Block], mut point: [f64; 2]) -> f64 {
     // The columns of the Jacobian.
     let mut jacobian = [[1.0, 0.0], [0.0, 1.0]];
     for block in blocks {
-        let (start, previous) = (point, jacobian);
+        let start = point;
+        let previous = jacobian;
         for (row, column, bias) in block {
             let value = dot(row, &start) + bias;
             if value > 0.0 {
@@ -358,6 +403,7 @@ impl Experiment for PartialSums {
         let mut rng = cell.stream("matrices")?;
         let n = self.dimension.size();
         let noise_scale = (1.0 - *self.correlation * *self.correlation).sqrt();
+
         let mut sum = 0.0;
         for _ in 0..self.pairs.get() {
             let [u, other] = [0; 2].map(|_| orthonormal(1, n, &mut rng));
@@ -365,6 +411,7 @@ impl Experiment for PartialSums {
             axpy(*self.correlation, &u.entries, &mut v);
             sum += largest_partial_sum(&u.entries, &v) / norm(&v);
         }
+
         let excess = sum / self.pairs.get() as f64 - FRAC_1_PI;
         let predicted = mean_partial_sum(n as f64) - FRAC_1_PI;
         cell.scalars(&[("excess", excess), ("law", predicted)])?;

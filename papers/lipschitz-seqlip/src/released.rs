@@ -9,7 +9,7 @@ use harness_numerics::normal::normal_vector;
 use kit_spectra::{Matrix, Svd};
 use serde::Deserialize;
 
-use crate::chain::{Chain, SeqLip};
+use crate::chain::{Chain, SeqLip, scale_vectors};
 use crate::interface::Interface;
 use crate::trained::SmoothFunctionNetwork;
 
@@ -19,22 +19,27 @@ use crate::trained::SmoothFunctionNetwork;
 /// Returns `None` if a layer after the first has a rank strictly between 1 and its number of inputs.
 /// The value then depends on an arbitrary basis of the null space.
 pub fn released_function(chain: &Chain) -> Option<f64> {
-    let scaled = |vectors: &Matrix, layer: &Svd| {
-        let roots: Vec<f64> = layer.values.iter().map(|s| s.sqrt()).collect();
-        vectors.scaled(&roots).transposed()
-    };
-    let factors = chain.layers.windows(2).map(|pair| {
-        let (earlier, later) = (&pair[0], &pair[1]);
-        if later.values.len() == 1 {
-            return Some((earlier.norm() * later.norm()).sqrt());
-        }
-        (later.right.rows == later.right.columns).then(|| {
-            let left = scaled(&later.right.transposed(), later);
-            Interface::new(left, scaled(&earlier.left, earlier)).exact()
-        })
-    });
+    let factors = chain
+        .layers
+        .windows(2)
+        .map(|pair| released_factor(&pair[0], &pair[1]));
     let outer_factor = (chain.layers.first()?.norm() * chain.layers.last()?.norm()).sqrt();
     Some(outer_factor * factors.product::<Option<f64>>()?)
+}
+
+fn released_factor(earlier: &Svd, later: &Svd) -> Option<f64> {
+    if later.values.len() == 1 {
+        return Some((earlier.norm() * later.norm()).sqrt());
+    }
+    if later.right.rows != later.right.columns {
+        return None;
+    }
+
+    // The correct formula does not transpose the later layer's vectors here.
+    let full_values = false;
+    let left = scale_vectors(&later.right.transposed(), &later.values, full_values);
+    let right = scale_vectors(&earlier.left, &earlier.values, full_values);
+    Some(Interface::new(left, right).exact())
 }
 
 /// The variant of the released function.
@@ -87,8 +92,11 @@ pub(crate) struct ReleasedOnTwoLayers {
 
 impl Experiment for ReleasedOnTwoLayers {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (mut rng, n) = (cell.stream("matrices")?, self.width.size());
-        let (mut violations, mut smallest) = (0.0, f64::INFINITY);
+        let mut rng = cell.stream("matrices")?;
+        let n = self.width.size();
+
+        let mut violations = 0.0;
+        let mut smallest = f64::INFINITY;
         for _ in 0..self.networks.get() {
             cell.check_stop()?;
             let layers = [(); 2].map(|()| Matrix::new(n, normal_vector(&mut rng, 1.0, n * n)));
@@ -97,6 +105,7 @@ impl Experiment for ReleasedOnTwoLayers {
             violations += f64::from(ratio < 1.0 - 1e-9);
             smallest = smallest.min(ratio);
         }
+
         cell.scalars(&[
             ("violations", violations / self.networks.get() as f64),
             ("smallest-ratio", smallest),

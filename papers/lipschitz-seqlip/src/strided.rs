@@ -29,22 +29,28 @@ impl Strided {
     /// Creates a layer from weights in PyTorch's order, for images with `depth` channels.
     pub(crate) fn new(
         weights: &[f32],
-        [depth, side]: [usize; 2],
-        [kernel, stride]: [usize; 2],
+        depth: usize,
+        side: usize,
+        kernel: usize,
+        stride: usize,
     ) -> Self {
-        let (taps, output_side) = (kernel * kernel, (side - kernel) / stride + 1);
-        let source = |index: usize| {
-            let (pixel, channel, tap) =
-                (index / (depth * taps), index / taps % depth, index % taps);
-            let row = pixel / output_side * stride + tap / kernel;
-            let column = pixel % output_side * stride + tap % kernel;
-            (row * side + column) * depth + channel
-        };
+        let taps = kernel * kernel;
+        let output_side = (side - kernel) / stride + 1;
+
+        let mut sources = Vec::with_capacity(output_side * output_side * depth * taps);
+        for pixel in 0..output_side * output_side {
+            for channel in 0..depth {
+                for tap in 0..taps {
+                    let row = pixel / output_side * stride + tap / kernel;
+                    let column = pixel % output_side * stride + tap % kernel;
+                    sources.push((row * side + column) * depth + channel);
+                }
+            }
+        }
+
         Self {
             weights: weights.iter().copied().map(f64::from).collect(),
-            sources: (0..output_side * output_side * depth * taps)
-                .map(source)
-                .collect(),
+            sources,
             patch: vec![0.0; depth * taps],
             inputs: side * side * depth,
             channels: weights.len() / (depth * taps),
@@ -86,11 +92,11 @@ impl Strided {
     /// The second result is the largest residual of a pair of vectors, relative to the norm.
     pub(crate) fn truncated_svd(&mut self, rank: usize, rng: &mut impl Rng) -> (Svd, f64) {
         let is_wide = self.outputs() < self.inputs;
-        let (short, long) = (
-            self.inputs.min(self.outputs()),
-            self.inputs.max(self.outputs()),
-        );
-        let mut lanczos = Lanczos::new(&normal_vector(rng, 1.0, short), true);
+        let short = self.inputs.min(self.outputs());
+        let long = self.inputs.max(self.outputs());
+
+        let reorthogonalise = true;
+        let mut lanczos = Lanczos::new(&normal_vector(rng, 1.0, short), reorthogonalise);
         let mut image = vec![0.0; long];
         for _ in 0..short.min(3 * rank + ITERATIONS) {
             lanczos.step(|x, out| {
@@ -98,6 +104,7 @@ impl Strided {
                 self.multiply(!is_wide, &image, out);
             });
         }
+
         let (squares, mut vectors) = lanczos.largest(rank);
         let positive = squares
             .iter()
@@ -105,9 +112,11 @@ impl Strided {
         let values: Vec<f64> = positive.map(|square| square.sqrt()).collect();
         vectors.truncate(values.len() * short);
 
+        // The layer maps each singular vector of the short side to its partner on the long side.
         let near = Matrix::new(short, vectors);
         let mut far = Matrix::new(long, vec![0.0; values.len() * long]);
-        let (mut error, mut residual) = (vec![0.0; short], 0.0_f64);
+        let mut error = vec![0.0; short];
+        let mut residual = 0.0_f64;
         for (index, value) in values.iter().enumerate() {
             self.multiply(is_wide, near.row(index), far.row_mut(index));
             normalise(far.row_mut(index));
@@ -115,6 +124,7 @@ impl Strided {
             axpy(-value, near.row(index), &mut error);
             residual = residual.max(norm(&error) / values[0]);
         }
+
         let (left, right) = if is_wide { (near, far) } else { (far, near) };
         (
             Svd {
@@ -142,18 +152,17 @@ impl<'a> Block<'a> {
     }
 
     fn multiply(&mut self, is_transposed: bool, input: &[f64], out: &mut [f64]) {
-        let ([x, y], count) = (&mut self.buffers, self.layers.len());
+        let [x, y] = &mut self.buffers;
+        let count = self.layers.len();
         input.clone_into(x);
         for k in 0..count {
             let layer = &mut self.layers[if is_transposed { count - 1 - k } else { k }];
-            y.resize(
-                if is_transposed {
-                    layer.inputs
-                } else {
-                    layer.outputs()
-                },
-                0.0,
-            );
+            let length = if is_transposed {
+                layer.inputs
+            } else {
+                layer.outputs()
+            };
+            y.resize(length, 0.0);
             layer.multiply(is_transposed, x, y);
             std::mem::swap(x, y);
         }
@@ -202,9 +211,10 @@ pub(crate) fn searchless(layers: &mut [Strided], rng: &mut impl Rng) -> f64 {
 
 /// Returns the authors' estimate of SeqLip, given a `chain` of truncated decompositions of the `layers`.
 pub(crate) fn greedy_seqlip(layers: &[Strided], chain: &Chain) -> f64 {
-    let interfaces = chain.interfaces();
-    let pairs = interfaces.iter().zip(layers);
-    pairs
+    chain
+        .interfaces()
+        .iter()
+        .zip(layers)
         .map(|(interface, layer)| interface.power_sweep(&layer.order()))
         .product()
 }
@@ -218,11 +228,11 @@ mod tests {
 
     /// Four layers on 19 × 19 pixels, whose k-th weights are sin(k²).
     fn layers() -> [Strided; 4] {
-        let layer = |count: u32, image, window| {
+        let layer = |count: u32, [depth, side]: [usize; 2], [kernel, stride]: [usize; 2]| {
             let weights: Vec<f32> = (1..=count)
                 .map(|k| libm::sin(f64::from(k * k)) as f32)
                 .collect();
-            Strided::new(&weights, image, window)
+            Strided::new(&weights, depth, side, kernel, stride)
         };
         [
             layer(2 * 25, [1, 19], [5, 2]),

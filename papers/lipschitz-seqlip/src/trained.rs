@@ -55,8 +55,10 @@ impl Shared for SmoothFunctionNetwork {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<NetworkWithBounds, CellError> {
         let mut rng = setup.substream("weights", &format!("layers={}", self.layers.get()))?;
-        let (samples, mut data) = (self.samples.size(), setup.stream("data")?);
+        let samples = self.samples.size();
+        let mut data = setup.stream("data")?;
         let inputs = smooth_inputs(samples, &mut data.clone());
+
         let widths = [2, self.width.size(), 1];
         let mut network = Perceptron::new(widths, self.layers.size(), &mut rng);
         if self.weights == WeightSource::Independent {
@@ -68,6 +70,7 @@ impl Shared for SmoothFunctionNetwork {
             let data = (&inputs[..], Targets::Values(&values));
             network.train(data, (0.005, self.training_steps.get()), &mut rng);
         }
+
         let chain = Chain::new(&network.maps());
         Ok(NetworkWithBounds::new(network, chain, inputs))
     }
@@ -78,10 +81,22 @@ impl Shared for SmoothFunctionNetwork {
     }
 }
 
+/// Returns the authors' ratio of AutoLip to SeqLip, or NaN for a depth that they do not report.
+const fn published_gain(layers: usize) -> f64 {
+    match layers {
+        4 => 1.54,
+        5 => 1.84,
+        7 => 2.26,
+        10 => 7.8,
+        _ => f64::NAN,
+    }
+}
+
 impl NetworkWithBounds {
     /// Computes all bounds from a network, its layers and its training inputs.
     fn new(network: Perceptron, chain: Chain, inputs: Vec<f64>) -> Self {
-        let (autolip, frobenius) = (chain.autolip(), chain.frobenius());
+        let autolip = chain.autolip();
+        let frobenius = chain.frobenius();
         let theorem = chain
             .theorem()
             .iter()
@@ -90,23 +105,20 @@ impl NetworkWithBounds {
             * autolip;
         let searchless = chain.searchless();
         let solved = SeqLip::new(chain);
-        let (seqlip, released) = (solved.bound(), solved.chain.released(&solved.maxima));
+        let seqlip = solved.bound();
+        let released = solved.chain.released(&solved.maxima);
+
         let lipschitz = network.lipschitz_on_square();
         let on_data = network.largest_gradient(&inputs);
         let on_grid = network.largest_gradient(&grid(6.0, 41));
+
         // This sequence must be non-decreasing.
         let order = [on_data.max(on_grid), lipschitz, seqlip, autolip, frobenius];
         let quotients = order.windows(2).map(|pair| pair[0] / pair[1]);
-        let published = match solved.chain.layers.len() {
-            4 => 1.54,
-            5 => 1.84,
-            7 => 2.26,
-            10 => 7.8,
-            _ => f64::NAN,
-        };
+
         let bounds = vec![
             ("gain", solved.gain()),
-            ("published-gain", published),
+            ("published-gain", published_gain(solved.chain.layers.len())),
             ("frobenius", frobenius),
             ("autolip", autolip),
             ("released", released),
@@ -123,6 +135,7 @@ impl NetworkWithBounds {
             ("disorder", quotients.fold(0.0, f64::max)),
             ("seqlip-over-theorem", seqlip / theorem),
         ];
+
         Self {
             network,
             inputs,
@@ -133,7 +146,8 @@ impl NetworkWithBounds {
 
     /// Returns the aligned network with its bounds.
     fn aligned(&self) -> Self {
-        let (mut network, chain) = (self.network.clone(), self.seqlip.chain.aligned());
+        let chain = self.seqlip.chain.aligned();
+        let mut network = self.network.clone();
         network.set_maps(chain.layers.iter().map(Svd::matrix));
         Self::new(network, chain, self.inputs.clone())
     }
@@ -183,6 +197,7 @@ impl Experiment for SmoothFunction {
         let original = &*cell.shared::<SmoothFunctionNetwork>()?;
         let aligned = (self.bases == Bases::Aligned).then(|| original.aligned());
         let network = aligned.as_ref().unwrap_or(original);
+
         let mut rng = cell.stream("search")?;
         let loss = network
             .seqlip
@@ -217,10 +232,13 @@ pub(crate) struct GreedyFailures {
 
 impl Experiment for GreedyFailures {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_possible =
-            self.patterns != PatternProblem::MaximumCut || self.width.get().is_multiple_of(2);
-        let odd = || AxisError::invalid("width", "a cubic graph needs an even number of nodes");
-        is_possible.then_some(()).ok_or_else(odd)
+        if self.patterns == PatternProblem::MaximumCut && !self.width.get().is_multiple_of(2) {
+            return Err(AxisError::invalid(
+                "width",
+                "a cubic graph needs an even number of nodes",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -240,11 +258,12 @@ impl Experiment for GreedyFailures {
             network.train(data, (0.005, 800), &mut rng);
             interfaces.extend(Chain::new(&network.maps()).interfaces());
         }
+
         let count = interfaces.len() as f64;
-        let losses = interfaces
+        let losses: Vec<f64> = interfaces
             .iter()
-            .map(|interface| 1.0 - interface.greedy() / interface.exact());
-        let losses: Vec<f64> = losses.collect();
+            .map(|interface| 1.0 - interface.greedy() / interface.exact())
+            .collect();
         let missed = losses.iter().filter(|loss| **loss > 1e-9).count() as f64;
         let loss = losses.iter().sum::<f64>() / count;
         cell.scalars(&[("missed", missed / count), ("loss", loss)])?;

@@ -24,19 +24,25 @@ impl Interface {
         if svd.values.is_empty() {
             return 0.0;
         }
-        let (mut best, mut top) = (svd.norm(), svd.right.row(0).to_vec());
-        let (mut trial, mut image) = (top.clone(), vec![0.0; product.rows]);
+
+        let mut best = svd.norm();
+        let mut top = svd.right.row(0).to_vec();
+        let mut trial = top.clone();
+        let mut image = vec![0.0; product.rows];
         let mut signs = vec![-1.0; self.units()];
+
         for _ in 0..SWEEPS {
             let before = best;
             for &unit in order {
-                let (sign, a, b) = (signs[unit], self.left.row(unit), self.right.row(unit));
+                let sign = signs[unit];
+                let (a, b) = (self.left.row(unit), self.right.row(unit));
                 trial.copy_from_slice(&top);
-                let flipped = updated_norm(&product, (sign, a, b), &mut trial, &mut image);
+                let flipped = updated_norm(&product, sign, a, b, &mut trial, &mut image);
                 if flipped > best * (1.0 + MARGIN) {
                     add_outer(&mut product, sign, a, b);
                     std::mem::swap(&mut top, &mut trial);
-                    (best, signs[unit]) = (flipped, -sign);
+                    best = flipped;
+                    signs[unit] = -sign;
                 }
             }
             if best <= before {
@@ -50,7 +56,9 @@ impl Interface {
 /// Returns ‖C + sign · abᵀ‖ by the power method from the unit vector `v`, which becomes the top right singular vector.
 fn updated_norm(
     matrix: &Matrix,
-    (sign, a, b): (f64, &[f64], &[f64]),
+    sign: f64,
+    a: &[f64],
+    b: &[f64],
     v: &mut [f64],
     image: &mut [f64],
 ) -> f64 {
@@ -58,10 +66,12 @@ fn updated_norm(
     for _ in 0..MAX_ITERATIONS {
         matrix_vector(&matrix.entries, v, image);
         axpy(sign * dot(b, v), a, image);
-        let before = std::mem::replace(&mut value, norm(image));
+        let before = value;
+        value = norm(image);
         if value - before <= TOLERANCE * value {
             break;
         }
+
         transposed_vector(&matrix.entries, image, v);
         axpy(sign * dot(a, image), b, v);
         normalise(v);

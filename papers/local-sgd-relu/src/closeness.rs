@@ -2,10 +2,10 @@
 
 use harness_numerics::order::nan_last;
 use harness_numerics::real::Real;
-use kit_nets::Workspace;
 use kit_nets::affine::affine;
+use kit_nets::{Network, Workspace};
 
-use crate::local::LocalSgd;
+use crate::local::{Client, LocalSgd};
 
 /// Statistics that compare each client's weights `W_k` with the average N on the client's own
 /// examples, for a network with one hidden layer.
@@ -31,47 +31,22 @@ pub struct Closeness {
 impl Closeness {
     /// Measures the statistics after a round without momentum. The points must have unit norm.
     pub fn measure<T: Real>(training: &LocalSgd<'_, T>) -> Self {
-        let (network, average) = (training.network, &training.weights);
+        let average = &training.weights;
         let scale = 1.0 / training.clients.len() as f64;
         let mut workspace = Workspace::default();
+
         let mut means = Self::default();
         for client in &training.clients {
-            let (inputs, targets) = (client.examples.inputs, client.examples.targets);
-            let mut residuals = |weights: &[T]| {
-                network.forward(weights, inputs, &mut workspace);
-                let mut outputs = workspace.outputs().to_vec();
-                targets.loss_gradient(&mut outputs, 1, T::ONE);
-                outputs
-            };
-            let (average_residuals, client_residuals) =
-                (residuals(average), residuals(&client.weights));
-            let mut gradient = |weights: &[T], residuals: &[T]| {
-                let mut gradient = vec![T::ZERO; weights.len()];
-                network.forward(weights, inputs, &mut workspace);
-                workspace.set_output_gradient(residuals);
-                network.backward(weights, inputs, &mut workspace, &mut gradient);
-                gradient.truncate(training.trained);
-                gradient
-            };
-            let reference = gradient(average, &average_residuals);
-            let zeros = vec![T::ZERO; reference.len()];
-            let length = squared_distance(&reference, &zeros);
-            let mut gap = |residuals| {
-                let gradient = gradient(&client.weights, residuals);
-                squared_distance(&gradient, &reference) / length
-            };
-            means.kink_gap += scale * gap(&average_residuals);
-            means.total_gap += scale * gap(&client_residuals);
+            let [kink_gap, total_gap] = squared_gaps(training, client, &mut workspace);
+            means.kink_gap += scale * kink_gap;
+            means.total_gap += scale * total_gap;
+
             let squared_drift = squared_distance(&client.weights, average);
             means.drift += scale * squared_drift.sqrt();
 
-            let (dimension, width) = network.shape(0);
-            let preactivations = |weights: &[T]| {
-                let (weights, mut out) = (&weights[..dimension * width], Vec::new());
-                affine(inputs, weights, &[], (dimension, width), &mut out);
-                out
-            };
-            let (before, after) = (preactivations(average), preactivations(&client.weights));
+            let (_, width) = training.network.shape(0);
+            let before = preactivations(training.network, average, client.examples.inputs);
+            let after = preactivations(training.network, &client.weights, client.examples.inputs);
             let pair_weight = scale / before.len() as f64;
             for (before, after) in before.chunks_exact(width).zip(after.chunks_exact(width)) {
                 let pairs = before.iter().zip(after);
@@ -84,10 +59,63 @@ impl Closeness {
                 means.excess_flips = means.excess_flips.max(flips - worst);
             }
         }
+
         means.kink_gap = means.kink_gap.sqrt();
         means.total_gap = means.total_gap.sqrt();
         means
     }
+}
+
+/// Returns the squares of one client's `kink_gap` and `total_gap`.
+fn squared_gaps<T: Real>(
+    training: &LocalSgd<'_, T>,
+    client: &Client<'_, T>,
+    workspace: &mut Workspace<T>,
+) -> [f64; 2] {
+    let average = &training.weights;
+    let inputs = client.examples.inputs;
+    let residuals = [average, &client.weights].map(|weights| {
+        training.network.forward(weights, inputs, workspace);
+        let mut outputs = workspace.outputs().to_vec();
+        client
+            .examples
+            .targets
+            .loss_gradient(&mut outputs, 1, T::ONE);
+        outputs
+    });
+
+    let reference = backpropagate(training, average, inputs, &residuals[0], workspace);
+    let squared_norm = squared_distance(&reference, &vec![T::ZERO; reference.len()]);
+    residuals.map(|residuals| {
+        let gradient = backpropagate(training, &client.weights, inputs, &residuals, workspace);
+        squared_distance(&gradient, &reference) / squared_norm
+    })
+}
+
+/// Returns the gradient of the trained weights, with the given residuals at the output.
+fn backpropagate<T: Real>(
+    training: &LocalSgd<'_, T>,
+    weights: &[T],
+    inputs: &[T],
+    residuals: &[T],
+    workspace: &mut Workspace<T>,
+) -> Vec<T> {
+    let network = training.network;
+    let mut gradient = vec![T::ZERO; weights.len()];
+    network.forward(weights, inputs, workspace);
+    workspace.set_output_gradient(residuals);
+    network.backward(weights, inputs, workspace, &mut gradient);
+    gradient.truncate(training.trained);
+    gradient
+}
+
+/// Returns w·x for each point and unit of the first layer.
+fn preactivations<T: Real>(network: &Network<T>, weights: &[T], inputs: &[T]) -> Vec<T> {
+    let (dimension, width) = network.shape(0);
+    let weights = &weights[..dimension * width];
+    let mut out = Vec::new();
+    affine(inputs, weights, &[], (dimension, width), &mut out);
+    out
 }
 
 /// Returns how many of a point's units a perturbation of the given squared norm can flip. Since x

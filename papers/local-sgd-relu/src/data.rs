@@ -37,23 +37,13 @@ impl<T: Real> Points<T> {
         together: bool,
         rng: &mut impl Rng,
     ) -> Self {
-        let (sine, cosine) = libm::sincos(0.5 * angle);
-        let pair = |_| {
-            let mut vectors = normal_vector(rng, 1.0, 2 * dimension);
-            unit_rows(&mut vectors, dimension);
-            let (centre, across) = vectors.split_at_mut(dimension);
-            axpy(-dot(centre, across), centre, across);
-            unit_rows(across, dimension);
-            [1.0, -1.0].map(|label| {
-                let coordinates = centre.iter().zip(&*across);
-                let point = coordinates.map(|(c, u)| cosine * c + label * sine * u);
-                (label, point.collect::<Vec<f64>>())
-            })
-        };
-        let mut points: Vec<(f64, Vec<f64>)> = (0..count).flat_map(pair).collect();
+        let mut points: Vec<_> = (0..count)
+            .flat_map(|_| draw_pair(dimension, angle, rng))
+            .collect();
         if !together {
             points.sort_by(|(one, _), (other, _)| other.total_cmp(one));
         }
+
         let (labels, inputs): (Vec<f64>, Vec<Vec<f64>>) = points.into_iter().unzip();
         Self::new(dimension, &inputs.concat(), labels)
     }
@@ -76,19 +66,37 @@ impl<T: Real> Points<T> {
     }
 }
 
+/// Draws two unit vectors that are `angle` apart, with the labels 1 and −1.
+fn draw_pair(dimension: usize, angle: f64, rng: &mut impl Rng) -> [(f64, Vec<f64>); 2] {
+    // Draw the centre, and a unit vector that is orthogonal to it.
+    let mut vectors = normal_vector(rng, 1.0, 2 * dimension);
+    unit_rows(&mut vectors, dimension);
+    let (centre, across) = vectors.split_at_mut(dimension);
+    axpy(-dot(centre, across), centre, across);
+    unit_rows(across, dimension);
+
+    let (sine, cosine) = libm::sincos(0.5 * angle);
+    [1.0, -1.0].map(|label| {
+        let coordinates = centre.iter().zip(&*across);
+        let point = coordinates.map(|(c, u)| cosine * c + label * sine * u);
+        (label, point.collect::<Vec<f64>>())
+    })
+}
+
 /// Partitions the examples into equal consecutive blocks, one per client.
 pub fn deal<T: Real>(all: Examples<'_, T>, clients: usize) -> Vec<Examples<'_, T>> {
     let rows = all.rows() / clients;
-    let block = |client| {
-        let rows = client * rows..(client + 1) * rows;
-        Examples {
-            width: all.width,
-            inputs: &all.inputs[rows.start * all.width..rows.end * all.width],
-            targets: match all.targets {
-                Targets::Values(values) => Targets::Values(&values[rows]),
-                Targets::Classes(classes) => Targets::Classes(&classes[rows]),
-            },
-        }
-    };
-    (0..clients).map(block).collect()
+    (0..clients)
+        .map(|client| {
+            let rows = client * rows..(client + 1) * rows;
+            Examples {
+                width: all.width,
+                inputs: &all.inputs[rows.start * all.width..rows.end * all.width],
+                targets: match all.targets {
+                    Targets::Values(values) => Targets::Values(&values[rows]),
+                    Targets::Classes(classes) => Targets::Classes(&classes[rows]),
+                },
+            }
+        })
+        .collect()
 }

@@ -69,6 +69,13 @@ impl Experiment for Digits {
             rows.sort_by_key(|row| all.classes[*row as usize]);
         }
         let images = all.select(&rows);
+        let inputs: Vec<f32> = images.inputs.iter().map(|pixel| *pixel as f32).collect();
+        let examples = Examples {
+            width: images.width,
+            inputs: &inputs,
+            targets: Targets::Classes(&images.classes),
+        };
+
         let classes = all
             .classes
             .iter()
@@ -79,6 +86,8 @@ impl Experiment for Digits {
         } else {
             classes
         };
+        let clients = partition(examples, count);
+
         let relu = Activation::Relu { slope_at_zero: 0.0 };
         let network = Network::dense(&[images.width, self.hidden.size(), CLASSES], relu);
         let weights = network.normal(2.0, &mut cell.stream("weights")?);
@@ -88,16 +97,10 @@ impl Experiment for Digits {
             momentum: *self.momentum,
             averages: self.averages,
         };
-        let inputs: Vec<f32> = images.inputs.iter().map(|pixel| *pixel as f32).collect();
-        let all = Examples {
-            width: images.width,
-            inputs: &inputs,
-            targets: Targets::Classes(&images.classes),
-        };
-        let clients = partition(all, count);
         let mut training = LocalSgd::new(method, &network, &weights, clients);
         let batch = self.images_per_round.size() / self.local_steps.size();
         training.draw_batches(batch, cell.stream("batches")?);
+
         cell.run_steps(&mut training, LocalSgd::round, |training, _round| {
             let [loss, accuracy] = training.loss_and_accuracy();
             [("loss", loss), ("accuracy", accuracy)]

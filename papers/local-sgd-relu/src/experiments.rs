@@ -16,6 +16,9 @@ use crate::network::{Unit, Wide};
 /// The number of clients in all experiments except the one on digits.
 const CLIENTS: usize = 4;
 
+/// The width at which both output scalings agree.
+const REFERENCE_WIDTH: f64 = 64.0;
+
 /// A set-up that draws the points and initial weights.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -70,16 +73,31 @@ pub(crate) struct InitialisedNetwork {
 }
 
 impl WideNetworkSetup {
+    /// Draws a network of the given width from the substream called `detail`.
+    fn draw_network(
+        &self,
+        setup: &Setup<'_, '_>,
+        detail: &str,
+        width: usize,
+    ) -> Result<Wide<f32>, CellError> {
+        let unit = self.unit.unwrap_or(Unit::Relu);
+        let depth = self.depth.map_or(1, BoundedInt::size);
+        let rng = &mut setup.substream("weights", detail)?;
+        Ok(Wide::random(
+            unit,
+            [self.dimension.size(), depth, width],
+            rng,
+        ))
+    }
+
     /// Draws the points and weights, and derives the step size from the curvature.
     fn initialise(
         &self,
         setup: &Setup<'_, '_>,
         draw: u64,
     ) -> Result<InitialisedNetwork, CellError> {
-        let (count, dimension) = (
-            CLIENTS * self.points_per_client.size(),
-            self.dimension.size(),
-        );
+        let count = CLIENTS * self.points_per_client.size();
+        let dimension = self.dimension.size();
         let detail = format!("draw={draw}");
         let rng = &mut setup.substream("points", &detail)?;
         let points = match self.angle {
@@ -89,23 +107,19 @@ impl WideNetworkSetup {
                 Points::pairs(count / 2, dimension, *angle, together, rng)
             }
         };
-        let network = |width: BoundedInt<1, 65_536>| {
-            let (unit, depth) = (
-                self.unit.unwrap_or(Unit::Relu),
-                self.depth.map_or(1, BoundedInt::size),
-            );
-            let rng = &mut setup.substream("weights", &detail)?;
-            Ok::<_, CellError>(Wide::random(unit, [dimension, depth, width.size()], rng))
+
+        let mut wide = self.draw_network(setup, &detail, self.width.size())?;
+        let widest = match self.widest {
+            Some(width) => &self.draw_network(setup, &detail, width.size())?,
+            None => &wide,
         };
-        let mut wide = network(self.width)?;
-        let widest = self.widest.map(network).transpose()?;
-        let widest = widest.as_ref().unwrap_or(&wide);
         let mut step_size = 1.0 / widest.curvature(points.examples(), CLIENTS);
         if self.output == Some(OutputScaling::MeanField) {
-            let width_ratio = self.width.size() as f64 / 64.0;
+            let width_ratio = self.width.size() as f64 / REFERENCE_WIDTH;
             wide.scale_output(width_ratio.sqrt().recip());
             step_size *= width_ratio;
         }
+
         Ok(InitialisedNetwork {
             points,
             wide,
@@ -158,7 +172,8 @@ impl InitialisedNetwork {
         let mut fewest = f64::INFINITY;
         for method in methods {
             let mut training = self.train(*method);
-            let (target, mut rounds) = (fraction * training.loss(), 0.0);
+            let target = fraction * training.loss();
+            let mut rounds = 0.0;
             while rounds + 1.0 <= max_rounds.min(fewest) {
                 cell.check_stop()?;
                 training.round();
@@ -201,6 +216,7 @@ impl Experiment for FitAllPoints {
                 0.5 / initial.wide.curvature(initial.points.examples(), count)
             }
         };
+
         let mut training = initial.train(Method {
             averages: self.averages,
             ..Method::plain(step_size, self.local_steps.size())
@@ -208,6 +224,7 @@ impl Experiment for FitAllPoints {
         if self.gradients == GradientKind::Stochastic {
             training.draw_batches(1, cell.stream("batches")?);
         }
+
         let mut losses = Vec::new();
         cell.run_steps(&mut training, LocalSgd::round, |training, _round| {
             losses.push(training.loss());
@@ -230,9 +247,11 @@ pub(crate) struct LabelSeparation {
 
 impl Experiment for LabelSeparation {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        const TARGET_FRACTION: f64 = 0.03;
+
         let initial = &cell.shared::<WideNetworkSetup>()?[0];
         let method = Method::plain(initial.step_size, self.local_steps.size());
-        let rounds = initial.rounds(cell, &[method], 0.03, *self.most_rounds as f64)?;
+        let rounds = initial.rounds(cell, &[method], TARGET_FRACTION, *self.most_rounds as f64)?;
         cell.scalar("rounds", rounds)?;
         Ok(Outcome::Done)
     }
@@ -252,11 +271,23 @@ pub(crate) struct RoundSavings {
     most_ratio: Positive,
 }
 
+/// Returns one method for each pair of a multiple of `step_size` and a momentum.
+fn methods(grid: &[[f64; 2]], step_size: f64, local_steps: usize) -> Vec<Method> {
+    grid.iter()
+        .map(|[factor, momentum]| Method {
+            momentum: *momentum,
+            ..Method::plain(factor * step_size, local_steps)
+        })
+        .collect()
+}
+
 impl Experiment for RoundSavings {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        const TARGET_FRACTION: f64 = 0.01;
+
         let initial = &cell.shared::<WideNetworkSetup>()?[0];
         // Pairs of step size, in units of the inverse largest curvature, and momentum.
-        let (synchronous, local): (&[[f64; 2]], &[[f64; 2]]) = if self.momentum {
+        let (synchronous_grid, local_grid): (&[[f64; 2]], &[[f64; 2]]) = if self.momentum {
             (
                 &[[1.0, 0.5], [1.0, 0.7], [2.0, 0.5], [2.0, 0.7]],
                 &[[1.0, 0.3], [1.0, 0.5], [1.0, 0.7]],
@@ -267,20 +298,16 @@ impl Experiment for RoundSavings {
                 &[[1.0, 0.0], [1.9, 0.0]],
             )
         };
-        let methods = |grid: &[[f64; 2]], step_size: f64, local_steps| {
-            let method = |[factor, momentum]: &[f64; 2]| Method {
-                momentum: *momentum,
-                ..Method::plain(factor * step_size, local_steps)
-            };
-            grid.iter().map(method).collect::<Vec<_>>()
-        };
+
         let global_step = 1.0 / initial.wide.curvature(initial.points.examples(), 1);
-        let synchronous = methods(synchronous, global_step, 1);
-        let local = methods(local, initial.step_size, self.local_steps.size());
+        let candidates = methods(synchronous_grid, global_step, 1);
         let max_rounds = *self.most_rounds as f64;
-        let synchronous = initial.rounds(cell, &synchronous, 0.01, max_rounds)?;
+        let synchronous = initial.rounds(cell, &candidates, TARGET_FRACTION, max_rounds)?;
+
+        let candidates = methods(local_grid, initial.step_size, self.local_steps.size());
         let max_rounds = *self.most_ratio * synchronous.min(max_rounds);
-        let local = initial.rounds(cell, &local, 0.01, max_rounds)?;
+        let local = initial.rounds(cell, &candidates, TARGET_FRACTION, max_rounds)?;
+
         cell.scalars(&[
             ("synchronous-rounds", synchronous),
             ("local-rounds", local),
@@ -318,8 +345,10 @@ impl Experiment for WidthScaling {
             let squared_change = squared_distance(&training.weights, &initial.wide.weights);
             distance += squared_change.sqrt() / networks.len() as f64;
         }
+
         let mean = |statistic: fn(&Closeness) -> f64| mean(rounds.iter().map(statistic));
-        let (drift, worst) = (mean(|round| round.drift), mean(|round| round.worst_flips));
+        let drift = mean(|round| round.drift);
+        let worst = mean(|round| round.worst_flips);
         let flips = if self.adversarial {
             worst
         } else {
@@ -357,11 +386,12 @@ impl Experiment for GapAgainstDrift {
         for &step in cell.checkpoints() {
             let step_size = initial.step_size * pow(4.0, step as f64) / 256.0;
             let mut training = initial.train(Method::plain(step_size, self.local_steps.size()));
-            let measure = |_| {
+            let mut rounds = Vec::new();
+            for _ in 0..*self.rounds {
                 training.round();
-                Closeness::measure(&training)
-            };
-            let rounds: Vec<Closeness> = (0..*self.rounds).map(measure).collect();
+                rounds.push(Closeness::measure(&training));
+            }
+
             let drift = mean(rounds.iter().map(|round| round.drift));
             let gap = mean(rounds.iter().map(|round| round.kink_gap));
             cell.at(step, &[("drift", drift), ("kink-gap", gap)])?;
@@ -385,6 +415,7 @@ impl Experiment for GapWhileHalvingLoss {
         let initial = &cell.shared::<WideNetworkSetup>()?[0];
         let step_size = *self.relative_step * initial.step_size;
         let mut training = initial.train(Method::plain(step_size, self.local_steps.size()));
+
         let target = 0.5 * training.loss();
         let mut gaps = Vec::new();
         while training.loss() > target && (gaps.len() as u64) < *self.most_rounds {
@@ -392,6 +423,7 @@ impl Experiment for GapWhileHalvingLoss {
             training.round();
             gaps.push(Closeness::measure(&training).total_gap);
         }
+
         // A run that misses the target gets NaN, which satisfies no criterion.
         let converged = training.loss() <= target;
         let gap = if converged {

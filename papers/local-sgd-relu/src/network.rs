@@ -44,13 +44,15 @@ impl<T: Real> Wide<T> {
         let signs = (0..width).map(|_| f64::from(uniform_below(rng, 2)) * 2.0 - 1.0);
         let mut wide = Self::new(unit, inputs, depth, &signs.collect::<Vec<_>>());
         let entries = normal_vector(rng, 1.0, wide.trained);
-        let weights = wide.weights.iter_mut().zip(entries);
-        weights.for_each(|(weight, entry)| *weight = T::from_f64(entry));
+        for (weight, entry) in wide.weights.iter_mut().zip(entries) {
+            *weight = T::from_f64(entry);
+        }
         wide
     }
 
     /// Creates a network with the given signs v and zero weights `W_1`, …, `W_L`.
     pub fn new(unit: Unit, inputs: usize, depth: usize, signs: &[f64]) -> Self {
+        // `square` is 1/E φ(z)² for a standard normal z.
         let (activation, square) = match unit {
             Unit::Relu => (
                 Activation::Relu {
@@ -60,6 +62,7 @@ impl<T: Real> Wide<T> {
             ),
             Unit::Tanh => (Activation::Tanh, 2.535_85),
         };
+
         let layer = |outputs, activation| Layer {
             outputs,
             bias: false,
@@ -69,11 +72,13 @@ impl<T: Real> Wide<T> {
         let mut layers = vec![layer(signs.len(), activation); depth];
         layers.push(layer(1, Activation::Identity));
         let network = Network::new(inputs, layers);
+
         let trained = network.parameter_ranges()[depth].weights.start;
         let factor = (square / signs.len() as f64).sqrt();
         let output = (0..depth).fold(1.0, |product, _| product * factor);
         let mut weights = vec![T::ZERO; trained];
         weights.extend(signs.iter().map(|sign| T::from_f64(output * sign)));
+
         Self {
             network,
             weights,
@@ -83,27 +88,29 @@ impl<T: Real> Wide<T> {
 
     /// Multiplies the output f by `factor`.
     pub fn scale_output(&mut self, factor: f64) {
-        let output = self.weights[self.trained..].iter_mut();
-        output.for_each(|weight| *weight *= T::from_f64(factor));
+        for weight in &mut self.weights[self.trained..] {
+            *weight *= T::from_f64(factor);
+        }
     }
 
     /// Returns the row-major neural tangent kernel `H_ij` = ⟨∇f(`x_i`), ∇f(`x_j`)⟩ over the trained
     /// weights.
     pub fn kernel(&self, inputs: &[T]) -> Vec<f64> {
         let mut workspace = Workspace::default();
-        let gradient = |x: &[T]| {
+        let mut gradients: Vec<Vec<f64>> = Vec::new();
+        for x in inputs.chunks_exact(self.network.inputs()) {
             let mut gradient = vec![T::ZERO; self.weights.len()];
             self.network.forward(&self.weights, x, &mut workspace);
             workspace.set_output_gradient(&[T::ONE]);
             self.network
                 .backward(&self.weights, x, &mut workspace, &mut gradient);
             let trained = gradient[..self.trained].iter();
-            trained.map(|derivative| derivative.to_f64()).collect()
-        };
-        let points = inputs.chunks_exact(self.network.inputs());
-        let gradients: Vec<Vec<f64>> = points.map(gradient).collect();
-        let rows = gradients.iter();
-        rows.flat_map(|a| gradients.iter().map(|b| dot(a, b)))
+            gradients.push(trained.map(|derivative| derivative.to_f64()).collect());
+        }
+
+        gradients
+            .iter()
+            .flat_map(|a| gradients.iter().map(|b| dot(a, b)))
             .collect()
     }
 
@@ -115,13 +122,12 @@ impl<T: Real> Wide<T> {
     /// # Panics
     /// Panics if the weights or inputs are not finite.
     pub fn curvature(&self, examples: Examples<'_, T>, blocks: usize) -> f64 {
-        let largest = |block: Examples<'_, T>| {
-            let values = symmetric_eigenvalues(&self.kernel(block.inputs), block.rows());
-            values.expect("a kernel of finite numbers")[block.rows() - 1] / block.rows() as f64
-        };
         partition(examples, blocks)
             .into_iter()
-            .map(largest)
+            .map(|block| {
+                let values = symmetric_eigenvalues(&self.kernel(block.inputs), block.rows());
+                values.expect("a kernel of finite numbers")[block.rows() - 1] / block.rows() as f64
+            })
             .fold(0.1, f64::max)
     }
 

@@ -95,20 +95,13 @@ impl Shared for TaskPair {
         let rng = &mut setup.stream("tasks")?;
         let tasks = Tasks::draw(self.counts(), self.samples.size(), rng)
             .map_err(|error| CellError::Bug(error.to_string()))?;
+
         let zero = vec![0.0; self.inputs.size()];
-        let start = vec![
-            [
-                INITIAL_SCALE,
-                INITIAL_SCALE,
-                INITIAL_SCALE,
-                INITIAL_SCALE,
-                0.0,
-                0.0
-            ];
-            zero.len()
-        ];
+        let g = INITIAL_SCALE;
+        let start = vec![[g, g, g, g, 0.0, 0.0]; zero.len()];
         let descent = Descent::new(1.0 / tasks.samples.curvature, TOLERANCE, 200_000);
         let single_task = descent.train::<f32>(&tasks.samples, &start, &zero);
+
         Ok(PreparedPair {
             tasks,
             single_task,
@@ -170,58 +163,70 @@ pub(crate) struct DiagonalLearning {
 /// Up to this strength, multi-task learning gives the same result as single-task learning.
 const NEGLIGIBLE_STRENGTH: f64 = 0.1;
 
-impl Experiment for DiagonalLearning {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let prepared = cell.shared::<TaskPair>()?;
-        let (tasks, samples) = (&prepared.tasks, &prepared.tasks.samples);
+/// Trains on both tasks from small weights.
+fn train_jointly(tasks: &Tasks, auxiliary: &[f64], main_weight: f64) -> Trained {
+    let start = vec![[INITIAL_SCALE; 6]; auxiliary.len()];
+    let step_size = joint_step_size(tasks, auxiliary, main_weight);
+    let descent = Descent::new(step_size, TOLERANCE, 60_000);
+    descent.train_weighted::<f32>(&tasks.samples, &start, auxiliary, main_weight)
+}
+
+impl DiagonalLearning {
+    /// Runs the method. `auxiliary` is already multiplied by the strength.
+    fn solve(&self, prepared: &PreparedPair, auxiliary: &[f64]) -> Result<Trained, CellError> {
+        let tasks = &prepared.tasks;
+        let samples = &tasks.samples;
         let strength = *self.strength;
-        let auxiliary = scaled(&tasks.auxiliary, strength);
         let zero = vec![0.0; auxiliary.len()];
-        let without_training = |solution| {
-            check_interpolates(samples, solution).map(|solution| Trained {
-                solution,
-                ..Trained::default()
-            })
-        };
-        let trained = match self.method {
+
+        let solution = match self.method {
             Method::MultiTask if strength > NEGLIGIBLE_STRENGTH => {
-                let start = vec![[INITIAL_SCALE; 6]; zero.len()];
-                let step_size = joint_step_size(tasks, &auxiliary, 1.0);
-                let descent = Descent::new(step_size, TOLERANCE, 60_000);
-                descent.train::<f32>(samples, &start, &auxiliary)
+                return Ok(train_jointly(tasks, auxiliary, 1.0));
             }
             Method::MultiTaskPooled => {
-                let start = vec![[INITIAL_SCALE; 6]; zero.len()];
                 let main_weight = samples.targets.len() as f64 / AUXILIARY_SAMPLES;
-                let step_size = joint_step_size(tasks, &auxiliary, main_weight);
-                let descent = Descent::new(step_size, TOLERANCE, 60_000);
-                descent.train_weighted::<f32>(samples, &start, &auxiliary, main_weight)
+                return Ok(train_jointly(tasks, auxiliary, main_weight));
             }
-            Method::SingleTask | Method::MultiTask => prepared.single_task.clone(),
+            Method::SingleTask | Method::MultiTask => return Ok(prepared.single_task.clone()),
             Method::Finetuned => {
                 let start = finetuned(&tasks.auxiliary, INITIAL_SCALE, sqrt(strength));
                 let step_size = 1.0 / (samples.curvature * strength.max(1.0));
                 let descent = Descent::new(step_size, TOLERANCE, 200_000);
-                descent.train::<f32>(samples, &start, &zero)
+                return Ok(descent.train::<f32>(samples, &start, &zero));
             }
-            Method::ReadoutOnly => {
-                without_training(readout_only(samples, &tasks.auxiliary, INITIAL_SCALE))?
-            }
-            Method::LeastNorm => {
-                let find = || least_joint_norm(samples, &zero);
-                without_training(prepared.min_norm.get_or_init(find).clone())?
-            }
-            Method::LeastNormPretrained => {
-                without_training(min_l1_on_support(samples, &auxiliary))?
-            }
-            Method::LeastJointNorm => without_training(least_joint_norm(samples, &auxiliary))?,
+            Method::ReadoutOnly => readout_only(samples, &tasks.auxiliary, INITIAL_SCALE),
+            Method::LeastNorm => prepared
+                .min_norm
+                .get_or_init(|| least_joint_norm(samples, &zero))
+                .clone(),
+            Method::LeastNormPretrained => min_l1_on_support(samples, auxiliary),
+            Method::LeastJointNorm => least_joint_norm(samples, auxiliary),
         };
-        let on_support = trained.solution.iter().zip(&auxiliary);
-        let on_support: Vec<f64> = on_support
+
+        // A direct solver has no training loss or steps.
+        Ok(Trained {
+            solution: check_interpolates(samples, solution)?,
+            ..Trained::default()
+        })
+    }
+}
+
+impl Experiment for DiagonalLearning {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let prepared = cell.shared::<TaskPair>()?;
+        let tasks = &prepared.tasks;
+        let auxiliary = scaled(&tasks.auxiliary, *self.strength);
+        let trained = self.solve(&prepared, &auxiliary)?;
+
+        let on_support: Vec<f64> = trained
+            .solution
+            .iter()
+            .zip(&auxiliary)
             .filter(|(_, a)| a.abs() > 0.0)
             .map(|(x, _)| *x)
             .collect();
         let reused_norm_ratio = norm(&on_support) / norm(&trained.solution);
+
         cell.scalars(&[
             ("error", tasks.error(&trained.solution)),
             // The fraction of ‖β‖² on the auxiliary task's features.
@@ -261,18 +266,22 @@ pub(crate) struct FinetuningBias {
 impl Experiment for FinetuningBias {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<TaskPair>()?.tasks)?;
-        let (a, g, s) = (&tasks.auxiliary, INITIAL_SCALE, *self.scaling);
+        let a = &tasks.auxiliary;
+        let g = INITIAL_SCALE;
+        let s = *self.scaling;
         let start = if self.symmetric == Some(true) {
             symmetric(a, g, s)
         } else {
             finetuned(a, g, s)
         };
+
         let mut penalty = match self.symmetric {
             Some(_) => Finetuning::plotted(a, g, s),
             None => Finetuning::new(&start),
         };
         penalty.k = scaled(&penalty.k, *self.factor);
         let minimiser = check_interpolates(&tasks.samples, penalty.minimiser(&tasks.samples))?;
+
         let descent = Descent::new(*self.step / tasks.samples.curvature, 1e-12, 400_000);
         let zero = vec![0.0; start.len()];
         let trained = descent.train::<f64>(&tasks.samples, &start, &zero);
@@ -296,6 +305,7 @@ impl Experiment for MultiTaskBias {
         let tasks = with_uneven_auxiliary(cell, &cell.shared::<TaskPair>()?.tasks)?;
         let minimiser = least_joint_norm(&tasks.samples, &tasks.auxiliary);
         let minimiser = check_interpolates(&tasks.samples, minimiser)?;
+
         let decay = *self.weight_decay;
         // Weaker weight decay needs more steps.
         let steps = if decay > 0.0 { 120.0 / decay } else { 4e4 };
@@ -305,6 +315,7 @@ impl Experiment for MultiTaskBias {
             decay,
             ..Descent::new(step_size, 0.0, steps as usize)
         };
+
         let start = vec![[INITIAL_SCALE; 6]; minimiser.len()];
         let trained = descent.train::<f64>(&tasks.samples, &start, &tasks.auxiliary);
         cell.scalar("distance", distance(&trained.solution, &minimiser))?;
@@ -326,6 +337,7 @@ impl Experiment for PenaltyOrder {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// The step in ln a of the central difference.
         const LOG_STEP: f64 = 0.02;
+
         let exponent = uniform(&mut cell.stream("targets")?, -1.0, 0.5);
         let beta = exp(exponent * std::f64::consts::LN_10);
         let penalty =
@@ -333,6 +345,7 @@ impl Experiment for PenaltyOrder {
         let [value, derivative] = penalty(0.0);
         let order = beta * derivative / value;
         let dependence = log(penalty(LOG_STEP)[0] / penalty(-LOG_STEP)[0]) / (2.0 * LOG_STEP);
+
         cell.scalars(&[
             // The log-log slopes of the penalty in β (`order`) and in a (`dependence`).
             ("order", order),
@@ -359,6 +372,7 @@ fn winning_range(view: &CheckView<'_>) -> f64 {
     const WIN_RATIO: f64 = 0.75;
     /// The number of strengths per decade.
     const STRENGTHS_PER_DECADE: f64 = 2.0;
+
     // The minimum errors at each strength: finetuning, multi-task learning, and the others.
     let mut min: BTreeMap<Option<String>, [f64; 3]> = BTreeMap::new();
     for (axes, run) in &view.runs {
@@ -371,7 +385,11 @@ fn winning_range(view: &CheckView<'_>) -> f64 {
         let min = &mut min.entry(strength).or_insert([f64::INFINITY; 3])[method];
         *min = min.min(run.records.scalars["error"]);
     }
-    let is_better = |method: usize| move |e: &&[f64; 3]| e[method] <= WIN_RATIO * e[2];
-    let wins = |method: usize| min.values().filter(is_better(method)).count() as f64;
-    (wins(0) - wins(1)) / STRENGTHS_PER_DECADE
+
+    let mut lead = 0.0;
+    for [finetuned, multi_task, others] in min.into_values() {
+        lead += f64::from(finetuned <= WIN_RATIO * others);
+        lead -= f64::from(multi_task <= WIN_RATIO * others);
+    }
+    lead / STRENGTHS_PER_DECADE
 }

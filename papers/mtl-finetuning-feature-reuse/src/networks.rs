@@ -70,9 +70,11 @@ impl Shared for Pretraining {
         let (inputs, units) = (self.inputs.size(), self.teacher_units.size());
         let directions = orthonormal(2 * units, inputs, rng);
         let samples = on_sphere(self.auxiliary_samples.size(), inputs, rng);
-        let teacher = (0..units).map(|unit| directions.row(unit).to_vec());
-        let teacher: Vec<Vec<f64>> = teacher.collect();
+        let teacher: Vec<Vec<f64>> = (0..units)
+            .map(|unit| directions.row(unit).to_vec())
+            .collect();
         let auxiliary = Examples::new(&samples, &teacher, &readout(units));
+
         let initial_weights = random_weights(inputs, self.hidden_units.size(), INITIAL_SCALE, rng);
         let (mut hidden, [mut auxiliary_readout, _]) = initial_weights.clone();
         train(
@@ -81,6 +83,7 @@ impl Shared for Pretraining {
             [&auxiliary],
             TOLERANCE,
         );
+
         Ok(Pretrained {
             directions,
             auxiliary,
@@ -125,76 +128,102 @@ pub(crate) struct ReluLearning {
     scaling: Positive,
 }
 
-impl Experiment for ReluLearning {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let pretrained = cell.shared::<Pretraining>()?;
-        let (d, c) = (self.inputs.size(), *self.correlation);
+impl ReluLearning {
+    /// Returns the main teacher's units, which have the correlation c with the auxiliary teacher's.
+    fn teacher(&self, directions: &Matrix) -> Vec<Vec<f64>> {
+        let c = *self.correlation;
         let units = self.teacher_units.size();
         let used = ceil(*self.used * units as f64).max(1.0) as usize;
-        let unit = |index: usize| {
-            let [original, orthogonal] =
-                [index, units + index].map(|row| pretrained.directions.row(row));
-            let mix = |(a, b): (&f64, &f64)| c * a + sqrt(1.0 - c * c) * b;
-            original.iter().zip(orthogonal).map(mix).collect()
-        };
-        let teacher: Vec<Vec<f64>> = (0..used).map(unit).collect();
-        let examples = |name: &str, count: usize| -> Result<Examples, CellError> {
-            let inputs = on_sphere(count, d, &mut cell.substream("networks", name)?);
-            Ok(Examples::new(&inputs, &teacher, &readout(used)))
-        };
-        let main = examples("main", self.samples.size())?;
+
+        let mix = |(a, b): (&f64, &f64)| c * a + sqrt(1.0 - c * c) * b;
+        (0..used)
+            .map(|index| {
+                let original = directions.row(index);
+                let orthogonal = directions.row(units + index);
+                original.iter().zip(orthogonal).map(mix).collect()
+            })
+            .collect()
+    }
+
+    /// Draws examples of the main task from the substream called `name`.
+    fn examples(
+        &self,
+        cell: &CellContext<'_>,
+        teacher: &[Vec<f64>],
+        name: &str,
+        count: usize,
+    ) -> Result<Examples, CellError> {
+        let rng = &mut cell.substream("networks", name)?;
+        let inputs = on_sphere(count, self.inputs.size(), rng);
+        Ok(Examples::new(&inputs, teacher, &readout(teacher.len())))
+    }
+
+    /// Returns the method's hidden layer and main readout. Finetuning begins at the layer `start`.
+    fn learn(
+        &self,
+        pretrained: &Pretrained,
+        start: &[f32],
+        main: &Examples,
+    ) -> (Vec<f32>, Vec<f32>) {
         let (mut hidden, [mut auxiliary_readout, mut main_readout]) =
             pretrained.initial_weights.clone();
+        let tasks = [main, &pretrained.auxiliary];
+
         match self.method {
-            Method::SingleTask => train(&mut hidden, [&mut main_readout], [&main], TOLERANCE),
+            Method::SingleTask => train(&mut hidden, [&mut main_readout], [main], TOLERANCE),
             Method::MultiTask => {
-                let tasks = [&main, &pretrained.auxiliary];
-                train(
-                    &mut hidden,
-                    [&mut main_readout, &mut auxiliary_readout],
-                    tasks,
-                    TOLERANCE,
-                );
+                let readouts = [&mut main_readout, &mut auxiliary_readout];
+                train(&mut hidden, readouts, tasks, TOLERANCE);
             }
             Method::MultiTaskPooled => {
-                let tasks = [&main, &pretrained.auxiliary];
                 let counts = tasks.map(|task| task.targets.len() as f32);
                 let weights = counts.map(|count| count / counts[0].max(counts[1]));
                 let readouts = [&mut main_readout, &mut auxiliary_readout];
                 train_weighted(&mut hidden, readouts, tasks, weights, TOLERANCE);
             }
             Method::Finetuned | Method::MinimumPenalty => {
-                let scaling = *self.scaling as f32;
-                hidden = pretrained.hidden.iter().map(|w| scaling * w).collect();
+                hidden = start.to_vec();
                 for weight in &mut main_readout {
-                    *weight *= scaling;
+                    *weight *= *self.scaling as f32;
                 }
-                let start = hidden.clone();
-                train(&mut hidden, [&mut main_readout], [&main], TOLERANCE);
+                train(&mut hidden, [&mut main_readout], [main], TOLERANCE);
                 if self.method == Method::MinimumPenalty {
-                    for stage in PENALTY_PATH {
-                        train_towards(&mut hidden, &mut main_readout, &start, &main, stage);
-                    }
-                    train(&mut hidden, [&mut main_readout], [&main], TOLERANCE);
+                    minimise_penalty(&mut hidden, &mut main_readout, start, main);
                 }
             }
             Method::ReadoutOnly => {
                 hidden.clone_from(&pretrained.hidden);
-                main_readout = fitted_readout(&hidden, &main);
+                main_readout = fitted_readout(&hidden, main);
             }
         }
-        let error = relative_error(&hidden, &main_readout, &examples("test", TEST_SAMPLES)?);
-        cell.scalar("error", error)?;
-        let start: Vec<f32> = pretrained
-            .hidden
-            .iter()
-            .map(|w| *self.scaling as f32 * w)
-            .collect();
-        cell.scalar("penalty", network_penalty(&hidden, &main_readout, &start))?;
-        cell.scalar(
-            "training-error",
-            relative_error(&hidden, &main_readout, &main),
-        )?;
+        (hidden, main_readout)
+    }
+}
+
+/// Lowers the penalty of a finetuned network along [`PENALTY_PATH`], then fits the samples again.
+fn minimise_penalty(hidden: &mut [f32], readout: &mut Vec<f32>, start: &[f32], main: &Examples) {
+    for (lambda, steps) in PENALTY_PATH {
+        train_towards(hidden, readout, start, main, lambda, steps);
+    }
+    train(hidden, [readout], [main], TOLERANCE);
+}
+
+impl Experiment for ReluLearning {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let pretrained = cell.shared::<Pretraining>()?;
+        let teacher = self.teacher(&pretrained.directions);
+        let main = self.examples(cell, &teacher, "main", self.samples.size())?;
+        let test = self.examples(cell, &teacher, "test", TEST_SAMPLES)?;
+
+        let scaling = *self.scaling as f32;
+        let start: Vec<f32> = pretrained.hidden.iter().map(|w| scaling * w).collect();
+        let (hidden, readout) = self.learn(&pretrained, &start, &main);
+
+        cell.scalars(&[
+            ("error", relative_error(&hidden, &readout, &test)),
+            ("penalty", network_penalty(&hidden, &readout, &start)),
+            ("training-error", relative_error(&hidden, &readout, &main)),
+        ])?;
         Ok(Outcome::Done)
     }
 }

@@ -34,6 +34,7 @@ pub fn checked(samples: &Samples, solution: Vec<f64>) -> Result<Vec<f64>, CellEr
     if relative_residual <= MAX_RELATIVE_RESIDUAL {
         return Ok(solution);
     }
+
     let remedy = if samples.targets.len() > samples.dimension() {
         "; it needs no more samples than inputs"
     } else {
@@ -96,12 +97,15 @@ pub fn least_joint_norm(samples: &Samples, a: &[f64]) -> Vec<f64> {
     let mut nu = vec![0.0; samples.targets.len()];
     let mut solution = Vec::new();
     for smoothing in [1.0, 0.1, 0.03, 1e-2, 3e-3, 1e-3, 3e-4, 1e-4, 3e-5, 1e-5] {
-        let smoothed = a.iter().map(|a| sqrt(a * a + smoothing * smoothing));
-        let a: Vec<f64> = smoothed.collect();
+        let a: Vec<f64> = a
+            .iter()
+            .map(|a| sqrt(a * a + smoothing * smoothing))
+            .collect();
         solution = minimise_dual(samples, &mut nu, |index, z| {
             let slack = (1.0 - z) * (1.0 + z);
             if slack > 0.0 {
-                let [a, root] = [a[index], sqrt(slack)];
+                let a = a[index];
+                let root = sqrt(slack);
                 [-a * root, a * z / root, a / (slack * root)]
             } else {
                 [f64::INFINITY; 3]
@@ -134,66 +138,99 @@ fn minimise_dual(
     function: impl Fn(usize, f64) -> [f64; 3],
 ) -> Vec<f64> {
     const STEPS: usize = 200;
-    let d = samples.dimension();
-    let evaluate = |nu: &[f64]| {
-        let mut z = vec![0.0; d];
-        transposed_vector(&samples.inputs, nu, &mut z);
-        let terms = z.iter().enumerate().map(|(index, z)| function(index, *z));
-        let terms: Vec<[f64; 3]> = terms.collect();
-        let value = terms.iter().map(|term| term[0]).sum::<f64>() - dot(nu, &samples.targets);
-        let part = |part: usize| terms.iter().map(|term| term[part]).collect::<Vec<_>>();
-        (value, part(1), part(2))
-    };
-    let (mut value, mut solution, mut curvatures) = evaluate(nu);
+
+    let mut current = DualPoint::new(samples, nu, &function);
     for _ in 0..STEPS {
         let mut gradient = vec![0.0; nu.len()];
-        matrix_vector(&samples.inputs, &solution, &mut gradient);
+        matrix_vector(&samples.inputs, &current.solution, &mut gradient);
         axpy(-1.0, &samples.targets, &mut gradient);
-        let mut step = gradient.clone();
-        let mut hessian = gram(samples, &curvatures);
-        if !solve_positive_definite(&hessian, &mut step) {
-            // A solution with fewer entries than samples makes the Hessian singular to working
-            // precision. Unless the samples are already fitted, continue with a ridge.
-            let diagonal = hessian.iter_mut().step_by(nu.len() + 1);
-            diagonal.for_each(|entry| *entry *= 1.0 + 1e-13);
-            if relative_residual(samples, &solution) <= MAX_RELATIVE_RESIDUAL
-                || !solve_positive_definite(&hessian, &mut step)
-            {
-                break;
-            }
-        }
+        let Some(step) = current.newton_step(samples, &gradient) else {
+            break;
+        };
+
         // Far from the minimum, the quadratic model is valid only for small changes in Xᵀν.
-        let mut change = vec![0.0; d];
+        let mut change = vec![0.0; samples.dimension()];
         transposed_vector(&samples.inputs, &step, &mut change);
         let largest = change.iter().fold(2.0_f64, |max, z| max.max(z.abs()));
         let mut damping = 2.0 / largest;
-        let decrease = dot(&gradient, &step);
+
         // The last step's gain is below the rounding of the value, but it still improves the
         // solution.
-        let is_last = decrease <= 1e-14 * value.abs();
-        let (point, next) = loop {
+        let decrease = dot(&gradient, &step);
+        let is_last = decrease <= 1e-14 * current.value.abs();
+
+        // Halve the step until the value decreases enough (Armijo's rule).
+        loop {
             let mut trial = nu.clone();
             axpy(-damping, &step, &mut trial);
-            let next = evaluate(&trial);
-            if is_last || next.0 <= value - 1e-4 * damping * decrease || damping < 1e-9 {
-                break (trial, next);
+            let next = DualPoint::new(samples, &trial, &function);
+            let has_decreased = next.value <= current.value - 1e-4 * damping * decrease;
+            if is_last || has_decreased || damping < 1e-9 {
+                *nu = trial;
+                current = next;
+                break;
             }
             damping *= 0.5;
-        };
-        *nu = point;
-        (value, solution, curvatures) = next;
+        }
         if is_last {
             break;
         }
     }
-    solution
+    current.solution
+}
+
+/// The dual function Σ f(Xᵀν) − ν·y at one ν.
+struct DualPoint {
+    value: f64,
+    /// The first derivative of f for each coordinate, which is β.
+    solution: Vec<f64>,
+    /// The second derivatives.
+    curvatures: Vec<f64>,
+}
+
+impl DualPoint {
+    fn new(samples: &Samples, nu: &[f64], function: &impl Fn(usize, f64) -> [f64; 3]) -> Self {
+        let mut z = vec![0.0; samples.dimension()];
+        transposed_vector(&samples.inputs, nu, &mut z);
+        let terms: Vec<[f64; 3]> = z
+            .iter()
+            .enumerate()
+            .map(|(index, z)| function(index, *z))
+            .collect();
+
+        Self {
+            value: terms.iter().map(|term| term[0]).sum::<f64>() - dot(nu, &samples.targets),
+            solution: terms.iter().map(|term| term[1]).collect(),
+            curvatures: terms.iter().map(|term| term[2]).collect(),
+        }
+    }
+
+    /// Returns the inverse Hessian times the gradient, or `None` if Newton's method should stop.
+    fn newton_step(&self, samples: &Samples, gradient: &[f64]) -> Option<Vec<f64>> {
+        let mut step = gradient.to_vec();
+        let mut hessian = gram(samples, &self.curvatures);
+        if solve_positive_definite(&hessian, &mut step) {
+            return Some(step);
+        }
+
+        // A solution with fewer entries than samples makes the Hessian singular to working
+        // precision. Unless the samples are already fitted, continue with a ridge.
+        if relative_residual(samples, &self.solution) <= MAX_RELATIVE_RESIDUAL {
+            return None;
+        }
+        for entry in hessian.iter_mut().step_by(gradient.len() + 1) {
+            *entry *= 1.0 + 1e-13;
+        }
+        solve_positive_definite(&hessian, &mut step).then_some(step)
+    }
 }
 
 /// Returns the lower triangle of `XWXᵀ` for a diagonal W, which is all that the Cholesky
 /// factorisation reads.
 fn gram(samples: &Samples, weights: &[f64]) -> Vec<f64> {
     let (n, d) = (samples.targets.len(), weights.len());
-    let (mut gram, mut weighted) = (vec![0.0; n * n], vec![0.0; d]);
+    let mut gram = vec![0.0; n * n];
+    let mut weighted = vec![0.0; d];
     for (index, row) in samples.inputs.chunks_exact(d).enumerate() {
         for (weighted, (x, w)) in weighted.iter_mut().zip(row.iter().zip(weights)) {
             *weighted = x * w;
@@ -206,11 +243,14 @@ fn gram(samples: &Samples, weights: &[f64]) -> Vec<f64> {
 /// Returns the limit of training only the readouts v of β = w₊v₊ − w₋v₋. It is W Xᵀ (X W Xᵀ)⁻¹ y,
 /// where W holds the squares of the pretrained w.
 pub fn readout_only(samples: &Samples, auxiliary: &[f64], g: f64) -> Vec<f64> {
-    let squares = auxiliary.iter().map(|a| {
-        let [plus, minus] = pretrained(*a, g);
-        plus * plus + minus * minus
-    });
-    let squares: Vec<f64> = squares.collect();
+    let squares: Vec<f64> = auxiliary
+        .iter()
+        .map(|a| {
+            let [plus, minus] = pretrained(*a, g);
+            plus * plus + minus * minus
+        })
+        .collect();
+
     let mut nu = samples.targets.clone();
     solve_positive_definite(&gram(samples, &squares), &mut nu);
     let mut solution = vec![0.0; squares.len()];
@@ -240,19 +280,21 @@ pub fn multi_task_order(ratio: f64) -> f64 {
 /// Returns the number of decades of a/β in which `order` lies between 1.1 and 1.4. The order must
 /// increase with a/β.
 pub fn mixed_decades(order: impl Fn(f64) -> f64) -> f64 {
-    let decade = |level: f64| {
-        let (mut low, mut high) = (-12.0, 3.0);
-        for _ in 0..60 {
-            let middle = 0.5 * (low + high);
-            if order(exp(middle * std::f64::consts::LN_10)) < level {
-                low = middle;
-            } else {
-                high = middle;
-            }
+    crossing(&order, 1.4) - crossing(&order, 1.1)
+}
+
+/// Returns log₁₀ of the ratio a/β at which the order reaches `level`, by bisection.
+fn crossing(order: &impl Fn(f64) -> f64, level: f64) -> f64 {
+    let (mut low, mut high) = (-12.0, 3.0);
+    for _ in 0..60 {
+        let middle = 0.5 * (low + high);
+        if order(exp(middle * std::f64::consts::LN_10)) < level {
+            low = middle;
+        } else {
+            high = middle;
         }
-        low
-    };
-    decade(1.4) - decade(1.1)
+    }
+    low
 }
 
 /// Measures the penalty P and its derivative at β by finetuning a single-coordinate network. Along
@@ -260,14 +302,19 @@ pub fn mixed_decades(order: impl Fn(f64) -> f64) -> f64 {
 pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
     const G: f64 = 1e-4;
     const MAX_STEPS: usize = 10_000_000;
+
     let [mut wp, mut wm] = pretrained(a, G);
     let [mut vp, mut vm] = [readout; 2];
     let step_size = 2e-3 / 1.0_f64.max(a).max(2.0 * beta);
-    let (mut output, mut derivative, mut penalty) = (wp * vp - wm * vm, 0.0, 0.0);
+
+    let mut output = wp * vp - wm * vm;
+    let mut derivative = 0.0;
+    let mut penalty = 0.0;
     for _ in 0..MAX_STEPS {
         if (beta - output).abs() < 1e-9 * beta {
             return [penalty, derivative];
         }
+
         let step = step_size * (beta - output);
         [wp, wm, vp, vm] = [
             wp + step * vp,
@@ -275,11 +322,13 @@ pub fn measured(a: f64, beta: f64, readout: f64) -> [f64; 2] {
             vp + step * wp,
             vm - step * wm,
         ];
+
         let next = wp * vp - wm * vm;
         penalty += (derivative + step) * (next - output);
         derivative += 2.0 * step;
         output = next;
     }
+
     let message = format!("a measured penalty did not converge in {MAX_STEPS} steps");
     remark("mtl-finetuning-feature-reuse", &message);
     [penalty, derivative]

@@ -58,17 +58,20 @@ pub fn random_weights(
     g: f64,
     rng: &mut impl Rng,
 ) -> (Vec<f32>, [Vec<f32>; 2]) {
-    let columns = units.next_multiple_of(LANES);
-    let mut layer = |rows: usize, width: usize| {
-        let weights = normal_vector(rng, g * sqrt(2.0 / width as f64), rows * units);
-        let rows = weights.chunks_exact(units).flat_map(|row| {
-            let weights = row.iter().map(|weight| *weight as f32);
-            weights.chain(std::iter::repeat_n(0.0, columns - units))
-        });
-        rows.collect()
-    };
-    let hidden = layer(inputs, inputs);
-    (hidden, [layer(1, units), layer(1, units)])
+    let hidden = random_layer(inputs, units, g * sqrt(2.0 / inputs as f64), rng);
+    let readouts =
+        std::array::from_fn(|_| random_layer(1, units, g * sqrt(2.0 / units as f64), rng));
+    (hidden, readouts)
+}
+
+/// Draws a normal `rows` × `units` matrix, and pads each row with zeros to a multiple of [`LANES`].
+fn random_layer(rows: usize, units: usize, deviation: f64, rng: &mut impl Rng) -> Vec<f32> {
+    let mut layer = Vec::new();
+    for row in normal_vector(rng, deviation, rows * units).chunks_exact(units) {
+        layer.extend(row.iter().map(|weight| *weight as f32));
+        layer.resize(layer.len().next_multiple_of(LANES), 0.0);
+    }
+    layer
 }
 
 /// Runs gradient descent on the sum of the tasks' mean squared errors, until their average is below
@@ -98,7 +101,8 @@ pub fn train_weighted<const TASKS: usize>(
         readouts,
         tasks,
         task_weights,
-        (tolerance, max_steps),
+        tolerance,
+        max_steps,
         |_, _| {},
     );
 }
@@ -109,7 +113,8 @@ pub(crate) fn train_towards(
     readout: &mut Vec<f32>,
     pretrained: &[f32],
     task: &Examples,
-    (lambda, steps): (f32, usize),
+    lambda: f32,
+    steps: usize,
 ) {
     let decay = |hidden: &mut [f32], [readout]: &mut [&mut Vec<f32>; 1]| {
         for (w, w0) in hidden.iter_mut().zip(pretrained) {
@@ -124,7 +129,9 @@ pub(crate) fn train_towards(
             };
         }
     };
-    descend(hidden, [readout], [task], [1.0], (0.0, steps), decay);
+
+    let tolerance = 0.0;
+    descend(hidden, [readout], [task], [1.0], tolerance, steps, decay);
 }
 
 /// Runs gradient descent until the tolerance or the step limit, and calls `after_step` on the weights.
@@ -133,12 +140,14 @@ fn descend<const TASKS: usize>(
     mut readouts: [&mut Vec<f32>; TASKS],
     tasks: [&Examples; TASKS],
     task_weights: [f32; TASKS],
-    (tolerance, max_steps): (f32, usize),
+    tolerance: f32,
+    max_steps: usize,
     after_step: impl Fn(&mut [f32], &mut [&mut Vec<f32>; TASKS]),
 ) {
     let mut pre_activations = Vec::new();
     let mut hidden_gradient = vec![0.0; hidden.len()];
     let mut gradients = readouts.each_ref().map(|readout| vec![0.0; readout.len()]);
+
     for _ in 0..max_steps {
         hidden_gradient.fill(0.0);
         let mut loss = 0.0;
@@ -152,6 +161,7 @@ fn descend<const TASKS: usize>(
                 loss += *error * *error / count;
                 *error *= 2.0 * weight / count;
             }
+
             gradient.fill(0.0);
             backward(&mut pre_activations, &errors, readout, gradient);
             let shape = (task.width(), readout.len());
@@ -160,11 +170,7 @@ fn descend<const TASKS: usize>(
         if loss < tolerance * TASKS as f32 {
             break;
         }
-        let step = |weights: &mut [f32], gradient: &[f32]| {
-            for (weight, derivative) in weights.iter_mut().zip(gradient) {
-                *weight -= STEP_SIZE * derivative;
-            }
-        };
+
         step(hidden, &hidden_gradient);
         for (readout, gradient) in readouts.iter_mut().zip(&gradients) {
             step(readout, gradient);
@@ -173,10 +179,17 @@ fn descend<const TASKS: usize>(
     }
 }
 
+fn step(weights: &mut [f32], gradient: &[f32]) {
+    for (weight, derivative) in weights.iter_mut().zip(gradient) {
+        *weight -= STEP_SIZE * derivative;
+    }
+}
+
 /// Returns f(x) for each sample, given its pre-activations.
 fn outputs(pre_activations: &[f32], readout: &[f32]) -> Vec<f32> {
     let (readout, _) = readout.as_chunks::<LANES>();
     let (pre_activations, _) = pre_activations.as_chunks::<LANES>();
+
     // Keep partial sums, and add them outside the vectorised loop.
     let mut outputs = vec![[0.0; LANES]; pre_activations.len() / readout.len()];
     vectorised_call(
@@ -229,19 +242,22 @@ pub fn fitted_readout(hidden: &[f32], examples: &Examples) -> Vec<f32> {
         .map(|z| f64::from(z.max(0.0)))
         .collect();
     let (n, units) = (examples.targets.len(), hidden.len() / examples.width());
+
+    // Solve the dual problem, which has one factor per sample.
     let rows = || values.chunks_exact(units);
-    let gram = rows().flat_map(|x| rows().map(|y| dot(x, y)));
-    let mut gram: Vec<f64> = gram.collect();
+    let mut gram: Vec<f64> = rows().flat_map(|x| rows().map(|y| dot(x, y))).collect();
     for diagonal in gram.iter_mut().step_by(n + 1) {
         *diagonal += 1e-6;
     }
     let mut factors: Vec<f64> = examples.targets.iter().map(|y| f64::from(*y)).collect();
     solve_positive_definite(&gram, &mut factors);
-    let weight = |unit: usize| {
-        let terms = rows().zip(&factors).map(|(row, factor)| row[unit] * factor);
-        terms.sum::<f64>() as f32
-    };
-    (0..units).map(weight).collect()
+
+    (0..units)
+        .map(|unit| {
+            let terms = rows().zip(&factors).map(|(row, factor)| row[unit] * factor);
+            terms.sum::<f64>() as f32
+        })
+        .collect()
 }
 
 /// Returns the mean squared error divided by the variance of the targets.
@@ -250,6 +266,7 @@ pub fn relative_error(hidden: &[f32], readout: &[f32], examples: &Examples) -> f
     examples.pre_activations(hidden, &mut pre_activations);
     let targets: Vec<f64> = examples.targets.iter().map(|y| f64::from(*y)).collect();
     let outputs = outputs(&pre_activations, readout);
+
     let mean = targets.iter().sum::<f64>() / targets.len() as f64;
     let errors = outputs.iter().zip(&targets).map(|(f, y)| f64::from(*f) - y);
     let centred: Vec<f64> = targets.iter().map(|y| y - mean).collect();

@@ -9,21 +9,28 @@ use libm::sqrt;
 
 /// Returns the sum of the units' penalties. `hidden` and `pretrained` have shape d × units.
 pub(crate) fn network_penalty(hidden: &[f32], readout: &[f32], pretrained: &[f32]) -> f64 {
-    let column = |weights: &[f32], unit: usize| -> Vec<f64> {
-        let entries = weights[unit..].iter().step_by(readout.len());
-        entries.map(|w| f64::from(*w)).collect()
-    };
-    let of_unit = |(unit, v): (usize, &f32)| {
-        let (w, w0) = (column(hidden, unit), column(pretrained, unit));
-        let (m, m0) = (norm(&w), norm(&w0));
-        let theta = if m * m0 > 0.0 {
-            dot(&w, &w0) / (m * m0)
-        } else {
-            1.0
-        };
-        unit_penalty(f64::from(*v) * m, m0, theta)
-    };
-    readout.iter().enumerate().map(of_unit).sum()
+    let units = readout.len();
+    (0..units)
+        .map(|unit| {
+            let w = column(hidden, unit, units);
+            let w0 = column(pretrained, unit, units);
+            let (m, m0) = (norm(&w), norm(&w0));
+            let theta = if m * m0 > 0.0 {
+                dot(&w, &w0) / (m * m0)
+            } else {
+                1.0
+            };
+            unit_penalty(f64::from(readout[unit]) * m, m0, theta)
+        })
+        .sum()
+}
+
+fn column(weights: &[f32], unit: usize, units: usize) -> Vec<f64> {
+    weights[unit..]
+        .iter()
+        .step_by(units)
+        .map(|w| f64::from(*w))
+        .collect()
 }
 
 fn unit_penalty(beta: f64, m0: f64, theta: f64) -> f64 {
@@ -37,6 +44,7 @@ fn unit_penalty(beta: f64, m0: f64, theta: f64) -> f64 {
             low = m;
         }
     }
+
     let m = high;
     (beta / m) * (beta / m) + m * m + m0 * m0 - 2.0 * m * m0 * theta
 }

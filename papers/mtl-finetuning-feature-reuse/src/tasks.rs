@@ -43,18 +43,13 @@ impl Tasks {
         let d = counts.dimension;
         // Draw the inputs first, so that they do not depend on the feature counts.
         let inputs = on_sphere(samples, d, rng);
+
         let mut indices: Vec<usize> = (0..d).collect();
         shuffle(rng, &mut indices);
-        let mut vector = |first: usize, count: usize| {
-            let mut vector = vec![0.0; d];
-            let size = 1.0 / sqrt(count as f64);
-            for index in &indices[first..first + count] {
-                vector[*index] = if unit(rng) < 0.5 { -size } else { size };
-            }
-            vector
-        };
-        let auxiliary = vector(0, counts.auxiliary);
-        let main = vector(counts.auxiliary - counts.common, counts.main);
+        let first_main = counts.auxiliary - counts.common;
+        let auxiliary = sparse_signs(d, &indices[..counts.auxiliary], rng);
+        let main = sparse_signs(d, &indices[first_main..][..counts.main], rng);
+
         let mut targets = vec![0.0; samples];
         matrix_vector(&inputs, &main, &mut targets);
         let largest = largest_singular_value(&inputs, samples, d)?;
@@ -64,6 +59,7 @@ impl Tasks {
             targets,
             curvature,
         };
+
         Ok(Self {
             auxiliary,
             main,
@@ -76,6 +72,16 @@ impl Tasks {
         let errors = solution.iter().zip(&self.main).map(|(x, b)| x - b);
         squared_norm(&errors.collect::<Vec<_>>())
     }
+}
+
+/// Draws a unit vector whose entries on the `support` have random signs and equal magnitudes.
+fn sparse_signs(dimension: usize, support: &[usize], rng: &mut impl Rng) -> Vec<f64> {
+    let mut vector = vec![0.0; dimension];
+    let size = 1.0 / sqrt(support.len() as f64);
+    for index in support {
+        vector[*index] = if unit(rng) < 0.5 { -size } else { size };
+    }
+    vector
 }
 
 /// Draws rows uniformly from the sphere of radius √columns.

@@ -322,7 +322,7 @@ impl<T: Real> TrainingState<T> {
                     lanes_from_fn(|l| -(alpha[l] * wm[l])),
                 ];
 
-                if momentum > T::ZERO {
+                if momentum > T::ZERO || decay > T::ZERO {
                     let old = group.velocities.iter().zip(&group.weights);
                     for (change, (old, weight)) in changes.iter_mut().zip(old) {
                         let decayed = lanes_from_fn(|l| decay * weight[l]);

@@ -50,6 +50,26 @@ fn orders_have_their_reference_values() {
     near(&ratios.map(multi_task_order), &multi_task, 6e-5);
 }
 
+/// The start fits the sample, so one step only multiplies w and v by 1 − 0.1 · 0.5.
+#[test]
+fn weight_decay_applies_with_and_without_momentum() {
+    let samples = Samples {
+        inputs: vec![1.0],
+        targets: vec![1.0],
+        curvature: 2.0,
+    };
+    let start = [[1.0, 0.0, 1.0, 0.0, 0.0, 0.0]];
+    for momentum in [0.0, 0.9] {
+        let descent = Descent {
+            momentum,
+            decay: 0.5,
+            ..Descent::new(0.1, 0.0, 1)
+        };
+        let trained = descent.train::<f64>(&samples, &start, &[0.0]);
+        near(&trained.solution, &[0.95 * 0.95], 1e-12);
+    }
+}
+
 #[test]
 fn the_penalty_follows_from_the_weights() {
     let auxiliary = [0.5, -0.2, 0.0];

@@ -73,7 +73,7 @@ impl Design {
             let name = stream_name(samples, draw);
             let mut rng = setup.substream("tail", &name)?;
             let factor = Lower::by_rows(samples, |row| {
-                wishart_row(row, dimension, variance, &mut rng)
+                wishart_row(row, dimension, variance, &mut rng);
             });
             let count = SPIKES * self.spike_draws.size() * samples;
             draws.push(Draw {

@@ -4,6 +4,7 @@
 pub mod descent;
 pub mod digits;
 mod experiments;
+mod identities;
 mod learning_rates;
 pub mod problem;
 mod statistics;

@@ -1,5 +1,5 @@
 //! Gradient descent with and without momentum, on a network and on the quadratic that approximates
-//! a very wide network.
+//! a very wide network. Numbered comments quote the pseudo-code of the paper's page.
 
 #![expect(
     clippy::inline_always,
@@ -11,17 +11,6 @@ use harness_numerics::kernels::{matrix_vector, norm, transposed_vector};
 pub use crate::compat::Memory;
 use crate::network::Network;
 use crate::passes::{Layer, backward};
-
-/// The type of momentum.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MomentumKind {
-    /// Gradient descent: W⁺ = W − ηg.
-    None,
-    /// Heavy ball: W⁺ = W − ηg + β(W − W⁻) (Polyak 1964).
-    HeavyBall,
-    /// Nesterov: V⁺ = W − ηg, then W⁺ = V⁺ + β(V⁺ − V), starting from V = W (Nesterov 1983).
-    Nesterov,
-}
 
 /// A method with constant hyperparameters.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -39,9 +28,23 @@ impl Method {
     /// equals the weights.
     #[inline(always)]
     pub fn step(&self, weights: &mut [f64], previous: &mut [f64], gradient: &[f64]) {
-        let (step_size, momentum) = (self.step_size, self.momentum);
+        let Self {
+            step_size,
+            momentum,
+            ..
+        } = *self;
         let entries = weights.iter_mut().zip(gradient);
         match self.memory {
+            MomentumKind::Nesterov => {
+                for ((w, g), v) in entries.zip(previous) {
+                    // 4: V′ ← W − η·∇loss(W)
+                    let next = *w - step_size * g;
+                    // 5: W ← V′ + β·(V′ − V)
+                    *w = next + momentum * (next - *v);
+                    // 6: V ← V′
+                    *v = next;
+                }
+            }
             MomentumKind::None => {
                 for (w, g) in entries {
                     *w -= step_size * g;
@@ -54,15 +57,19 @@ impl Method {
                     *w = next;
                 }
             }
-            MomentumKind::Nesterov => {
-                for ((w, g), point) in entries.zip(previous) {
-                    let next = *w - step_size * g;
-                    *w = next + momentum * (next - *point);
-                    *point = next;
-                }
-            }
         }
     }
+}
+
+/// The type of momentum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MomentumKind {
+    /// Gradient descent: W⁺ = W − ηg.
+    None,
+    /// Heavy ball: W⁺ = W − ηg + β(W − W⁻) (Polyak 1964).
+    HeavyBall,
+    /// Nesterov: V⁺ = W − ηg, then W⁺ = V⁺ + β(V⁺ − V), starting from V = W (Nesterov 1983).
+    Nesterov,
 }
 
 /// The state of training a network on ½‖f − Y‖².
@@ -86,10 +93,12 @@ impl Training {
         let values = network.values();
         let mut residual = network.target.clone();
         network.residual(&values[network.weights.len()], &mut residual);
+
         Self {
             initial_norm: norm(&residual),
             residual,
             method,
+            // 2: V ← W
             previous: network.weights.clone(),
             values,
             upstream: Vec::new(),
@@ -106,15 +115,23 @@ impl Training {
     /// Takes one step. Each layer is updated as soon as the gradient has been propagated through
     /// it.
     pub fn step(&mut self) {
-        let (network, upstream, next) = (&mut self.network, &mut self.upstream, &mut self.next);
+        let Self {
+            network,
+            upstream,
+            next,
+            ..
+        } = self;
         let (examples, outputs) = (network.examples(), network.outputs());
         let depth = network.weights.len();
+
+        // Propagate the residual through the fixed last matrix.
         upstream.resize(self.values[depth].len(), 0.0);
         let width = network.widths[depth];
         let residuals = self.residual.chunks_exact(outputs);
         for (residual, upstream) in residuals.zip(upstream.chunks_exact_mut(width)) {
             transposed_vector(&network.readout, residual, upstream);
         }
+
         for (index, weights) in network.weights.iter_mut().enumerate().rev() {
             let mut layer = Layer {
                 weights,
@@ -125,6 +142,7 @@ impl Training {
             backward(examples, self.method, &mut layer, upstream, next);
             std::mem::swap(upstream, next);
         }
+
         network.forward(&mut self.values);
         network.residual(&self.values[depth], &mut self.residual);
     }

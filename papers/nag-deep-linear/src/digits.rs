@@ -34,11 +34,13 @@ impl CondensedProblem {
         let mut products = inner_products(features, responses.len());
         let [smallest, largest] = extreme_eigenvalues(&products)?;
         products.iter_mut().for_each(|entry| *entry /= largest);
-        let singular = || CellError::Bug("the features are linearly dependent".into());
-        let factor = cholesky(&products, order).ok_or_else(singular)?;
+
+        let factor = cholesky(&products, order)
+            .ok_or_else(|| CellError::Bug("the features are linearly dependent".into()))?;
         let rows = features.chunks_exact(responses.len());
         let mut target: Vec<f64> = rows.map(|row| dot(row, responses) / largest).collect();
         solve_lower(&factor, &mut target);
+
         let columns = (0..order).flat_map(|column| factor[column..].iter().step_by(order));
         Ok(Self {
             examples: columns.copied().collect(),
@@ -53,8 +55,11 @@ fn standardised(values: impl Iterator<Item = f64>) -> Vec<f64> {
     let mut values: Vec<f64> = values.collect();
     let mean = values.iter().sum::<f64>() / values.len() as f64;
     values.iter_mut().for_each(|value| *value -= mean);
+
     let length = norm(&values);
-    values.retain(|_| length > 0.0);
+    if length == 0.0 || length.is_nan() {
+        return Vec::new();
+    }
     values.iter_mut().for_each(|value| *value /= length);
     values
 }
@@ -80,10 +85,12 @@ impl Experiment for DataCheck {
                 return Ok(Outcome::Done);
             }
         }
+
         let reason = "its least-squares problem needs linearly independent pixels, but some are \
                       copies or combinations of others";
-        let reason = reason.to_owned();
-        Ok(Outcome::Skipped { reason })
+        Ok(Outcome::Skipped {
+            reason: reason.to_owned(),
+        })
     }
 }
 
@@ -121,6 +128,7 @@ impl Shared for DigitsSetup {
             &pixels(images),
             &standardised((0..images.rows).map(is_target)),
         )?;
+
         // Build the network for X = I, then multiply its first matrix by R.
         let input_dimension = problem.target.len();
         let identity_data = Data {
@@ -129,17 +137,20 @@ impl Shared for DigitsSetup {
             singular_values: vec![1.0; input_dimension],
             target: problem.target,
         };
-        let (architecture, depth, width) =
-            (self.architecture, self.depth.size(), self.width.size());
+        let (depth, width) = (self.depth.size(), self.width.size());
         let mut rng = setup.stream("weights")?;
-        let mut network = architecture.network(&identity_data, depth, width, 1.0, &mut rng);
+        let mut network = self
+            .architecture
+            .network(&identity_data, depth, width, 1.0, &mut rng);
+
         // `network.inputs` holds that first matrix, with one column per example.
         let first_layer = network.inputs.clone();
         let columns = network.inputs.chunks_exact_mut(network.widths[0]);
         for (example, column) in problem.examples.chunks_exact(input_dimension).zip(columns) {
             transposed_vector(&first_layer, example, column);
         }
-        InitialisedNetwork::new(network, architecture, width, problem.condition)
+
+        InitialisedNetwork::new(network, self.architecture, width, problem.condition)
             .map(NetworkWithBaselines::new)
     }
 

@@ -16,6 +16,9 @@ use crate::start::Architecture;
 /// The rate constant c = 0.8/√5, for which the linear recursion stays below 2.25(1 − c/√κ)^t.
 const RATE_CONSTANT: f64 = 0.357_770_876_399_966_3;
 
+/// The constant C of the bound C(1 − c/√κ)^t, which leaves a margin above the recursion's 2.25.
+const BOUND_CONSTANT: f64 = 2.5;
+
 /// The tightest bounds C(1 − c/√κ)^t that a run satisfies, down to an error of 1e-11.
 struct TightestBound {
     /// The smallest C for c = 0.8/√5.
@@ -34,35 +37,41 @@ impl TightestBound {
     ) -> Result<Self, CellError> {
         const TARGET: f64 = 1e-11;
         const MAX_CONSTANT: f64 = 1e3;
+
         let sqrt_condition = initial.spectral_info.condition.sqrt();
         let decay = log(1.0 - RATE_CONSTANT / sqrt_condition);
         // At the last step the bound is a third of the target, so a run that is still above the
         // target violates it.
-        let last = (log(0.333_333 * TARGET) / decay) as u64 + 2;
+        let last_step = (log(0.333_333 * TARGET) / decay) as u64 + 2;
+
         let mut training =
             Training::new(&initial.network, method.methods(&initial.spectral_info)[0]);
-        // The logarithms of the constant and of the per-step contraction factor.
-        let (mut constant, mut factor) = (0.0_f64, f64::NEG_INFINITY);
+        let mut log_constant = 0.0_f64;
+        let mut log_contraction = f64::NEG_INFINITY;
         let mut diverged = None;
-        for step in 0..=last {
+        for step in 0..=last_step {
             cell.check_stop()?;
             let error = training.error();
             if diverges(error) {
-                (constant, factor, diverged) = (f64::INFINITY, 0.0, Some(step));
+                log_constant = f64::INFINITY;
+                log_contraction = 0.0;
+                diverged = Some(step);
                 break;
             }
-            if error <= TARGET || constant > log(MAX_CONSTANT) {
+            if error <= TARGET || log_constant > log(MAX_CONSTANT) {
                 break;
             }
-            constant = constant.max(log(error) - step as f64 * decay);
+
+            log_constant = log_constant.max(log(error) - step as f64 * decay);
             if step > 0 {
-                factor = factor.max(log(error / 2.5) / step as f64);
+                log_contraction = log_contraction.max(log(error / BOUND_CONSTANT) / step as f64);
             }
             training.step();
         }
+
         Ok(Self {
-            constant: exp(constant),
-            rate_constant: sqrt_condition * (1.0 - exp(factor)),
+            constant: exp(log_constant),
+            rate_constant: sqrt_condition * (1.0 - exp(log_contraction)),
             diverged,
         })
     }
@@ -108,10 +117,12 @@ impl Experiment for BoundByWidth {
         let initial_networks = cell.shared::<RandomSetup>()?;
         let mut satisfied = 0;
         for initial in &*initial_networks {
-            satisfied += u32::from(
-                TightestBound::run(cell, initial, self.method)?.rate_constant >= RATE_CONSTANT,
-            );
+            let tightest = TightestBound::run(cell, initial, self.method)?;
+            if tightest.rate_constant >= RATE_CONSTANT {
+                satisfied += 1;
+            }
         }
+
         // The fraction of networks that satisfy the bound.
         cell.scalar("kept", f64::from(satisfied) / initial_networks.len() as f64)?;
         Ok(Outcome::Done)
@@ -132,12 +143,15 @@ impl Experiment for ResidualDynamics {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let initial_networks = cell.shared::<RandomSetup>()?;
+
         // Sum logarithms to obtain geometric means over the draws of weights.
-        let (mut deviations, mut movements) = (0.0, 0.0);
+        let mut log_deviations = 0.0;
+        let mut log_movements = 0.0;
         for initial in &*initial_networks {
             let steps = (12.0 * (5.0 * initial.spectral_info.condition).sqrt()).round() as u64;
             let (mut training, mut recursion) = initial.start_with_recursion(self.method);
             let initial_norm = norm(&training.residual);
+
             let mut deviation = 0.0_f64;
             for step in 1..=steps {
                 cell.check_stop()?;
@@ -150,22 +164,15 @@ impl Experiment for ResidualDynamics {
                 }
                 deviation = deviation.max(distance(&training.residual, &recursion.residual));
             }
-            deviations += log(deviation / initial_norm);
-            let layers = training
-                .network
-                .weights
-                .iter()
-                .zip(&initial.network.weights);
-            let movement = layers.map(|(end, before)| match initial.architecture {
-                Architecture::FullyConnected => distance(end, before) / norm(before),
-                Architecture::Residual => distance(end, before),
-            });
-            movements += log(movement.fold(0.0, f64::max));
+
+            log_deviations += log(deviation / initial_norm);
+            log_movements += log(initial.largest_layer_movement(&training));
         }
-        let mean = |sum: f64| exp(sum / initial_networks.len() as f64);
+
+        let geometric_mean = |sum: f64| exp(sum / initial_networks.len() as f64);
         cell.scalars(&[
-            ("deviation", mean(deviations)),
-            ("layer-movement", mean(movements)),
+            ("deviation", geometric_mean(log_deviations)),
+            ("layer-movement", geometric_mean(log_movements)),
         ])?;
         Ok(Outcome::Done)
     }
@@ -179,6 +186,17 @@ impl InitialisedNetwork {
         let nesterov = MethodChoice::Nesterov.methods(&self.spectral_info)[0];
         let recursion = Recursion::new(&self.gram, &training.residual, nesterov);
         (training, recursion)
+    }
+
+    /// Returns the largest distance that a layer has moved. In a fully connected network, it is
+    /// relative to the layer's initial norm.
+    fn largest_layer_movement(&self, training: &Training) -> f64 {
+        let layers = training.network.weights.iter().zip(&self.network.weights);
+        let movement = layers.map(|(end, before)| match self.architecture {
+            Architecture::FullyConnected => distance(end, before) / norm(before),
+            Architecture::Residual => distance(end, before),
+        });
+        movement.fold(0.0, f64::max)
     }
 }
 
@@ -198,6 +216,7 @@ impl Experiment for ErrorCurves {
         let initial = &cell.shared::<RandomSetup>()?[0];
         let mut runs = initial.start_with_recursion(self.method);
         let initial_norm = norm(&runs.0.residual);
+
         cell.run_steps(
             &mut runs,
             |(training, recursion)| {
@@ -213,7 +232,7 @@ impl Experiment for ErrorCurves {
                 [
                     ("error", training.error()),
                     ("recursion", norm(&recursion.residual) / initial_norm),
-                    ("bound", 2.5 * bound),
+                    ("bound", BOUND_CONSTANT * bound),
                 ]
             },
         )

@@ -85,6 +85,8 @@ impl Network {
         let (examples, outputs) = (self.examples(), self.outputs());
         let order = examples * outputs;
         let values = self.values();
+
+        // `after` holds `B_l`, the product of everything above the current layer.
         let mut after = self.readout.clone();
         let mut gram = vec![0.0; order * order];
         for layer in (0..self.weights.len()).rev() {
@@ -96,6 +98,7 @@ impl Network {
                 *entry += lower[row / outputs * examples + column / outputs]
                     * upper[row % outputs * outputs + column % outputs];
             }
+
             let mut before = vec![0.0; outputs * width];
             let rows = after.chunks_exact(columns);
             for (after, before) in rows.zip(before.chunks_exact_mut(width)) {

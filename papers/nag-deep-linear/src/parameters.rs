@@ -57,46 +57,55 @@ impl Choice {
     /// Returns the candidate methods. If there are several, the best one counts.
     pub fn methods(self, spectral_info: &Known) -> Vec<Method> {
         let [smallest, largest] = spectral_info.ends;
-        let root = spectral_info.condition.sqrt();
-        let plain = |memory, momentum| {
-            vec![Method {
-                memory,
-                step_size: 0.5 / spectral_info.nominal,
-                momentum,
-            }]
+        let condition = spectral_info.condition;
+        let untuned = Method {
+            memory: MomentumKind::Nesterov,
+            step_size: 0.5 / spectral_info.nominal,
+            momentum: critical_momentum(5.0 * condition),
         };
-        let descent = |factor: f64| Method {
-            memory: MomentumKind::None,
-            step_size: factor / largest,
-            momentum: 0.0,
-        };
-        let tuned = |method: fn(f64, f64) -> Method| {
-            let methods = [1.0, 1.5, 2.5].map(|factor| method(smallest / factor, largest));
-            methods.to_vec()
-        };
+
         match self {
-            Self::Nesterov => plain(
-                MomentumKind::Nesterov,
-                critical_momentum(5.0 * spectral_info.condition),
-            ),
-            Self::RecalledMomentum => plain(
-                MomentumKind::Nesterov,
-                (3.0 * root - 2.0) / (3.0 * root + 2.0),
-            ),
-            Self::FixedMomentum => plain(MomentumKind::Nesterov, critical_momentum(50.0)),
-            Self::HeavyBall => plain(
-                MomentumKind::HeavyBall,
-                critical_momentum(5.0 * spectral_info.condition),
-            ),
-            Self::Descent => vec![descent(1.8)],
+            Self::Nesterov => vec![untuned],
+            Self::RecalledMomentum => {
+                let root = condition.sqrt();
+                let momentum = (3.0 * root - 2.0) / (3.0 * root + 2.0);
+                vec![Method {
+                    momentum,
+                    ..untuned
+                }]
+            }
+            Self::FixedMomentum => vec![Method {
+                momentum: critical_momentum(50.0),
+                ..untuned
+            }],
+            Self::HeavyBall => vec![Method {
+                memory: MomentumKind::HeavyBall,
+                ..untuned
+            }],
+            Self::Descent => vec![descent(1.8 / largest)],
             Self::TunedDescent => {
                 let best = 2.0 / (1.0 + smallest / largest);
-                vec![descent(1.8), descent(best)]
+                vec![descent(1.8 / largest), descent(best / largest)]
             }
-            Self::TunedNesterov => tuned(best_nesterov),
-            Self::TunedHeavyBall => tuned(best_heavy_ball),
+            Self::TunedNesterov => tuning_candidates(best_nesterov, smallest, largest),
+            Self::TunedHeavyBall => tuning_candidates(best_heavy_ball, smallest, largest),
         }
     }
+}
+
+const fn descent(step_size: f64) -> Method {
+    Method {
+        memory: MomentumKind::None,
+        step_size,
+        momentum: 0.0,
+    }
+}
+
+/// Returns the `optimal` method for this eigenvalue range and for two wider ones.
+fn tuning_candidates(optimal: fn(f64, f64) -> Method, smallest: f64, largest: f64) -> Vec<Method> {
+    [1.0, 1.5, 2.5]
+        .map(|factor| optimal(smallest / factor, largest))
+        .to_vec()
 }
 
 /// Returns (√k − 1)/(√k + 1), the momentum at which Nesterov's method critically damps a mode with

@@ -128,6 +128,7 @@ fn backward_rows<const N: usize>(
     let (width, columns) = (next.len() / N, upstream.len() / N);
     let upstream: [_; N] =
         from_fn(|example| upstream[example * columns..][..columns].as_chunks::<LANES>());
+
     let weights = layer.weights.chunks_exact_mut(columns);
     let rows = weights.zip(layer.previous.chunks_exact_mut(columns));
     for (row, (weights, previous)) in rows.enumerate() {
@@ -135,6 +136,7 @@ fn backward_rows<const N: usize>(
         let (mut sums, mut rest) = ([[0.0; LANES]; N], [[0.0; 1]; N]);
         let (weights, last_weights) = weights.as_chunks_mut();
         let (previous, last_previous) = previous.as_chunks_mut();
+
         for (index, (weights, previous)) in weights.iter_mut().zip(previous).enumerate() {
             let upstream = from_fn(|example| upstream[example].0[index]);
             backward_tile(method, weights, previous, &upstream, &inputs, &mut sums);
@@ -144,12 +146,14 @@ fn backward_rows<const N: usize>(
             let (weight, previous) = (from_mut(weight), from_mut(previous));
             backward_tile(method, weight, previous, &upstream, &inputs, &mut rest);
         }
+
         if columns < LANES {
             for example in 0..N {
                 next[example * width + row] = rest[example][0];
             }
             continue;
         }
+
         // Without `black_box`, the compiler entangles the sums below with the loop above, making it
         // several times slower.
         let sums = black_box(sums);
@@ -181,6 +185,7 @@ fn backward_tile<const N: usize, const C: usize>(
             gradient[lane] += inputs[example] * upstream[example][lane];
         }
     }
+
     method.step(&mut new_weights, &mut new_previous, &gradient);
     *previous = new_previous;
     *weights = new_weights;

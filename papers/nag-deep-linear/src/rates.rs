@@ -31,17 +31,19 @@ impl RunStats {
     /// Runs several methods, abandoning each once it needs more steps than the best so far.
     fn measure_all(initial: &InitialisedNetwork, methods: Vec<Method>) -> Vec<Self> {
         let mut max_steps = 60.0 * initial.spectral_info.condition + 200.0;
-        let runs = methods.into_iter().map(|method| {
+        let mut runs = Vec::new();
+        for method in methods {
             let stats = Self::measure(initial, method, max_steps);
             max_steps = max_steps.min(stats.steps[2]);
-            stats
-        });
-        runs.collect()
+            runs.push(stats);
+        }
+        runs
     }
 
     fn measure(initial: &InitialisedNetwork, method: Method, max_steps: f64) -> Self {
         let sqrt_condition = initial.spectral_info.condition.sqrt();
         let levels = [0.1 / sqrt_condition, 1e-5, 1e-6 / sqrt_condition];
+
         let mut training = Training::new(&initial.network, method);
         let mut steps = [0.0; 3];
         let mut steps_taken = 0;
@@ -56,6 +58,7 @@ impl RunStats {
             if steps_taken as f64 > max_steps {
                 break Some((End::OutOfBudget, steps_taken));
             }
+
             training.step();
             steps_taken += 1;
             for (steps, level) in steps.iter_mut().zip(levels) {
@@ -64,6 +67,10 @@ impl RunStats {
                 }
             }
         };
+        if failure.is_some() {
+            steps = [f64::INFINITY; 3];
+        }
+
         let layers = training
             .network
             .weights
@@ -74,7 +81,7 @@ impl RunStats {
         let min_eigenvalue =
             extreme_eigenvalues(&training.network.gram()).map_or(f64::NAN, |[min, _]| min);
         Self {
-            steps: failure.map_or(steps, |_| [f64::INFINITY; 3]),
+            steps,
             movement: norm(&movements),
             eigenvalue_ratio: min_eigenvalue / initial_min_eigenvalue,
             failure,
@@ -111,10 +118,14 @@ impl NetworkWithBaselines {
             MethodChoice::TunedDescent => baselines.clone(),
             method => RunStats::measure_all(initial, method.methods(&initial.spectral_info)),
         };
+
         let faster = |a: RunStats, b: RunStats| if b.steps[2] < a.steps[2] { b } else { a };
         let stats = runs[1..].iter().copied().fold(runs[0], faster);
-        let steps = baselines.iter().map(|baseline| baseline.steps[1]);
-        let baseline = steps.fold(f64::INFINITY, f64::min);
+        let baseline_steps = baselines
+            .iter()
+            .map(|baseline| baseline.steps[1])
+            .fold(f64::INFINITY, f64::min);
+
         cell.scalars(&[
             ("rate", stats.rate()),
             (
@@ -124,7 +135,7 @@ impl NetworkWithBaselines {
             ("steps", stats.steps[1]),
             ("long-steps", stats.steps[2]),
             // The speed-up over tuned gradient descent.
-            ("gain", baseline / stats.steps[1]),
+            ("gain", baseline_steps / stats.steps[1]),
             ("movement", stats.movement),
             ("eigenvalue-kept", stats.eigenvalue_ratio),
         ])?;

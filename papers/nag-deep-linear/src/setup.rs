@@ -51,11 +51,13 @@ impl InitialisedNetwork {
         condition: f64,
     ) -> Result<Self, CellError> {
         let (outputs, depth) = (network.outputs(), network.weights.len());
+        // A step costs less in the orientation with fewer columns.
         let network = if network.examples() > outputs {
             network.transposed()
         } else {
             network
         };
+
         let gram = network.gram();
         Ok(Self {
             spectral_info: SpectralInfo {
@@ -106,15 +108,16 @@ impl Shared for RandomSetup {
             let factor = 0.5 * (width as f64).sqrt();
             data.target.iter_mut().for_each(|entry| *entry *= factor);
         }
+
         let scale = self.scale.map_or(1.0, Positive::get);
-        let initialise = |draw| {
-            let mut rng = setup.substream("weights", &format!("draw={draw}"))?;
-            let architecture = self.architecture;
-            let network = architecture.network(&data, depth, width, scale, &mut rng);
-            InitialisedNetwork::new(network, architecture, width, *self.condition)
-        };
         (0..self.draws.map_or(1, BoundedInt::get))
-            .map(initialise)
+            .map(|draw| {
+                let mut rng = setup.substream("weights", &format!("draw={draw}"))?;
+                let network = self
+                    .architecture
+                    .network(&data, depth, width, scale, &mut rng);
+                InitialisedNetwork::new(network, self.architecture, width, *self.condition)
+            })
             .collect()
     }
 

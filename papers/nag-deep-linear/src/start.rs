@@ -31,17 +31,19 @@ impl Data {
         let outputs = 1 + uniform_below(rng, 3);
         let rank = 2 + uniform_below(rng, inputs - 1);
         let samples = rank + uniform_below(rng, 2 * inputs - rank + 1);
+
         let mut exponents = vec![0.0, -1.0];
         exponents.extend((2..rank).map(|_| unit(rng) - 1.0));
         exponents.sort_by(|a, b| b.total_cmp(a));
-        let values = exponents.iter().map(|x| pow(condition, 0.5 * x));
-        let singular_values: Vec<f64> = values.collect();
+        let singular_values: Vec<f64> = exponents.iter().map(|x| pow(condition, 0.5 * x)).collect();
+
         let count = (rank * outputs) as usize;
         let mut target = normal_vector(rng, 1.0 / f64::from(outputs).sqrt(), count);
         let noise = normal_vector(rng, 0.1 / f64::from(samples).sqrt(), count);
         for (index, (entry, noise)) in target.iter_mut().zip(noise).enumerate() {
             *entry = singular_values[index / outputs as usize] * *entry + noise;
         }
+
         Self {
             inputs: inputs as usize,
             outputs: outputs as usize,
@@ -72,32 +74,16 @@ impl Architecture {
         scale: f64,
         rng: &mut impl Rng,
     ) -> Network {
-        let (rank, outputs) = (data.singular_values.len(), data.outputs);
-        if self == Self::Residual {
-            let mut vectors = normal_vector(rng, scale / (width as f64).sqrt(), rank * width);
-            let readout = scale / (outputs as f64).sqrt();
-            vectors.extend(normal_vector(rng, readout, outputs * width));
-            let (vectors, width) = coordinates(vectors, width);
-            return residual(data, depth, &vectors, width);
-        }
-        let mut widths = vec![width; depth + 1];
-        (widths[0], widths[depth]) = (data.inputs, outputs);
-        let mut inputs = vec![0.0; rank * data.inputs];
-        for (index, value) in data.singular_values.iter().enumerate() {
-            inputs[index * (data.inputs + 1)] = *value;
-        }
-        let factor = 1.0 / (pow(width as f64, (depth - 1) as f64) * outputs as f64).sqrt();
-        let mut readout = vec![0.0; outputs * outputs];
-        for entry in readout.iter_mut().step_by(outputs + 1) {
-            *entry = factor;
-        }
-        let sizes = widths.windows(2).map(|pair| pair[0] * pair[1]);
-        Network {
-            inputs,
-            weights: sizes.map(|size| normal_vector(rng, scale, size)).collect(),
-            readout,
-            target: data.target.clone(),
-            widths,
+        match self {
+            Self::FullyConnected => fully_connected(data, depth, width, scale, rng),
+            Self::Residual => {
+                let (rank, outputs) = (data.singular_values.len(), data.outputs);
+                let mut vectors = normal_vector(rng, scale / (width as f64).sqrt(), rank * width);
+                let readout_deviation = scale / (outputs as f64).sqrt();
+                vectors.extend(normal_vector(rng, readout_deviation, outputs * width));
+                let (vectors, width) = coordinates(vectors, width);
+                residual(data, depth, &vectors, width)
+            }
         }
     }
 
@@ -112,6 +98,40 @@ impl Architecture {
     }
 }
 
+/// Initialises a fully connected network, whose fixed matrices are the diagonal X and a·I.
+fn fully_connected(
+    data: &Data,
+    depth: usize,
+    width: usize,
+    scale: f64,
+    rng: &mut impl Rng,
+) -> Network {
+    let (rank, outputs) = (data.singular_values.len(), data.outputs);
+    let mut widths = vec![width; depth + 1];
+    widths[0] = data.inputs;
+    widths[depth] = outputs;
+
+    let mut inputs = vec![0.0; rank * data.inputs];
+    for (index, value) in data.singular_values.iter().enumerate() {
+        inputs[index * (data.inputs + 1)] = *value;
+    }
+
+    let factor = 1.0 / (pow(width as f64, (depth - 1) as f64) * outputs as f64).sqrt();
+    let mut readout = vec![0.0; outputs * outputs];
+    for entry in readout.iter_mut().step_by(outputs + 1) {
+        *entry = factor;
+    }
+
+    let sizes = widths.windows(2).map(|pair| pair[0] * pair[1]);
+    Network {
+        inputs,
+        weights: sizes.map(|size| normal_vector(rng, scale, size)).collect(),
+        readout,
+        target: data.target.clone(),
+        widths,
+    }
+}
+
 /// Initialises a linear ResNet. `vectors` holds the columns of A followed by the rows of B, each of
 /// length `width`.
 pub fn residual(data: &Data, depth: usize, vectors: &[f64], width: usize) -> Network {
@@ -122,10 +142,12 @@ pub fn residual(data: &Data, depth: usize, vectors: &[f64], width: usize) -> Net
             *entry *= value;
         }
     }
+
     let mut identity = vec![0.0; width * width];
     for entry in identity.iter_mut().step_by(width + 1) {
         *entry = 1.0;
     }
+
     Network {
         widths: vec![width; depth + 1],
         inputs,
@@ -141,8 +163,10 @@ pub fn residual(data: &Data, depth: usize, vectors: &[f64], width: usize) -> Net
 /// A ResNet learns only within the span of A's columns and B's rows, so all widths cost the same.
 pub fn coordinates(vectors: Vec<f64>, length: usize) -> (Vec<f64>, usize) {
     let count = vectors.len() / length;
-    let shorter = (count < length).then(|| cholesky(&inner_products(&vectors, length), count));
-    match shorter.flatten() {
+    if count >= length {
+        return (vectors, length);
+    }
+    match cholesky(&inner_products(&vectors, length), count) {
         Some(factor) => (factor, count),
         None => (vectors, length),
     }

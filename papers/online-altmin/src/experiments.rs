@@ -52,8 +52,10 @@ impl Shared for DigitsSetup {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<NetworkAndImages, CellError> {
         let rng = &mut setup.stream("images")?;
         let [training_set, test_set] = digits(setup.dataset("digits")?, TRAINING_IMAGES, rng);
+
         let mut widths = vec![self.width.size(); self.layers.size() + 2];
-        (widths[0], widths[self.layers.size() + 1]) = (training_set.width, CLASSES);
+        widths[0] = training_set.width;
+        widths[self.layers.size() + 1] = CLASSES;
         let rng = &mut setup.stream("weights")?;
         Ok(NetworkAndImages {
             network: Network::random(widths, self.units, self.first_weights, rng),
@@ -140,6 +142,7 @@ impl AccuracyByEpoch {
         let shuffle_rng = cell.stream("order")?;
         let mut learner = EpochTrainer::<T>::new(digits, self.method, *self.step_size, shuffle_rng);
         let test_inputs = rounded(&digits.test_set.inputs);
+
         cell.run_steps(
             &mut learner,
             EpochTrainer::train_epoch,
@@ -201,25 +204,26 @@ impl Experiment for UpdateDirection {
         let mut learner = EpochTrainer::<f64>::new(&digits, Method::Altmin, 0.01, shuffle_rng);
         learner.train_epoch();
         cell.check_stop()?;
-        let (network, images) = (&learner.training.network, learner.examples(COMPARED_IMAGES));
+
+        let network = &learner.training.network;
+        let images = learner.examples(COMPARED_IMAGES);
         let steps = match self.code_step {
             CodeStep::Size(size) => CodeSteps::on_objective(*size),
             CodeStep::Named(Released::Released) => CodeSteps::RELEASED,
         };
-        let [mut altmin, mut backprop] = [(); 2].map(|()| Pass::default());
+        let mut altmin = Pass::default();
         altmin.alternate(network, images, steps);
+        let mut backprop = Pass::default();
         backprop.backpropagate(network, images);
+
         // `place` is the index range of a layer's weights.
         let cosines = (0..network.hidden()).map(|layer| {
-            let [altmin, backprop] =
-                [&altmin, &backprop].map(|pass| &pass.gradient[network.place(layer)]);
+            let altmin = &altmin.gradient[network.place(layer)];
+            let backprop = &backprop.gradient[network.place(layer)];
             dot(altmin, backprop) / (norm(altmin) * norm(backprop))
         });
-        let cosines: Vec<f64> = cosines.collect();
         // `f64::min` would ignore NaN.
-        let min = cosines
-            .into_iter()
-            .reduce(|min, x| if x >= min { min } else { x });
+        let min = cosines.reduce(|min, x| if x >= min { min } else { x });
         cell.scalar("cosine", min.unwrap_or(f64::NAN))?;
         Ok(Outcome::Done)
     }
@@ -264,20 +268,25 @@ const INITIAL_DISTANCE: f64 = 0.3;
 
 impl Experiment for ConvergenceRates {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (mut rng, count) = (cell.stream("problems")?, self.paths.size());
+        let mut rng = cell.stream("problems")?;
+        let count = self.paths.size();
         let problem = Problem::random(*self.most as u32, &mut rng);
         let index = match self.near {
             StationaryPoint::Minimiser => 0,
             StationaryPoint::Saddle => 1,
         };
+
         let centre = problem.stationary(index);
         let distance = INITIAL_DISTANCE * sqrt(problem.strengths[index] - rank_one::WEIGHT);
         let u_size = problem.left[0].len();
         let mut paths = IndependentRuns::around(&centre, u_size, distance, count, &mut rng);
         let mut examples = rank_one::Examples::new(&problem, count);
         let mut draws = cell.stream("examples")?;
+
         let c = 1.5 / problem.least_curvature();
-        let (t_0, total_steps, mut t) = (20.0 * c, cell.last_step() as f64, 0.0);
+        let t_0 = 20.0 * c;
+        let total_steps = cell.last_step() as f64;
+        let mut t = 0.0;
         cell.run_steps(
             &mut paths,
             |paths| {

@@ -92,21 +92,22 @@ impl Experiment for FirstBatches {
         let (count, mean, deviation) = self.images.count_and_moments();
         let images = Labelled::of(cell.dataset(self.images.name())?, 1.0);
         let order = shuffled(images.rows(), &mut cell.stream("images")?);
-        let [(inputs, classes), (test_inputs, test_classes)] = [&order[..count], &order[count..]]
-            .map(|rows| {
-                let part = images.select(rows);
-                let pixels = part.inputs.iter().map(|x| ((x - mean) / deviation) as f32);
-                (pixels.collect::<Vec<_>>(), part.classes)
-            });
+        let training_set = images.select(&order[..count]);
+        let test_set = images.select(&order[count..]);
+        let inputs = standardise(&training_set.inputs, mean, deviation);
+        let test_inputs = standardise(&test_set.inputs, mean, deviation);
         let examples = Examples {
             width: images.width,
             inputs: &inputs,
-            targets: Targets::Classes(&classes),
+            targets: Targets::Classes(&training_set.classes),
         };
+
         let widths = vec![images.width, self.width.size(), self.width.size(), CLASSES];
         let rng = &mut cell.stream("weights")?;
         let network = Network::random(widths, Activation::Relu, Initialisation::Uniform, rng);
-        let (mut batches, mut batch) = (Batches::of_epochs(count, BATCH_SIZE), Batch::default());
+
+        let mut batches = Batches::of_epochs(count, BATCH_SIZE);
+        let mut batch = Batch::default();
         let rng = &mut cell.stream("order")?;
         cell.run_steps(
             &mut self.training(network),
@@ -114,7 +115,19 @@ impl Experiment for FirstBatches {
                 batch.gather(examples, batches.draw(rng));
                 training.update(batch.examples());
             },
-            |training, _batch| [("accuracy", training.accuracy(&test_inputs, &test_classes))],
+            |training, _batch| {
+                [(
+                    "accuracy",
+                    training.accuracy(&test_inputs, &test_set.classes),
+                )]
+            },
         )
     }
+}
+
+fn standardise(pixels: &[f64], mean: f64, deviation: f64) -> Vec<f32> {
+    pixels
+        .iter()
+        .map(|x| ((x - mean) / deviation) as f32)
+        .collect()
 }

@@ -59,6 +59,7 @@ impl<T: Real> Memory<T> {
             self.rows.clear();
             self.rows.resize(count * units, T::ZERO);
             product(View::rows(a, width), weights, width, units, &mut self.rows);
+
             for (i, j) in (start..start + count).enumerate() {
                 // The offset keeps the weights of an input that has always been zero.
                 let curvature = a[i * width + j] + T::from_f64(1e-10);
@@ -69,6 +70,7 @@ impl<T: Real> Memory<T> {
                     *entry = (*b - *entry) / curvature;
                     *weight += *entry;
                 }
+
                 // A is symmetric, so row j holds the coefficients of this change in the later rows.
                 let coefficients = View::rows(&a[i * width + j + 1..], 1);
                 if !later.is_empty() {

@@ -17,6 +17,11 @@ use crate::trainer::{Rule, Trainer};
 /// The paper's batch size.
 pub(crate) const BATCH_SIZE: usize = 200;
 
+/// The mean of MNIST's pixels, on a scale from 0 to 1.
+const PIXEL_MEAN: f64 = 0.1307;
+/// Their standard deviation.
+const PIXEL_DEVIATION: f64 = 0.3081;
+
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
@@ -64,7 +69,9 @@ pub(crate) enum HeldOut {
 impl HeldOut {
     /// Returns the standardised training images and held-out images.
     pub(crate) fn split(self, mnist: &Dataset) -> Result<[Images<'_>; 2], String> {
-        let [images, test] = Images::of(mnist)?.normalised(0.1307, 0.3081).split();
+        let [images, test] = Images::of(mnist)?
+            .normalised(PIXEL_MEAN, PIXEL_DEVIATION)
+            .split();
         let count = images.rows() - images.rows() / 6;
         let held_out = match self {
             Self::Test => test,
@@ -110,8 +117,10 @@ impl Experiment for MnistEpochs {
             Start::Uniform,
             &mut cell.stream("weights")?,
         );
+
         let (rule, batch_size) = self.method.rule_and_batch(order.len(), width);
-        let (mut chunk, mut epoch) = (Chunk::default(), 0);
+        let mut chunk = Chunk::default();
+        let mut epoch = 0;
         cell.run_steps(
             &mut Trainer::new(network, rule),
             |trainer| {
@@ -136,13 +145,16 @@ pub(crate) fn evaluate<M>(
     logits: for<'m> fn(&'m mut M, &[f32]) -> &'m mut [f32],
     images: &Images<'_>,
 ) -> [(&'static str, f64); 2] {
-    let (mut chunk, mut correct, mut loss) = (Chunk::default(), 0, 0.0);
+    let mut chunk = Chunk::default();
+    let mut correct = 0;
+    let mut loss = 0.0;
     let rows: Vec<u32> = (0..images.rows() as u32).collect();
     for rows in rows.chunks(BATCH_SIZE) {
         let outputs = logits(model, chunk.gather(images, rows).inputs);
         correct += count_correct(outputs, images.classes(), &chunk.classes);
         loss += f64::from(Targets::Classes(&chunk.classes).total(outputs, images.classes()));
     }
+
     // The bits of a computed NaN depend on the processor.
     let loss = if loss.is_finite() {
         loss

@@ -79,6 +79,25 @@ pub enum Start {
     Unit,
 }
 
+impl Start {
+    /// Draws one weight of a layer with the given number of inputs.
+    fn weight(self, inputs: usize, rng: &mut impl Rng) -> f64 {
+        let scale = 1.0 / (inputs as f64).sqrt();
+        match self {
+            Self::Uniform => uniform(rng, -scale, scale),
+            Self::Unit => scale * standard_normal(rng),
+        }
+    }
+
+    /// Draws one bias of such a layer.
+    fn bias(self, inputs: usize, rng: &mut impl Rng) -> f64 {
+        match self {
+            Self::Uniform => self.weight(inputs, rng),
+            Self::Unit => 0.0,
+        }
+    }
+}
+
 /// A network's architecture and parameters.
 #[derive(Clone, Debug)]
 pub struct Network<T> {
@@ -94,24 +113,14 @@ impl<T: Real> Network<T> {
     /// Creates a randomly initialised network.
     pub fn random(widths: Vec<usize>, units: Units, start: Start, rng: &mut impl Rng) -> Self {
         let mut parameters = Vec::new();
-        let mut draw = |count: usize, inputs: usize, is_bias: bool| {
-            let scale = 1.0 / (inputs as f64).sqrt();
-            parameters.extend((0..count).map(|_| {
-                T::from_f64(match start {
-                    Start::Uniform => uniform(rng, -scale, scale),
-                    Start::Unit if is_bias => 0.0,
-                    Start::Unit => scale * standard_normal(rng),
-                })
-            }));
-        };
         for pair in widths.windows(2) {
-            let is_bias = false;
-            draw(pair[0] * pair[1], pair[0], is_bias);
+            let count = pair[0] * pair[1];
+            parameters.extend((0..count).map(|_| T::from_f64(start.weight(pair[0], rng))));
         }
         if let [.., inputs, classes] = widths[..] {
-            let is_bias = true;
-            draw(classes, inputs, is_bias);
+            parameters.extend((0..classes).map(|_| T::from_f64(start.bias(inputs, rng))));
         }
+
         Self {
             widths,
             units,
@@ -154,26 +163,19 @@ impl<T: Real> Network<T> {
         inputs: &[T],
         out: &mut Vec<T>,
     ) {
-        let after = self.place(layer).end;
-        let is_last = layer == self.hidden();
-        if let Some(product) = product.filter(|_| !is_last) {
-            let (width, units) = self.shape(layer);
+        let weights = self.weights(layer);
+        let (width, units) = self.shape(layer);
+
+        if layer == self.hidden() {
+            let bias = &self.parameters[self.place(layer).end..];
+            affine(inputs, weights, bias, (width, units), out);
+        } else if let Some(product) = product {
             out.clear();
             out.resize(inputs.len() / width * units, T::ZERO);
-            return product(
-                View::rows(inputs, width),
-                self.weights(layer),
-                width,
-                units,
-                out,
-            );
-        }
-        let bias = if is_last {
-            &self.parameters[after..]
+            product(View::rows(inputs, width), weights, width, units, out);
         } else {
-            &[]
-        };
-        affine(inputs, self.weights(layer), bias, self.shape(layer), out);
+            affine(inputs, weights, &[], (width, units), out);
+        }
     }
 }
 
@@ -230,6 +232,7 @@ impl<T: Real> Pass<T> {
     pub fn forward(&mut self, network: &Network<T>, inputs: &[T]) {
         self.layers.resize_with(network.hidden(), Layer::default);
         self.gradient.resize(network.parameters.len(), T::ZERO);
+
         for index in 0..network.hidden() {
             let (before, after) = self.layers.split_at_mut(index);
             let layer = &mut after[0];
@@ -264,6 +267,7 @@ impl<T: Real> Pass<T> {
         batch
             .targets
             .loss_gradient(&mut self.output_buffer, classes, scale);
+
         for layer in (0..=network.hidden()).rev() {
             self.weight_gradient(network, batch.inputs, layer);
             if layer > 0 {
@@ -283,6 +287,7 @@ impl<T: Real> Pass<T> {
         let (layer_gradient, after) = self.gradient.split_at_mut(network.place(layer).end);
         let layer_gradient = &mut layer_gradient[network.place(layer)];
         layer_gradient.fill(T::ZERO);
+
         let inputs = layer_inputs(&self.layers, inputs, layer);
         let (width, units) = network.shape(layer);
         self.product.unwrap_or(add_product)(
@@ -292,6 +297,7 @@ impl<T: Real> Pass<T> {
             units,
             layer_gradient,
         );
+
         if layer == network.hidden() {
             after.fill(T::ZERO);
             add_bias_gradient(&self.output_buffer, after);
@@ -300,7 +306,8 @@ impl<T: Real> Pass<T> {
 
     /// Prepares [`Pass::backward_to_inputs`] for a layer.
     pub(crate) fn transpose(&mut self, network: &Network<T>, layer: usize) {
-        let (weights, (_, columns)) = (network.weights(layer), network.shape(layer));
+        let weights = network.weights(layer);
+        let (_, columns) = network.shape(layer);
         self.transposed.clear();
         for column in 0..columns {
             let column = weights.iter().skip(column).step_by(columns);

@@ -32,14 +32,17 @@ impl Experiment for NormalisedStart {
             Ok(parts) => parts,
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
+
         let width = self.width.size();
         let widths = [images.pixels(), width, width, images.classes()];
         let mut network = Network::random(widths, &mut cell.stream("weights")?);
+
         let order = shuffled(images.rows(), &mut cell.stream("order")?);
         let mut chunk = Chunk::default();
         for rows in order.chunks_exact(BATCH_SIZE).take(self.batches.size()) {
             network.update(self.method, *self.step_size, chunk.gather(&images, rows));
         }
+
         cell.scalars(&evaluate(&mut network, Network::logits, &held_out))?;
         Ok(Outcome::Done)
     }

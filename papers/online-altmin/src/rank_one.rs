@@ -29,22 +29,10 @@ impl Problem {
     /// Draws `s_2` from 0.3 to 0.6, random singular vectors, and dimensions of u and v from half of
     /// `max_size` to `max_size`.
     pub fn random(max_size: u32, rng: &mut impl Rng) -> Self {
-        let second = uniform(rng, 0.3, 0.6);
-        let mut pair = || {
-            let min = max_size.div_ceil(2);
-            let size = (min + uniform_below(rng, max_size - min + 1)) as usize;
-            let [mut first, mut second] = [(); 2].map(|()| normal_vector(rng, 1.0, size));
-            normalise(&mut first);
-            let overlap = dot(&first, &second);
-            let pairs = second.iter_mut().zip(&first);
-            pairs.for_each(|(second, first)| *second -= overlap * first);
-            normalise(&mut second);
-            [first, second]
-        };
         Self {
-            strengths: [1.0, second],
-            left: pair(),
-            right: pair(),
+            strengths: [1.0, uniform(rng, 0.3, 0.6)],
+            left: orthonormal_pair(max_size, rng),
+            right: orthonormal_pair(max_size, rng),
         }
     }
 
@@ -59,6 +47,22 @@ impl Problem {
     pub fn least_curvature(&self) -> f64 {
         (2.0 * WEIGHT).min(1.0 - self.strengths[1])
     }
+}
+
+/// Draws two orthonormal vectors, whose dimension is between half of `max_size` and `max_size`.
+fn orthonormal_pair(max_size: u32, rng: &mut impl Rng) -> [Vec<f64>; 2] {
+    let min = max_size.div_ceil(2);
+    let size = (min + uniform_below(rng, max_size - min + 1)) as usize;
+    let mut first = normal_vector(rng, 1.0, size);
+    let mut second = normal_vector(rng, 1.0, size);
+
+    normalise(&mut first);
+    let overlap = dot(&first, &second);
+    for (second, first) in second.iter_mut().zip(&first) {
+        *second -= overlap * first;
+    }
+    normalise(&mut second);
+    [first, second]
 }
 
 fn normalise(vector: &mut [f64]) {
@@ -98,6 +102,7 @@ impl Paths {
                 coordinates[entry * count + path] = centre + distance * component;
             }
         }
+
         let v = coordinates.split_off(u_size * count);
         Self {
             count,
@@ -110,13 +115,15 @@ impl Paths {
 
     /// Updates u on one example per path, then updates v using the new u.
     pub fn step(&mut self, step_size: f64, x: &[f64], y: &[f64]) {
-        let (count, products, derivatives) =
-            (self.count, &mut self.products, &mut self.derivatives);
+        let count = self.count;
+        let products = &mut self.products;
+        let derivatives = &mut self.derivatives;
         vectorised_call(
             #[inline(always)]
             || {
                 products.fill(0.0);
                 add_products(&self.v, x, products);
+
                 derivatives.fill(0.0);
                 for (u, y) in self.u.chunks_exact_mut(count).zip(y.chunks_exact(count)) {
                     let paths = u.iter_mut().zip(y).zip(&*products).zip(&mut *derivatives);
@@ -125,6 +132,7 @@ impl Paths {
                         *derivative += *u * (*u * product - y);
                     }
                 }
+
                 for (v, x) in self.v.chunks_exact_mut(count).zip(x.chunks_exact(count)) {
                     for ((v, x), derivative) in v.iter_mut().zip(x).zip(&*derivatives) {
                         *v -= step_size * (derivative * x + WEIGHT * *v);
@@ -141,8 +149,8 @@ impl Paths {
             .chunks_exact(self.count)
             .chain(self.v.chunks_exact(self.count));
         let squares = rows.zip(point).flat_map(|(row, entry)| {
-            let square = move |value: &f64| (value - entry) * (value - entry);
-            row.iter().map(square)
+            row.iter()
+                .map(move |value| (value - entry) * (value - entry))
         });
         squares.sum::<f64>() / self.count as f64
     }
@@ -189,6 +197,8 @@ impl<'a> Examples<'a> {
     pub fn draw(&mut self, rng: &mut impl Rng) {
         fill_inverted(rng, &mut self.x);
         fill_inverted(rng, &mut self.y);
+
+        // Turn y from standard normal entries into Mx + noise.
         let (x, y, products) = (&self.x, &mut self.y, &mut self.products);
         let count = products.len();
         vectorised_call(

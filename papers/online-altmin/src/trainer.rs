@@ -41,11 +41,17 @@ pub(crate) struct Trainer {
 impl Trainer {
     pub(crate) fn new(network: Network<f32>, rule: Rule) -> Self {
         let count = network.parameters.len();
-        let layers = (0..network.hidden()).filter(|_| matches!(rule, Rule::AmMem(_)));
+        let memories = match rule {
+            Rule::AmMem(_) => (0..network.hidden())
+                .map(|layer| Memory::new(network.shape(layer)))
+                .collect(),
+            _ => Vec::new(),
+        };
         let mut pass = Pass::default();
         pass.product = Some(fused_product);
+
         Self {
-            memories: layers.map(|l| Memory::new(network.shape(l))).collect(),
+            memories,
             network,
             rule,
             pass,
@@ -56,12 +62,14 @@ impl Trainer {
 
     /// Adds a chunk of a batch of `batch_size` examples.
     pub(crate) fn add(&mut self, chunk: Examples<'_, f32>, batch_size: usize) {
-        let (network, pass) = (&self.network, &mut self.pass);
+        let Self { network, pass, .. } = self;
         match self.rule {
             Rule::AmAdam(steps) => {
                 pass.update_codes(network, chunk, steps);
                 pass.fit_first_layer(network, chunk);
-                (1..=network.hidden()).for_each(|layer| pass.fit(network, chunk, layer));
+                for layer in 1..=network.hidden() {
+                    pass.fit(network, chunk, layer);
+                }
             }
             Rule::AmMem(steps) => {
                 pass.update_codes(network, chunk, steps);
@@ -77,6 +85,7 @@ impl Trainer {
             }
             Rule::Adam | Rule::Sgd => pass.backpropagate(network, chunk),
         }
+
         let weight = chunk.rows() as f32 / batch_size as f32;
         for (sum, derivative) in self.gradient.iter_mut().zip(&pass.gradient) {
             *sum += weight * derivative;
@@ -89,10 +98,9 @@ impl Trainer {
             Rule::AmMem(_) | Rule::Frozen => self.network.place(self.network.hidden()).start,
             Rule::AmAdam(_) | Rule::Adam | Rule::Sgd => 0,
         };
-        let (parameters, gradient) = (
-            &mut self.network.parameters[start..],
-            &self.gradient[start..],
-        );
+        let parameters = &mut self.network.parameters[start..];
+        let gradient = &self.gradient[start..];
+
         if matches!(self.rule, Rule::Sgd) {
             descend(step_size as f32, parameters, gradient);
         } else {
@@ -104,6 +112,7 @@ impl Trainer {
             );
         }
         self.gradient.fill(0.0);
+
         for (layer, memory) in self.memories.iter_mut().enumerate() {
             let range = self.network.place(layer);
             memory.sweep_with(

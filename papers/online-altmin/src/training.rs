@@ -124,9 +124,8 @@ impl<T: Real> Training<T> {
     /// Creates the paper's AM-mem, which fits each hidden layer to all codes seen so far. Adam with
     /// `step_size` trains the output layer.
     pub fn am_mem(network: Network<T>, steps: CodeSteps, step_size: f64) -> Self {
-        let layers = 0..network.hidden();
         Self {
-            memories: layers
+            memories: (0..network.hidden())
                 .map(|l| CoactivationMemory::new(network.shape(l)))
                 .collect(),
             ..Self::am_adam(network, steps, step_size)
@@ -140,25 +139,30 @@ impl<T: Real> Training<T> {
             Some(steps) => self.pass.alternate(&self.network, batch, steps),
             None => self.pass.backpropagate(&self.network, batch),
         }
+
         match self.method {
             Method::OfflineExact => self.solve_layers(batch),
             Method::Momentum => {
                 let (parameters, gradient) = (&mut self.network.parameters, &self.pass.gradient);
                 self.momentum.step(self.step_size, parameters, gradient);
             }
-            Method::AltminPlain | Method::Sgd | Method::Sgd3 | Method::Sgd10 => {
-                for layer in 0..self.network.hidden() {
-                    let units = self.network.shape(layer).1;
-                    let factor = T::from_f64(self.method.hidden_factor(units));
-                    for derivative in &mut self.pass.gradient[self.network.place(layer)] {
-                        *derivative *= factor;
-                    }
-                }
-                let parameters = &mut self.network.parameters;
-                descend(self.step_size, parameters, &self.pass.gradient);
-            }
+            Method::AltminPlain | Method::Sgd | Method::Sgd3 | Method::Sgd10 => self.sgd_step(),
             _ => self.adam_step(0),
         }
+    }
+
+    /// Takes an SGD step, with the hidden layers' gradients scaled by the method's factor.
+    fn sgd_step(&mut self) {
+        for layer in 0..self.network.hidden() {
+            let units = self.network.shape(layer).1;
+            let factor = T::from_f64(self.method.hidden_factor(units));
+            for derivative in &mut self.pass.gradient[self.network.place(layer)] {
+                *derivative *= factor;
+            }
+        }
+
+        let parameters = &mut self.network.parameters;
+        descend(self.step_size, parameters, &self.pass.gradient);
     }
 
     /// Takes one step of AM-mem.
@@ -168,6 +172,7 @@ impl<T: Real> Training<T> {
         self.pass.fit(&self.network, batch, hidden);
         let output_layer = self.network.place(hidden);
         self.adam_step(output_layer.start);
+
         for (layer, memory) in self.memories.iter_mut().enumerate() {
             let inputs = layer_inputs(&self.pass.layers, batch.inputs, layer);
             memory.add(inputs, &self.pass.layers[layer].codes);
@@ -190,24 +195,12 @@ impl<T: Real> Training<T> {
     /// Fits each hidden layer to its codes by least squares, regularised towards its current
     /// weights. Then takes several steps on the output layer.
     fn solve_layers(&mut self, batch: Examples<'_, T>) {
-        let (hidden, rows) = (self.network.hidden(), batch.rows());
+        let hidden = self.network.hidden();
         for layer in 0..hidden {
             let (width, units) = self.network.shape(layer);
             let inputs = layer_inputs(&self.pass.layers, batch.inputs, layer);
-            let mut products = vec![T::ZERO; width * width];
-            add_product(
-                View::transposed(inputs, width),
-                inputs,
-                rows,
-                width,
-                &mut products,
-            );
-            let mut solver = LeastSquares::new(width, 0.0);
-            for (index, row) in products.chunks_exact(width).enumerate() {
-                let mut column: Vec<f64> = row.iter().map(|x| x.to_f64() / rows as f64).collect();
-                column[index] += RIDGE;
-                solver.push(&column);
-            }
+            let solver = ridge_solver(inputs, batch.rows(), width);
+
             let range = self.network.place(layer);
             let gradient = &self.pass.gradient[range.clone()];
             let weights = &mut self.network.parameters[range];
@@ -222,6 +215,7 @@ impl<T: Real> Training<T> {
                 }
             }
         }
+
         for _ in 0..OUTPUT_STEPS {
             self.pass.fit(&self.network, batch, hidden);
             let output_layer = self.network.place(hidden);
@@ -236,4 +230,24 @@ impl<T: Real> Training<T> {
         let width = outputs.len() / classes.len();
         kit_nets::loss::count_correct(outputs, width, classes) as f64 / classes.len() as f64
     }
+}
+
+/// Returns a solver for `XᵀX/rows + RIDGE·I`, where X holds a layer's inputs.
+fn ridge_solver<T: Real>(inputs: &[T], rows: usize, width: usize) -> LeastSquares {
+    let mut products = vec![T::ZERO; width * width];
+    add_product(
+        View::transposed(inputs, width),
+        inputs,
+        rows,
+        width,
+        &mut products,
+    );
+
+    let mut solver = LeastSquares::new(width, 0.0);
+    for (index, row) in products.chunks_exact(width).enumerate() {
+        let mut column: Vec<f64> = row.iter().map(|x| x.to_f64() / rows as f64).collect();
+        column[index] += RIDGE;
+        solver.push(&column);
+    }
+    solver
 }

@@ -43,7 +43,10 @@ impl Normalisation {
     /// Replaces each u by gain · (u − mean)/deviation.
     fn forward(&mut self, statistics: Statistics, gains: &[f32], batch: &mut [f32]) {
         let units = gains.len();
-        let (mean, variance) = (&mut self.mean[..], &mut self.inverse_deviation[..]);
+        let mean = &mut self.mean[..];
+        // This buffer holds the variances until they are inverted below.
+        let variance = &mut self.inverse_deviation[..];
+
         if statistics == Statistics::Batch {
             let rows = (batch.len() / units) as f32;
             column_sums(mean, batch, |_, _, u| u / rows);
@@ -59,9 +62,11 @@ impl Normalisation {
             mean.copy_from_slice(&self.running_mean);
             variance.copy_from_slice(&self.running_variance);
         }
+
         for entry in variance {
             *entry = 1.0 / (*entry + EPSILON).sqrt();
         }
+
         self.values.resize(batch.len(), 0.0);
         let values = self.values.chunks_exact_mut(units);
         for (u, x) in batch.chunks_exact_mut(units).zip(values) {
@@ -79,6 +84,7 @@ impl Normalisation {
         column_sums(gain_gradient, dy, |row, j, dy| {
             dy * self.values[row * units + j]
         });
+
         let values = self.values.chunks_exact(units);
         for (dy, x) in dy.chunks_exact_mut(units).zip(values) {
             for j in 0..units {
@@ -114,13 +120,15 @@ impl Layer {
     /// Creates a layer with the initialisation of `PyTorch`.
     pub(super) fn new([inputs, units]: [usize; 2], is_hidden: bool, rng: &mut impl Rng) -> Self {
         let limit = 1.0 / (inputs as f64).sqrt();
-        let random = (inputs + usize::from(!is_hidden)) * units;
-        let draws = (0..random).map(|_| uniform(rng, -limit, limit) as f32);
+        // A hidden layer draws only its weights. Its biases start at 0 and its gains at 1.
+        let random_count = (inputs + usize::from(!is_hidden)) * units;
+        let draws = (0..random_count).map(|_| uniform(rng, -limit, limit) as f32);
         let mut parameters: Vec<f32> = draws.collect();
         if is_hidden {
-            parameters.resize(random + units, 0.0);
-            parameters.resize(random + 2 * units, 1.0);
+            parameters.resize(random_count + units, 0.0);
+            parameters.resize(random_count + 2 * units, 1.0);
         }
+
         Self {
             inputs,
             units,
@@ -139,6 +147,7 @@ impl Layer {
         y.resize(rows * self.units, 0.0);
         let weights = Matrix::new(weights, self.inputs, self.units);
         multiply(Matrix::new(x, rows, self.inputs), weights, y);
+
         if let Some(normalisation) = &mut self.normalisation {
             normalisation.forward(statistics, gains, y);
         }
@@ -178,6 +187,7 @@ impl Layer {
             Matrix::new(dy, rows, self.units),
             &mut self.gradient[..self.inputs * self.units],
         );
+
         if is_adam {
             self.adam.set_step_size(step_size);
             self.adam.begin();

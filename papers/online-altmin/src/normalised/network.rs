@@ -64,23 +64,28 @@ impl Network {
                 let steps = CodeSteps::released(batch.rows(), self.widths[1]);
                 self.improve_codes(1, batch, steps.top, steps.count);
                 self.improve_codes(0, batch, steps.low, steps.count);
-                (0..=OUTPUT).for_each(|layer| self.fit(layer, batch, step_size));
-            }
-            Method::Frozen => self.fit(OUTPUT, batch, step_size),
-            Method::Adam | Method::Sgd => {
-                self.local_gradient(OUTPUT, batch, 1.0 / batch.rows() as f32);
-                for (index, layer) in self.layers.iter_mut().enumerate().rev() {
-                    let x = &self.inputs[index];
-                    if index < OUTPUT {
-                        layer.backward(&mut self.outputs);
-                    }
-                    if index > 0 {
-                        layer.input_gradient(x, &self.outputs, &mut self.input_gradient);
-                    }
-                    layer.step(x, &self.outputs, step_size, method == Method::Adam);
-                    std::mem::swap(&mut self.outputs, &mut self.input_gradient);
+                for layer in 0..=OUTPUT {
+                    self.fit(layer, batch, step_size);
                 }
             }
+            Method::Frozen => self.fit(OUTPUT, batch, step_size),
+            Method::Adam | Method::Sgd => self.backpropagate(method, step_size, batch),
+        }
+    }
+
+    /// Updates each layer as soon as the gradient has been propagated through it.
+    fn backpropagate(&mut self, method: Method, step_size: f64, batch: Examples<'_, f32>) {
+        self.local_gradient(OUTPUT, batch, 1.0 / batch.rows() as f32);
+        for (index, layer) in self.layers.iter_mut().enumerate().rev() {
+            let x = &self.inputs[index];
+            if index < OUTPUT {
+                layer.backward(&mut self.outputs);
+            }
+            if index > 0 {
+                layer.input_gradient(x, &self.outputs, &mut self.input_gradient);
+            }
+            layer.step(x, &self.outputs, step_size, method == Method::Adam);
+            std::mem::swap(&mut self.outputs, &mut self.input_gradient);
         }
     }
 
@@ -114,13 +119,17 @@ impl Network {
 
     /// Adapts a hidden layer's codes to the layer above, with Nesterov momentum.
     fn improve_codes(&mut self, layer: usize, batch: Examples<'_, f32>, step: f64, count: usize) {
-        let (step, momentum, above) = (step as f32, MOMENTUM as f32, layer + 1);
+        let step = step as f32;
+        let momentum = MOMENTUM as f32;
+        let above = layer + 1;
         self.velocity.clear();
         self.velocity.resize(self.codes[layer].len(), 0.0);
+
         for _ in 0..count {
             self.local_gradient(above, batch, 1.0);
             let gradient = &mut self.input_gradient;
             self.layers[above].input_gradient(&self.inputs[above], &self.outputs, gradient);
+
             let codes = self.codes[layer].iter_mut();
             for ((z, v), g) in codes.zip(&mut self.velocity).zip(&*gradient) {
                 *v = momentum * *v + g;

@@ -1,4 +1,5 @@
-//! The criterion that `PathCond` minimises, and its solvers.
+//! `PathCond` and the criterion that it minimises. Numbered comments quote the pseudo-code of the
+//! paper's page.
 //!
 //! A network's path-lifting Φ has one entry per path from an input or a bias to an output: the
 //! product of the weights on that path. Only the diagonal g of the kernel ∂Φᵀ∂Φ is used. Let p be
@@ -38,12 +39,61 @@ pub struct Criterion {
 }
 
 impl Criterion {
+    /// Runs `PathCond` as released, with ten sweeps.
+    pub fn path_cond(&self) -> Rescaling {
+        // 2: repeat up to 10 times, for each hidden neuron:
+        self.minimise(10, 0.01)
+    }
+
+    /// Performs one sweep of exact coordinate descent on J, and returns Σ |change in z|.
+    pub fn sweep(&self, z: &mut Rescaling) -> f64 {
+        let p = self.parameters;
+        let mut trace = self.trace(z);
+        let mut total_change = 0.0;
+
+        for layer in 1..self.last() {
+            // Neurons in one layer share no parameter, so these values apply to all of them.
+            let before = self.energy_before(z, layer);
+            let after = self.energy_after(z, layer + 1);
+            // 4: A ← len(in) − len(out)
+            let surplus = self.surplus[layer];
+
+            let energies = self.into[layer].iter().zip(&self.from[layer]);
+            for (z, (into, from)) in z[layer].iter_mut().zip(energies) {
+                // 3: B ← Σ g[out];  C ← Σ g[in];  D ← Σ g − B − C
+                // B and C leave out this neuron's earlier rescalings, so x is its total factor.
+                let outgoing = into * after;
+                let incoming = from * before;
+                // A dead neuron has no optimal factor.
+                if outgoing <= 0.0 || incoming <= 0.0 {
+                    continue;
+                }
+                let others = trace - outgoing * exp(*z) - incoming * exp(-*z);
+
+                // 5: x ← positive root of B·(p + A)·x² + A·D·x − C·(p − A)
+                let linear = surplus * others;
+                let product = 4.0 * outgoing * incoming * (p + surplus) * (p - surplus);
+                let root = (linear * linear + product).sqrt();
+                let x = (root - linear) / (2.0 * outgoing * (p + surplus));
+
+                // 7: g[in] ← g[in] / x;  g[out] ← g[out]·x
+                // Only z and Σ g are stored. `ReluNetwork::rescaled` applies line 6 at the end.
+                trace = others + outgoing * x + incoming / x;
+                total_change += (ln(x) - *z).abs();
+                *z = ln(x);
+            }
+        }
+        total_change
+    }
+
     /// Computes the energies with one forward and one backward pass through the network with
     /// squared parameters.
     pub fn of(network: &ReluNetwork) -> Self {
-        let (widths, last) = (&network.widths, network.layers());
+        let widths = &network.widths;
+        let last = network.layers();
+
+        // 1: gᵢ ← Σ over paths through parameter i of (product of the others)²
         let mut into = vec![vec![1.0; widths[0]]];
-        let mut from = vec![vec![1.0; widths[last]]];
         for layer in 1..=last {
             let [weights, biases] = network.squares(layer);
             let mut energies = vec![0.0; widths[layer]];
@@ -53,6 +103,8 @@ impl Criterion {
             }
             into.push(energies);
         }
+
+        let mut from = vec![vec![1.0; widths[last]]];
         for layer in (1..=last).rev() {
             let mut energies = vec![0.0; widths[layer - 1]];
             matrix_vector(
@@ -63,10 +115,12 @@ impl Criterion {
             from.push(energies);
         }
         from.reverse();
+
         let mut surplus = vec![0.0; last + 1];
         for layer in 1..last {
             surplus[layer] = (widths[layer - 1] + 1) as f64 - widths[layer + 1] as f64;
         }
+
         Self {
             parameters: network.parameters.len() as f64,
             into,
@@ -96,16 +150,17 @@ impl Criterion {
 
     /// Returns the sum S of the rescaled diagonal.
     pub fn trace(&self, z: &Rescaling) -> f64 {
-        let layers = 1..=self.last();
-        layers
+        (1..=self.last())
             .map(|layer| self.energy_before(z, layer) * self.energy_after(z, layer))
             .sum()
     }
 
     /// Returns the criterion J(z).
     pub fn value(&self, z: &Rescaling) -> f64 {
-        let layers = self.surplus.iter().zip(z);
-        let linear: f64 = layers
+        let linear: f64 = self
+            .surplus
+            .iter()
+            .zip(z)
             .map(|(surplus, z)| surplus * z.iter().sum::<f64>())
             .sum();
         self.parameters * ln(self.trace(z) / self.parameters) + linear
@@ -115,11 +170,10 @@ impl Criterion {
     pub fn gradient(&self, z: &Rescaling) -> Rescaling {
         let factor = self.parameters / self.trace(z);
         let mut gradient: Rescaling = z.iter().map(|z| vec![0.0; z.len()]).collect();
+
         for layer in 1..self.last() {
-            let [before, after] = [
-                self.energy_before(z, layer),
-                self.energy_after(z, layer + 1),
-            ];
+            let before = self.energy_before(z, layer);
+            let after = self.energy_after(z, layer + 1);
             for (neuron, derivative) in gradient[layer].iter_mut().enumerate() {
                 let z = z[layer][neuron];
                 let outgoing = self.into[layer][neuron] * after * exp(z);
@@ -128,37 +182,6 @@ impl Criterion {
             }
         }
         gradient
-    }
-
-    /// Performs one sweep of exact coordinate descent on J, and returns Σ |change in z|.
-    pub fn sweep(&self, z: &mut Rescaling) -> f64 {
-        let p = self.parameters;
-        let (mut trace, mut total_change) = (self.trace(z), 0.0);
-        for layer in 1..self.last() {
-            // Neurons in one layer share no parameter, so these values apply to all of them.
-            let [before, after] = [
-                self.energy_before(z, layer),
-                self.energy_after(z, layer + 1),
-            ];
-            let surplus = self.surplus[layer];
-            let energies = self.into[layer].iter().zip(&self.from[layer]);
-            for (z, (into, from)) in z[layer].iter_mut().zip(energies) {
-                let (outgoing, incoming) = (into * after, from * before);
-                // A dead neuron has no optimal factor.
-                if outgoing <= 0.0 || incoming <= 0.0 {
-                    continue;
-                }
-                let others = trace - outgoing * exp(*z) - incoming * exp(-*z);
-                let linear = surplus * others;
-                let product = 4.0 * outgoing * incoming * (p + surplus) * (p - surplus);
-                let root = (linear * linear + product).sqrt();
-                let square = (root - linear) / (2.0 * outgoing * (p + surplus));
-                trace = others + outgoing * square + incoming / square;
-                total_change += (ln(square) - *z).abs();
-                *z = ln(square);
-            }
-        }
-        total_change
     }
 
     /// Runs at most `sweeps` sweeps from z = 0, stopping when one changes z by less than
@@ -177,23 +200,23 @@ impl Criterion {
         z
     }
 
-    fn iterate(&self, sweeps: usize, tolerance: f64) -> (Rescaling, bool) {
-        let mut z: Rescaling = self
-            .into
+    /// Returns the identity rescaling, z = 0.
+    pub(crate) fn no_rescaling(&self) -> Rescaling {
+        self.into
             .iter()
             .map(|layer| vec![0.0; layer.len()])
-            .collect();
+            .collect()
+    }
+
+    /// Returns the last iterate, and whether it has converged.
+    fn iterate(&self, sweeps: usize, tolerance: f64) -> (Rescaling, bool) {
+        let mut z = self.no_rescaling();
         for _ in 0..sweeps {
             if self.sweep(&mut z) < tolerance {
                 return (z, true);
             }
         }
         (z, false)
-    }
-
-    /// Runs `PathCond` as released, with ten sweeps.
-    pub fn path_cond(&self) -> Rescaling {
-        self.minimise(10, 0.01)
     }
 
     /// Returns the minimiser of J.
@@ -203,9 +226,10 @@ impl Criterion {
 
     /// Runs gradient descent from z = 0, with `step_size` in units of (hidden neurons)/p.
     pub fn descend(&self, steps: usize, step_size: f64) -> Rescaling {
-        let mut z = self.minimise(0, 0.0);
+        let mut z = self.no_rescaling();
         let hidden: usize = z[1..self.last()].iter().map(Vec::len).sum();
         let factor = step_size * hidden as f64 / self.parameters;
+
         for _ in 0..steps {
             let gradient = self.gradient(&z);
             for (z, derivative) in z.iter_mut().flatten().zip(gradient.iter().flatten()) {

@@ -61,21 +61,29 @@ const LOSS_LEVELS: [f64; 5] = [0.3, 0.25, 0.2, 0.15, 0.1];
 
 impl Experiment for MoonsTraining {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_valid = *self.last_loss <= LOSS_LEVELS[0];
-        is_valid
-            .then_some(())
-            .ok_or_else(|| AxisError::invalid("last-loss", "must be 0.3 or less"))
+        if *self.last_loss > LOSS_LEVELS[0] {
+            return Err(AxisError::invalid("last-loss", "must be 0.3 or less"));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut levels = LOSS_LEVELS.to_vec();
         levels.retain(|level| *level >= *self.last_loss);
-        let (mut steps, mut first_steps) = (Vec::new(), Vec::new());
+
+        let mut steps = Vec::new();
+        let mut first_steps = Vec::new();
         for instance in 0..self.instances.get() {
             cell.check_stop()?;
             let name = format!("instance={instance}");
             let (inputs, classes) =
                 moons(self.examples.size(), &mut cell.substream("data", &name)?);
+            let examples = Examples {
+                width: 2,
+                inputs: &inputs,
+                targets: Targets::Classes(&classes),
+            };
+
             let network = ReluNetwork::random(
                 &moons_widths(self.width.size()),
                 Initialisation::Uniform,
@@ -84,15 +92,13 @@ impl Experiment for MoonsTraining {
             );
             let copy = format!("{name} copy={}", self.copy.get());
             let mut factors = cell.substream("factors", &copy)?;
+            let start = self
+                .method
+                .start(&network, *self.largest_factor, &mut factors);
+
             let steps_per_level = steps_to_levels(
-                &self
-                    .method
-                    .start(&network, *self.largest_factor, &mut factors),
-                Examples {
-                    width: 2,
-                    inputs: &inputs,
-                    targets: Targets::Classes(&classes),
-                },
+                &start,
+                examples,
                 *self.step_size as f32,
                 &levels,
                 self.most_steps.get(),
@@ -100,6 +106,7 @@ impl Experiment for MoonsTraining {
             steps.extend(steps_per_level.iter().map(|steps| *steps as f64));
             first_steps.push(steps_per_level[0] as f64);
         }
+
         cell.scalars(&[
             ("steps", geometric_mean(&steps)),
             ("first-steps", geometric_mean(&first_steps)),
@@ -121,6 +128,10 @@ pub(crate) struct DigitsTraining {
 
 /// The range of random factors on the digits, as on the moons.
 const LARGEST_FACTOR: f64 = 8.0;
+/// The number of digits in the training set.
+const TRAINING_IMAGES: usize = 1400;
+/// The number of training images on which the loss is monitored.
+const MONITORED_IMAGES: usize = 200;
 
 /// Returns the widths for 8 × 8 pixels, three hidden layers and ten classes.
 fn digits_widths(width: usize) -> [usize; 5] {
@@ -133,21 +144,28 @@ impl Experiment for DigitsTraining {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let [images, _] = digits(cell.dataset("digits")?, 1400, &mut cell.stream("data")?);
+        let [images, _] = digits(
+            cell.dataset("digits")?,
+            TRAINING_IMAGES,
+            &mut cell.stream("data")?,
+        );
         let pixels: Vec<f32> = images.inputs.iter().map(|x| *x as f32).collect();
         let first_images = |count: usize| Examples {
             width: images.width,
             inputs: &pixels[..count * images.width],
             targets: Targets::Classes(&images.classes[..count]),
         };
+
         let widths = digits_widths(self.width.size());
         let mut rng = cell.stream("networks")?;
         let network = ReluNetwork::random(&widths, Initialisation::Uniform, 1.0, &mut rng);
+        let start = self
+            .method
+            .start(&network, LARGEST_FACTOR, &mut cell.stream("factors")?);
+
         let steps = steps_on_batches(
-            &self
-                .method
-                .start(&network, LARGEST_FACTOR, &mut cell.stream("factors")?),
-            [first_images(images.rows()), first_images(200)],
+            &start,
+            [first_images(images.rows()), first_images(MONITORED_IMAGES)],
             *self.step_size as f32,
             *self.last_loss,
             self.most_steps.get(),
@@ -181,6 +199,7 @@ impl Experiment for BatchNormInvariance {
             network.parameters[ranges.bias.clone()].fill(0.0);
         }
         let rescaled = network.rescaled(&Criterion::of(&network).path_cond());
+
         let normalisation = Normalisation {
             floor: 1e-5,
             affine: false,
@@ -205,14 +224,16 @@ struct ShapeRanges {
 
 impl ShapeRanges {
     fn draw(&self, rng: &mut impl Rng) -> Vec<usize> {
-        let mut integer =
-            |[min, max]: [usize; 2]| min + uniform_below(rng, (max - min + 1) as u32) as usize;
-        let mut widths = vec![integer(self.inputs)];
-        let hidden_layers = integer(self.hidden_layers);
-        widths.extend((0..hidden_layers).map(|_| integer(self.hidden)));
-        widths.push(integer(self.outputs));
+        let mut widths = vec![draw_integer(self.inputs, rng)];
+        let hidden_layers = draw_integer(self.hidden_layers, rng);
+        widths.extend((0..hidden_layers).map(|_| draw_integer(self.hidden, rng)));
+        widths.push(draw_integer(self.outputs, rng));
         widths
     }
+}
+
+fn draw_integer([min, max]: [usize; 2], rng: &mut impl Rng) -> usize {
+    min + uniform_below(rng, (max - min + 1) as u32) as usize
 }
 
 /// Alternates between the two initialisations.
@@ -239,9 +260,13 @@ pub(crate) struct KernelUnevenness {
 
 impl Experiment for KernelUnevenness {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_range = self.least_width <= self.most_width;
-        let error = || AxisError::invalid("least-width", "must be at most `most-width`");
-        is_range.then_some(()).ok_or_else(error)
+        if self.least_width > self.most_width {
+            return Err(AxisError::invalid(
+                "least-width",
+                "must be at most `most-width`",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -251,8 +276,11 @@ impl Experiment for KernelUnevenness {
             hidden: [self.least_width.size(), self.most_width.size()],
             outputs: [2, 4],
         };
-        let (mut rng, mut factors) = (cell.stream("networks")?, cell.stream("factors")?);
-        let (mut values, mut largest_change) = (Vec::new(), 0.0_f64);
+        let mut rng = cell.stream("networks")?;
+        let mut factors = cell.stream("factors")?;
+
+        let mut values = Vec::new();
+        let mut largest_change = 0.0_f64;
         for index in 0..self.networks.get() {
             cell.check_stop()?;
             let widths = sizes.draw(&mut rng);
@@ -262,10 +290,12 @@ impl Experiment for KernelUnevenness {
                 .method
                 .start(&network, *self.largest_factor, &mut factors);
             values.push(unevenness(&start));
+
             let inputs = normal_vector(&mut rng, 1.0, 10 * widths[0]);
             let change = relative_change(&network.outputs(&inputs), &start.outputs(&inputs));
             largest_change = largest_change.max(change);
         }
+
         cell.scalars(&[
             ("unevenness", geometric_mean(&values)),
             ("output-change", largest_change),
@@ -281,6 +311,17 @@ enum Solver {
     OneSweep,
     /// Ten steps, with one step size tuned over all networks.
     GradientDescent,
+}
+
+impl Solver {
+    /// Returns the solver's last iterate. Only gradient descent uses `step_size`.
+    fn solve(self, criterion: &Criterion, step_size: f64) -> Rescaling {
+        match self {
+            Self::TenSweeps => criterion.path_cond(),
+            Self::OneSweep => criterion.minimise(1, 0.0),
+            Self::GradientDescent => criterion.descend(10, step_size),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -305,15 +346,9 @@ pub(crate) struct SolverAccuracy {
     solver: Solver,
 }
 
-impl Experiment for SolverAccuracy {
-    fn validate(&self) -> Result<(), AxisError> {
-        let is_range = self.least_hidden_layers <= self.most_hidden_layers;
-        let message = "must be at most `most-hidden-layers`";
-        let error = || AxisError::invalid("least-hidden-layers", message);
-        is_range.then_some(()).ok_or_else(error)
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+impl SolverAccuracy {
+    /// Draws the networks, and returns the criterion of each with its minimiser.
+    fn draw_problems(&self, rng: &mut impl Rng) -> Vec<(Criterion, Rescaling)> {
         let sizes = ShapeRanges {
             inputs: [8, 64],
             hidden_layers: [
@@ -323,51 +358,68 @@ impl Experiment for SolverAccuracy {
             hidden: [8, 40],
             outputs: [2, 10],
         };
-        let mut rng = cell.stream("networks")?;
-        let problems: Vec<(Criterion, Rescaling)> = match self.family {
+        let shapes = match self.family {
             NetworkFamily::Moons => vec![(
                 moons_widths(self.width.size()).to_vec(),
                 Initialisation::Uniform,
             )],
             NetworkFamily::Random => (0..self.networks.get())
-                .map(|index| (sizes.draw(&mut rng), alternating_initialisation(index)))
+                .map(|index| (sizes.draw(rng), alternating_initialisation(index)))
                 .collect(),
+        };
+
+        shapes
+            .into_iter()
+            .map(|(widths, initial)| {
+                let network = ReluNetwork::random(&widths, initial, 1.0, rng);
+                let criterion = Criterion::of(&network);
+                let minimiser = criterion.solve(300, 1e-4);
+                (criterion, minimiser)
+            })
+            .collect()
+    }
+}
+
+impl Experiment for SolverAccuracy {
+    fn validate(&self) -> Result<(), AxisError> {
+        if self.least_hidden_layers > self.most_hidden_layers {
+            let message = "must be at most `most-hidden-layers`";
+            return Err(AxisError::invalid("least-hidden-layers", message));
         }
-        .into_iter()
-        .map(|(widths, initial)| {
-            let network = ReluNetwork::random(&widths, initial, 1.0, &mut rng);
-            let criterion = Criterion::of(&network);
-            let minimiser = criterion.solve(300, 1e-4);
-            (criterion, minimiser)
-        })
-        .collect();
+        Ok(())
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let problems = self.draw_problems(&mut cell.stream("networks")?);
         let step_sizes = match self.solver {
             Solver::GradientDescent => (-3..=5).map(|power| exp2(f64::from(power))).collect(),
             _ => vec![1.0],
         };
-        let mut min = (f64::INFINITY, f64::NAN);
+
+        let mut best_gap = f64::INFINITY;
+        let mut best_distance = f64::NAN;
         for step_size in step_sizes {
             cell.check_stop()?;
-            let (mut gaps, mut distances) = (0.0, Vec::new());
+            let mut gaps = 0.0;
+            let mut distances = Vec::new();
             for (criterion, minimiser) in &problems {
-                let z = match self.solver {
-                    Solver::TenSweeps => criterion.path_cond(),
-                    Solver::OneSweep => criterion.minimise(1, 0.0),
-                    Solver::GradientDescent => criterion.descend(10, step_size),
-                };
-                let start = criterion.value(&criterion.minimise(0, 0.0));
+                let z = self.solver.solve(criterion, step_size);
+                let start = criterion.value(&criterion.no_rescaling());
                 let minimum = criterion.value(minimiser);
                 gaps += (criterion.value(&z) - minimum) / (start - minimum);
                 distances.push(relative_change(&minimiser.concat(), &z.concat()));
             }
+
             let gap = gaps / problems.len() as f64;
             // A NaN gap indicates overflow, and is never selected.
-            if gap < min.0 {
-                min = (gap, median(&distances));
+            if gap < best_gap {
+                best_gap = gap;
+                best_distance = median(&distances);
             }
         }
+
         // The remaining fraction of the initial gap, and the relative distance from the minimiser.
-        cell.scalars(&[("gap-left", min.0), ("distance", min.1)])?;
+        cell.scalars(&[("gap-left", best_gap), ("distance", best_distance)])?;
         Ok(Outcome::Done)
     }
 }
@@ -404,6 +456,7 @@ impl Experiment for RescalingByShape {
         };
         let mut rng = cell.stream("networks")?;
         let network = ReluNetwork::random(&widths, Initialisation::He, *self.scale, &mut rng);
+
         let z = Criterion::of(&network).converged().concat();
         let squares: f64 = z.iter().map(|z| 0.25 * z * z).sum();
         // The root mean square of the logarithms of the hidden neurons' factors.
@@ -438,18 +491,23 @@ impl Experiment for PredictedRescaling {
             outputs: [2, w - 1],
         };
         let mut rng = cell.stream("networks")?;
-        let (mut measured, mut predicted) = (Vec::new(), Vec::new());
+
+        let mut measured = Vec::new();
+        let mut predicted = Vec::new();
         for index in 0..self.networks.get() {
             cell.check_stop()?;
-            let (widths, initial) = (sizes.draw(&mut rng), alternating_initialisation(index));
+            let widths = sizes.draw(&mut rng);
+            let initial = alternating_initialisation(index);
             let scale = exp(uniform(&mut rng, ln(0.3), 0.0));
             let network = ReluNetwork::random(&widths, initial, scale, &mut rng);
+
             measured.extend(layer_means(&Criterion::of(&network).converged()));
             predicted.extend(match self.prediction {
                 Prediction::ExpectedEnergies => from_expected_energies(&widths, initial, scale),
                 Prediction::EqualNorms => from_equal_norms(&widths, initial),
             });
         }
+
         cell.scalar("prediction-error", relative_change(&measured, &predicted))?;
         Ok(Outcome::Done)
     }
@@ -470,9 +528,11 @@ impl Experiment for RescalingByLayer {
         widths[self.hidden_layers.size() + 1] = 2;
         let initial = Initialisation::Uniform;
         let network = ReluNetwork::random(&widths, initial, 1.0, &mut cell.stream("networks")?);
+
         let measured = layer_means(&Criterion::of(&network).converged());
         let expected = from_expected_energies(&widths, initial, 1.0);
         let equal = from_equal_norms(&widths, initial);
+
         for layer in cell.checkpoints() {
             let index = *layer as usize;
             cell.at(

@@ -14,11 +14,10 @@ use crate::network::ReluNetwork;
 /// products over the paths from that neuron through the parameter, divided by the parameter. All
 /// other entries are 0.
 fn effects(network: &ReluNetwork, criterion: &Criterion, layer: usize, start: usize) -> Vec<f64> {
-    // `places` gives the index ranges of each layer's parameters, and `criterion.from` the energy
-    // out of each neuron.
     let mut effects = vec![0.0; network.parameters.len()];
     let mut energies = vec![0.0; network.widths[layer]];
     energies[start] = 1.0;
+
     for next in layer + 1..=network.layers() {
         let width = network.widths[next];
         let mut next_energies = vec![0.0; width];
@@ -40,6 +39,7 @@ fn effects(network: &ReluNetwork, criterion: &Criterion, layer: usize, start: us
 pub fn path_kernel(network: &ReluNetwork) -> Vec<f64> {
     let count = network.parameters.len();
     let criterion = Criterion::of(network);
+
     let mut kernel = vec![0.0; count * count];
     for layer in 1..=network.layers() {
         let ranges = &network.shape.parameter_ranges()[layer - 1];
@@ -49,6 +49,7 @@ pub fn path_kernel(network: &ReluNetwork) -> Vec<f64> {
             let weights = ranges.weights.clone().skip(neuron).step_by(width);
             let weights = weights.zip(criterion.into[layer - 1].iter().copied());
             let bias = ranges.bias.clone().nth(neuron).map(|index| (index, 1.0));
+
             for (column, energy) in weights.chain(bias) {
                 kernel[column * count + column] = energy * criterion.from[layer][neuron];
                 let factor = energy * network.parameters[column];
@@ -66,16 +67,23 @@ pub fn path_kernel(network: &ReluNetwork) -> Vec<f64> {
 pub fn symmetries(network: &ReluNetwork) -> Vec<f64> {
     let mut directions = Vec::new();
     for layer in 1..network.layers() {
-        let [into, out_of] =
-            [layer - 1, layer].map(|index| &network.shape.parameter_ranges()[index]);
-        let (width, next) = (network.widths[layer], network.widths[layer + 1]);
+        let into = &network.shape.parameter_ranges()[layer - 1];
+        let out_of = &network.shape.parameter_ranges()[layer];
+        let width = network.widths[layer];
+        let next_width = network.widths[layer + 1];
+
         for neuron in 0..width {
             let mut direction = vec![0.0; network.parameters.len()];
             for index in into.weights.clone().skip(neuron).step_by(width) {
                 direction[index] = network.parameters[index];
             }
             direction[into.bias.start + neuron] = network.parameters[into.bias.start + neuron];
-            for index in out_of.weights.clone().skip(neuron * next).take(next) {
+            for index in out_of
+                .weights
+                .clone()
+                .skip(neuron * next_width)
+                .take(next_width)
+            {
                 direction[index] = -network.parameters[index];
             }
             directions.extend(direction);
@@ -98,17 +106,21 @@ fn log_determinant(matrix: &[f64], order: usize) -> f64 {
 /// Their product is det(G + NNᵀ)/det(NᵀN) for any columns N that span the null space, so no
 /// eigendecomposition is needed.
 pub fn unevenness(network: &ReluNetwork) -> f64 {
-    let (count, hidden) = (network.parameters.len(), network.hidden());
+    let count = network.parameters.len();
+    let hidden = network.hidden();
     let symmetries = symmetries(network);
     let mut matrix = path_kernel(network);
     let trace: f64 = matrix.iter().step_by(count + 1).sum();
+
+    // `matrix` becomes G + NNᵀ, and `gram` is NᵀN.
     let left = View::transposed(&symmetries, count);
     add_product(left, &symmetries, hidden, count, &mut matrix);
     let rows = || symmetries.chunks_exact(count);
     let gram: Vec<f64> = rows()
         .flat_map(|row| rows().map(|other| dot(row, other)))
         .collect();
-    let product = log_determinant(&matrix, count) - log_determinant(&gram, hidden);
-    let eigenvalues = (count - hidden) as f64;
-    ln(trace / eigenvalues) - product / eigenvalues
+
+    let log_product = log_determinant(&matrix, count) - log_determinant(&gram, hidden);
+    let rank = (count - hidden) as f64;
+    ln(trace / rank) - log_product / rank
 }

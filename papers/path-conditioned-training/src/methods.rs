@@ -41,7 +41,6 @@ impl Method {
         largest_factor: f64,
         rng: &mut impl Rng,
     ) -> ReluNetwork {
-        let path_cond = |network: &ReluNetwork| Criterion::of(network).path_cond();
         match self {
             Self::Original => network.clone(),
             Self::PathCond => network.rescaled(&path_cond(network)),
@@ -68,10 +67,13 @@ impl Method {
     }
 }
 
+fn path_cond(network: &ReluNetwork) -> Rescaling {
+    Criterion::of(network).path_cond()
+}
+
 /// Returns the mean of z in each layer.
 pub fn layer_means(z: &Rescaling) -> Vec<f64> {
-    let layers = z.iter();
-    layers
+    z.iter()
         .map(|layer| layer.iter().sum::<f64>() / layer.len() as f64)
         .collect()
 }
@@ -90,19 +92,25 @@ pub fn random_factors(network: &ReluNetwork, q: f64, rng: &mut impl Rng) -> Resc
 /// its outgoing weights.
 pub fn equal_norms(network: &ReluNetwork) -> Rescaling {
     const SWEEPS: usize = 10_000;
+    const TOLERANCE: f64 = 1e-4;
+
     let squares: Vec<[Vec<f64>; 2]> = (1..=network.layers()).map(|l| network.squares(l)).collect();
     let mut z = network.no_rescaling();
     for _ in 0..SWEEPS {
         let mut largest_change = 0.0_f64;
         for layer in 1..network.layers() {
             let width = network.widths[layer];
-            let [mut into, mut out_of] = [vec![0.0; width], vec![0.0; width]];
-            let [before, after] = [&z[layer - 1], &z[layer + 1]];
-            let inverses: Vec<f64> = before.iter().map(|z| exp(-z)).collect();
-            transposed_vector(&squares[layer - 1][0], &inverses, &mut into);
-            let factors: Vec<f64> = after.iter().map(|z| exp(*z)).collect();
-            matrix_vector(&squares[layer][0], &factors, &mut out_of);
-            let norms = into.iter().zip(&squares[layer - 1][1]).zip(out_of);
+            let [weights, biases] = &squares[layer - 1];
+            let inverses: Vec<f64> = z[layer - 1].iter().map(|z| exp(-z)).collect();
+            let mut into = vec![0.0; width];
+            transposed_vector(weights, &inverses, &mut into);
+
+            let [next_weights, _] = &squares[layer];
+            let factors: Vec<f64> = z[layer + 1].iter().map(|z| exp(*z)).collect();
+            let mut out_of = vec![0.0; width];
+            matrix_vector(next_weights, &factors, &mut out_of);
+
+            let norms = into.iter().zip(biases).zip(out_of);
             for (z, ((into, bias), out_of)) in z[layer].iter_mut().zip(norms) {
                 let balanced = 0.5 * ln(out_of / (into + bias));
                 // A dead neuron has no optimal factor.
@@ -112,10 +120,11 @@ pub fn equal_norms(network: &ReluNetwork) -> Rescaling {
                 }
             }
         }
-        if largest_change < 1e-4 {
+        if largest_change < TOLERANCE {
             return z;
         }
     }
+
     let message = format!("equal norms were not reached in {SWEEPS} sweeps");
     remark("path-conditioned-training", &message);
     z

@@ -39,7 +39,7 @@ pub fn shape<T: Real>(widths: &[usize], normalisation: Option<Normalisation<T>>)
     let layers = (1..=last).map(|index| Layer {
         outputs: widths[index],
         bias: index < last,
-        normalisation: normalisation.filter(|_| index < last),
+        normalisation: if index < last { normalisation } else { None },
         activation: if index < last {
             Activation::Relu {
                 slope_at_zero: T::ZERO,
@@ -101,8 +101,10 @@ impl ReluNetwork {
     pub fn squares(&self, layer: usize) -> [Vec<f64>; 2] {
         let ranges = &self.shape.parameter_ranges()[layer - 1];
         [&ranges.weights, &ranges.bias].map(|ranges| {
-            let parameters = self.parameters[ranges.clone()].iter();
-            parameters.map(|parameter| parameter * parameter).collect()
+            self.parameters[ranges.clone()]
+                .iter()
+                .map(|parameter| parameter * parameter)
+                .collect()
         })
     }
 
@@ -138,6 +140,7 @@ impl ReluNetwork {
         for order in &mut orders[1..self.layers()] {
             shuffle(rng, order);
         }
+
         let mut renamed = self.clone();
         for (ranges, orders) in self.shape.parameter_ranges().iter().zip(orders.windows(2)) {
             let width = orders[1].len();

@@ -47,6 +47,7 @@ pub fn steps_to_levels(
     let mut parameters = to_f32(&start.parameters);
     let mut gradient = vec![0.0; parameters.len()];
     let mut workspace = Workspace::default();
+
     let mut steps = Vec::new();
     for step in 0..max_steps {
         network.forward(&parameters, examples.inputs, &mut workspace);
@@ -58,12 +59,14 @@ pub fn steps_to_levels(
         if steps.len() == levels.len() || loss.is_nan() {
             break;
         }
+
         let scale = 1.0 / examples.rows() as f32;
         workspace.set_loss_gradient(examples.targets, network.outputs(), scale);
         gradient.fill(0.0);
         network.backward(&parameters, examples.inputs, &mut workspace, &mut gradient);
         descend(step_size, &mut parameters, &gradient);
     }
+
     steps.resize(levels.len(), max_steps);
     steps
 }
@@ -84,6 +87,7 @@ pub fn steps_on_batches(
     let batches = Batches::with_replacement(examples.rows(), 32);
     let mut training = Training::new(&network, examples, batches);
     let mut workspace = Workspace::default();
+
     for step in 0..max_steps {
         if step.is_multiple_of(5) {
             network.forward(&parameters, evaluation.inputs, &mut workspace);

@@ -7,7 +7,8 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Pprs, argmax, sign, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Pprs, sweep_ticks};
+use crate::subgradients::{argmax, sign};
 
 const LAYERS: usize = 4;
 const WIDTH: usize = 16;
@@ -38,29 +39,29 @@ impl Perturbation {
     /// after the predicted one.
     fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         let sizes: [usize; LAYERS + 1] = [dimension, WIDTH, WIDTH, WIDTH, CLASSES];
-        let mut normal = |count: usize, scale: f64| {
-            let mut values = vec![0.0_f64; count];
-            fill_normal(rng, &mut values);
-            values.iter().map(|x| scale * x).collect::<Vec<f64>>()
-        };
-        let input = normal(dimension, 1.0);
-        let layer = |pair: &[usize]| normal(pair[0] * pair[1], (2.0 / pair[0] as f64).sqrt());
+        let input = draw_normal(dimension, 1.0, rng);
+        let weights = sizes
+            .windows(2)
+            .map(|pair| draw_normal(pair[0] * pair[1], (2.0 / pair[0] as f64).sqrt(), rng))
+            .collect();
+
         let zeros: Vec<Vec<f64>> = sizes.iter().map(|size| vec![0.0; *size]).collect();
         let mut problem = Self {
-            weights: sizes.windows(2).map(layer).collect(),
+            weights,
             input,
             target: 0,
             activations: zeros.clone(),
             gradients: zeros,
             magnitudes: vec![0.0; dimension],
         };
+
         problem.loss(&vec![0.0; dimension]);
         problem.target = (argmax(&problem.activations[LAYERS]) + 1) % CLASSES;
         problem
     }
 
-    /// Returns the objective. Stores the activations and the gradient with respect to the logits.
-    fn loss(&mut self, point: &[f64]) -> f64 {
+    /// Computes the activations at the input x + δ, where δ is `point`.
+    fn forward(&mut self, point: &[f64]) {
         self.activations[0].copy_from_slice(&self.input);
         axpy(1.0, point, &mut self.activations[0]);
         for (layer, weights) in self.weights.iter().enumerate() {
@@ -72,8 +73,16 @@ impl Perturbation {
                 }
             }
         }
-        let (logits, gradient) = (&self.activations[LAYERS], &mut self.gradients[LAYERS]);
-        let (weight, mut hinges) = (PENALTY / CLASSES as f64, 0.0);
+    }
+
+    /// Returns the objective. Stores the activations and the gradient with respect to the logits.
+    fn loss(&mut self, point: &[f64]) -> f64 {
+        self.forward(point);
+
+        let logits = &self.activations[LAYERS];
+        let gradient = &mut self.gradients[LAYERS];
+        let weight = PENALTY / CLASSES as f64;
+        let mut hinges = 0.0;
         gradient.fill(0.0);
         for (class, logit) in logits.iter().enumerate() {
             let violation = 1.0 - logits[self.target] + logit;
@@ -83,11 +92,18 @@ impl Perturbation {
                 gradient[self.target] -= weight;
             }
         }
+
         for (magnitude, x) in self.magnitudes.iter_mut().zip(point) {
             *magnitude = x.abs();
         }
         self.magnitudes[argmax(&self.magnitudes)] + weight * hinges
     }
+}
+
+fn draw_normal(count: usize, scale: f64, rng: &mut impl Rng) -> Vec<f64> {
+    let mut values = vec![0.0_f64; count];
+    fill_normal(rng, &mut values);
+    values.iter().map(|x| scale * x).collect()
 }
 
 impl Objective for Perturbation {
@@ -103,6 +119,8 @@ impl Objective for Perturbation {
             }
         }
         axpy(weight, &self.gradients[0], sum);
+
+        // The subgradient of ‖δ‖_∞.
         let largest = argmax(&self.magnitudes);
         sum[largest] += weight * sign(point[largest]);
     }
@@ -152,14 +170,20 @@ impl Experiment for AttackSearch {
         };
         let start = vec![0.0; dimension];
         let initial_loss = problem.loss(&start);
+
         let mut runs = Vec::new();
         let combinations = momenta.len() * radii.len();
         let count = self.settings.map_or(7, |total| total.size() / combinations);
         for step_size in step_sizes(*self.smallest_step, count) {
             for &momentum in momenta {
-                let new =
-                    |&radius| Pprs::new(&start, step_size, radius, Momentum::Constant(momentum));
-                runs.extend(radii.iter().map(new));
+                for &radius in radii {
+                    runs.push(Pprs::new(
+                        &start,
+                        step_size,
+                        radius,
+                        Momentum::Constant(momentum),
+                    ));
+                }
             }
         }
 
@@ -167,7 +191,9 @@ impl Experiment for AttackSearch {
         let mut rng = cell.stream("noise")?;
         let draws = if radii[0] > 0.0 { copies as usize } else { 0 };
         let mut noise = vec![0.0; draws * dimension];
-        let (mut lowest_loss, mut best_step) = (initial_loss, 0.0);
+
+        let mut lowest_loss = initial_loss;
+        let mut best_step = 0.0;
         for _ in 0..budget / sweep_ticks(copies, *self.stages) {
             cell.check_stop()?;
             fill_normal(&mut rng, &mut noise);
@@ -175,10 +201,12 @@ impl Experiment for AttackSearch {
                 run.step(&mut problem, &noise);
                 let loss = problem.loss(run.point());
                 if loss < lowest_loss && run.point().iter().all(|x| x.is_finite()) {
-                    (lowest_loss, best_step) = (loss, run.step_size);
+                    lowest_loss = loss;
+                    best_step = run.step_size;
                 }
             }
         }
+
         cell.scalars(&[("loss", lowest_loss), ("step-size", best_step)])?;
         Ok(Outcome::Done)
     }

@@ -39,6 +39,7 @@ impl Chain {
             .fold(convexity, |tail_stiffness, link| {
                 convexity + link * tail_stiffness / (link + tail_stiffness)
             });
+
         Self {
             minimum: 0.5 * links[0] * tail_stiffness / (links[0] + tail_stiffness),
             stretches: vec![0.0; links.len()],
@@ -117,19 +118,23 @@ impl Chain {
     /// After t sweeps, a method that stays in the span of its gradients has reached only t links,
     /// and no such method has a smaller gap than this one.
     pub fn conjugate_gradients(&mut self) -> impl FnMut() -> f64 {
-        let zeros = vec![0.0; self.links.len()];
-        let (mut point, mut product, mut residual) = (zeros.clone(), zeros.clone(), zeros);
+        let mut point = vec![0.0; self.links.len()];
+        let mut product = point.clone();
+        let mut residual = point.clone();
         self.add_subgradient(&point, -1.0, &mut residual);
         let mut direction = residual.clone();
+
         move || {
             // Hp = ∇f(p) − ∇f(0).
             product.fill(0.0);
             self.add_subgradient(&direction, 1.0, &mut product);
             product[0] += self.links[0];
+
             let square = squared_norm(&residual);
             let step = square / dot(&direction, &product);
             axpy(step, &direction, &mut point);
             axpy(-step, &product, &mut residual);
+
             let ratio = squared_norm(&residual) / square;
             for (p, r) in direction.iter_mut().zip(&residual) {
                 *p = r + ratio * *p;
@@ -146,6 +151,7 @@ impl Chain {
         let mut point = vec![0.0; self.links.len()];
         let mut gradient = point.clone();
         let mut past_points = vec![point.clone(); 2 * stages];
+
         for tick in 0..limit {
             if self.gap(&point) <= target {
                 return tick;
@@ -185,7 +191,8 @@ fn max_link(links: &[f64]) -> f64 {
 
 /// Returns the sweeps needed to reduce the gap to 1e-2, 1e-4 and 1e-6 of its initial value.
 pub fn sweeps(first_gap: f64, mut next_gap: impl FnMut() -> f64) -> [f64; 3] {
-    let (mut gap, mut sweeps) = (first_gap, 0.0);
+    let mut gap = first_gap;
+    let mut sweeps = 0.0;
     [1e-2, 1e-4, 1e-6].map(|fraction| {
         while gap > fraction * first_gap {
             gap = next_gap();
@@ -203,6 +210,9 @@ pub struct NonConvexChain {
     /// The weights `w_i`.
     pub links: Vec<f64>,
 }
+
+/// The smoothness constant of a [`NonConvexChain`] with unit weights.
+const UNIT_SMOOTHNESS: f64 = 152.0;
 
 /// Returns Ψ(u) = exp(1 − 1/(2u − 1)²) and its derivative. Both are 0 for u ≤ ½.
 pub fn gate(u: f64) -> (f64, f64) {
@@ -241,13 +251,15 @@ impl NonConvexChain {
     /// Returns the sweeps needed to reduce the gradient norm to `min w_i`, or infinity if `limit`
     /// is exceeded. The step size in sweep t is `t^(−decay)/β`.
     pub fn sweeps(&mut self, momentum: Momentum, decay: f64, limit: u64) -> f64 {
-        let smoothness = 152.0 * max_link(&self.links);
+        let smoothness = UNIT_SMOOTHNESS * max_link(&self.links);
         let target = self.links.iter().copied().fold(f64::INFINITY, f64::min);
         let mut gradient = vec![0.0; self.links.len()];
         let mut run = Pprs::new(&gradient, 1.0 / smoothness, 0.0, momentum);
+
         for sweep in 1..=limit {
             run.step_size = pow(sweep as f64, -decay) / smoothness;
             run.step(self, &[]);
+
             gradient.fill(0.0);
             self.add_subgradient(run.point(), 1.0, &mut gradient);
             if norm(&gradient) <= target {
@@ -290,6 +302,7 @@ impl Experiment for StronglyConvex {
         let mut chain = Chain::draw(*self.condition, &mut cell.stream("instance")?);
         let [lower_bound, measured] = [Method::ConjugateGradients, self.method]
             .map(|method| sweeps(chain.first_gap(), method.gaps(&mut chain)));
+
         let ratios = measured
             .iter()
             .zip(lower_bound)
@@ -318,7 +331,11 @@ impl Experiment for Convex {
         let mut chain = Chain::new(links, 0.0);
         let [lower_bound, measured] = [Method::ConjugateGradients, self.method].map(|method| {
             let mut next_gap = method.gaps(&mut chain);
-            (0..*self.sweeps).fold(f64::NAN, |_, _| next_gap())
+            let mut gap = f64::NAN;
+            for _ in 0..*self.sweeps {
+                gap = next_gap();
+            }
+            gap
         });
         cell.scalar("gap-over-floor", measured / lower_bound)?;
         Ok(Outcome::Done)
@@ -336,9 +353,11 @@ pub(crate) struct DelayedGradients {
 impl Experiment for DelayedGradients {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut chain = Chain::draw(*self.condition, &mut cell.stream("instance")?);
-        let (initial_gap, momentum) = (chain.first_gap(), chain.momentum());
+        let initial_gap = chain.first_gap();
+        let momentum = chain.momentum();
         let [_, sweeps, _] = sweeps(initial_gap, chain.descent(momentum));
         let ticks = sweeps as u64 * sweep_ticks(1, *self.stages);
+
         let longest_step = 1.0 / (2.0 * *self.stages as f64 * chain.smoothness());
         // Try the usual winner first, so that its tick count caps the other runs.
         let mut fewest_ticks = 1000 * ticks;
@@ -346,6 +365,7 @@ impl Experiment for DelayedGradients {
             fewest_ticks =
                 chain.delayed_descent(self.stages.size(), fraction * longest_step, fewest_ticks);
         }
+
         cell.scalar("time-over-nag", fewest_ticks as f64 / ticks as f64)?;
         Ok(Outcome::Done)
     }

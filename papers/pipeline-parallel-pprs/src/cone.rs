@@ -12,7 +12,8 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Plan as PprsParameters, Pprs, argmax, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Plan as PprsParameters, Pprs, sweep_ticks};
+use crate::subgradients::argmax;
 
 /// The function `f(θ) = max(max_j w_jθ_j, ‖θ‖ − 1 − a)`, where w ≤ 1 and `a = (Σ w_j^−2)^−½`. It is
 /// 1-Lipschitz, and attains its minimum −a at distance 1 from 0.
@@ -80,12 +81,14 @@ impl Cone {
         rng: &mut impl Rng,
     ) -> f64 {
         let mut noise = vec![0.0; copies as usize * self.slopes.len()];
-        let successful_sweep = (1..=limit).find(|_| {
+        for sweep in 1..=limit {
             fill_normal(rng, &mut noise);
             run.step(self, &noise);
-            self.gap(run.point()) <= target
-        });
-        successful_sweep.map_or(f64::INFINITY, |sweeps| sweeps as f64)
+            if self.gap(run.point()) <= target {
+                return sweep as f64;
+            }
+        }
+        f64::INFINITY
     }
 
     /// Like [`Cone::sweeps`], for the subgradient method. Either the last or the averaged iterate
@@ -94,12 +97,15 @@ impl Cone {
         let start = vec![0.0; self.slopes.len()];
         let mut run = Pprs::new(&start, step_size, 0.0, Momentum::Constant(0.0));
         let mut mean = Average::new(start.len());
-        let successful_sweep = (1..=limit).find(|_| {
+
+        for sweep in 1..=limit {
             mean.add(run.point(), 1.0);
             run.step(self, &[]);
-            self.gap(run.point()) <= target || self.gap(&mean.mean) <= target
-        });
-        successful_sweep.map_or(f64::INFINITY, |sweeps| sweeps as f64)
+            if self.gap(run.point()) <= target || self.gap(&mean.mean) <= target {
+                return sweep as f64;
+            }
+        }
+        f64::INFINITY
     }
 }
 
@@ -148,6 +154,32 @@ enum Method {
     Subgradient,
 }
 
+impl Method {
+    /// Returns the points per sweep, and the sweeps that the method needs to reach `accuracy`.
+    fn copies_and_sweeps(
+        self,
+        cone: &mut Cone,
+        plan: PprsParameters,
+        accuracy: f64,
+        rng: &mut impl Rng,
+    ) -> (u64, f64) {
+        let start = vec![0.0; cone.slopes.len()];
+        let run = Pprs::new(&start, plan.step_size, plan.radius, Momentum::GROWING);
+        let limits = (accuracy, 12 * plan.sweeps);
+
+        match self {
+            Self::Pprs => (plan.copies, cone.sweeps(run, plan.copies, limits, rng)),
+            Self::OneCopy => (1, cone.sweeps(run, 1, limits, rng)),
+            Self::Unsmoothed => (1, cone.sweeps(run, 0, limits, rng)),
+            Self::Subgradient => {
+                let steps = [1.0, 2.0, 4.0].map(|factor| factor * accuracy);
+                let sweeps = steps.map(|step_size| cone.subgradient_sweeps(step_size, limits));
+                (1, sweeps.into_iter().fold(f64::INFINITY, f64::min))
+            }
+        }
+    }
+}
+
 impl Experiment for TimeToAccuracy {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (variables, fraction) = match self.variables {
@@ -156,26 +188,18 @@ impl Experiment for TimeToAccuracy {
         };
         let mut cone = Cone::draw(variables, &mut cell.stream("instance")?);
         let dimension = variables as f64;
-        let (root, accuracy) = (dimension.sqrt(), fraction * cone.depth);
-        let plan = PprsParameters::new((root.sqrt() / accuracy).ceil() as u64, variables, 1.0);
-        let start = vec![0.0; variables];
-        let run = Pprs::new(&start, plan.step_size, plan.radius, Momentum::GROWING);
+        let root = dimension.sqrt();
+        let accuracy = fraction * cone.depth;
+
+        // The two terms of the predicted time are d^¼/ε per stage and 1/ε².
+        let depth_term = root.sqrt() / accuracy;
+        let work_term = 1.0 / (accuracy * accuracy);
+        let plan = PprsParameters::new(depth_term.ceil() as u64, variables, 1.0);
         let mut noise = cell.stream("noise")?;
-        let (planned_copies, limits) = (plan.copies, (accuracy, 12 * plan.sweeps));
-        let (copies, sweeps) = match self.method {
-            Method::Pprs => (
-                planned_copies,
-                cone.sweeps(run, planned_copies, limits, &mut noise),
-            ),
-            Method::OneCopy => (1, cone.sweeps(run, 1, limits, &mut noise)),
-            Method::Unsmoothed => (1, cone.sweeps(run, 0, limits, &mut noise)),
-            Method::Subgradient => {
-                let steps = [1.0, 2.0, 4.0].map(|factor| factor * accuracy);
-                let sweeps = steps.map(|step_size| cone.subgradient_sweeps(step_size, limits));
-                (1, sweeps.into_iter().fold(f64::INFINITY, f64::min))
-            }
-        };
-        let (depth_term, work_term) = (root.sqrt() / accuracy, 1.0 / (accuracy * accuracy));
+        let (copies, sweeps) = self
+            .method
+            .copies_and_sweeps(&mut cone, plan, accuracy, &mut noise);
+
         let time = |stages: u64| sweeps * sweep_ticks(copies, stages) as f64;
         let lower_bound = |stages: u64| 2.0 * stages as f64 * dimension;
         for &stages in cell.checkpoints() {
@@ -188,6 +212,7 @@ impl Experiment for TimeToAccuracy {
             ];
             cell.at(stages, &values)?;
         }
+
         let reference_time = |stages: u64| 2.0 * (dimension + stages as f64 * root);
         let time_ratios = [1, 10, 100, 1000].map(|stages| time(stages) / reference_time(stages));
         let max_time_ratio = time_ratios.into_iter().fold(0.0, f64::max);

@@ -12,12 +12,17 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Pprs, sign, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Pprs, sweep_ticks};
+use crate::subgradients::sign;
 
 /// The number of layers, and hence of stages.
 const DEPTH: usize = 20;
 const INPUTS: usize = 8;
 const WIDTH: usize = 16;
+/// The smoothing radius γ.
+const RADIUS: f32 = 0.003;
+/// A run has diverged if a weight is larger than this.
+const MAX_WEIGHT: f32 = 1e4;
 
 /// A layer's weights, of shape inputs × outputs. The first layer uses only eight rows, and the last
 /// only one column.
@@ -43,25 +48,28 @@ impl DeepNet {
     /// Draws the samples, and returns the objective with initial weights.
     pub fn draw(samples: usize, rng: &mut impl Rng) -> (Self, Vec<f32>) {
         let batches = samples.div_ceil(5);
-        let (mut inputs, mut labels) = (vec![Batch::default(); batches], vec![[0.0; 5]; batches]);
+        let mut inputs = vec![Batch::default(); batches];
+        let mut labels = vec![[0.0; 5]; batches];
         let rows = inputs.as_flattened_mut().iter_mut();
         for (input, label) in rows.zip(labels.as_flattened_mut()).take(samples) {
             fill_normal(rng, &mut input[..INPUTS]);
             *label = [-1.0, 1.0][uniform_below(rng, 2) as usize];
         }
+
+        // The variance is 2/fan-in, or 1/fan-in in the last layer.
         let mut weights = vec![0.0; DEPTH * WIDTH * WIDTH];
         fill_normal(rng, &mut weights);
         for (index, weight) in weights.iter_mut().enumerate() {
             *weight *= match index / (WIDTH * WIDTH) {
                 0 => 0.5,
-                19 => 0.25,
+                layer if layer == DEPTH - 1 => 0.25,
                 _ => 0.125_f32.sqrt(),
             };
         }
-        let (batches, samples) = (inputs.into_iter().zip(labels).collect(), samples as f32);
+
         let net = Self {
-            batches,
-            samples,
+            batches: inputs.into_iter().zip(labels).collect(),
+            samples: samples as f32,
             layer_inputs: Box::default(),
             transposed: Box::default(),
         };
@@ -70,7 +78,8 @@ impl DeepNet {
 
     /// Returns the loss at the given weights.
     pub fn loss(&self, point: &[f32]) -> f64 {
-        let (mut sum, mut layer_inputs) = (0.0, [Batch::default(); DEPTH]);
+        let mut sum = 0.0;
+        let mut layer_inputs = [Batch::default(); DEPTH];
         vectorised_call(
             #[inline(always)]
             || {
@@ -96,6 +105,7 @@ impl Objective<f32> for DeepNet {
                     for (upstream, error) in upstream.iter_mut().zip(errors) {
                         upstream[0] = weight / self.samples * sign(error);
                     }
+
                     for index in (0..DEPTH).rev() {
                         let layer_inputs = &self.layer_inputs[index];
                         add_gradient(layer_inputs, &upstream, &mut gradients[index]);
@@ -139,6 +149,7 @@ fn forward(
             *x = if *sum < 0.0 { 0.0 } else { *sum };
         }
     }
+
     let outputs = product(&layer_inputs[DEPTH - 1], &layers[DEPTH - 1]);
     std::array::from_fn(|sample| outputs[sample][0] - labels[sample])
 }
@@ -226,11 +237,18 @@ impl Experiment for LossAtBudget {
         let (copies, momentum) = self.copies_and_momentum();
         let sweeps = self.sweeps();
         let averaged_sweeps = sweeps / 10;
+
         // Without momentum the best step sizes are larger.
         let shift = usize::from(momentum <= 0.0);
         let step_sizes = &[0.0003, 0.001, 0.003, 0.01, 0.03, 0.1][shift..shift + 5];
-        let new = |step_size| Pprs::new(&start, step_size, 0.003, Momentum::Constant(momentum));
-        let mut runs: Vec<_> = step_sizes.iter().map(|it| (new(*it), 0.0)).collect();
+        let mut runs: Vec<_> = step_sizes
+            .iter()
+            .map(|&step_size| {
+                let run = Pprs::new(&start, step_size, RADIUS, Momentum::Constant(momentum));
+                (run, 0.0)
+            })
+            .collect();
+
         let mut rng = cell.stream("noise")?;
         let mut noise = vec![0.0; copies as usize * start.len()];
         for sweep in 0..sweeps {
@@ -243,8 +261,9 @@ impl Experiment for LossAtBudget {
                 }
             }
         }
+
         let losses = runs.iter().map(|(run, loss)| {
-            let bounded = run.point().iter().all(|weight| weight.abs() <= 1e4);
+            let bounded = run.point().iter().all(|weight| weight.abs() <= MAX_WEIGHT);
             if bounded { *loss } else { f64::INFINITY }
         });
         cell.scalar("loss", losses.fold(f64::INFINITY, f64::min))?;

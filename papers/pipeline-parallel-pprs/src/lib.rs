@@ -9,6 +9,7 @@ pub mod noise;
 pub mod pprs;
 pub mod regression;
 mod statistics;
+mod subgradients;
 
 use harness_cell::{Paper, Runner};
 

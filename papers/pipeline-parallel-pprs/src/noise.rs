@@ -33,6 +33,7 @@ pub fn fill_normal<T: Real>(rng: &mut impl Rng, out: &mut [T]) {
                 }
             },
         );
+
         for (out, value) in block.iter_mut().zip(values) {
             *out = T::from_f64(f64::from(value));
         }
@@ -46,6 +47,7 @@ fn box_muller_radius(draw: f32) -> f32 {
     let bits = (draw.abs() + 0.5).to_bits().cast_signed();
     let exponent = (bits - 0.5_f32.sqrt().to_bits().cast_signed()) >> 23;
     let m = f32::from_bits((bits - (exponent << 23)).cast_unsigned());
+
     // ln m = 2 artanh s.
     let s = (m - 1.0) / (m + 1.0);
     let z = s * s;

@@ -1,11 +1,9 @@
 //! Pipeline parallel random smoothing (PPRS) and its simulated running time. Without noise, PPRS is
 //! Nesterov's accelerated gradient method (NAG). Without momentum as well, it is (sub)gradient
-//! descent.
+//! descent. Numbered comments quote the pseudo-code of the paper's page.
 //!
 //! A function is split by layer across Δ stages. A stage processes one example, forward or
 //! backward, per tick, and a new example can enter at every tick.
-
-use std::array::from_fn;
 
 use harness_cell::ranges::BoundedInt;
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
@@ -14,49 +12,84 @@ use harness_numerics::real::Real;
 use kit_optimisers::Nesterov;
 use serde::Deserialize;
 
+/// The state of PPRS.
+#[derive(Clone, Debug)]
+pub struct Pprs<T = f64> {
+    /// The step size η.
+    pub step_size: T,
+    /// The smoothing radius γ: the standard deviation of the perturbation in each coordinate.
+    radius: T,
+    momentum: Momentum,
+    /// The point `y_t` around which subgradients are sampled.
+    query: Vec<T>,
+    /// The Nesterov state, which holds `x_t`.
+    iterates: Nesterov<T>,
+    perturbed: Vec<T>,
+    gradient: Vec<T>,
+}
+
+impl<T: Real> Pprs<T> {
+    /// Performs one sweep. `noise` holds K standard normal vectors, one per point in the pipeline.
+    /// If it is empty, only y itself is evaluated.
+    pub fn step(&mut self, objective: &mut impl Objective<T>, noise: &[T]) {
+        // 4: G ← mean of ∇f(y + γ·ξₖ)
+        self.gradient.fill(T::ZERO);
+        if noise.is_empty() {
+            objective.add_subgradient(&self.query, T::ONE, &mut self.gradient);
+        }
+        let directions = noise.chunks_exact(self.query.len());
+        let weight = T::from_f64(1.0 / directions.len() as f64);
+        for direction in directions {
+            vectorised_call(
+                #[inline(always)]
+                || {
+                    let pairs = self.query.iter().zip(direction);
+                    for (perturbed, (y, noise)) in self.perturbed.iter_mut().zip(pairs) {
+                        *perturbed = *y + self.radius * *noise;
+                    }
+                },
+            );
+            objective.add_subgradient(&self.perturbed, weight, &mut self.gradient);
+        }
+
+        // 6: λ′ ← (1 + √(1 + 4λ²)) / 2
+        let momentum = T::from_f64(self.momentum.advance());
+
+        // 5: x′ ← y − η·G
+        // 7: y ← x′ + ((λ − 1) / λ′)·(x′ − x)
+        // 8: x ← x′
+        vectorised_call(
+            #[inline(always)]
+            || {
+                self.iterates
+                    .step(self.step_size, momentum, &mut self.query, &self.gradient);
+            },
+        );
+    }
+
+    /// Starts at `x_0 = y_0`.
+    pub fn new(start: &[T], step_size: T, radius: T, momentum: Momentum) -> Self {
+        Self {
+            step_size,
+            radius,
+            momentum,
+            query: start.to_vec(),
+            iterates: Nesterov::new(start),
+            perturbed: start.to_vec(),
+            gradient: start.to_vec(),
+        }
+    }
+
+    /// Returns the current iterate `x_t`.
+    pub fn point(&self) -> &[T] {
+        &self.iterates.point
+    }
+}
+
 /// A subgradient oracle.
 pub trait Objective<T = f64> {
     /// Computes sum ← sum + weight · g, where g is a subgradient at `point`.
     fn add_subgradient(&mut self, point: &[T], weight: T, sum: &mut [T]);
-}
-
-/// Returns the index of the largest value, or the first such index in a tie.
-pub(crate) fn argmax(values: &[f64]) -> usize {
-    // `max` is slower, because it handles NaN.
-    let larger = |largest: f64, value: &f64| if *value > largest { *value } else { largest };
-    let (blocks, rest) = values.as_chunks::<16>();
-    vectorised_call(
-        #[inline(always)]
-        || {
-            let mut largest = [f64::NEG_INFINITY; 16];
-            for block in blocks {
-                for (largest, value) in largest.iter_mut().zip(block) {
-                    *largest = larger(*largest, value);
-                }
-            }
-            let largest: [f64; 4] = from_fn(|k| {
-                larger(
-                    larger(largest[k], &largest[k + 4]),
-                    &larger(largest[k + 8], &largest[k + 12]),
-                )
-            });
-            let largest = rest
-                .iter()
-                .fold(largest.iter().fold(f64::NEG_INFINITY, larger), larger);
-            // Skip entire blocks without branching on each value.
-            let is_smaller =
-                |block: &&[f64; 16]| block.iter().filter(|value| **value >= largest).count() == 0;
-            let start = 16 * blocks.iter().take_while(is_smaller).count();
-            let index = values[start..].iter().position(|value| *value >= largest);
-            index.map_or(0, |index| start + index)
-        },
-    )
-}
-
-/// Returns the subgradient of |x| used by these problems: −1, 0 or 1.
-#[inline]
-pub(crate) fn sign<T: Real>(x: T) -> T {
-    T::from_f64(f64::from(i8::from(x > T::ZERO) - i8::from(x < T::ZERO)))
 }
 
 /// The schedule of the momentum μ.
@@ -78,77 +111,11 @@ impl Momentum {
             Self::Constant(momentum) => *momentum,
             Self::Growing(lambda) => {
                 let next = 0.5 * (1.0 + (1.0 + 4.0 * *lambda * *lambda).sqrt());
-                (std::mem::replace(lambda, next) - 1.0) / next
+                let momentum = (*lambda - 1.0) / next;
+                *lambda = next;
+                momentum
             }
         }
-    }
-}
-
-/// The state of PPRS.
-#[derive(Clone, Debug)]
-pub struct Pprs<T = f64> {
-    /// The step size η.
-    pub step_size: T,
-    /// The smoothing radius γ: the standard deviation of the perturbation in each coordinate.
-    radius: T,
-    momentum: Momentum,
-    /// The point `y_t` around which subgradients are sampled.
-    query: Vec<T>,
-    /// The Nesterov state, which holds `x_t`.
-    iterates: Nesterov<T>,
-    perturbed: Vec<T>,
-    gradient: Vec<T>,
-}
-
-impl<T: Real> Pprs<T> {
-    /// Starts at `x_0 = y_0`.
-    pub fn new(start: &[T], step_size: T, radius: T, momentum: Momentum) -> Self {
-        Self {
-            step_size,
-            radius,
-            momentum,
-            query: start.to_vec(),
-            iterates: Nesterov::new(start),
-            perturbed: start.to_vec(),
-            gradient: start.to_vec(),
-        }
-    }
-
-    /// Returns the current iterate `x_t`.
-    pub fn point(&self) -> &[T] {
-        &self.iterates.point
-    }
-
-    /// Performs one sweep. `noise` holds K standard normal vectors, one per point in the pipeline.
-    /// If it is empty, only y itself is evaluated.
-    pub fn step(&mut self, objective: &mut impl Objective<T>, noise: &[T]) {
-        self.gradient.fill(T::ZERO);
-        if noise.is_empty() {
-            objective.add_subgradient(&self.query, T::ONE, &mut self.gradient);
-        }
-        let directions = noise.chunks_exact(self.query.len());
-        let weight = T::from_f64(1.0 / directions.len() as f64);
-        for direction in directions {
-            vectorised_call(
-                #[inline(always)]
-                || {
-                    let pairs = self.query.iter().zip(direction);
-                    for (perturbed, (y, noise)) in self.perturbed.iter_mut().zip(pairs) {
-                        *perturbed = *y + self.radius * *noise;
-                    }
-                },
-            );
-            objective.add_subgradient(&self.perturbed, weight, &mut self.gradient);
-        }
-        let momentum = T::from_f64(self.momentum.advance());
-        vectorised_call(
-            #[inline(always)]
-            || {
-                let (query, gradient) = (&mut self.query, &self.gradient);
-                self.iterates
-                    .step(self.step_size, momentum, query, gradient);
-            },
-        );
     }
 }
 
@@ -182,10 +149,12 @@ impl Plan {
 
     /// Returns the longest plan that fits in `budget` ticks, or a single sweep if none does.
     pub fn within(budget: u64, stages: u64, dimension: usize, lipschitz: f64) -> Self {
-        let plan = |sweeps| Self::new(sweeps, dimension, lipschitz);
-        let fits = |plan: &Self| plan.sweeps * sweep_ticks(plan.copies, stages) <= budget;
-        let plans = (1..).map(plan).take_while(fits);
-        plans.last().unwrap_or_else(|| plan(1))
+        let fitting_plans = (1..)
+            .map(|sweeps| Self::new(sweeps, dimension, lipschitz))
+            .take_while(|plan| plan.sweeps * sweep_ticks(plan.copies, stages) <= budget);
+        fitting_plans
+            .last()
+            .unwrap_or_else(|| Self::new(1, dimension, lipschitz))
     }
 }
 
@@ -200,10 +169,11 @@ pub fn simulated_ticks(examples: u64, stages: usize) -> u64 {
     // Simulate the forward pass, then the backward pass with the stages reversed.
     for _ in 0..2 {
         for _ in 0..examples {
-            free_from.iter_mut().fold(0, |arrival, free_from| {
-                *free_from = arrival.max(*free_from) + 1;
-                *free_from
-            });
+            let mut arrival = 0;
+            for stage_free_from in &mut free_from {
+                arrival = u64::max(arrival, *stage_free_from) + 1;
+                *stage_free_from = arrival;
+            }
         }
         free_from.reverse();
     }
@@ -222,8 +192,10 @@ impl Experiment for ScheduleCheck {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (examples, stages) = (*self.examples, *self.stages);
         let ticks = |examples| simulated_ticks(examples, stages as usize);
-        let difference = |count| ticks(count).abs_diff(sweep_ticks(count, stages));
-        let largest = (1..=examples).map(difference).max().unwrap_or(0) as f64;
+        let largest = (1..=examples)
+            .map(|count| ticks(count).abs_diff(sweep_ticks(count, stages)))
+            .max()
+            .unwrap_or(0) as f64;
         let speed_up = (examples * ticks(1)) as f64 / ticks(examples) as f64;
         cell.scalars(&[("difference", largest), ("speed-up", speed_up)])?;
         Ok(Outcome::Done)

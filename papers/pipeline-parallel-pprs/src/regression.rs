@@ -14,7 +14,8 @@ use rand::Rng;
 use serde::Deserialize;
 
 use crate::noise::fill_normal;
-use crate::pprs::{Momentum, Objective, Plan as PprsParameters, Pprs, argmax, sign, sweep_ticks};
+use crate::pprs::{Momentum, Objective, Plan as PprsParameters, Pprs, sweep_ticks};
+use crate::subgradients::{argmax, sign};
 
 /// The aggregate of the absolute errors |Aθ − b|.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -64,12 +65,14 @@ impl Regression {
         }
         let mut targets = vec![0.0; rows];
         matrix_vector(&matrix, &solution, &mut targets);
+
         let column_blocks = columns.div_ceil(8);
         let mut blocks = vec![[Lanes::default(); 8]; rows.div_ceil(16) * column_blocks];
         for (index, entry) in matrix.iter().enumerate() {
             let (row, column) = (index / columns, index % columns);
             blocks[row / 16 * column_blocks + column / 8][column % 8][row % 16] = *entry;
         }
+
         Self {
             error,
             matrix,
@@ -88,12 +91,13 @@ impl Regression {
         if self.error == Error::Largest {
             return Ok(1.0);
         }
+
         let (rows, columns) = (self.targets.len(), self.solution.len());
         let mut gram = vec![0.0; columns * columns];
         let transposed = View::transposed(&self.matrix, columns);
         add_product(transposed, &self.matrix, rows, columns, &mut gram);
-        let eigenvalues = symmetric_eigenvalues(&gram, columns);
-        let eigenvalues = eigenvalues.map_err(|error| CellError::Bug(error.to_string()))?;
+        let eigenvalues = symmetric_eigenvalues(&gram, columns)
+            .map_err(|error| CellError::Bug(error.to_string()))?;
         Ok((eigenvalues[columns - 1] / rows as f64).sqrt())
     }
 
@@ -213,27 +217,32 @@ impl Experiment for EqualTimeComparison {
         if self.method != Method::Pprs {
             plan.copies = 0;
         }
+
         // With one point per sweep, more sweeps fit in the budget.
         let sweeps = *self.budget / sweep_ticks(1, *self.stages);
         let total = lipschitz * sweeps as f64;
         let (factors, momentum): (&[f64], _) = match self.method {
             Method::Pprs | Method::Unsmoothed => (&[1.0, 3.0, 10.0], Momentum::GROWING),
             Method::Subgradient => {
-                (plan.sweeps, plan.step_size) = (sweeps, (sweeps as f64).sqrt() / total);
+                plan.sweeps = sweeps;
+                plan.step_size = (sweeps as f64).sqrt() / total;
                 (&[0.03, 0.1, 0.3, 1.0, 3.0], Momentum::Constant(0.0))
             }
             Method::Nag => {
-                (plan.sweeps, plan.step_size) = (sweeps, 1.0 / total);
+                plan.sweeps = sweeps;
+                plan.step_size = 1.0 / total;
                 (&[0.1, 0.3, 1.0, 3.0, 10.0], Momentum::GROWING)
             }
             Method::Polyak => (&[], Momentum::Constant(0.0)),
         };
+
         let [last, mean] = tune_step_size(&mut f, plan, factors, momentum, cell)?;
         let error = match self.method {
             Method::Pprs | Method::Unsmoothed => last,
             Method::Subgradient | Method::Nag => last.min(mean),
             Method::Polyak => polyak(&mut f, sweeps, cell)?,
         };
+
         let initial_error = f.value(&vec![0.0; dimension]);
         cell.scalars(&[("error", error), ("share-left", error / initial_error)])?;
         Ok(Outcome::Done)
@@ -249,8 +258,14 @@ fn tune_step_size(
     cell: &CellContext<'_>,
 ) -> Result<[f64; 2], CellError> {
     let start = vec![0.0; f.solution.len()];
-    let new = |factor| Pprs::new(&start, factor * plan.step_size, plan.radius, momentum);
-    let mut runs: Vec<_> = factors.iter().map(|it| (new(it), start.clone())).collect();
+    let mut runs: Vec<_> = factors
+        .iter()
+        .map(|factor| {
+            let run = Pprs::new(&start, factor * plan.step_size, plan.radius, momentum);
+            (run, start.clone())
+        })
+        .collect();
+
     let mut rng = cell.stream("noise")?;
     let mut noise = vec![0.0; plan.copies as usize * start.len()];
     for _ in 0..plan.sweeps {
@@ -261,20 +276,27 @@ fn tune_step_size(
             run.step(f, &noise);
         }
     }
-    Ok(runs.iter().fold([f64::INFINITY; 2], |[last, mean], run| {
-        [last.min(f.value(run.0.point())), mean.min(f.value(&run.1))]
-    }))
+
+    let mut last_error = f64::INFINITY;
+    let mut mean_error = f64::INFINITY;
+    for (run, mean) in &runs {
+        last_error = last_error.min(f.value(run.point()));
+        mean_error = mean_error.min(f.value(mean));
+    }
+    Ok([last_error, mean_error])
 }
 
 /// Returns the minimum error of the subgradient method with Polyak steps (f(θ) − f*)/‖g‖², using f*
 /// = 0.
 fn polyak(f: &mut Regression, sweeps: u64, cell: &CellContext<'_>) -> Result<f64, CellError> {
     let mut point = vec![0.0; f.solution.len()];
-    let (mut gradient, mut min) = (point.clone(), f64::INFINITY);
+    let mut gradient = point.clone();
+    let mut min = f64::INFINITY;
     for _ in 0..sweeps {
         cell.check_stop()?;
         let value = f.value(&point);
         min = min.min(value);
+
         gradient.fill(0.0);
         f.add_last_subgradient(1.0, &mut gradient);
         // At the minimum both are 0.
@@ -303,10 +325,12 @@ impl Experiment for SmoothingBounds {
         let radius = self.excess.map_or(1.0, Positive::get);
         let weight = 1.0 / self.draws.get() as f64;
         let solution = f.solution.clone();
-        let (mut bias, mut gradient_change, mut point) =
-            (0.0, vec![0.0; dimension], solution.clone());
         let mut noise = vec![0.0; self.draws.size() * dimension];
         fill_normal(&mut cell.stream("noise")?, &mut noise);
+
+        let mut bias = 0.0;
+        let mut gradient_change = vec![0.0; dimension];
+        let mut point = solution.clone();
         for noise in noise.chunks_exact(dimension) {
             // Evaluate at θ* + γX, and at a point at distance γ = 1 from it.
             point.copy_from_slice(&solution);
@@ -316,6 +340,7 @@ impl Experiment for SmoothingBounds {
             axpy(1.0, &solution, &mut point);
             f.add_subgradient(&point, weight, &mut gradient_change);
         }
+
         let bias = bias / (dimension as f64).sqrt();
         // `lift` is the bias, and `turn` the change of the gradient.
         cell.scalars(&[("lift", bias), ("turn", norm(&gradient_change))])?;

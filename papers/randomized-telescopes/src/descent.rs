@@ -1,4 +1,5 @@
-//! Stochastic gradient descent on a loss that is computed by a long loop.
+//! Stochastic gradient descent on a loss that is computed by a long loop. Numbered comments quote
+//! the pseudo-code of the paper's page.
 
 use harness_numerics::kernels::inlined::{axpy, dot};
 /// The random number generator for the objective's data.
@@ -6,21 +7,8 @@ pub use rand_chacha::ChaCha8Rng as Random;
 
 use crate::telescope::{Costs, Sampling, Telescope, Tuner};
 
-/// An objective in N variables, defined by a long loop or a limit that shorter loops approximate.
-pub trait Objective<const N: usize> {
-    /// Computes the gradients at the given ascending `levels`, all on the same random data.
-    fn gradients(&self, x: &[f64; N], levels: &[usize], data: &mut Random, out: &mut [[f64; N]]);
-
-    /// Returns the loss used to evaluate x.
-    fn loss(&self, x: &[f64; N]) -> f64;
-}
-
-/// Returns one of the 64 random signs in `bits`: the cheapest noise with mean 0 and variance 1.
-#[inline(always)]
-#[expect(clippy::inline_always, reason = "compiled for wider vectors")]
-pub fn sign(bits: u64, index: usize) -> f64 {
-    f64::from_bits(1.0_f64.to_bits() | (bits << index) & (1 << 63))
-}
+/// The compute between two tunings, in full loops.
+const TUNING_INTERVAL: f64 = 5.0;
 
 /// The state of SGD with randomized or fixed loop lengths.
 #[derive(Clone, Debug)]
@@ -55,6 +43,68 @@ pub struct Descent<'a, O, const N: usize> {
 }
 
 impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
+    /// Takes a step. If the telescope is due for tuning, takes a full-loop step first.
+    pub fn step(&mut self) {
+        // 2: after the compute of every 5 full loops:
+        if let Some(sampling) = self.tuned
+            && self.compute >= self.next_tuning
+        {
+            self.tune(sampling);
+        }
+
+        // 6: draw a level n with probability qₙ
+        let [data, draws] = &mut self.rngs;
+        let term = self.telescope.draw(draws);
+
+        // 7: g ← (Gₙ − Gₙ₋₁) / qₙ
+        let gradients = &mut self.gradients[..term.levels.len()];
+        self.objective
+            .gradients(&self.x, &term.levels, data, gradients);
+        let mut estimate = [0.0; N];
+        for (weight, gradient) in term.weights.iter().zip(gradients) {
+            axpy(*weight, gradient, &mut estimate);
+        }
+        self.compute += term.cost;
+
+        // 8: x ← x − η·g
+        self.apply_gradient(&estimate);
+    }
+
+    fn tune(&mut self, sampling: Sampling) {
+        // 3: evaluate all levels; update Dₙ, the mean of ‖Gₙ − Gₙ₋₁‖²
+        let levels: Vec<usize> = (0..=self.costs.last).collect();
+        let mut gradients = vec![[0.0; N]; levels.len()];
+        self.objective
+            .gradients(&self.x, &levels, &mut self.rngs[0], &mut gradients);
+        self.tuner.look(&gradients);
+
+        // 4: keep the levels that minimise Σ √(Dₙ·cₙ), always with the last
+        // 5: qₙ ∝ √(Dₙ / cₙ)
+        self.telescope = if self.uses_roulette_tuner {
+            self.tuner.released_roulette(&self.costs)
+        } else {
+            self.tuner.best(sampling, &self.costs)
+        };
+
+        self.compute += self.costs.of(&levels);
+        self.next_tuning = self.compute + TUNING_INTERVAL * self.costs.full();
+        self.apply_gradient(&gradients[self.costs.last]);
+    }
+
+    /// Takes a step along the clipped estimate, and projects x onto its bounds.
+    fn apply_gradient(&mut self, estimate: &[f64; N]) {
+        let [initial_step_size, decay] = self.step_sizes;
+        let length = dot(estimate, estimate).sqrt();
+        let factor = (self.longest / length).min(1.0) / (1.0 + decay * self.steps as f64).sqrt();
+        axpy(-initial_step_size * factor, estimate, &mut self.x);
+        for (x, [_, low, high]) in self.x.iter_mut().zip(self.ranges) {
+            *x = x.clamp(low, high);
+        }
+
+        self.steps += 1;
+        self.clipped_steps += u64::from(length > self.longest);
+    }
+
     /// Creates the initial state, with a default step size of 1.
     pub fn new(
         objective: &'a O,
@@ -82,55 +132,22 @@ impl<'a, const N: usize, O: Objective<N>> Descent<'a, O, N> {
             gradients: vec![[0.0; N]; costs.last + 1],
         }
     }
+}
 
-    /// Takes a step. If the telescope is due for tuning, takes a full-loop step first.
-    pub fn step(&mut self) {
-        if let Some(sampling) = self.tuned
-            && self.compute >= self.next_tuning
-        {
-            self.tune(sampling);
-        }
-        let [data, draws] = &mut self.rngs;
-        let term = self.telescope.draw(draws);
-        let gradients = &mut self.gradients[..term.levels.len()];
-        self.objective
-            .gradients(&self.x, &term.levels, data, gradients);
-        let mut estimate = [0.0; N];
-        for (weight, gradient) in term.weights.iter().zip(gradients) {
-            axpy(*weight, gradient, &mut estimate);
-        }
-        self.compute += term.cost;
-        self.apply_gradient(&estimate);
-    }
+/// An objective in N variables, defined by a long loop or a limit that shorter loops approximate.
+pub trait Objective<const N: usize> {
+    /// Computes the gradients at the given ascending `levels`, all on the same random data.
+    fn gradients(&self, x: &[f64; N], levels: &[usize], data: &mut Random, out: &mut [[f64; N]]);
 
-    fn tune(&mut self, sampling: Sampling) {
-        let levels: Vec<usize> = (0..=self.costs.last).collect();
-        let mut gradients = vec![[0.0; N]; levels.len()];
-        self.objective
-            .gradients(&self.x, &levels, &mut self.rngs[0], &mut gradients);
-        // Update the tuner's moving averages.
-        self.tuner.look(&gradients);
-        self.telescope = if self.uses_roulette_tuner {
-            self.tuner.released_roulette(&self.costs)
-        } else {
-            self.tuner.best(sampling, &self.costs)
-        };
-        self.compute += self.costs.of(&levels);
-        self.next_tuning = self.compute + 5.0 * self.costs.full();
-        self.apply_gradient(&gradients[self.costs.last]);
-    }
+    /// Returns the loss used to evaluate x.
+    fn loss(&self, x: &[f64; N]) -> f64;
+}
 
-    fn apply_gradient(&mut self, estimate: &[f64; N]) {
-        let [initial_step_size, decay] = self.step_sizes;
-        let length = dot(estimate, estimate).sqrt();
-        let factor = (self.longest / length).min(1.0) / (1.0 + decay * self.steps as f64).sqrt();
-        axpy(-initial_step_size * factor, estimate, &mut self.x);
-        for (x, [_, low, high]) in self.x.iter_mut().zip(self.ranges) {
-            *x = x.clamp(low, high);
-        }
-        self.steps += 1;
-        self.clipped_steps += u64::from(length > self.longest);
-    }
+/// Returns one of the 64 random signs in `bits`: the cheapest noise with mean 0 and variance 1.
+#[inline(always)]
+#[expect(clippy::inline_always, reason = "compiled for wider vectors")]
+pub fn sign(bits: u64, index: usize) -> f64 {
+    f64::from_bits(1.0_f64.to_bits() | (bits << index) & (1 << 63))
 }
 
 #[cfg(test)]

@@ -61,12 +61,13 @@ impl Method {
 
     /// Returns the initial telescopes. If there are several, the best one counts.
     fn telescopes(self, full: u64, costs: &Costs) -> Vec<Telescope> {
-        let fixed = |level| Telescope::fixed(level, costs);
         let shorter = (full / self.length(full)).ilog2() as usize;
         match self {
             Self::Untuned => vec![Telescope::geometric(1.0, costs)],
-            Self::BestLoop => (0..=costs.last).map(fixed).collect(),
-            _ => vec![fixed(costs.last - shorter)],
+            Self::BestLoop => (0..=costs.last)
+                .map(|level| Telescope::fixed(level, costs))
+                .collect(),
+            _ => vec![Telescope::fixed(costs.last - shorter, costs)],
         }
     }
 
@@ -84,24 +85,27 @@ type Validation = Result<(), AxisError>;
 
 /// Rejects full lengths that are not powers of two, and methods that do not apply to these loops.
 fn validate(axis: &str, lengths: [u64; 2], method: Method, unsupported: &[Method]) -> Validation {
-    let ([shortest, full], length) = (lengths, method.length(lengths[1]));
-    let (axis, problem) = if !full.is_power_of_two() {
-        (axis, format!("{full} is not a power of two"))
-    } else if unsupported.contains(&method) || !(shortest..=full).contains(&length) {
-        (
-            "method",
-            format!("not supported for loops of {shortest} to {full} steps"),
-        )
-    } else {
-        return Ok(());
-    };
-    Err(AxisError::invalid(axis, problem))
+    let [shortest, full] = lengths;
+    if !full.is_power_of_two() {
+        return Err(AxisError::invalid(
+            axis,
+            format!("{full} is not a power of two"),
+        ));
+    }
+    if unsupported.contains(&method) || !(shortest..=full).contains(&method.length(full)) {
+        let message = format!("not supported for loops of {shortest} to {full} steps");
+        return Err(AxisError::invalid("method", message));
+    }
+    Ok(())
 }
 
 /// Returns the data and telescope streams for one of several runs in a cell.
 fn streams(cell: &CellContext<'_>, index: u64) -> Result<[Random; 2], CellError> {
-    let stream = |label| cell.substream(label, &format!("place={index}"));
-    Ok([stream("data")?, stream("draws")?])
+    let name = format!("place={index}");
+    Ok([
+        cell.substream("data", &name)?,
+        cell.substream("draws", &name)?,
+    ])
 }
 
 /// Measures the loss against compute on a linear loop. The k-th record is taken after 2ᵏ steps, at
@@ -127,6 +131,16 @@ pub(crate) struct LinearLoopConvergence {
 }
 
 impl LinearLoopConvergence {
+    /// Returns the initial step size and its decay.
+    fn step_sizes(&self, problem: &LinearLoop, last: usize) -> Result<[f64; 2], CellError> {
+        if self.method != Method::TwelveSteps {
+            return Ok([0.1, 1.0 / 64.0]);
+        }
+        let curvatures = symmetric_eigenvalues(&problem.curvature(last), 4)
+            .map_err(|error| CellError::Bug(error.to_string()))?;
+        Ok([1.0 / curvatures[3], 0.0])
+    }
+
     /// Doubles the number of steps and returns the mean of the new iterates.
     fn double_steps(&self, descent: &mut Descent<'_, LinearLoop, 4>, costs: &Costs) -> [f64; 4] {
         let half = descent.steps.max(1);
@@ -139,10 +153,12 @@ impl LinearLoopConvergence {
                     descent.telescope = Telescope::fixed(level.min(costs.last), costs);
                 }
             }
+
             descent.step();
             if descent.steps > half {
-                let iterates = mean.iter_mut().zip(&descent.x);
-                iterates.for_each(|(mean, x)| *mean += x / half as f64);
+                for (mean, x) in mean.iter_mut().zip(&descent.x) {
+                    *mean += x / half as f64;
+                }
             }
         }
         mean
@@ -164,27 +180,28 @@ impl Experiment for LinearLoopConvergence {
         let mut problem = LinearLoop::random(rate, last, &mut rng);
         problem.noise = self.noise.unwrap_or(true);
         problem.shared_data = self.shared_data.unwrap_or(true);
-        let mut step_sizes = [0.1, 1.0 / 64.0];
-        if self.method == Method::TwelveSteps {
-            let curvatures = symmetric_eigenvalues(&problem.curvature(last), 4);
-            let curvatures = curvatures.map_err(|error| CellError::Bug(error.to_string()))?;
-            step_sizes = [1.0 / curvatures[3], 0.0];
-        }
+
+        let step_sizes = self.step_sizes(&problem, last)?;
         let telescope = match self.method {
             Method::KnownRate => Telescope::geometric(rate + 0.5, &costs),
             method => method.telescopes(*self.length, &costs).remove(0),
         };
+
         let mut means = vec![[0.0; 2]; self.doublings.size()];
         for chain in 0..*self.chains {
-            let (telescope, rng) = (telescope.clone(), streams(cell, chain)?);
-            let mut descent = Descent::new(&problem, costs, UNCONSTRAINED, telescope, rng);
-            (descent.step_sizes, descent.tuned) = (step_sizes, self.method.tuned_sampling());
+            let rngs = streams(cell, chain)?;
+            let mut descent = Descent::new(&problem, costs, UNCONSTRAINED, telescope.clone(), rngs);
+            descent.step_sizes = step_sizes;
+            descent.tuned = self.method.tuned_sampling();
             descent.uses_roulette_tuner = self.method == Method::ReleasedRoulette;
+
             for (index, [excess, compute]) in means.iter_mut().enumerate() {
                 cell.check_stop()?;
                 let x = if self.method == Method::TwelveSteps {
                     descent.telescope = Telescope::fixed(index.min(last), &costs);
-                    (0..12).for_each(|_| descent.step());
+                    for _ in 0..12 {
+                        descent.step();
+                    }
                     descent.x
                 } else {
                     self.double_steps(&mut descent, &costs)
@@ -193,6 +210,7 @@ impl Experiment for LinearLoopConvergence {
                 *compute += descent.compute / *self.chains as f64;
             }
         }
+
         for (doubling, [excess, compute]) in (1..).zip(&means) {
             cell.at(doubling, &[("excess", *excess), ("compute", *compute)])?;
         }
@@ -235,6 +253,57 @@ enum Problem {
     LearningRate = 4,
 }
 
+/// The number of random problems in a replicate.
+const PROBLEMS: u32 = 4;
+/// The decay d of the step size η/√(1 + d·k) in comparisons.
+const STEP_SIZE_DECAY: f64 = 0.05;
+
+/// The result of one setting at a checkpoint, averaged over the problems.
+#[derive(Clone, Copy)]
+struct Score {
+    /// The geometric mean of the losses.
+    loss: f64,
+    /// The expected cost of a step, in full loops.
+    step_cost: f64,
+    step_size: f64,
+    /// The fraction of steps that were clipped.
+    clipped: f64,
+}
+
+impl Score {
+    const WORST: Self = Self {
+        loss: f64::INFINITY,
+        step_cost: f64::INFINITY,
+        step_size: f64::INFINITY,
+        clipped: f64::INFINITY,
+    };
+
+    /// Scores one run on each problem.
+    fn measure<const N: usize, O: Objective<N>>(
+        descents: &[Descent<'_, O, N>],
+        problems: &[O],
+        costs: &Costs,
+        step_size: f64,
+    ) -> Self {
+        let count = f64::from(PROBLEMS);
+        let mut log_loss = 0.0;
+        let mut step_cost = 0.0;
+        let mut clipped = 0.0;
+        for (descent, problem) in descents.iter().zip(problems) {
+            log_loss += ln(problem.loss(&descent.x)) / count;
+            step_cost += descent.telescope.mean_cost() / costs.full() / count;
+            clipped += descent.clipped_steps as f64 / descent.steps.max(1) as f64 / count;
+        }
+
+        Self {
+            loss: exp(log_loss),
+            step_cost,
+            step_size,
+            clipped,
+        }
+    }
+}
+
 impl EqualComputeComparison {
     /// Runs the comparison on problems from `draw_problem`. `ranges` holds each variable's initial
     /// value, lower bound and upper bound.
@@ -245,57 +314,110 @@ impl EqualComputeComparison {
         ranges: [[f64; 3]; N],
         nested: bool,
     ) -> CellResult {
-        let problem = |index| {
+        let mut problems = Vec::new();
+        for index in 0..PROBLEMS {
             let mut stream = cell.substream("problems", &format!("place={index}"))?;
-            Ok(draw_problem(&mut stream))
-        };
-        let problems = (0..4).map(problem).collect::<Result<Vec<O>, CellError>>()?;
+            problems.push(draw_problem(&mut stream));
+        }
         let last = (*self.full / self.problem as u64).ilog2() as usize;
         let costs = Costs { last, nested };
-        let telescopes = self.method.telescopes(*self.full, &costs);
-        let count = self.step_sizes.map_or(2, BoundedInt::size);
-        let step_sizes = successors(Some(*self.step_size), |size| Some(size * 10.0_f64.sqrt()));
-        let step_sizes: Vec<f64> = step_sizes.take(count).collect();
-        let max_norm = if self.clipping == Some(false) {
-            f64::INFINITY
-        } else {
-            1.0
-        };
-        let mut best = vec![[f64::INFINITY; 4]; cell.checkpoints().len()];
-        for index in 0..count * telescopes.len() {
-            let step_size = step_sizes[index % count];
-            let start_run = |(run, problem)| {
-                let (telescope, rng) = (telescopes[index / count].clone(), streams(cell, run)?);
-                let mut descent = Descent::new(problem, costs, ranges, telescope, rng);
-                (descent.step_sizes, descent.longest) = ([step_size, 0.05], max_norm);
+
+        let mut best = vec![Score::WORST; cell.checkpoints().len()];
+        for (telescope, step_size) in self.settings(&costs) {
+            let mut descents = Vec::new();
+            for (index, problem) in (0..).zip(&problems) {
+                let rngs = streams(cell, index)?;
+                let mut descent = Descent::new(problem, costs, ranges, telescope.clone(), rngs);
+                descent.step_sizes = [step_size, STEP_SIZE_DECAY];
+                descent.longest = self.max_norm();
                 descent.tuned = self.method.tuned_sampling();
                 descent.uses_roulette_tuner = self.method == Method::ReleasedRoulette;
-                Ok(descent)
-            };
-            let descents = (0..).zip(&problems).map(start_run);
-            let mut descents = descents.collect::<Result<Vec<_>, CellError>>()?;
-            for (units, best) in cell.checkpoints().iter().zip(&mut best) {
-                let (mut logarithms, mut cost, mut clipped) = (0.0, 0.0, 0.0);
-                for (descent, problem) in descents.iter_mut().zip(&problems) {
+                descents.push(descent);
+            }
+
+            for (loops, best) in cell.checkpoints().iter().zip(&mut best) {
+                for descent in &mut descents {
                     cell.check_stop()?;
-                    while descent.compute < *units as f64 * costs.full() {
+                    while descent.compute < *loops as f64 * costs.full() {
                         descent.step();
                     }
-                    logarithms += ln(problem.loss(&descent.x)) / 4.0;
-                    cost += descent.telescope.mean_cost() / costs.full() / 4.0;
-                    clipped += descent.clipped_steps as f64 / descent.steps.max(1) as f64 / 4.0;
                 }
-                if exp(logarithms) < best[0] {
-                    *best = [exp(logarithms), cost, step_size, clipped];
+                let score = Score::measure(&descents, &problems, &costs, step_size);
+                if score.loss < best.loss {
+                    *best = score;
                 }
             }
         }
-        for (units, best) in cell.checkpoints().iter().zip(best) {
-            let names = ["loss", "step-cost", "best-step-size"].into_iter();
-            let names = names.chain(self.clipping.map(|_| "clipped"));
-            cell.at(*units, &names.zip(best).collect::<Vec<_>>())?;
+
+        self.record(cell, &best)
+    }
+
+    /// Returns every combination of an initial telescope and a step size.
+    fn settings(&self, costs: &Costs) -> Vec<(Telescope, f64)> {
+        let count = self.step_sizes.map_or(2, BoundedInt::size);
+        let mut settings = Vec::new();
+        for telescope in self.method.telescopes(*self.full, costs) {
+            let step_sizes = successors(Some(*self.step_size), |size| Some(size * 10.0_f64.sqrt()));
+            settings.extend(step_sizes.take(count).map(|size| (telescope.clone(), size)));
+        }
+        settings
+    }
+
+    /// Returns the norm to which gradient estimates are clipped.
+    fn max_norm(&self) -> f64 {
+        if self.clipping == Some(false) {
+            f64::INFINITY
+        } else {
+            1.0
+        }
+    }
+
+    fn record(&self, cell: &CellContext<'_>, scores: &[Score]) -> CellResult {
+        for (loops, score) in cell.checkpoints().iter().zip(scores) {
+            let mut metrics = vec![
+                ("loss", score.loss),
+                ("step-cost", score.step_cost),
+                ("best-step-size", score.step_size),
+            ];
+            if self.clipping.is_some() {
+                metrics.push(("clipped", score.clipped));
+            }
+            cell.at(*loops, &metrics)?;
         }
         Ok(Outcome::Done)
+    }
+
+    fn compare_on_ode(&self, cell: &CellContext<'_>, solver: Solver) -> CellResult {
+        // Six posterior means are followed by six log standard deviations.
+        let ranges = std::array::from_fn(|index| {
+            if index < 6 {
+                [0.0, -3.0, 3.0]
+            } else {
+                [ln(0.1), -5.0, 0.0]
+            }
+        });
+        let shortest = self.problem as usize;
+        let loops_are_nested = false;
+        self.compare::<12, _>(
+            cell,
+            |rng| Inference::random(solver, shortest, rng),
+            ranges,
+            loops_are_nested,
+        )
+    }
+
+    fn compare_on_learning_rate(&self, cell: &CellContext<'_>) -> CellResult {
+        let is_near = self.near_optimum == Some(true);
+        let [log_rate, decay] = if is_near { [0.3, 1.3] } else { [ln(0.02), 0.1] };
+        let ranges = [[log_rate, -6.0, 0.65], [decay, 0.0, 3.0]];
+        let lengths = [self.problem as usize, self.full.size()];
+        let loops_are_nested = true;
+        self.compare(
+            cell,
+            |rng| RateTuning::random(lengths, rng),
+            ranges,
+            loops_are_nested,
+        )
     }
 }
 
@@ -307,22 +429,10 @@ impl Experiment for EqualComputeComparison {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let lengths = [self.problem as usize, self.full.size()];
-        let solver = match self.problem {
-            Problem::OdeRk4 => Solver::Rk4,
-            Problem::OdeEuler => Solver::Euler,
-            Problem::LearningRate => {
-                let is_near = self.near_optimum == Some(true);
-                let [rate, decay] = if is_near { [0.3, 1.3] } else { [ln(0.02), 0.1] };
-                let problem = |rng: &mut _| RateTuning::random(lengths, rng);
-                let ranges = [[rate, -6.0, 0.65], [decay, 0.0, 3.0]];
-                let loops_are_nested = true;
-                return self.compare(cell, problem, ranges, loops_are_nested);
-            }
-        };
-        let range = |index| [[0.0, -3.0, 3.0], [ln(0.1), -5.0, 0.0]][index / 6];
-        let problem = |rng: &mut _| Inference::random(solver, lengths[0], rng);
-        let loops_are_nested = false;
-        self.compare::<12, _>(cell, problem, std::array::from_fn(range), loops_are_nested)
+        match self.problem {
+            Problem::OdeRk4 => self.compare_on_ode(cell, Solver::Rk4),
+            Problem::OdeEuler => self.compare_on_ode(cell, Solver::Euler),
+            Problem::LearningRate => self.compare_on_learning_rate(cell),
+        }
     }
 }

@@ -12,6 +12,8 @@ use rand::Rng;
 use crate::descent::{Objective, Random, sign};
 
 const OUTPUTS: usize = 12;
+/// The number of random matrices `R_i`.
+const MODES: usize = 27;
 
 /// Four unconstrained variables that start at 0.
 pub const FREE: [[f64; 3]; 4] = [[0.0, f64::NEG_INFINITY, f64::INFINITY]; 4];
@@ -49,30 +51,36 @@ fn add_product(map: &Matrix, x: &[f64; 4], mut y: [f64; OUTPUTS]) -> [f64; OUTPU
     y
 }
 
+/// Returns `Σ_i 2^(−ri) R_i`, with each mode i weighted by the fraction of it that has converged.
+fn sum_modes(modes: &[Matrix], rate: f64, converged_fraction: impl Fn(usize) -> f64) -> Matrix {
+    let mut map = [[0.0; OUTPUTS]; 4];
+    for (index, mode) in modes.iter().enumerate() {
+        let factor = exp2(-rate * index as f64) * converged_fraction(index);
+        for (sum, entry) in map.as_flattened_mut().iter_mut().zip(mode.as_flattened()) {
+            *sum += factor * entry;
+        }
+    }
+    map
+}
+
 impl LinearLoop {
     /// Draws a problem with rate r and levels 0, …, `last`.
     pub fn random(rate: f64, last: usize, rng: &mut impl Rng) -> Self {
-        let mut modes = [[[0.0; OUTPUTS]; 4]; 27];
+        let mut modes = [[[0.0; OUTPUTS]; 4]; MODES];
         let spread = (OUTPUTS as f64).sqrt().recip();
         fill_normal(rng, spread, modes.as_flattened_mut().as_flattened_mut());
-        let map = |converged_fraction: &dyn Fn(usize) -> f64| {
-            let mut map = [[0.0; OUTPUTS]; 4];
-            for (index, mode) in modes.iter().enumerate() {
-                let factor = exp2(-rate * index as f64) * converged_fraction(index);
-                let entries = map.as_flattened_mut().iter_mut();
-                entries
-                    .zip(mode.as_flattened())
-                    .for_each(|(sum, entry)| *sum += factor * entry);
-            }
-            map
-        };
-        let (mut truth, mut errors) = ([0.0; 4], [0.0; OUTPUTS]);
+
+        let mut truth = [0.0; 4];
         fill_normal(rng, 1.0, &mut truth);
+        let mut errors = [0.0; OUTPUTS];
         fill_normal(rng, 1.0, &mut errors);
-        let levels = (0..=last).map(|level| map(&|mode| reached(mode, level)));
+
+        let limit = sum_modes(&modes, rate, |_| 1.0);
         Self {
-            maps: levels.collect(),
-            observed: add_product(&map(&|_| 1.0), &truth, errors),
+            maps: (0..=last)
+                .map(|level| sum_modes(&modes, rate, |mode| reached(mode, level)))
+                .collect(),
+            observed: add_product(&limit, &truth, errors),
             noise: true,
             shared_data: true,
         }

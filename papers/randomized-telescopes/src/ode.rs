@@ -53,6 +53,7 @@ fn slope<const N: usize>([_, _, a, b, c, d]: &[Lanes; 6], state: &[Lanes; N]) ->
         let (growth, decline) = (a[i] - b[i] * y, d[i] * x - c[i]);
         slope[0][i] = x * growth;
         slope[1][i] = y * decline;
+
         // The direct derivatives of x' and y' with respect to each parameter.
         let direct = [0.0, 0.0, 0.0, 0.0, x, 0.0, -x * y, 0.0, 0.0, -y, 0.0, x * y];
         for index in (2..N).step_by(2) {
@@ -86,6 +87,7 @@ impl Solver {
             0 | 1 => start[index],
             _ => [f64::from(u8::from(index == 2 || index == 5)); LANES],
         });
+
         let mut states = [state; TIMES];
         vectorised_call(
             #[inline(always)]
@@ -112,10 +114,12 @@ impl Solver {
         if self == Self::Euler {
             return advance(current, step_size, &k1);
         }
+
         let k2 = slope(start, &advance(current, step_size / 2.0, &k1));
         let k3 = slope(start, &advance(current, step_size / 2.0, &k2));
         let k4 = slope(start, &advance(current, step_size, &k3));
-        let (outer_sum, inner_sum) = (advance(k1, 1.0, &k4), advance(k2, 1.0, &k3));
+        let outer_sum = advance(k1, 1.0, &k4);
+        let inner_sum = advance(k2, 1.0, &k3);
         advance(
             current,
             step_size / 6.0,
@@ -139,8 +143,8 @@ pub struct Inference {
 /// Maps standard normal samples ε to posterior samples `max(0.05, μ + σ∘(m + e^ρ∘ε))`.
 fn parameters(x: &[f64; 12], draws: &[Lanes; 6]) -> [Lanes; 6] {
     from_fn(|index| {
-        let ([mean, prior_deviation], deviation) =
-            (PRIOR.map(|prior| prior[index]), exp(x[6 + index]));
+        let [mean, prior_deviation] = PRIOR.map(|prior| prior[index]);
+        let deviation = exp(x[6 + index]);
         draws[index]
             .map(|draw| (mean + prior_deviation * (x[index] + deviation * draw)).max(MIN_PARAMETER))
     })
@@ -158,6 +162,7 @@ impl Inference {
         });
         let states = Solver::Rk4.solve::<VALUES>(&truth, 64);
         let noise = normal_vector(rng, NOISE, 2 * TIMES);
+
         let evaluation_draws = (0..4).flat_map(|_| {
             let mut draws = [[0.0; LANES]; 6];
             fill_inverted(rng, draws.as_flattened_mut());
@@ -178,14 +183,18 @@ impl Objective<12> for Inference {
         let mut draws = [[0.0; LANES]; 6];
         fill_inverted(data, draws.as_flattened_mut());
         let parameters = parameters(x, &draws);
+
         for (level, gradient) in levels.iter().zip(out) {
             let states = self
                 .solver
                 .solve::<TANGENTS>(&parameters, self.shortest << level);
             for index in 0..6 {
+                // The gradient of the KL term.
                 let deviation = exp(x[6 + index]);
                 gradient[index] = WEIGHT * x[index];
                 gradient[6 + index] = WEIGHT * (deviation * deviation - 1.0);
+
+                // Each sample adds the gradient of its squared errors.
                 for lane in 0..LANES {
                     let mut derivative = 0.0;
                     for (state, observed) in states.iter().zip(&self.observed) {
@@ -216,8 +225,11 @@ impl Objective<12> for Inference {
             squares += errors.map(|error| error * error).sum::<f64>();
         }
         let mean = squares / (2 * TIMES * LANES * self.judges.len()) as f64;
-        let divergence = |(m, rho): (&f64, &f64)| 0.5 * (m * m + exp(2.0 * rho) - 1.0) - rho;
-        let divergences = x[..6].iter().zip(&x[6..]).map(divergence);
+
+        let divergences = x[..6]
+            .iter()
+            .zip(&x[6..])
+            .map(|(m, rho)| 0.5 * (m * m + exp(2.0 * rho) - 1.0) - rho);
         mean + WEIGHT * divergences.sum::<f64>()
     }
 }

@@ -35,8 +35,11 @@ impl RateTuning {
     pub fn new([shortest, full]: [usize; 2], power: f64, squares: &[f64], noise: f64) -> Self {
         let curvatures: [f64; WEIGHTS] =
             std::array::from_fn(|index| pow((index % COORDINATES + 1) as f64, -power));
-        let losses = squares.iter().zip(&curvatures).map(|(v, h)| 0.5 * h * v);
-        let loss: f64 = losses.sum();
+        let loss: f64 = squares
+            .iter()
+            .zip(&curvatures)
+            .map(|(v, h)| 0.5 * h * v)
+            .sum();
         Self {
             shortest,
             curvatures,
@@ -60,8 +63,10 @@ impl Objective<2> for RateTuning {
     /// along the loop, so short loops are prefixes of long ones.
     fn gradients(&self, x: &[f64; 2], levels: &[usize], data: &mut Random, out: &mut [[f64; 2]]) {
         // w and its derivatives with respect to ln α₀ and κ.
-        let [mut w, mut by_log_rate, mut by_decay] =
-            [self.start.map(f64::sqrt), [0.0; WEIGHTS], [0.0; WEIGHTS]];
+        let mut w = self.start.map(f64::sqrt);
+        let mut by_log_rate = [0.0; WEIGHTS];
+        let mut by_decay = [0.0; WEIGHTS];
+
         let deviations = self.curvatures.map(|h| self.noise * h.sqrt());
         let mut steps_taken = 0;
         for (level, gradient) in levels.iter().zip(out) {
@@ -70,7 +75,8 @@ impl Objective<2> for RateTuning {
                 #[inline(always)]
                 || {
                     for log_time in &self.log_times[steps_taken..steps] {
-                        let (rate, noise) = (exp(x[0] - x[1] * log_time), data.next_u64());
+                        let rate = exp(x[0] - x[1] * log_time);
+                        let noise = data.next_u64();
                         for i in 0..WEIGHTS {
                             let h = self.curvatures[i];
                             let update = rate * (h * w[i] + deviations[i] * sign(noise, i));
@@ -83,8 +89,9 @@ impl Objective<2> for RateTuning {
                 },
             );
             steps_taken = steps;
-            let inner_gradient = self.curvatures.iter().zip(&w).map(|(h, w)| h * w);
-            let inner_gradient: Vec<f64> = inner_gradient.collect();
+
+            let inner_gradient: Vec<f64> =
+                self.curvatures.iter().zip(&w).map(|(h, w)| h * w).collect();
             let loss = 0.5 * dot(&inner_gradient, &w);
             *gradient = [
                 dot(&inner_gradient, &by_log_rate) / loss,
@@ -99,11 +106,17 @@ impl Objective<2> for RateTuning {
         for log_time in &self.log_times {
             let rate = exp(x[0] - x[1] * log_time);
             for (v, h) in squares.iter_mut().zip(&self.curvatures) {
-                let (contraction, noise) = (1.0 - rate * h, rate * self.noise);
+                let contraction = 1.0 - rate * h;
+                let noise = rate * self.noise;
                 *v = contraction * contraction * *v + noise * noise * h;
             }
         }
-        let losses = squares.iter().zip(&self.curvatures);
-        losses.map(|(v, h)| 0.25 * h * v).sum()
+
+        // The factor is ½ for the quadratic, times ½ for the mean of the two runs.
+        squares
+            .iter()
+            .zip(&self.curvatures)
+            .map(|(v, h)| 0.25 * h * v)
+            .sum()
     }
 }

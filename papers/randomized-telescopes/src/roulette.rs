@@ -19,15 +19,9 @@ impl RouletteTuner<'_> {
     /// removing levels from the full set and adding levels to the last one.
     pub(crate) fn tune(&self) -> (Vec<usize>, Vec<f64>) {
         let last = self.costs.last;
-        let removed = self.descend((0..=last).collect(), |kept_levels| {
-            let without = |index| [&kept_levels[..index], &kept_levels[index + 1..]].concat();
-            (0..kept_levels.len() - 1).rev().map(without).collect()
-        });
-        let added = self.descend(vec![last], |kept_levels| {
-            let with = |level| (0..=last).filter(move |n| *n == level || kept_levels.contains(n));
-            let unused = (0..last).filter(|level| !kept_levels.contains(level));
-            unused.map(|level| with(level).collect()).collect()
-        });
+        let removed = self.descend((0..=last).collect(), without_one_level);
+        let added = self.descend(vec![last], |levels| with_one_more_level(levels, last));
+
         let is_removed_better = self.objective(&removed) < self.objective(&added);
         let kept_levels = if is_removed_better { removed } else { added };
         let masses = self.masses(&kept_levels);
@@ -59,28 +53,58 @@ impl RouletteTuner<'_> {
     /// Returns the unnormalised probabilities for which `P(J ≥ j) ∝ √(E‖Δ_j‖²/extra cost of j)`.
     fn masses(&self, kept_levels: &[usize]) -> Vec<f64> {
         let count = kept_levels.len();
-        let cost = |j: usize| self.costs.of(&kept_levels[..=j]);
-        let extra_cost = |j: usize| cost(j) - if j == 0 { 0.0 } else { cost(j - 1) };
-        let tail = |j| (self.square(kept_levels, j) / extra_cost(j)).sqrt();
-        let mut tails: Vec<f64> = (0..count).map(tail).collect();
+        let mut tails = Vec::new();
+        let mut previous_cost = 0.0;
+        for j in 0..count {
+            let cost = self.costs.of(&kept_levels[..=j]);
+            tails.push((self.square(kept_levels, j) / (cost - previous_cost)).sqrt());
+            previous_cost = cost;
+        }
+
         // The released code compares with Python's index `-i + 1`. A running maximum would need
         // `-(i + 1)`, so the tails can still increase, and negative masses are then set to 0.
         for i in 0..count - 1 {
             tails[count - 2 - i] = tails[count - 2 - i].max(tails[(count + 1 - i) % count]);
         }
+
         tails.push(0.0);
-        let masses = tails.windows(2).map(|pair| (pair[0] - pair[1]).max(0.0));
-        masses.collect()
+        tails
+            .windows(2)
+            .map(|pair| (pair[0] - pair[1]).max(0.0))
+            .collect()
     }
 
     fn objective(&self, kept_levels: &[usize]) -> f64 {
         let masses = self.masses(kept_levels);
-        let cost = |(j, mass): (usize, &f64)| mass * self.costs.of(&kept_levels[..=j]);
-        let mean_cost =
-            masses.iter().enumerate().map(cost).sum::<f64>() / masses.iter().sum::<f64>();
-        mean_cost
-            * (0..kept_levels.len())
-                .map(|j| self.square(kept_levels, j))
-                .sum::<f64>()
+        let weighted_cost: f64 = masses
+            .iter()
+            .enumerate()
+            .map(|(j, mass)| mass * self.costs.of(&kept_levels[..=j]))
+            .sum();
+        let mean_cost = weighted_cost / masses.iter().sum::<f64>();
+        let squares: f64 = (0..kept_levels.len())
+            .map(|j| self.square(kept_levels, j))
+            .sum();
+        mean_cost * squares
     }
+}
+
+/// Returns every way to drop a level other than the last, starting with the highest.
+fn without_one_level(levels: &[usize]) -> Vec<Vec<usize>> {
+    (0..levels.len() - 1)
+        .rev()
+        .map(|index| [&levels[..index], &levels[index + 1..]].concat())
+        .collect()
+}
+
+/// Returns every way to add a level below `last`, starting with the lowest.
+fn with_one_more_level(levels: &[usize], last: usize) -> Vec<Vec<usize>> {
+    (0..last)
+        .filter(|level| !levels.contains(level))
+        .map(|added| {
+            (0..=last)
+                .filter(|n| *n == added || levels.contains(n))
+                .collect()
+        })
+        .collect()
 }

@@ -3,6 +3,8 @@
 //! The gradients `G_0`, `G_1`, …, `G_H` are increasingly expensive and accurate approximations of
 //! `G_H`. For any selected levels that end with H, `G_H` is the sum of the differences
 //! `Δ_j = G_{i_j} − G_{i_{j−1}}`. An estimator evaluates only a random subset of them.
+//!
+#![doc = include_str!("../EXAMPLE.md")]
 
 use harness_numerics::order::nan_last;
 use harness_numerics::random::unit;
@@ -24,8 +26,7 @@ impl Costs {
     /// Returns the cost of the gradients at the given ascending `levels`, on the same random data.
     pub fn of(&self, levels: &[usize]) -> f64 {
         let free_levels = if self.nested { levels.len() - 1 } else { 0 };
-        let paid = levels[free_levels..].iter();
-        paid.map(|n| exp2(*n as f64)).sum()
+        levels[free_levels..].iter().map(|n| exp2(*n as f64)).sum()
     }
 
     /// Returns the unit of compute: the cost of one full loop.
@@ -41,6 +42,27 @@ pub enum Sampling {
     SingleSample,
     /// Russian roulette, with all differences up to the drawn one: `Σ_{i≤j} Δ_i/P(J ≥ i)`.
     Roulette,
+}
+
+impl Sampling {
+    /// Returns the gradients' weights when index j is drawn. The `masses` sum to `total`.
+    fn weights(self, j: usize, masses: &[f64], total: f64) -> Vec<f64> {
+        match self {
+            Self::SingleSample => {
+                let weight = total / masses[j];
+                if j == 0 {
+                    vec![weight]
+                } else {
+                    vec![-weight, weight]
+                }
+            }
+            Self::Roulette => {
+                let inverse_tail = |i: usize| total / masses[i..].iter().sum::<f64>();
+                let shorter = (0..j).map(|i| inverse_tail(i) - inverse_tail(i + 1));
+                shorter.chain([inverse_tail(j)]).collect()
+            }
+        }
+    }
 }
 
 /// One possible value of the estimator: a weighted sum of gradients.
@@ -66,17 +88,8 @@ impl Telescope {
     /// to `masses`.
     pub fn new(sampling: Sampling, kept_levels: &[usize], masses: &[f64], costs: &Costs) -> Self {
         let total: f64 = masses.iter().sum();
-        let single = |j: usize| total / masses[j];
-        let roulette = |j: usize| total / masses[j..].iter().sum::<f64>();
-        let term = |j: usize| {
-            let weights = match sampling {
-                Sampling::SingleSample if j == 0 => vec![single(0)],
-                Sampling::SingleSample => vec![-single(j), single(j)],
-                Sampling::Roulette => {
-                    let shorter = (0..j).map(|i| roulette(i) - roulette(i + 1));
-                    shorter.chain([roulette(j)]).collect()
-                }
-            };
+        let terms = (0..kept_levels.len()).map(|j| {
+            let weights = sampling.weights(j, masses, total);
             let levels = kept_levels[j + 1 - weights.len()..=j].to_vec();
             Term {
                 probability: masses[j] / total,
@@ -84,8 +97,8 @@ impl Telescope {
                 levels,
                 weights,
             }
-        };
-        Self((0..kept_levels.len()).map(term).collect())
+        });
+        Self(terms.collect())
     }
 
     /// Creates a single-sample estimator over all levels, with probabilities proportional to
@@ -107,13 +120,14 @@ impl Telescope {
     /// Draws a term.
     pub fn draw(&self, rng: &mut impl Rng) -> &Term {
         let mut remaining = unit(rng);
-        let is_drawn = |term: &&Term| {
+        for term in &self.0 {
             remaining -= term.probability;
-            remaining < 0.0
-        };
+            if remaining < 0.0 {
+                return term;
+            }
+        }
         // Rounding may leave the probabilities summing to slightly less than 1.
-        let last = &self.0[self.0.len() - 1];
-        self.0.iter().find(is_drawn).unwrap_or(last)
+        &self.0[self.0.len() - 1]
     }
 
     /// Returns the expected cost of an estimate.
@@ -157,33 +171,41 @@ impl Tuner {
     /// shortest path to the last level.
     pub fn best(&self, sampling: Sampling, costs: &Costs) -> Telescope {
         let levels = costs.last + 1;
-        // Returns the mean square and cost of the difference between level `to` and a row's level.
-        let square_and_cost = |row: usize, to: usize| {
-            let cost = if row == 0 {
-                costs.of(&[to])
-            } else {
-                costs.of(&[row - 1, to])
-            };
-            (self.squares[row * levels + to], cost)
-        };
+
         // For each row, the length of the shortest path to it and its predecessor.
         let mut paths = vec![(0.0, 0)];
         for to in 0..levels {
-            let path = |row: usize| {
-                let (square, cost) = square_and_cost(row, to);
-                (paths[row].0 + (square * cost).sqrt(), row)
-            };
-            let shortest = (0..=to).map(path).min_by(|a, b| nan_last(&a.0, &b.0));
+            let candidates = (0..=to).map(|row| {
+                let (square, cost) = self.square_and_cost(row, to, costs);
+                let (length, _) = paths[row];
+                (length + (square * cost).sqrt(), row)
+            });
+            let shortest = candidates.min_by(|a, b| nan_last(&a.0, &b.0));
             paths.extend(shortest);
         }
-        let (mut kept_levels, mut masses, mut row) = (Vec::new(), Vec::new(), levels);
+
+        // Follow the predecessors back from the last level.
+        let mut kept_levels = Vec::new();
+        let mut masses = Vec::new();
+        let mut row = levels;
         while row > 0 {
-            let (square, cost) = square_and_cost(paths[row].1, row - 1);
+            let (_, predecessor) = paths[row];
+            let (square, cost) = self.square_and_cost(predecessor, row - 1, costs);
             kept_levels.insert(0, row - 1);
             // The small constant keeps every probability positive.
             masses.insert(0, (square / cost).sqrt() + 1e-7);
-            row = paths[row].1;
+            row = predecessor;
         }
         Telescope::new(sampling, &kept_levels, &masses, costs)
+    }
+
+    /// Returns the mean square and cost of the difference between level `to` and a row's level.
+    fn square_and_cost(&self, row: usize, to: usize, costs: &Costs) -> (f64, f64) {
+        let cost = if row == 0 {
+            costs.of(&[to])
+        } else {
+            costs.of(&[row - 1, to])
+        };
+        (self.squares[row * (costs.last + 1) + to], cost)
     }
 }

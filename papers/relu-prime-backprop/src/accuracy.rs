@@ -42,6 +42,17 @@ enum HiddenLayers {
     Large,
 }
 
+impl HiddenLayers {
+    /// Returns the width in blocks of 32 units, and the number of layers.
+    const fn blocks_and_depth(self) -> [usize; 2] {
+        match self {
+            Self::Small => [1, 2],
+            Self::Medium => [3, 3],
+            Self::Large => [8, 3],
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Images {
@@ -95,12 +106,19 @@ pub(crate) struct ImagesAndBaseline {
     baseline: Option<RunResult>,
 }
 
+/// The random streams of one run.
+struct Streams {
+    start: ChaCha8Rng,
+    batches: ChaCha8Rng,
+}
+
 impl TrainingSetup {
     fn train(
         self,
         images: &[Labelled; 2],
-        streams: [ChaCha8Rng; 2],
-        (rule, slope): (Rule, f64),
+        streams: Streams,
+        rule: Rule,
+        slope: f64,
     ) -> Option<RunResult> {
         match self.bits {
             Bits::DOUBLE => self.train_in(Double, images, streams, &AtZero::all(rule, slope)),
@@ -119,25 +137,25 @@ impl TrainingSetup {
         self,
         arithmetic: A,
         images: &[Labelled; 2],
-        [mut start, mut rng]: [ChaCha8Rng; 2],
+        mut streams: Streams,
         at_zero: &AtZero<A::Number>,
     ) -> Option<RunResult> {
         // `kept_all` rounds to the simulated precision.
-        let inputs = images.each_ref().map(|it| arithmetic.kept_all(&it.inputs));
+        let inputs = images
+            .each_ref()
+            .map(|part| arithmetic.kept_all(&part.inputs));
         let [training_set, test_set] = [0, 1].map(|part: usize| Examples {
             width: images[part].width,
             inputs: &inputs[part],
             targets: Targets::Classes(&images[part].classes),
         });
-        let size = match self.hidden {
-            HiddenLayers::Small => [1, 2],
-            HiddenLayers::Medium => [3, 3],
-            HiddenLayers::Large => [8, 3],
-        };
+
+        let size = self.hidden.blocks_and_depth();
         let normalised = self.method == Method::BatchNorm;
         let mut model = Model::sized(arithmetic, training_set.width, normalised, size);
-        let parameters = WeightDistribution::Fine.parameters(&model.shape, &mut start);
+        let parameters = WeightDistribution::Fine.parameters(&model.shape, &mut streams.start);
         let mut parameters: Vec<_> = parameters.into_iter().map(A::Number::from_f64).collect();
+
         let factor = self.step_factor.map_or(1.0, Positive::get);
         let step_size = A::Number::from_f64(factor * STEP_SIZE);
         let mut adam = Adam::new(
@@ -146,10 +164,12 @@ impl TrainingSetup {
             Betas::DEFAULT,
             1e-8,
         );
+
         let mut batches = Batches::with_replacement(training_set.rows(), BATCH);
-        let (mut batch, mut zeros) = (Batch::default(), 0);
+        let mut batch = Batch::default();
+        let mut zeros = 0;
         for _ in 0..self.steps.get() {
-            batch.gather(training_set, batches.draw(&mut rng));
+            batch.gather(training_set, batches.draw(&mut streams.batches));
             let batch = batch.examples();
             model.forward(&parameters, batch.inputs);
             zeros += model.zeros();
@@ -166,8 +186,11 @@ impl TrainingSetup {
                 },
             );
         }
-        let is_finite = parameters.iter().all(|it| it.to_f64().is_finite());
-        is_finite.then(|| RunResult {
+
+        if !parameters.iter().all(|value| value.to_f64().is_finite()) {
+            return None;
+        }
+        Some(RunResult {
             accuracy: model.accuracy(&parameters, test_set),
             zeros,
         })
@@ -187,18 +210,26 @@ impl Shared for TrainingSetup {
         let (name, max_pixel, training_count) = self.images.properties();
         let all = Labelled::of(setup.dataset(name)?, max_pixel);
         let order = shuffled(all.rows(), &mut setup.stream("data")?);
-        let (first, others) = order.split_at(training_count);
-        let images = [first, others].map(|rows| all.select(rows));
-        let streams = [setup.stream("start")?, setup.stream("batches")?];
+        let (training_rows, test_rows) = order.split_at(training_count);
+        let images = [training_rows, test_rows].map(|rows| all.select(rows));
+
+        let streams = Streams {
+            start: setup.stream("start")?,
+            batches: setup.stream("batches")?,
+        };
         Ok(ImagesAndBaseline {
             training: *self,
-            baseline: self.train(&images, streams, (Rule::Chain, 0.0)),
+            baseline: self.train(&images, streams, Rule::Chain, 0.0),
             images,
         })
     }
 
     fn bytes(prepared: &ImagesAndBaseline) -> usize {
-        prepared.images.iter().map(|it| 8 * it.inputs.len()).sum()
+        prepared
+            .images
+            .iter()
+            .map(|part| 8 * part.inputs.len())
+            .sum()
     }
 }
 
@@ -216,10 +247,15 @@ impl Experiment for Accuracy {
         let result = if *self.slope_at_zero == 0.0 {
             prepared.baseline
         } else {
-            let streams = [cell.stream("start")?, cell.stream("batches")?];
-            let at_zero = (self.rule, *self.slope_at_zero);
-            prepared.training.train(&prepared.images, streams, at_zero)
+            let streams = Streams {
+                start: cell.stream("start")?,
+                batches: cell.stream("batches")?,
+            };
+            prepared
+                .training
+                .train(&prepared.images, streams, self.rule, *self.slope_at_zero)
         };
+
         let (Some(baseline), Some(result)) = (prepared.baseline, result) else {
             let step = prepared.training.steps.get();
             return Ok(Outcome::Diverged { step });

@@ -31,8 +31,10 @@ pub trait Arithmetic: Copy {
 
     /// Rounds a slice of values for storage.
     fn kept_all(self, values: &[f64]) -> Vec<Self::Number> {
-        let numbers = values.iter().map(|it| Self::Number::from_f64(*it));
-        numbers.map(|it| self.kept(it)).collect()
+        values
+            .iter()
+            .map(|value| self.kept(Self::Number::from_f64(*value)))
+            .collect()
     }
 }
 
@@ -145,9 +147,10 @@ impl TryFrom<f64> for Bits {
     type Error = String;
 
     fn try_from(value: f64) -> Result<Self, String> {
-        let mut possible = (2..=25).chain([53]);
-        let bits = possible.find(|bits| f64::from(*bits).to_bits() == value.to_bits());
-        bits.map(Self)
+        (2..=25)
+            .chain([53])
+            .find(|bits| f64::from(*bits).to_bits() == value.to_bits())
+            .map(Self)
             .ok_or_else(|| format!("expected an integer from 2 to 25, or 53, found {value}"))
     }
 }
@@ -186,6 +189,7 @@ impl<T: Real> Inputs<T> {
                         filled[..width].copy_from_slice(row);
                     }
                 }
+
                 self.masks.clear();
                 for block in &self.blocks {
                     let mut mask = 0;
@@ -214,13 +218,16 @@ pub fn affine<A: Arithmetic>(
     bias: &[A::Number],
     out: &mut [A::Number],
 ) {
-    let (columns, blocks) = (bias.len(), inputs.width.div_ceil(BLOCK));
+    let columns = bias.len();
+    let blocks = inputs.width.div_ceil(BLOCK);
     let mut packed = Vec::new();
     for (start, bias) in (0..).step_by(BLOCK).zip(bias.chunks(BLOCK)) {
         let rows = weights.chunks_exact(columns);
         packed.clear();
         packed.extend(rows.map(|row| Weights(zero_padded(&row[start..start + bias.len()]))));
-        let (count, bias) = (bias.len(), zero_padded(bias));
+        let count = bias.len();
+        let bias = zero_padded(bias);
+
         vectorised_call(
             #[inline(always)]
             || {

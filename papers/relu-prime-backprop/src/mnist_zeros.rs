@@ -85,7 +85,8 @@ impl Layer {
 
     /// Computes the pre-activations in single precision.
     fn forward(&mut self, order: BiasOrder, x: &[Lanes]) {
-        let (output, biases) = (&mut self.output[..], &self.biases);
+        let output = &mut self.output[..];
+        let biases = &self.biases;
         if order == BiasOrder::AddedFirst {
             for (z, bias) in output.iter_mut().zip(biases) {
                 z.fill(*bias);
@@ -114,7 +115,8 @@ impl Tally {
         vectorised_call(
             #[inline(always)]
             || {
-                let (mut smallest, mut positive) = (self.smallest, 0);
+                let mut smallest = self.smallest;
+                let mut positive = 0;
                 for value in values.iter_mut() {
                     let z = arithmetic.kept(*value);
                     smallest = smallest.min(z.abs().to_bits());
@@ -134,7 +136,8 @@ fn survey(
     arithmetic: impl Arithmetic<Number = f32>,
     order: BiasOrder,
     layers: &mut [Layer],
-    (images, pixels): (&[Lanes], usize),
+    images: &[Lanes],
+    pixels: usize,
 ) -> Tally {
     let mut tally = Tally {
         smallest: u32::MAX,
@@ -142,6 +145,7 @@ fn survey(
         count: 0,
     };
     let mut rounded = Buffer::new(pixels);
+
     for group in images.chunks_exact(pixels) {
         vectorised_call(
             #[inline(always)]
@@ -155,6 +159,7 @@ fn survey(
                 }
             },
         );
+
         let mut x = &rounded[..];
         for layer in &mut *layers {
             layer.forward(order, x);
@@ -189,23 +194,25 @@ impl MnistZeros {
     fn tally(
         &self,
         arithmetic: impl Arithmetic<Number = f32>,
-        data: (&[Lanes], usize),
+        images: &[Lanes],
+        pixels: usize,
         rng: &mut ChaCha8Rng,
     ) -> Tally {
         let width = self.width.size();
-        let shapes = (0..self.hidden_layers.get())
-            .map(|layer| [if layer == 0 { data.1 } else { width }, width]);
-        let mut layers: Vec<Layer> = shapes
-            .map(|shape| Layer::new(arithmetic, shape, rng))
+        let mut layers: Vec<Layer> = (0..self.hidden_layers.get())
+            .map(|layer| {
+                let inputs = if layer == 0 { pixels } else { width };
+                Layer::new(arithmetic, [inputs, width], rng)
+            })
             .collect();
-        survey(arithmetic, self.bias, &mut layers, data)
+        survey(arithmetic, self.bias, &mut layers, images, pixels)
     }
 }
 
 impl Experiment for MnistZeros {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let shared = cell.shared::<TrainingImages>()?;
-        let data = match &*shared {
+        let (images, pixels) = match &*shared {
             Ok((images, pixels)) => (&images[..], *pixels),
             Err(reason) => {
                 return Ok(Outcome::Skipped {
@@ -213,11 +220,13 @@ impl Experiment for MnistZeros {
                 });
             }
         };
+
         let mut rng = cell.stream("start")?;
         let tally = match self.arithmetic {
-            Precision::Single => self.tally(Single, data, &mut rng),
-            Precision::Half => self.tally(Half, data, &mut rng),
+            Precision::Single => self.tally(Single, images, pixels, &mut rng),
+            Precision::Half => self.tally(Half, images, pixels, &mut rng),
         };
+
         let units = self.width.get() * self.hidden_layers.get();
         cell.scalars(&[
             ("hit", f64::from(tally.smallest == 0)),
@@ -279,7 +288,7 @@ mod tests {
                 all.extend(z);
             }
         }
-        let tally = survey(arithmetic, order, &mut layers, (&images, PIXELS));
+        let tally = survey(arithmetic, order, &mut layers, &images, PIXELS);
         assert_eq!(
             Some(tally.smallest),
             all.iter().map(|z| z.abs().to_bits()).min()
@@ -308,7 +317,7 @@ mod tests {
             .collect();
         layers[0].biases[0] = -fused_sum(0.0, &layers[0].weights, &image);
         let [last, first] = [BiasOrder::AddedLast, BiasOrder::AddedFirst]
-            .map(|order| survey(Single, order, &mut layers, (&images, PIXELS)));
+            .map(|order| survey(Single, order, &mut layers, &images, PIXELS));
         assert_eq!((last.smallest, last.count), (0, 2 * 16 * 14));
         assert!(first.smallest > 0 && first.count == 3 * 16 * 14);
     }

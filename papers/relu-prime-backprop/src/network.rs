@@ -1,4 +1,7 @@
 //! A small ReLU network whose backward pass has a configurable rule at the kink.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. The experiment on convergence uses
+//! the same rule on a network with 17 weights, in `stationarity.rs`.
 
 #![expect(
     clippy::inline_always,
@@ -29,50 +32,6 @@ const CLASSES: usize = 10;
 /// The batch size B.
 pub const BATCH: usize = 64;
 
-/// The value backpropagated through a ReLU whose input is exactly 0, given the upstream derivative
-/// dh.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Rule {
-    /// s · dh, by the chain rule.
-    Chain,
-    /// s itself, as in the authors' code.
-    Published,
-}
-
-/// A rule together with s for each unit of both hidden layers.
-#[derive(Clone, Debug, PartialEq)]
-pub struct AtZero<T> {
-    /// The rule that applies s.
-    pub rule: Rule,
-    /// The values s, by layer. They are repeated in larger networks.
-    pub slopes: [[T; HIDDEN]; 2],
-}
-
-impl<T: Real> AtZero<T> {
-    /// Uses the same s in every unit.
-    pub fn all(rule: Rule, slope: f64) -> Self {
-        let slopes = [[T::from_f64(slope); HIDDEN]; 2];
-        Self { rule, slopes }
-    }
-
-    /// Backpropagates from the ReLU's outputs to its inputs.
-    #[inline(always)]
-    fn backward(&self, layer: usize, arguments: &[T], upstream: &mut [T]) {
-        let (blocks, kink_slopes) = (upstream.as_chunks_mut::<HIDDEN>().0, self.slopes[layer % 2]);
-        for (upstream, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
-            for ((derivative, z), s) in upstream.iter_mut().zip(arguments).zip(&kink_slopes) {
-                let at_zero = match self.rule {
-                    Rule::Chain => *s * *derivative,
-                    Rule::Published => *s,
-                };
-                let elsewhere = if *z > T::ZERO { *derivative } else { T::ZERO };
-                *derivative = if *z == T::ZERO { at_zero } else { elsewhere };
-            }
-        }
-    }
-}
-
 /// A network with ten outputs. The forward pass uses the simulated arithmetic, and the backward
 /// pass uses its underlying hardware type.
 #[derive(Clone, Debug)]
@@ -96,6 +55,101 @@ pub struct Model<A: Arithmetic> {
 }
 
 impl<A: Arithmetic> Model<A> {
+    /// Runs the forward pass on inputs already rounded by [`kept`](Arithmetic::kept).
+    pub fn forward(&mut self, parameters: &[A::Number], inputs: &[A::Number]) {
+        let arithmetic = self.arithmetic;
+        map_into(parameters, &mut self.rounded_parameters, |value| {
+            arithmetic.kept(value)
+        });
+
+        // 2: h[0] ← a random batch
+        self.values[0].clear();
+        self.values[0].extend_from_slice(inputs);
+        let rows = inputs.len() / self.shape.inputs();
+
+        // 3: for l = 1, …, L:  z[l] ← h[l−1] W[l];  h[l] ← max(z[l], 0)
+        for (index, layout) in self.shape.parameter_ranges().iter().enumerate() {
+            let weights = &self.rounded_parameters[layout.weights.clone()];
+            let bias = &self.rounded_parameters[layout.bias.clone()];
+            self.inputs
+                .read(&self.values[index], self.shape.shape(index).0);
+
+            // The output layer has no ReLU, so it writes its values directly.
+            let after = &mut self.values[index + 1];
+            let z = self.arguments.get_mut(index).unwrap_or(after);
+            z.resize(rows * bias.len(), A::Number::ZERO);
+            layer(arithmetic, &self.inputs, weights, bias, z);
+
+            if let Some(z) = self.arguments.get_mut(index) {
+                if self.normalised {
+                    vectorised_call(
+                        #[inline(always)]
+                        || normalise(arithmetic, z.as_chunks_mut().0, &mut self.deviations[index]),
+                    );
+                }
+                map_into(z, &mut self.values[index + 1], positive_part);
+            }
+        }
+    }
+
+    /// Returns the backpropagated gradient of the last batch's mean loss.
+    pub fn backward(
+        &mut self,
+        targets: Targets<'_, A::Number>,
+        at_zero: &AtZero<A::Number>,
+    ) -> &[A::Number] {
+        let zero = A::Number::ZERO;
+        self.gradient.clear();
+        self.gradient.resize(self.shape.parameters(), zero);
+        let [upstream, next, transposed] = &mut self.buffers;
+
+        // 4: g ← derivative of the loss with respect to h[L]
+        // This starts at the linear output layer, which the pseudo-code omits.
+        upstream.clone_from(&self.values[self.values.len() - 1]);
+        let scale = 1.0 / targets.rows(CLASSES) as f64;
+        targets.loss_gradient(upstream, CLASSES, A::Number::from_f64(scale));
+
+        // 5: for l = L, …, 1:
+        for (index, layout) in self.shape.parameter_ranges().iter().enumerate().rev() {
+            // 6: d ← g · (1 where z[l] > 0,  s where z[l] = 0,  else 0)
+            if let Some(arguments) = self.arguments.get(index) {
+                vectorised_call(
+                    #[inline(always)]
+                    || {
+                        at_zero.backward(index, arguments, upstream);
+                        if self.normalised {
+                            let upstream = upstream.as_chunks_mut().0;
+                            denormalise(&self.deviations[index], arguments.as_chunks().0, upstream);
+                        }
+                    },
+                );
+            }
+
+            // 8: W[l] ← W[l] − αₖ·h[l−1]ᵀ d
+            // The caller takes this step with the returned gradient.
+            let inputs = &self.values[index];
+            let shape = self.shape.shape(index);
+            let weights = layout.weights.clone();
+            add_weights_gradient(inputs, upstream, shape, &mut self.gradient[weights.clone()]);
+            add_bias_gradient(upstream, &mut self.gradient[layout.bias.clone()]);
+
+            // 7: g ← d W[l]ᵀ
+            if index > 0 {
+                next.clear();
+                next.resize(inputs.len(), zero);
+                add_input_gradient(
+                    upstream,
+                    &self.rounded_parameters[weights],
+                    shape,
+                    transposed,
+                    next,
+                );
+                swap(upstream, next);
+            }
+        }
+        &self.gradient
+    }
+
     /// Creates the network [d, 32, 32, 10]. The parameters are passed to each forward pass.
     pub fn new(arithmetic: A, inputs: usize, normalised: bool) -> Self {
         Self::sized(arithmetic, inputs, normalised, [1, 2])
@@ -123,36 +177,6 @@ impl<A: Arithmetic> Model<A> {
         }
     }
 
-    /// Runs the forward pass on inputs already rounded by [`kept`](Arithmetic::kept).
-    pub fn forward(&mut self, parameters: &[A::Number], inputs: &[A::Number]) {
-        let arithmetic = self.arithmetic;
-        map_into(parameters, &mut self.rounded_parameters, |it| {
-            arithmetic.kept(it)
-        });
-        self.values[0].clear();
-        self.values[0].extend_from_slice(inputs);
-        let rows = inputs.len() / self.shape.inputs();
-        for (index, layout) in self.shape.parameter_ranges().iter().enumerate() {
-            let ranges = [&layout.weights, &layout.bias];
-            let [weights, bias] = ranges.map(|range| &self.rounded_parameters[range.clone()]);
-            self.inputs
-                .read(&self.values[index], self.shape.shape(index).0);
-            let after = &mut self.values[index + 1];
-            let z = self.arguments.get_mut(index).unwrap_or(after);
-            z.resize(rows * bias.len(), A::Number::ZERO);
-            layer(arithmetic, &self.inputs, weights, bias, z);
-            if let Some(z) = self.arguments.get_mut(index) {
-                if self.normalised {
-                    vectorised_call(
-                        #[inline(always)]
-                        || normalise(arithmetic, z.as_chunks_mut().0, &mut self.deviations[index]),
-                    );
-                }
-                map_into(z, &mut self.values[index + 1], positive_part);
-            }
-        }
-    }
-
     /// Returns the outputs of the last forward pass.
     fn outputs(&self) -> &[A::Number] {
         &self.values[self.values.len() - 1]
@@ -160,56 +184,10 @@ impl<A: Arithmetic> Model<A> {
 
     /// Counts the hidden pre-activations that were exactly 0 in the last forward pass.
     pub fn zeros(&self) -> usize {
-        let layers = self.arguments.iter();
-        layers
+        self.arguments
+            .iter()
             .map(|z| count_small(z, A::Number::ZERO) as usize)
             .sum()
-    }
-
-    /// Returns the backpropagated gradient of the last batch's mean loss.
-    pub fn backward(
-        &mut self,
-        targets: Targets<'_, A::Number>,
-        at_zero: &AtZero<A::Number>,
-    ) -> &[A::Number] {
-        let zero = A::Number::ZERO;
-        self.gradient.clear();
-        self.gradient.resize(self.shape.parameters(), zero);
-        let [upstream, next, transposed] = &mut self.buffers;
-        upstream.clone_from(&self.values[self.values.len() - 1]);
-        let scale = 1.0 / targets.rows(CLASSES) as f64;
-        targets.loss_gradient(upstream, CLASSES, A::Number::from_f64(scale));
-        for (index, layout) in self.shape.parameter_ranges().iter().enumerate().rev() {
-            if let Some(arguments) = self.arguments.get(index) {
-                vectorised_call(
-                    #[inline(always)]
-                    || {
-                        at_zero.backward(index, arguments, upstream);
-                        if self.normalised {
-                            let upstream = upstream.as_chunks_mut().0;
-                            denormalise(&self.deviations[index], arguments.as_chunks().0, upstream);
-                        }
-                    },
-                );
-            }
-            let (inputs, shape) = (&self.values[index], self.shape.shape(index));
-            let [weights, bias] = [layout.weights.clone(), layout.bias.clone()];
-            add_weights_gradient(inputs, upstream, shape, &mut self.gradient[weights.clone()]);
-            add_bias_gradient(upstream, &mut self.gradient[bias]);
-            if index > 0 {
-                next.clear();
-                next.resize(inputs.len(), zero);
-                add_input_gradient(
-                    upstream,
-                    &self.rounded_parameters[weights],
-                    shape,
-                    transposed,
-                    next,
-                );
-                swap(upstream, next);
-            }
-        }
-        &self.gradient
     }
 
     /// Returns the fraction of correctly classified examples, evaluated as a single batch.
@@ -219,6 +197,51 @@ impl<A: Arithmetic> Model<A> {
             return f64::NAN;
         };
         loss::count_correct(self.outputs(), CLASSES, classes) as f64 / classes.len() as f64
+    }
+}
+
+/// The value backpropagated through a ReLU whose input is exactly 0, given the upstream derivative
+/// g.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Rule {
+    /// s · g, by the chain rule.
+    Chain,
+    /// s itself, as in the authors' code.
+    Published,
+}
+
+/// A rule together with s for each unit of both hidden layers.
+#[derive(Clone, Debug, PartialEq)]
+pub struct AtZero<T> {
+    /// The rule that applies s.
+    pub rule: Rule,
+    /// The values s, by layer. They are repeated in larger networks.
+    pub slopes: [[T; HIDDEN]; 2],
+}
+
+impl<T: Real> AtZero<T> {
+    /// Uses the same s in every unit.
+    pub fn all(rule: Rule, slope: f64) -> Self {
+        let slopes = [[T::from_f64(slope); HIDDEN]; 2];
+        Self { rule, slopes }
+    }
+
+    /// Backpropagates from the ReLU's outputs to its inputs.
+    #[inline(always)]
+    fn backward(&self, layer: usize, arguments: &[T], upstream: &mut [T]) {
+        let (blocks, _) = upstream.as_chunks_mut::<HIDDEN>();
+        let kink_slopes = self.slopes[layer % 2];
+        for (upstream, arguments) in blocks.iter_mut().zip(arguments.as_chunks::<HIDDEN>().0) {
+            for ((derivative, z), s) in upstream.iter_mut().zip(arguments).zip(&kink_slopes) {
+                let at_zero = match self.rule {
+                    Rule::Chain => *s * *derivative,
+                    Rule::Published => *s,
+                };
+                let elsewhere = if *z > T::ZERO { *derivative } else { T::ZERO };
+                *derivative = if *z == T::ZERO { at_zero } else { elsewhere };
+            }
+        }
     }
 }
 
@@ -256,13 +279,15 @@ fn normalise<A: Arithmetic>(
     blocks: &mut [[A::Number; HIDDEN]],
     deviations: &mut [[A::Number; HIDDEN]],
 ) {
-    let (step, epsilon) = (deviations.len(), A::Number::from_f64(1e-5));
+    let step = deviations.len();
+    let epsilon = A::Number::from_f64(1e-5);
     let round = |value| arithmetic.kept(value);
     for (block, out) in deviations.iter_mut().enumerate() {
         let rows = || blocks[block..].iter().step_by(step);
         let means = column_means(rows(), rows(), |z, _| z);
         let variances = column_means(rows(), repeat(&means), |z, mean| (z - mean) * (z - mean));
         let deviations = zip_map(&variances, &[epsilon; HIDDEN], |a, b| (a + b).sqrt());
+
         for row in blocks[block..].iter_mut().step_by(step) {
             let centred = zip_map(row, &means, |z, mean| round(z - round(mean)));
             *row = zip_map(&centred, &deviations, |z, deviation| round(z / deviation));
@@ -284,6 +309,7 @@ fn denormalise<T: Real>(
         let before = || upstream[block..].iter().step_by(step);
         let mean_gradient = column_means(before(), rows(), |derivative, _| derivative);
         let projection = column_means(before(), rows(), |derivative, z| derivative * z);
+
         for (upstream, row) in upstream[block..].iter_mut().step_by(step).zip(rows()) {
             let parallel = zip_map(row, &projection, |z, projection| z * projection);
             let rest = zip_map(
@@ -319,7 +345,8 @@ fn column_means<'a, T: Real, const N: usize>(
     others: impl Iterator<Item = &'a [T; N]>,
     function: impl Fn(T, T) -> T + Copy,
 ) -> [T; N] {
-    let (count, mut sums) = (T::from_f64(rows.len() as f64), [T::ZERO; N]);
+    let count = T::from_f64(rows.len() as f64);
+    let mut sums = [T::ZERO; N];
     for (row, other) in rows.zip(others) {
         sums = zip_map(&sums, &zip_map(row, other, function), |a, b| a + b);
     }
@@ -331,15 +358,21 @@ pub fn task(samples: usize, pixels: Pixels, rng: &mut ChaCha8Rng) -> Labelled {
     const UNITS: usize = 24;
     let first = normal_vector(rng, 1.0, INPUTS * UNITS);
     let second = normal_vector(rng, 1.0, UNITS * CLASSES);
+
     let mut levels = vec![0; samples * INPUTS];
     pixels.draw(rng, &mut levels);
-    let pixel = |level: &u8| f64::from(*level) / 255.0;
-    let inputs: Vec<f64> = levels.iter().map(pixel).collect();
+    let inputs: Vec<f64> = levels
+        .iter()
+        .map(|level| f64::from(*level) / 255.0)
+        .collect();
+
     let centred: Vec<f64> = inputs.iter().map(|pixel| pixel - 0.5).collect();
-    let (mut hidden, mut scores) = (Vec::new(), Vec::new());
+    let mut hidden = Vec::new();
+    let mut scores = Vec::new();
     affine::affine(&centred, &first, &[], (INPUTS, UNITS), &mut hidden);
     relu(&mut hidden);
     affine::affine(&hidden, &second, &[], (UNITS, CLASSES), &mut scores);
+
     // Centre the scores, or a few classes would take nearly all images.
     let scores: &[[f64; CLASSES]] = scores.as_chunks().0;
     let means = column_means(scores.iter(), scores.iter(), |score, _| score);

@@ -20,6 +20,10 @@ const INPUTS: usize = 4;
 const FIRST_WIDTH: usize = 6;
 const SECOND_WIDTH: usize = 4;
 const SAMPLES: usize = 3;
+/// The half-width of a kink that is not thin.
+const KINK_RADIUS: f64 = 0.01;
+/// The probability that an entry is redrawn between two corners of a loop.
+const REDRAW_PROBABILITY: f64 = 0.3;
 
 /// The matrix `W_1`, with one row per unit.
 type Weights = [f64; FIRST_WIDTH * INPUTS];
@@ -44,16 +48,18 @@ impl Kink {
     const fn edges(self) -> &'static [f64] {
         match self {
             Self::Thin => &[0.0],
-            Self::Thick => &[-0.01, 0.0, 0.01],
-            Self::StraightThrough => &[-0.01, 0.0],
+            Self::Thick => &[-KINK_RADIUS, 0.0, KINK_RADIUS],
+            Self::StraightThrough => &[-KINK_RADIUS, 0.0],
         }
     }
 
     fn relu<N: Number>(self, z: N, s: f64) -> N {
         let value = z.value();
         match self {
-            Self::Thick if value.abs() <= 0.01 => N::from_operation(value.max(0.0), [(z, s)]),
-            Self::StraightThrough if value > -0.01 && value < 0.0 => {
+            Self::Thick if value.abs() <= KINK_RADIUS => {
+                N::from_operation(value.max(0.0), [(z, s)])
+            }
+            Self::StraightThrough if value > -KINK_RADIUS && value < 0.0 => {
                 N::from_operation(0.0, [(z, 1.0)])
             }
             _ => z.relu(s),
@@ -87,6 +93,14 @@ fn evaluate_affine([start, change]: [f64; 2], position: f64) -> f64 {
     start + change * position
 }
 
+/// Adds `position` if it lies inside the piece. A constant pre-activation gives NaN or a position
+/// outside it.
+fn add_breakpoint(breakpoints: &mut Vec<f64>, position: f64, piece: &[f64]) {
+    if position > piece[0] && position < piece[1] {
+        breakpoints.push(position);
+    }
+}
+
 /// Draws −1, 0 or 1.
 fn sign(rng: &mut ChaCha8Rng) -> f64 {
     f64::from(uniform_below(rng, 3)) - 1.0
@@ -116,6 +130,7 @@ impl NetworkLoss {
         });
         let total = losses.reduce(Number::plus);
         let value = total.map_or(0.0, Number::value);
+
         let overwrites = false;
         let adjoints = tape.sweep(overwrites).chunks(FIRST_WIDTH);
         let mut gradient = [0.0; FIRST_WIDTH * INPUTS];
@@ -129,10 +144,6 @@ impl NetworkLoss {
 
     /// Returns the positions between which no unit changes sign or enters its kink.
     fn breakpoints(&self, segment: &Segment, kink: Kink) -> Vec<f64> {
-        // A constant pre-activation gives NaN or a position outside the piece.
-        let add_breakpoint = |breakpoints: &mut Vec<f64>, position: f64, piece: &[f64]| {
-            breakpoints.extend((position > piece[0] && position < piece[1]).then_some(position));
-        };
         let mut breakpoints = vec![0.0, 1.0];
         for [start, change] in segment.iter().flatten() {
             for edge in kink.edges() {
@@ -140,37 +151,49 @@ impl NetworkLoss {
             }
         }
         breakpoints.sort_by(f64::total_cmp);
+
+        // Between the first layer's breakpoints, the second layer's pre-activations are affine too.
         for piece in breakpoints.clone().windows(2) {
             let middle = 0.5 * (piece[0] + piece[1]);
-            let rows = |units| self.second.map(|row| (units, row));
-            for (units, row) in segment.iter().flat_map(rows) {
-                let active = units.iter().zip(row);
-                let active = active.filter(|(unit, _)| evaluate_affine(**unit, middle) > 0.0);
-                let [start, change] = active.fold([0.0; 2], |sum, (unit, weight)| {
-                    [sum[0] + weight * unit[0], sum[1] + weight * unit[1]]
-                });
-                add_breakpoint(&mut breakpoints, -start / change, piece);
+            for units in segment {
+                for row in self.second {
+                    let (mut start, mut change) = (0.0, 0.0);
+                    for (unit, weight) in units.iter().zip(row) {
+                        if evaluate_affine(*unit, middle) > 0.0 {
+                            start += weight * unit[0];
+                            change += weight * unit[1];
+                        }
+                    }
+                    add_breakpoint(&mut breakpoints, -start / change, piece);
+                }
             }
         }
         breakpoints.sort_by(f64::total_cmp);
         breakpoints
     }
 
-    /// Integrates along the straight segment from `start` to `end`.
-    fn integrate(&self, start: &Weights, end: &Weights, kink: Kink, s: f64) -> PathIntegral {
-        /// A grid far finer than the pieces, whose ends are ratios of small integers.
-        const GRID: f64 = 1_048_576.0;
-        let mut change = *end;
-        axpy(-1.0, start, &mut change);
-        let segment: Segment = self.inputs.map(|inputs| {
+    /// Returns the first layer's pre-activations as the weights move from `start` by `change`.
+    fn segment(&self, start: &Weights, change: &Weights) -> Segment {
+        self.inputs.map(|inputs| {
             let mut units = [[0.0; 2]; FIRST_WIDTH];
             let rows = start.chunks(INPUTS).zip(change.chunks(INPUTS));
             for (unit, (start, change)) in units.iter_mut().zip(rows) {
                 *unit = [dot(start, &inputs), dot(change, &inputs)];
             }
             units
-        });
+        })
+    }
+
+    /// Integrates along the straight segment from `start` to `end`.
+    fn integrate(&self, start: &Weights, end: &Weights, kink: Kink, s: f64) -> PathIntegral {
+        /// A grid far finer than the pieces, whose ends are ratios of small integers.
+        const GRID: f64 = 1_048_576.0;
+
+        let mut change = *end;
+        axpy(-1.0, start, &mut change);
+        let segment = self.segment(start, &change);
         let gradient = |position, s| self.backward(&segment, position, kink, s).1;
+
         let mut integral = PathIntegral {
             end_values: [0.0, 1.0].map(|end| self.backward(&segment, end, kink, s).0),
             length: norm(&change),
@@ -179,7 +202,8 @@ impl NetworkLoss {
         for piece in self.breakpoints(&segment, kink).windows(2) {
             let length = piece[1] - piece[0];
             // Interpolate the midpoint value from two positions with few bits.
-            let inner = [0.25, 0.75].map(|it| ((piece[0] + it * length) * GRID).round() / GRID);
+            let inner =
+                [0.25, 0.75].map(|offset| ((piece[0] + offset * length) * GRID).round() / GRID);
             // Skip a piece whose ends coincide up to rounding.
             if inner[0] >= inner[1] {
                 continue;
@@ -187,6 +211,7 @@ impl NetworkLoss {
             let [low, high] = inner.map(|position| dot(&gradient(position, s), &change));
             let fraction = (piece[0] + 0.5 * length - inner[0]) / (inner[1] - inner[0]);
             integral.value += length * (low + fraction * (high - low));
+
             let [zero, one] = [0.0, 1.0].map(|s| gradient(inner[0], s));
             if zero.iter().zip(&one).any(|(a, b)| (a - b).abs() > 1e-12) {
                 integral.ambiguous_length += length * integral.length;
@@ -211,33 +236,51 @@ pub(crate) struct ChainRuleOnLoops {
     real_corners: bool,
 }
 
+impl ChainRuleOnLoops {
+    fn draw_entry(&self, rng: &mut ChaCha8Rng) -> f64 {
+        if self.real_corners {
+            standard_normal(rng)
+        } else {
+            sign(rng)
+        }
+    }
+
+    fn next_corner(&self, mut corner: Weights, rng: &mut ChaCha8Rng) -> Weights {
+        for entry in &mut corner {
+            if unit(rng) < REDRAW_PROBABILITY {
+                *entry = self.draw_entry(rng);
+            }
+        }
+        corner
+    }
+}
+
 impl Experiment for ChainRuleOnLoops {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut rng = cell.stream("data")?;
-        let draws: [fn(&mut ChaCha8Rng) -> f64; 2] = [sign, standard_normal];
-        let draw = draws[usize::from(self.real_corners)];
-        let (mut error, mut loop_error) = (0.0_f64, 0.0_f64);
-        let (mut ambiguous_length, mut length) = (0.0, 0.0);
+        let mut error = 0.0_f64;
+        let mut loop_error = 0.0_f64;
+        let mut ambiguous_length = 0.0;
+        let mut length = 0.0;
+
         for _ in 0..self.loops.get() {
             let loss = NetworkLoss::draw(&mut rng);
-            let corner: Weights = [(); FIRST_WIDTH * INPUTS].map(|()| draw(&mut rng));
-            let (mut start, mut loop_integral, mut scale) = (corner, 0.0, 1.0);
+            let corner: Weights = [(); FIRST_WIDTH * INPUTS].map(|()| self.draw_entry(&mut rng));
+
+            let mut start = corner;
+            let mut loop_integral = 0.0;
+            let mut scale = 1.0;
             for segment in 1..=self.segments.get() {
-                let mut end = start;
-                for entry in &mut end {
-                    if unit(&mut rng) < 0.3 {
-                        *entry = draw(&mut rng);
-                    }
-                }
+                let mut end = self.next_corner(start, &mut rng);
                 if segment == self.segments.get() {
                     end = corner;
                 }
+
                 let integral = loss.integrate(&start, &end, self.kink, *self.slope_at_zero);
-                scale = 1.0 + integral.end_values[0];
-                error = error.max(
-                    (integral.value - (integral.end_values[1] - integral.end_values[0])).abs()
-                        / scale,
-                );
+                let [start_value, end_value] = integral.end_values;
+                scale = 1.0 + start_value;
+                error = error.max((integral.value - (end_value - start_value)).abs() / scale);
+
                 loop_integral += integral.value;
                 ambiguous_length += integral.ambiguous_length;
                 length += integral.length;
@@ -245,6 +288,7 @@ impl Experiment for ChainRuleOnLoops {
             }
             loop_error = loop_error.max(f64::abs(loop_integral) / scale);
         }
+
         cell.scalars(&[
             ("error", error),
             ("loop-error", loop_error),

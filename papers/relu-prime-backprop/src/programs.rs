@@ -130,9 +130,13 @@ pub(crate) struct TapeValue<'t> {
 impl Tape {
     /// Records an input or the next intermediate value.
     pub(crate) fn record(&self, value: f64) -> TapeValue<'_> {
-        let (tape, index) = (self, self.steps.get());
+        let index = self.steps.get();
         self.steps.set(index + 1);
-        TapeValue { tape, index, value }
+        TapeValue {
+            tape: self,
+            index,
+            value,
+        }
     }
 
     /// Returns the derivatives of the last step with respect to every step, and clears the tape.
@@ -140,15 +144,15 @@ impl Tape {
     /// The contributions of a step that is used several times are summed. If `overwrites` is true,
     /// only one of them is kept.
     pub(crate) fn sweep(&mut self, overwrites: bool) -> &[f64] {
-        let (count, adjoints) = (self.steps.take() as usize, &mut self.adjoints);
+        let count = self.steps.take() as usize;
+        let adjoints = &mut self.adjoints;
         adjoints.clear();
         adjoints.resize(count, 0.0);
         adjoints[count - 1] = 1.0;
+
         for (step, earlier, derivative) in self.uses.get_mut().drain(..).rev() {
-            let (contribution, total) = (
-                adjoints[step as usize] * derivative,
-                &mut adjoints[earlier as usize],
-            );
+            let contribution = adjoints[step as usize] * derivative;
+            let total = &mut adjoints[earlier as usize];
             *total = if overwrites {
                 contribution
             } else {
@@ -191,12 +195,14 @@ impl LayeredProgram {
     fn run<N: Number>(&self, rewritten: u32, t: N, s: f64) -> N {
         let (first, rest) = self.entries.split_at(self.width);
         let (matrices, last) = rest.split_at(rest.len() - self.width);
+
         let mut units = [t; MAX_WIDTH];
         for (index, (unit, weight)) in units.iter_mut().zip(first).enumerate() {
             let z = t.scale(*weight);
             let is_rewritten = (rewritten >> index) & 1 == 1;
             *unit = if is_rewritten { relu2(z, s) } else { z.relu(s) };
         }
+
         for matrix in matrices.chunks_exact(self.width * self.width) {
             let before = units;
             for (unit, row) in units.iter_mut().zip(matrix.chunks_exact(self.width)) {
@@ -204,6 +210,17 @@ impl LayeredProgram {
             }
         }
         combination(&units, last)
+    }
+
+    /// Returns the true left and right derivatives at a non-negative point. The function is linear
+    /// on either side of 0, so its values at ±1 give them.
+    fn one_sided_derivatives(&self, point: f64, s: f64) -> (f64, f64) {
+        let right = self.run(0, Dual::variable(1.0), s).value;
+        if point > 0.0 {
+            return (right, right);
+        }
+        let left = -self.run(0, Dual::variable(-1.0), s).value;
+        (left, right)
     }
 }
 
@@ -228,51 +245,51 @@ fn table_gap(point: f64, s: f64) -> f64 {
     let t = Dual::variable(point);
     let actual = [t.relu(s), relu2(t, s), relu3(t, s), zero(t, s), id2(t, s)];
     let expected = [s, 1.0 - s, 0.5, 1.0 - 2.0 * s, 2.0 * s];
-    let gaps = actual
+    actual
         .iter()
         .zip(expected)
-        .map(|(a, b)| (a.derivative - b).abs());
-    gaps.fold(0.0, f64::max)
+        .map(|(a, b)| (a.derivative - b).abs())
+        .fold(0.0, f64::max)
 }
 
 impl Experiment for RandomPrograms {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// The number of programs that are also differentiated in reverse mode.
         const COMPARED_PROGRAMS: u64 = 100;
+
         let mut rng = cell.stream("data")?;
-        let (point, s, width) = (*self.point, *self.slope_at_zero, self.width.size());
+        let point = *self.point;
+        let s = *self.slope_at_zero;
+        let width = self.width.size();
         let count = 2 * width + (self.hidden_layers.size() - 1) * width * width;
-        let mut layers = LayeredProgram {
+        let mut program = LayeredProgram {
             width,
             entries: vec![0.0; count],
         };
         let mut tape = Tape::default();
-        let (mut outside, mut changed, mut mode_gap) = (0_u64, 0_u64, 0.0_f64);
+
+        let mut outside = 0_u64;
+        let mut changed = 0_u64;
+        let mut mode_gap = 0.0_f64;
         for number in 0..self.count.get() {
-            fill_inverted(&mut rng, &mut layers.entries);
+            fill_inverted(&mut rng, &mut program.entries);
             let rewritten = rng.next_u32();
-            let run_at = |t, rewritten| layers.run(rewritten, Dual::variable(t), s);
-            // The function is linear on either side of 0, with these slopes.
-            let right = run_at(1.0, 0).value;
-            let left = if point > 0.0 {
-                right
-            } else {
-                -run_at(-1.0, 0).value
-            };
+            let plain = program.run(0, Dual::variable(point), s).derivative;
+            let other = program.run(rewritten, Dual::variable(point), s).derivative;
+
+            let (left, right) = program.one_sided_derivatives(point, s);
             let slack = 1e-9 * (1.0 + left.abs() + right.abs());
-            let (plain, other) = (
-                run_at(point, 0).derivative,
-                run_at(point, rewritten).derivative,
-            );
             let is_inside = plain >= left.min(right) - slack && plain <= left.max(right) + slack;
             outside += u64::from(!is_inside);
             changed += u64::from((plain - other).abs() > slack);
+
             if number < COMPARED_PROGRAMS {
-                layers.run(rewritten, tape.record(point), s);
+                program.run(rewritten, tape.record(point), s);
                 let derivative = tape.sweep(self.overwrites)[0];
                 mode_gap = mode_gap.max((derivative - other).abs() / (1.0 + other.abs()));
             }
         }
+
         let fraction = |count: u64| count as f64 / self.count.get() as f64;
         cell.scalars(&[
             // The fraction of derivatives outside the Clarke subdifferential.

@@ -75,6 +75,20 @@ struct Regression {
 }
 
 impl Regression {
+    /// Draws the points of a noisy, non-smooth function, and applies `round` to every number.
+    fn draw(program: Program, round: impl Fn(f64) -> f64, rng: &mut ChaCha8Rng) -> Self {
+        let mut normal = Paired::default();
+        let points = [(); POINTS].map(|()| {
+            let [x, y, noise] = [(); 3].map(|()| normal.draw(rng));
+            let value = libm::sin(2.0 * x) + 0.5 * y.abs() + 0.3 * noise;
+            [x, y, value].map(&round)
+        });
+        Self {
+            at_zero: program.at_zero(),
+            points,
+        }
+    }
+
     /// Returns the backpropagated gradient of the mean loss over `points`.
     fn gradient<const N: usize>(
         &self,
@@ -88,7 +102,10 @@ impl Regression {
                     from_fn(|unit| parameters[part * UNITS + unit])
                 };
                 let (first, second, biases, weights) = (part(0), part(1), part(2), part(3));
-                let (mut parts, mut last, at_zero) = ([[0.0; UNITS]; 4], 0.0, self.at_zero);
+                let at_zero = self.at_zero;
+
+                let mut parts = [[0.0; UNITS]; 4];
+                let mut last = 0.0;
                 for point in points {
                     let [x, y, target] = self.points[point];
                     let z: [f64; UNITS] =
@@ -98,6 +115,7 @@ impl Regression {
                     let terms: [f64; UNITS] = from_fn(|unit| weights[unit] * values[unit]);
                     let output = parameters[PARAMETERS - 1]
                         + ((terms[0] + terms[1]) + (terms[2] + terms[3]));
+
                     // Only the tests for 0 are branches, and they are well predicted.
                     let or_at_zero = |value: f64, derivative, at_zero| {
                         if value == 0.0 { at_zero } else { derivative }
@@ -111,12 +129,14 @@ impl Regression {
                     };
                     let unit_gradient: [f64; UNITS] =
                         from_fn(|unit| derivative * weights[unit] * relu_derivative(unit));
+
                     inlined::axpy(x, &unit_gradient, &mut parts[0]);
                     inlined::axpy(y, &unit_gradient, &mut parts[1]);
                     inlined::axpy(1.0, &unit_gradient, &mut parts[2]);
                     inlined::axpy(derivative, &values, &mut parts[3]);
                     last += derivative;
                 }
+
                 let mut gradient = [last; PARAMETERS];
                 gradient[..4 * UNITS].copy_from_slice(parts.as_flattened());
                 gradient
@@ -152,37 +172,49 @@ impl Regression {
 
 /// Returns the minimum norm in the convex hull of `vertices` to a relative accuracy of 10⁻³, by
 /// Frank–Wolfe with away steps (Lacoste-Julien and Jaggi 2015). Norms below 10⁻⁶ count as 0.
+///
+/// If the steps run out first, the result is an upper bound.
 fn min_norm_in_hull<const N: usize>(vertices: &[[f64; N]]) -> f64 {
+    const MAX_STEPS: usize = 3000;
+
     let count = vertices.len();
-    let pairs = vertices
+    let gram: Vec<f64> = vertices
         .iter()
-        .flat_map(|a| vertices.iter().map(|b| inlined::dot(a, b)));
-    let gram: Vec<f64> = pairs.collect();
+        .flat_map(|a| vertices.iter().map(|b| inlined::dot(a, b)))
+        .collect();
+
     // Represent the current point by its weights and its inner products with the vertices.
     let mut weights = vec![0.0; count];
     let mut products = gram[..count].to_vec();
     weights[0] = 1.0;
     let mut square = products[0];
-    for _ in 0..3000 {
-        let towards = (0..count).min_by(|a, b| nan_last(&products[*a], &products[*b]));
-        let used = (0..count).filter(|index| weights[*index] > 0.0);
-        let away = used.max_by(|a, b| nan_first(&products[*a], &products[*b]));
-        let (towards, away) = (towards.unwrap_or(0), away.unwrap_or(0));
-        let gaps = [square - products[towards], products[away] - square];
-        if gaps[0] <= 1e-3 * square || square < 1e-12 {
+
+    for _ in 0..MAX_STEPS {
+        let towards = (0..count)
+            .min_by(|a, b| nan_last(&products[*a], &products[*b]))
+            .unwrap_or(0);
+        let away = (0..count)
+            .filter(|index| weights[*index] > 0.0)
+            .max_by(|a, b| nan_first(&products[*a], &products[*b]))
+            .unwrap_or(0);
+        let towards_gap = square - products[towards];
+        let away_gap = products[away] - square;
+        if towards_gap <= 1e-3 * square || square < 1e-12 {
             break;
         }
+
         // Step towards the best vertex, or away from the worst active one until its weight is 0.
-        let is_away = gaps[1] > gaps[0];
+        let is_away = away_gap > towards_gap;
         let (vertex, gap, max_step) = if is_away {
-            (away, gaps[1], weights[away] / (1.0 - weights[away]))
+            (away, away_gap, weights[away] / (1.0 - weights[away]))
         } else {
-            (towards, gaps[0], 1.0)
+            (towards, towards_gap, 1.0)
         };
         let row = &gram[vertex * count..][..count];
         let distance = row[vertex] - 2.0 * products[vertex] + square;
         let size = (gap / distance).min(max_step);
         let step = if is_away { -size } else { size };
+
         for ((product, weight), entry) in products.iter_mut().zip(&mut weights).zip(row) {
             *product += step * (entry - *product);
             *weight -= step * *weight;
@@ -231,35 +263,36 @@ pub(crate) struct Stationarity {
     spacing: Option<Positive>,
 }
 
+impl Stationarity {
+    fn round_to_grid(&self, value: f64) -> f64 {
+        self.spacing
+            .map_or(value, |spacing| (value / *spacing).round() * *spacing)
+    }
+}
+
 impl Experiment for Stationarity {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const BATCH: usize = 4;
-        let on_grid = |value: f64| {
-            self.spacing
-                .map_or(value, |spacing| (value / *spacing).round() * *spacing)
-        };
-        let (mut data, mut start) = (cell.stream("data")?, cell.stream("start")?);
-        let (mut batches, sampling_rng) = (cell.stream("batches")?, cell.stream("around")?);
+
+        let mut data = cell.stream("data")?;
+        let regression =
+            Regression::draw(self.program, |value| self.round_to_grid(value), &mut data);
+
+        let mut start = cell.stream("start")?;
         let mut normal = Paired::default();
-        let points = [(); POINTS].map(|()| {
-            let [x, y, noise] = [(); 3].map(|()| normal.draw(&mut data));
-            let value = libm::sin(2.0 * x) + 0.5 * y.abs() + 0.3 * noise;
-            [x, y, value].map(on_grid)
-        });
-        let regression = Regression {
-            at_zero: self.program.at_zero(),
-            points,
-        };
-        normal = Paired::default();
-        let parameters = [(); PARAMETERS].map(|()| on_grid(0.7 * normal.draw(&mut start)));
+        let parameters =
+            [(); PARAMETERS].map(|()| self.round_to_grid(0.7 * normal.draw(&mut start)));
+
+        let mut batches = cell.stream("batches")?;
+        let sampling_rng = cell.stream("around")?;
         cell.run_steps(
             &mut (0.0, parameters),
-            |(done, parameters)| {
+            |(step, parameters)| {
                 let points =
                     [(); BATCH].map(|()| uniform_below(&mut batches, POINTS as u32) as usize);
                 let gradient = regression.gradient(points, parameters);
-                descend(self.step_sizes.at(*done), parameters, &gradient);
-                *done += 1.0;
+                descend(self.step_sizes.at(*step), parameters, &gradient);
+                *step += 1.0;
                 let has_diverged = parameters.iter().any(|parameter| !parameter.is_finite());
                 has_diverged.then_some(End::Diverged)
             },
@@ -285,38 +318,49 @@ pub(crate) struct SpuriousCriticalPoint {
     dyadic: bool,
 }
 
+impl SpuriousCriticalPoint {
+    /// Runs SGD until it passes 0 or its steps run out, and returns the last iterate.
+    fn last_iterate(&self, few_bits: FewBits<f64>, rng: &mut ChaCha8Rng) -> f64 {
+        let mut start = uniform(rng, 0.5, 1.0);
+        let mut step_size = uniform(rng, 0.01, 0.02);
+        if self.dyadic {
+            start = f64::from(32 + uniform_below(rng, 33)) / 64.0;
+            step_size = 1.0 / 64.0;
+        }
+
+        // `kept` rounds to the simulated precision.
+        let mut t = few_bits.kept(start);
+        for _ in 0..self.most_steps.get() {
+            let mut weight = uniform(rng, 0.5, 1.5);
+            if self.dyadic {
+                weight = f64::from(1 + uniform_below(rng, 2));
+            }
+
+            let shifted = id2(Dual::variable(t), 0.0).linear(1.0, 1.0);
+            let derivative = magnitude(shifted, 0.0).derivative;
+            let step = few_bits.kept(few_bits.kept(step_size * weight) * derivative);
+            t = few_bits.kept(t - step);
+            if t < 0.0 {
+                break;
+            }
+        }
+        t
+    }
+}
+
 impl Experiment for SpuriousCriticalPoint {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut rng = cell.stream("data")?;
         let few_bits = FewBits::new(self.bits);
-        let (mut stuck, mut passed_runs) = (0_u64, 0_u64);
+
+        let mut stuck = 0_u64;
+        let mut passed_runs = 0_u64;
         for _ in 0..self.runs.get() {
-            let mut start = uniform(&mut rng, 0.5, 1.0);
-            let mut step_size = uniform(&mut rng, 0.01, 0.02);
-            if self.dyadic {
-                (start, step_size) = (
-                    f64::from(32 + uniform_below(&mut rng, 33)) / 64.0,
-                    1.0 / 64.0,
-                );
-            }
-            // `kept` rounds to the simulated precision.
-            let mut t = few_bits.kept(start);
-            for _ in 0..self.most_steps.get() {
-                let mut weight = uniform(&mut rng, 0.5, 1.5);
-                if self.dyadic {
-                    weight = f64::from(1 + uniform_below(&mut rng, 2));
-                }
-                let shifted = id2(Dual::variable(t), 0.0).linear(1.0, 1.0);
-                let derivative = magnitude(shifted, 0.0).derivative;
-                t = few_bits
-                    .kept(t - few_bits.kept(few_bits.kept(step_size * weight) * derivative));
-                if t < 0.0 {
-                    break;
-                }
-            }
+            let t = self.last_iterate(few_bits, &mut rng);
             stuck += u64::from(t == 0.0);
             passed_runs += u64::from(t < 0.0);
         }
+
         let fraction = |count: u64| count as f64 / self.runs.get() as f64;
         cell.scalars(&[
             ("stuck", fraction(stuck)),

@@ -67,15 +67,19 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
     ///
     /// Returns the number of steps, ‖θ − θ′‖, the number of zeros in the last forward pass, and the
     /// first twin's training accuracy.
-    fn pair<A: Arithmetic>(
+    fn run_pair<A: Arithmetic>(
         &self,
         arithmetic: A,
         cell: &CellContext<'_>,
         pair: u64,
     ) -> Result<[f64; 4], CellError> {
-        let stream = |label| cell.substream(label, &format!("pair={pair}"));
+        let name = format!("pair={pair}");
         let pixels = self.draw.pixels(Pixels::Grey);
-        let examples = task(self.examples.size(), pixels, &mut stream("data")?);
+        let examples = task(
+            self.examples.size(),
+            pixels,
+            &mut cell.substream("data", &name)?,
+        );
         // `kept_all` rounds to the simulated precision.
         let inputs = arithmetic.kept_all(&examples.inputs);
         let examples = Examples {
@@ -83,7 +87,8 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
             inputs: &inputs,
             targets: Targets::Classes(&examples.classes),
         };
-        let (mut start, mut rng) = (stream("start")?, stream("batches")?);
+
+        let mut start = cell.substream("start", &name)?;
         let batch_norm = false;
         let mut model = Model::new(arithmetic, examples.width, batch_norm);
         let parameters = self.draw.parameters(&model.shape, &mut start);
@@ -91,20 +96,25 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
         let plain = AtZero::all(Rule::Chain, 0.0);
         let rules = [plain, self.other.at_zero(&mut start)];
         let mut twins = [parameters.clone(), parameters];
+
+        let mut rng = cell.substream("batches", &name)?;
         let mut batches = Batches::with_replacement(examples.rows(), BATCH);
-        let (mut batch, mut steps, mut zeros) = (Batch::default(), 0, 0);
-        let is_same = |[one, other]: &[Vec<A::Number>; 2]| {
-            let mut entries = one.iter().zip(other);
-            entries.all(|(a, b)| a.to_f64().to_bits() == b.to_f64().to_bits())
-        };
-        let (step_size, mut are_same) = (A::Number::from_f64(STEP_SIZE), true);
+        let mut batch = Batch::default();
+        let step_size = A::Number::from_f64(STEP_SIZE);
+
+        let mut steps = 0;
+        let mut zeros = 0;
+        let mut are_same = true;
         while steps < self.most_steps.get() && are_same {
             cell.check_stop()?;
             batch.gather(examples, batches.draw(&mut rng));
             let batch = batch.examples();
+
             // While the twins are identical, they share one forward pass.
             model.forward(&twins[0], batch.inputs);
-            (steps, zeros) = (steps + 1, model.zeros());
+            steps += 1;
+            zeros = model.zeros();
+
             if SHARES_BACKWARD && zeros == 0 {
                 let gradient = model.backward(batch.targets, &rules[0]);
                 for twin in &mut twins {
@@ -114,28 +124,40 @@ impl<const SHARES_BACKWARD: bool> Twins<SHARES_BACKWARD> {
                 for (twin, at_zero) in twins.iter_mut().zip(&rules) {
                     descend(step_size, twin, model.backward(batch.targets, at_zero));
                 }
-                are_same = is_same(&twins);
+                are_same = have_same_bits(&twins[0], &twins[1]);
             }
         }
-        let differences = twins[0].iter().zip(&twins[1]);
-        let differences = differences.map(|(a, b)| a.to_f64() - b.to_f64());
-        let distance = norm(&differences.collect::<Vec<f64>>());
+
+        let differences: Vec<f64> = twins[0]
+            .iter()
+            .zip(&twins[1])
+            .map(|(a, b)| a.to_f64() - b.to_f64())
+            .collect();
+        let distance = norm(&differences);
         let accuracy = model.accuracy(&twins[0], examples);
         Ok([steps as f64, distance, zeros as f64, accuracy])
     }
 }
 
+fn have_same_bits<T: Real>(one: &[T], other: &[T]) -> bool {
+    one.iter()
+        .zip(other)
+        .all(|(a, b)| a.to_f64().to_bits() == b.to_f64().to_bits())
+}
+
 impl<const SHARES_BACKWARD: bool> Experiment for Twins<SHARES_BACKWARD> {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (mut means, scale) = ([0.0; 4], 1.0 / self.pairs.get() as f64);
+        let scale = 1.0 / self.pairs.get() as f64;
+        let mut means = [0.0; 4];
         for pair in 0..self.pairs.get() {
             let results = match self.bits {
-                Bits::DOUBLE => self.pair(Double, cell, pair),
-                Bits(..=11) => self.pair(FewBits::<f32>::new(self.bits), cell, pair),
-                Bits(_) => self.pair(FewBits::<f64>::new(self.bits), cell, pair),
+                Bits::DOUBLE => self.run_pair(Double, cell, pair),
+                Bits(..=11) => self.run_pair(FewBits::<f32>::new(self.bits), cell, pair),
+                Bits(_) => self.run_pair(FewBits::<f64>::new(self.bits), cell, pair),
             };
             axpy(scale, &results?, &mut means);
         }
+
         let [steps, distance, zeros, accuracy] = means;
         cell.scalars(&[
             ("distance", distance),
@@ -159,28 +181,35 @@ pub(crate) struct SingleZeroEffect {
 
 impl Experiment for SingleZeroEffect {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (mut data, mut start) = (cell.stream("data")?, cell.stream("start")?);
+        let mut data = cell.stream("data")?;
+        let mut start = cell.stream("start")?;
         let examples = task(self.examples.size(), Pixels::Grey, &mut data);
         let batch_norm = false;
         let mut model = Model::new(Double, examples.width, batch_norm);
         let mut parameters = WeightDistribution::Fine.parameters(&model.shape, &mut start);
+
         // Make the second layer's first unit exactly 0 on the first example.
         let bias = model.shape.parameter_ranges()[1].bias.start;
         parameters[bias] = 0.0;
         model.forward(&parameters, &examples.inputs);
         parameters[bias] = -model.arguments[1][0];
         model.forward(&parameters, &examples.inputs);
-        let mut gradient = |rule, s| {
-            let targets = Targets::Classes(&examples.classes);
-            model.backward(targets, &AtZero::all(rule, s)).to_vec()
-        };
-        let plain = gradient(Rule::Chain, 0.0);
+
+        let targets = Targets::Classes(&examples.classes);
+        let plain = model
+            .backward(targets, &AtZero::all(Rule::Chain, 0.0))
+            .to_vec();
         let [published, chain] = [Rule::Published, Rule::Chain].map(|rule| {
-            let entries = gradient(rule, 1.0).into_iter().zip(&plain);
-            entries.map(|(a, b)| a - b).collect::<Vec<f64>>()
+            let gradient = model.backward(targets, &AtZero::all(rule, 1.0));
+            gradient
+                .iter()
+                .zip(&plain)
+                .map(|(a, b)| a - b)
+                .collect::<Vec<f64>>()
         });
+
         let magnification = norm(&published) / norm(&chain);
-        // The derivative with respect to the bias is dh.
+        // The derivative with respect to the bias is the upstream derivative g.
         cell.scalars(&[
             ("magnification", magnification),
             ("over-predicted", magnification * chain[bias].abs()),

@@ -90,7 +90,8 @@ impl Pixels {
                     for (level, pair) in levels.iter_mut().zip(bytes.as_chunks().0) {
                         // Read both bytes as one number, so that the loop loads full vectors.
                         let pair = u16::from_le_bytes(*pair);
-                        let (low_byte, high_byte) = (pair as u8, pair >> 8);
+                        let low_byte = pair as u8;
+                        let high_byte = pair >> 8;
                         *level = match self {
                             Self::Grey => low_byte,
                             Self::Binary => 255 * (low_byte & 1),
@@ -130,42 +131,42 @@ impl Survey<'_> {
     ) -> Vec<u64> {
         /// The number of inputs per batch.
         const BATCH: u64 = 64;
+
         let round = |value: f64| arithmetic.kept(A::Number::from_f64(value));
         let pixels: [A::Number; 256] = from_fn(|level| round(level as f64 / 255.0 * scale));
-        let mut parameters: Vec<A::Number> = self.parameters.iter().map(|it| round(*it)).collect();
-        for index in self
-            .shape
-            .parameter_ranges()
-            .iter()
-            .flat_map(|it| it.bias.clone())
-        {
+        let layouts = self.shape.parameter_ranges();
+        let mut parameters: Vec<A::Number> =
+            self.parameters.iter().map(|value| round(*value)).collect();
+        for index in layouts.iter().flat_map(|layout| layout.bias.clone()) {
             parameters[index] = round(self.parameters[index] * scale);
         }
         let threshold = A::Number::from_f64(threshold);
-        let mut counts = vec![0; self.shape.parameter_ranges().len()];
+
+        let mut counts = vec![0; layouts.len()];
         let mut levels = vec![0; BATCH as usize * self.shape.inputs()];
-        let (mut images, mut values) = (Vec::new(), Vec::new());
-        let (mut inputs, mut done) = (Inputs::default(), 0);
-        while done < self.samples && !(self.until_first && counts.iter().any(|it| *it > 0)) {
+        let mut images = Vec::new();
+        let mut values = Vec::new();
+        let mut inputs = Inputs::default();
+        let mut done = 0;
+        while done < self.samples {
             let rows = BATCH.min(self.samples - done) as usize;
             let levels = &mut levels[..rows * self.shape.inputs()];
             self.pixels.draw(rng, levels);
             images.clear();
             images.extend(levels.iter().map(|level| pixels[usize::from(*level)]));
-            for (layer, (layout, count)) in self
-                .shape
-                .parameter_ranges()
-                .iter()
-                .zip(&mut counts)
-                .enumerate()
-            {
+
+            for (layer, (layout, count)) in layouts.iter().zip(&mut counts).enumerate() {
                 let before = if layer == 0 { &images } else { &values };
                 inputs.read(before, before.len() / rows);
-                let (weights, bias) = (layout.weights.clone(), layout.bias.clone());
-                let (weights, bias) = (&parameters[weights], &parameters[bias]);
+                let weights = &parameters[layout.weights.clone()];
+                let bias = &parameters[layout.bias.clone()];
                 values.resize(rows * bias.len(), A::Number::ZERO);
                 affine(arithmetic, &inputs, weights, bias, &mut values);
                 *count += u64::from(count_small(&values, threshold));
+            }
+
+            if self.until_first && counts.iter().any(|count| *count > 0) {
+                break;
             }
             done += rows as u64;
         }
@@ -219,6 +220,21 @@ enum Density {
     FirstLayer,
 }
 
+impl Density {
+    /// Predicts the number of zeros in f16, where |z| ≤ 2⁻²⁵ rounds to 0.
+    fn expected_zeros(self, survey: &Survey<'_>, scale: f64, rng: &mut ChaCha8Rng) -> f64 {
+        /// The width of the interval around 0 on which the unscaled density is estimated.
+        const WINDOW: f64 = 0.01;
+
+        let counts = survey.count(Double, 1.0, WINDOW / 2.0, rng);
+        let near_zero = match self {
+            Self::EachLayer => counts.iter().sum(),
+            Self::FirstLayer => counts[0] * counts.len() as u64,
+        };
+        near_zero as f64 / WINDOW / scale * libm::ldexp(1.0, -24)
+    }
+}
+
 /// Counts the zero pre-activations at initialisation (E3).
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -241,6 +257,36 @@ pub(crate) struct ZeroCount {
     density: Option<Density>,
 }
 
+impl ZeroCount {
+    fn draw_parameters(&self, shape: &Network<f64>, rng: &mut ChaCha8Rng) -> Vec<f64> {
+        let mut parameters = self.draw.parameters(shape, rng);
+        if self.arithmetic == NumberFormat::FewBitParameters {
+            let few_bits = FewBits::<f64>::new(self.bits);
+            for parameter in &mut parameters {
+                *parameter = few_bits.kept(*parameter);
+            }
+        }
+        parameters
+    }
+
+    /// Counts one network's zeros in all layers.
+    fn count_zeros(&self, survey: &Survey<'_>, scale: f64, rng: &mut ChaCha8Rng) -> u64 {
+        let counts = match self.arithmetic {
+            NumberFormat::Double | NumberFormat::FewBitParameters => {
+                survey.count(Double, scale, 0.0, rng)
+            }
+            NumberFormat::FewBits if self.bits != Bits(24) => {
+                survey.count(FewBits::<f64>::new(self.bits), scale, 0.0, rng)
+            }
+            // 24 bits is native f32, whose exponent range is not exceeded here.
+            NumberFormat::Single | NumberFormat::FewBits => survey.count(Single, scale, 0.0, rng),
+            NumberFormat::Half => survey.count(Half, scale, 0.0, rng),
+            NumberFormat::Brain => survey.count(Brain, scale, 0.0, rng),
+        };
+        counts.iter().sum()
+    }
+}
+
 impl Experiment for ZeroCount {
     fn validate(&self) -> Result<(), AxisError> {
         let expected_bits = match self.arithmetic {
@@ -250,8 +296,13 @@ impl Experiment for ZeroCount {
             NumberFormat::Brain => Bits(8),
             NumberFormat::FewBits | NumberFormat::FewBitParameters => self.bits,
         };
-        let error = || AxisError::invalid("bits", "must match the precision of `arithmetic`");
-        (expected_bits == self.bits).then_some(()).ok_or_else(error)
+        if self.bits != expected_bits {
+            return Err(AxisError::invalid(
+                "bits",
+                "must match the precision of `arithmetic`",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -266,18 +317,15 @@ impl Experiment for ZeroCount {
         let widths = [vec![inputs], vec![width; depth]].concat();
         let shape = Network::dense(&widths, Activation::Identity);
         let samples = self.activations.get() / (width * depth) as u64;
-        let few_bits = FewBits::<f64>::new(self.bits);
         let scale = libm::ldexp(1.0, -(self.halvings.get() as i32));
-        let (mut start, mut data) = (cell.stream("start")?, cell.stream("data")?);
-        let (mut zeros, mut expected) = (0, 0.0);
+
+        let mut start = cell.stream("start")?;
+        let mut data = cell.stream("data")?;
+        let mut zeros = 0;
+        let mut expected = 0.0;
         for _ in 0..self.networks.get() {
             cell.check_stop()?;
-            let mut parameters = self.draw.parameters(&shape, &mut start);
-            if self.arithmetic == NumberFormat::FewBitParameters {
-                for parameter in &mut parameters {
-                    *parameter = few_bits.kept(*parameter);
-                }
-            }
+            let parameters = self.draw_parameters(&shape, &mut start);
             let survey = Survey {
                 shape: &shape,
                 parameters: &parameters,
@@ -286,32 +334,14 @@ impl Experiment for ZeroCount {
                 until_first: self.until_first,
             };
             if let Some(density) = self.density {
-                // |z| ≤ 2⁻²⁵ rounds to 0. Estimate the density from the unscaled count of |z| ≤ 0.005.
-                let near_zero_count = survey.count(Double, 1.0, 0.005, &mut data.clone());
-                let near_zero_count = match density {
-                    Density::EachLayer => near_zero_count.iter().sum(),
-                    Density::FirstLayer => near_zero_count[0] * depth as u64,
-                };
-                expected += near_zero_count as f64 / 0.01 / scale * libm::ldexp(1.0, -24);
+                expected += density.expected_zeros(&survey, scale, &mut data.clone());
             }
-            let counts = match self.arithmetic {
-                NumberFormat::Double | NumberFormat::FewBitParameters => {
-                    survey.count(Double, scale, 0.0, &mut data)
-                }
-                NumberFormat::FewBits if self.bits != Bits(24) => {
-                    survey.count(few_bits, scale, 0.0, &mut data)
-                }
-                // 24 bits is native f32, whose exponent range is not exceeded here.
-                NumberFormat::Single | NumberFormat::FewBits => {
-                    survey.count(Single, scale, 0.0, &mut data)
-                }
-                NumberFormat::Half => survey.count(Half, scale, 0.0, &mut data),
-                NumberFormat::Brain => survey.count(Brain, scale, 0.0, &mut data),
-            };
-            zeros += counts.iter().sum::<u64>();
+            zeros += self.count_zeros(&survey, scale, &mut data);
         }
+
         let count = self.networks.get() * samples * (width * depth) as u64;
-        let (zeros, floored_zeros) = (zeros as f64, (zeros as f64).max(0.5));
+        let zeros = zeros as f64;
+        let floored_zeros = zeros.max(0.5);
         cell.scalars(&[
             ("zeros", zeros),
             ("doublings", libm::log2(floored_zeros)),

@@ -33,6 +33,19 @@ struct Posterior {
     gain: f64,
 }
 
+impl Posterior {
+    /// Returns the logarithm of the component's unnormalised probability.
+    #[inline(always)]
+    #[expect(
+        clippy::inline_always,
+        reason = "compiled for wider vectors by `denoise`"
+    )]
+    fn log_probability(&self, x: f64) -> f64 {
+        let distance = x - self.centre;
+        self.offset - self.precision * distance * distance
+    }
+}
+
 impl Denoiser for Mixture {
     fn denoise(&self, lambda: f64, x: &[f64], out: &mut [f64]) {
         let (signal, noise) = (signal(lambda), noise(lambda));
@@ -49,6 +62,7 @@ impl Denoiser for Mixture {
             };
         }
         let posteriors = &posteriors[..self.0.len()];
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -57,6 +71,7 @@ impl Denoiser for Mixture {
                 for (x, out) in blocks.iter().zip(out_blocks) {
                     *out = posterior_mean(posteriors, x);
                 }
+
                 let mut last = [0.0; LANES];
                 last[..rest.len()].copy_from_slice(rest);
                 let last = posterior_mean(posteriors, &last);
@@ -72,27 +87,26 @@ impl Denoiser for Mixture {
     reason = "compiled for wider vectors by `denoise`"
 )]
 fn posterior_mean(posteriors: &[Posterior], x: &[f64; LANES]) -> [f64; LANES] {
-    let log_probability = |posterior: &Posterior, x: f64| {
-        let distance = x - posterior.centre;
-        posterior.offset - posterior.precision * distance * distance
-    };
     let mut max_log = [f64::NEG_INFINITY; LANES];
     for posterior in posteriors {
         for (max_log, x) in max_log.iter_mut().zip(x) {
-            let log = log_probability(posterior, *x);
+            let log = posterior.log_probability(*x);
             *max_log = if log > *max_log { log } else { *max_log };
         }
     }
-    let (mut total, mut sum) = ([0.0; LANES], [0.0; LANES]);
+
+    let mut total = [0.0; LANES];
+    let mut sum = [0.0; LANES];
     for posterior in posteriors {
         for lane in 0..LANES {
-            let log = log_probability(posterior, x[lane]);
+            let log = posterior.log_probability(x[lane]);
             let weight = exp_of_nonpositive(log - max_log[lane]);
             let distance = x[lane] - posterior.centre;
             total[lane] += weight;
             sum[lane] += weight * (posterior.mean + posterior.gain * distance);
         }
     }
+
     for (sum, total) in sum.iter_mut().zip(total) {
         *sum /= total;
     }
@@ -113,6 +127,9 @@ pub enum Errors {
     /// Everywhere.
     All,
 }
+
+/// The amplitude A of a denoiser's errors.
+const ERROR_AMPLITUDE: f64 = 0.3;
 
 /// A mixture's denoiser plus the error Aσ√2 Σ c sin(wx + pλ + f), with A = 0.3, four random waves
 /// and Σc² = 1.
@@ -157,7 +174,8 @@ impl Denoiser for Erroneous<'_> {
         if is_exact {
             return;
         }
-        let size = 0.3 * SQRT_2 * noise(lambda);
+
+        let size = ERROR_AMPLITUDE * SQRT_2 * noise(lambda);
         let waves = self.waves.map(|[c, w, p, f]| [size * c, w, p * lambda + f]);
         vectorised_call(
             #[inline(always)]
@@ -186,6 +204,7 @@ pub fn sine(x: f64) -> f64 {
     let sign = 1.0 - 4.0 * (pairs - pairs.round_ties_even()).abs();
     let rest = (half_turns - nearest) * PI;
     let z = rest * rest;
+
     // The Taylor series 1 − z/6 (1 − z/20 (1 − …)).
     let divisors = [156.0, 110.0, 72.0, 42.0, 20.0, 6.0];
     let series = divisors
@@ -201,7 +220,8 @@ pub struct Gaussians(pub Vec<f64>);
 
 impl Denoiser for Gaussians {
     fn denoise(&self, lambda: f64, x: &[f64], out: &mut [f64]) {
-        let (signal, width) = (signal(lambda), x.len() / self.0.len());
+        let signal = signal(lambda);
+        let width = x.len() / self.0.len();
         let rows = x.chunks_exact(width).zip(out.chunks_exact_mut(width));
         for ((x, out), (data, noisy)) in rows.zip(self.0.iter().zip(self.noisy(lambda))) {
             let factor = signal * data / noisy;
@@ -216,8 +236,9 @@ impl Gaussians {
     /// Returns the variances of αx + σξ.
     fn noisy(&self, lambda: f64) -> impl Iterator<Item = f64> {
         let (signal, noise) = (signal(lambda), noise(lambda));
-        let variances = self.0.iter();
-        variances.map(move |variance| signal * signal * variance + noise * noise)
+        self.0
+            .iter()
+            .map(move |variance| signal * signal * variance + noise * noise)
     }
 
     /// Returns the sampler's output variance and the target variance for each coordinate.
@@ -238,17 +259,21 @@ impl Gaussians {
         for (row, start) in x.chunks_exact_mut(width).zip(self.noisy(points[0])) {
             row[0] = start.sqrt();
         }
+
+        // Column 0 holds the coefficient of the initial point, and column n that of step n's noise.
         let mut step = 0;
         let mut unit_noise = |draws: &mut [f64]| {
             step += 1;
             draws.fill(0.0);
-            let rows = draws.chunks_exact_mut(width);
-            rows.for_each(|row| row[step] = 1.0);
+            for row in draws.chunks_exact_mut(width) {
+                row[step] = 1.0;
+            }
         };
-        sampler.sample_variant(mode, (grid, steps), self, &mut unit_noise, &mut x);
-        let deviations = x.chunks_exact(width).map(norm);
-        let pairs = deviations.zip(self.noisy(points[steps]));
-        pairs
+        sampler.sample_variant(mode, grid, steps, self, &mut unit_noise, &mut x);
+
+        x.chunks_exact(width)
+            .map(norm)
+            .zip(self.noisy(points[steps]))
             .map(|(deviation, target)| [deviation * deviation, target])
             .collect()
     }

@@ -10,6 +10,7 @@ use harness_numerics::normal::{fill_inverted, normal_vector};
 use harness_numerics::random::uniform;
 use harness_numerics::statistics::median;
 use libm::{exp, expm1, log, pow};
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::adams::{Prediction, Sde};
@@ -49,6 +50,7 @@ impl ReferenceSolution {
     ) -> Vec<f64> {
         let sde = Sde::new(noise_level);
         let fine_step = (LAST_LAMBDA - FIRST_LAMBDA) / fine_steps as f64;
+
         // Each fine step's noise decays until the end of the coarse step, as it does on the fine
         // grid.
         let decay = exp(-sde.pull * fine_step);
@@ -63,13 +65,15 @@ impl ReferenceSolution {
                 }
             }
         };
+
         let sampler = Sampler {
             method,
             sde,
             prediction: Prediction::Data,
             full_order: true,
         };
-        let (steps, mut x) = (fine_steps / merged_steps, self.start.clone());
+        let steps = fine_steps / merged_steps;
+        let mut x = self.start.clone();
         sampler.sample(
             Grid::Lambda,
             steps,
@@ -95,7 +99,8 @@ impl Shared for ReferencePaths {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<ReferenceSolution, CellError> {
-        let (particles, fine_steps) = (self.particles.size(), self.reference_steps.size());
+        let particles = self.particles.size();
+        let fine_steps = self.reference_steps.size();
         let mut reference = ReferenceSolution {
             mixture: Mixture::draw(4, [0.1, 0.4], &mut setup.stream("data")?),
             start: normal_vector(&mut setup.stream("start")?, 1.0, particles),
@@ -106,6 +111,7 @@ impl Shared for ReferencePaths {
             reference.noise.resize(particles * fine_steps, 0.0);
             fill_inverted(&mut setup.stream("noise")?, &mut reference.noise);
         }
+
         reference.end = reference.solve(Method::P3C4, *self.noise_level, fine_steps, 1);
         Ok(reference)
     }
@@ -139,6 +145,7 @@ impl Experiment for PathError {
         let fine_steps = self.reference_steps.size();
         let merged_steps = fine_steps / self.steps.size();
         let x = reference.solve(self.method, *self.noise_level, fine_steps, merged_steps);
+
         let distances: Vec<f64> = x
             .iter()
             .zip(&reference.end)
@@ -188,6 +195,32 @@ pub(crate) enum TargetDistribution {
     Gaussians(Gaussians),
 }
 
+impl DataSetup {
+    fn mixture_target(&self, mixture: Mixture) -> TargetDistribution {
+        let particles = self.particles.map_or(1000, BoundedInt::size);
+        TargetDistribution::Mixture {
+            start: Mixture::standard_normal().quantiles(particles),
+            end: mixture.noisy(LAST_LAMBDA).quantiles(particles),
+            mixture,
+        }
+    }
+}
+
+/// Draws variances with mean 1 that roughly follow a power law.
+fn draw_spectrum(rng: &mut ChaCha8Rng) -> Gaussians {
+    const DIMENSION: usize = 16;
+
+    let power = uniform(rng, 0.5, 2.0);
+    let variances: Vec<f64> = normal_vector(rng, 0.3, DIMENSION)
+        .into_iter()
+        .zip(1..)
+        .map(|(factor, index)| exp(factor) * pow(f64::from(index), -power))
+        .collect();
+
+    let mean = variances.iter().sum::<f64>() / DIMENSION as f64;
+    Gaussians(variances.iter().map(|variance| variance / mean).collect())
+}
+
 impl Shared for DataSetup {
     const STREAMS: &'static [&'static str] = &["data"];
 
@@ -195,32 +228,14 @@ impl Shared for DataSetup {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<TargetDistribution, CellError> {
         let rng = &mut setup.stream("data")?;
-        let (count, deviations) = match self.data {
-            Distribution::Mixture => (4, [0.1, 0.4]),
-            Distribution::NarrowMixture => (8, [0.05, 0.3]),
+        Ok(match self.data {
+            Distribution::Mixture => self.mixture_target(Mixture::draw(4, [0.1, 0.4], rng)),
+            Distribution::NarrowMixture => self.mixture_target(Mixture::draw(8, [0.05, 0.3], rng)),
             Distribution::Gaussian => {
                 let variance = exp(uniform(rng, log(0.01), log(4.0)));
-                return Ok(TargetDistribution::Gaussians(Gaussians(vec![variance])));
+                TargetDistribution::Gaussians(Gaussians(vec![variance]))
             }
-            Distribution::Spectrum => {
-                let power = uniform(rng, 0.5, 2.0);
-                let factors = normal_vector(rng, 0.3, 16).into_iter().zip(1..);
-                let variances: Vec<f64> = factors
-                    .map(|(factor, index)| exp(factor) * pow(f64::from(index), -power))
-                    .collect();
-                let mean = variances.iter().sum::<f64>() / 16.0;
-                let variances = variances.iter().map(|variance| variance / mean);
-                return Ok(TargetDistribution::Gaussians(Gaussians(
-                    variances.collect(),
-                )));
-            }
-        };
-        let mixture = Mixture::draw(count, deviations, rng);
-        let particles = self.particles.map_or(1000, BoundedInt::size);
-        Ok(TargetDistribution::Mixture {
-            start: Mixture::standard_normal().quantiles(particles),
-            end: mixture.noisy(LAST_LAMBDA).quantiles(particles),
-            mixture,
+            Distribution::Spectrum => TargetDistribution::Gaussians(draw_spectrum(rng)),
         })
     }
 
@@ -269,6 +284,7 @@ impl Experiment for SamplingDistance {
             prediction: self.prediction,
             full_order: self.full_order,
         };
+
         let grids = self.grid.map_or(Grid::ALL.to_vec(), |grid| vec![grid]);
         let mut min_error = f64::INFINITY;
         for grid in grids {
@@ -280,11 +296,12 @@ impl Experiment for SamplingDistance {
                     mixture,
                     start,
                     end,
-                } => self.distance(cell, &sampler, grid, mixture, [start, end])?,
+                } => self.distance(cell, &sampler, grid, mixture, start, end)?,
             };
             // `min` ignores NaN, so an overflow counts as an infinite error.
             min_error = min_error.min(error);
         }
+
         cell.scalar("error", min_error)?;
         Ok(Outcome::Done)
     }
@@ -299,7 +316,8 @@ impl SamplingDistance {
         sampler: &Sampler,
         grid: Grid,
         mixture: &Mixture,
-        [start, end]: [&Vec<f64>; 2],
+        start: &[f64],
+        end: &[f64],
     ) -> Result<f64, CellError> {
         let mut noise = cell.stream("noise")?;
         let mut fill_normal = |draws: &mut [f64]| fill_inverted(&mut noise, draws);
@@ -307,15 +325,17 @@ impl SamplingDistance {
             PerturbedRange::None => 1,
             _ => self.error_draws.map_or(1, BoundedInt::get),
         };
+
         let mut logarithms = 0.0;
         for draw in 0..draws {
             cell.check_stop()?;
             let mut errors = cell.substream("errors", &format!("draw={draw}"))?;
             let denoiser = PerturbedDenoiser::draw(mixture, self.errors, &mut errors);
-            let mut x = start.clone();
+            let mut x = start.to_vec();
             sampler.sample_variant(
                 self.mode,
-                (grid, self.steps.size()),
+                grid,
+                self.steps.size(),
                 &denoiser,
                 &mut fill_normal,
                 &mut x,

@@ -34,6 +34,7 @@ impl SaSolver {
             lambdas.len() >= 2 && is_increasing,
             "`lambdas` must hold at least two finite, strictly increasing values"
         );
+
         let adams = Adams {
             sde: Sde::new(tau),
             prediction: Prediction::Data,
@@ -52,7 +53,8 @@ impl SaSolver {
     #[must_use]
     pub fn with_orders(mut self, predictor: usize, corrector: usize) -> Self {
         assert!(predictor > 0, "the predictor needs at least one evaluation");
-        (self.adams.predictor, self.adams.corrector) = (predictor, corrector);
+        self.adams.predictor = predictor;
+        self.adams.corrector = corrector;
         self
     }
 
@@ -70,6 +72,7 @@ impl SaSolver {
         let mut fill_normal = |out: &mut [f64]| fill_inverted(&mut rng, out);
         let mut x = vec![0.0; length];
         fill_normal(&mut x);
+
         let denoiser = ClosureDenoiser(RefCell::new(denoiser));
         self.adams
             .solve_few_steps(&self.lambdas, &denoiser, &mut fill_normal, &mut x);

@@ -89,19 +89,14 @@ impl Sampler {
         fill_normal: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
     ) {
-        self.sample_variant(
-            SolverVariant::Plain,
-            (grid, steps),
-            denoiser,
-            fill_normal,
-            x,
-        );
+        self.sample_variant(SolverVariant::Plain, grid, steps, denoiser, fill_normal, x);
     }
 
     pub(crate) fn sample_variant(
         &self,
         mode: SolverVariant,
-        (grid, steps): (Grid, usize),
+        grid: Grid,
+        steps: usize,
         denoiser: &dyn Denoiser,
         fill_normal: &mut dyn FnMut(&mut [f64]),
         x: &mut [f64],
@@ -124,6 +119,7 @@ impl Sampler {
             Method::P2C3 => (2, 3),
             Method::P3C4 => (3, 4),
         };
+
         let adams = Adams {
             sde: self.sde,
             prediction: self.prediction,
@@ -147,14 +143,18 @@ pub fn dpm_multistep(order: usize, grid: &[f64], denoiser: &dyn Denoiser, x: &mu
         let (s, t) = (grid[n - 1], grid[n]);
         history.rotate_right(1);
         denoiser.denoise(s, x, &mut history[0]);
+
         // The length of an earlier step relative to this one. The first steps do not use it.
         let ratio = |back: usize| match n.checked_sub(back + 1) {
             Some(node) => (grid[node + 1] - grid[node]) / (t - s),
             None => f64::NAN,
         };
         let (r0, r1) = (ratio(1), ratio(2));
-        let (h, change) = (t - s, expm1(s - t));
-        let (state_factor, signal) = (noise(t) / noise(s), signal(t));
+        let h = t - s;
+        let change = expm1(s - t);
+        let state_factor = noise(t) / noise(s);
+        let signal = signal(t);
+
         let order = order.min(n).min(last - n + 1);
         let [newest, older, oldest] = &history;
         for (((x, d), d_1), d_2) in x.iter_mut().zip(newest).zip(older).zip(oldest) {
@@ -177,22 +177,30 @@ pub fn dpm_multistep(order: usize, grid: &[f64], denoiser: &dyn Denoiser, x: &mu
 /// step.
 fn heun(grid: &[f64], denoiser: &dyn Denoiser, x: &mut [f64]) {
     let last = grid.len() - 1;
-    let (mut data, mut next, mut next_data) = (x.to_vec(), x.to_vec(), x.to_vec());
+    let mut data = x.to_vec();
+    let mut next = x.to_vec();
+    let mut next_data = x.to_vec();
+
     for n in 1..=last {
         let (s, t) = (grid[n - 1], grid[n]);
-        let [(before, r), (after, r_next)] = [s, t].map(|lambda| (signal(lambda), exp(-lambda)));
+        let (alpha, alpha_next) = (signal(s), signal(t));
+        let (r, r_next) = (exp(-s), exp(-t));
+
+        // Take an Euler step.
         denoiser.denoise(s, x, &mut data);
         for ((next, x), data) in next.iter_mut().zip(&*x).zip(&data) {
-            let z = x / before;
-            *next = after * (z + (r_next - r) * (z - data) / r);
+            let z = x / alpha;
+            *next = alpha_next * (z + (r_next - r) * (z - data) / r);
         }
+
+        // Repeat it with the mean of the derivatives at both ends.
         if n < last {
             denoiser.denoise(t, &next, &mut next_data);
             let next_pairs = next.iter_mut().zip(&next_data);
             for ((x, data), (next, next_data)) in x.iter().zip(&data).zip(next_pairs) {
-                let z = x / before;
-                let derivative_sum = (z - data) / r + (*next / after - next_data) / r_next;
-                *next = after * (z + 0.5 * (r_next - r) * derivative_sum);
+                let z = x / alpha;
+                let derivative_sum = (z - data) / r + (*next / alpha_next - next_data) / r_next;
+                *next = alpha_next * (z + 0.5 * (r_next - r) * derivative_sum);
             }
         }
         x.copy_from_slice(&next);
@@ -207,11 +215,14 @@ fn euler_maruyama(
     fill_normal: &mut dyn FnMut(&mut [f64]),
     x: &mut [f64],
 ) {
-    let (mut data, mut draws) = (x.to_vec(), x.to_vec());
+    let mut data = x.to_vec();
+    let mut draws = x.to_vec();
     for step in grid.windows(2) {
-        let (signal, noise, h) = (signal(step[0]), noise(step[0]), step[1] - step[0]);
+        let (signal, noise) = (signal(step[0]), noise(step[0]));
+        let h = step[1] - step[0];
         denoiser.denoise(step[0], x, &mut data);
         fill_normal(&mut draws);
+
         let rate = 1.0 + sde.pull;
         for (x, data) in x.iter_mut().zip(&data) {
             *x += h * (noise * noise * *x - rate * (*x - signal * data));

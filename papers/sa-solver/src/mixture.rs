@@ -38,19 +38,21 @@ impl Mixture {
 
     /// Draws a mixture and standardises it to mean 0 and variance 1.
     pub fn draw(count: usize, deviations: [f64; 2], rng: &mut ChaCha8Rng) -> Self {
-        let component = |_| Component {
+        let components = (0..count).map(|_| Component {
             weight: uniform(rng, 0.5, 1.5),
             mean: uniform(rng, -1.5, 1.5),
             deviation: uniform(rng, deviations[0], deviations[1]),
-        };
-        let mut mixture = Self((0..count).map(component).collect());
+        });
+        let mut mixture = Self(components.collect());
+
         let total = mixture.weighted_sum(|_| 1.0);
         let mean = mixture.weighted_sum(|component| component.mean) / total;
-        let square = |component: &Component| {
+        let squares = mixture.weighted_sum(|component| {
             let distance = component.mean - mean;
             distance * distance + component.deviation * component.deviation
-        };
-        let scale = (mixture.weighted_sum(square) / total).sqrt();
+        });
+        let scale = (squares / total).sqrt();
+
         for component in &mut mixture.0 {
             component.weight /= total;
             component.mean = (component.mean - mean) / scale;
@@ -71,41 +73,47 @@ impl Mixture {
     #[must_use]
     pub fn noisy(&self, lambda: f64) -> Self {
         let (signal, noise) = (signal(lambda), noise(lambda));
-        let noisy = |component: &Component| Component {
+        let components = self.0.iter().map(|component| Component {
             weight: component.weight,
             mean: signal * component.mean,
             deviation: libm::hypot(signal * component.deviation, noise),
-        };
-        Self(self.0.iter().map(noisy).collect())
+        });
+        Self(components.collect())
     }
 
     /// Returns the cumulative distribution function and the density at x.
     pub fn distribution(&self, x: f64) -> [f64; 2] {
         let standard = |component: &Component| (x - component.mean) / component.deviation;
-        let density = |component: &Component| {
+        let cdf = self.weighted_sum(|component| 0.5 * erfc(-standard(component) * FRAC_1_SQRT_2));
+        let density = self.weighted_sum(|component| {
             let z = standard(component);
             exp(-0.5 * z * z) / (component.deviation * (2.0 * PI).sqrt())
-        };
-        let cdf = self.weighted_sum(|component| 0.5 * erfc(-standard(component) * FRAC_1_SQRT_2));
-        [cdf, self.weighted_sum(density)]
+        });
+        [cdf, density]
     }
 
     /// Returns the quantiles at (i + ½)/count, in ascending order.
     pub fn quantiles(&self, count: usize) -> Vec<f64> {
-        let end = |sign: f64| {
-            let tail_bounds = self
-                .0
-                .iter()
-                .map(|component| sign * component.mean + 9.0 * component.deviation);
-            sign * tail_bounds.fold(f64::NEG_INFINITY, f64::max)
-        };
-        let (mut low, high) = (end(-1.0), end(1.0));
-        let quantile = |index| {
+        let mut low = self.tail_bound(-1.0);
+        let high = self.tail_bound(1.0);
+
+        // Each quantile is a lower bound for the next.
+        let mut quantiles = Vec::with_capacity(count);
+        for index in 0..count as u32 {
             let probability = (f64::from(index) + 0.5) / count as f64;
             low = self.find_quantile(probability, low, high);
-            low
-        };
-        (0..count as u32).map(quantile).collect()
+            quantiles.push(low);
+        }
+        quantiles
+    }
+
+    /// Returns a point nine standard deviations beyond every component, in the direction of `sign`.
+    fn tail_bound(&self, sign: f64) -> f64 {
+        let tail_bounds = self
+            .0
+            .iter()
+            .map(|component| sign * component.mean + 9.0 * component.deviation);
+        sign * tail_bounds.fold(f64::NEG_INFINITY, f64::max)
     }
 
     /// Finds a quantile by Newton's method, with bisection whenever a step leaves the bracket.
@@ -118,12 +126,14 @@ impl Mixture {
             } else {
                 high = x;
             }
+
             let newton = x - (cdf - probability) / density;
             let next = if (low..=high).contains(&newton) {
                 newton
             } else {
                 0.5 * (low + high)
             };
+
             let change = (next - x).abs();
             x = next;
             if change < 1e-12 {

@@ -52,17 +52,20 @@ impl Grid {
     }
 
     fn points_from(self, karras_start: f64, steps: usize) -> Vec<f64> {
-        let point = |step| {
-            let fraction = step as f64 / steps as f64;
-            match self {
-                Self::Lambda => FIRST + fraction * (LAST - FIRST),
-                Self::Time => at_time(1.0 - 0.999 * fraction),
-                Self::Karras => {
-                    let [first, last] = [karras_start, LAST].map(|lambda| exp(-lambda / 7.0));
-                    -7.0 * log(first + fraction * (last - first))
-                }
+        (0..=steps)
+            .map(|step| self.point(karras_start, step as f64 / steps as f64))
+            .collect()
+    }
+
+    /// Returns λ after the given fraction of the steps.
+    fn point(self, karras_start: f64, fraction: f64) -> f64 {
+        match self {
+            Self::Lambda => FIRST + fraction * (LAST - FIRST),
+            Self::Time => at_time(1.0 - 0.999 * fraction),
+            Self::Karras => {
+                let [first, last] = [karras_start, LAST].map(|lambda| exp(-lambda / 7.0));
+                -7.0 * log(first + fraction * (last - first))
             }
-        };
-        (0..=steps).map(point).collect()
+        }
     }
 }

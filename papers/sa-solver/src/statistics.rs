@@ -20,8 +20,11 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[
 const METHODS_WITH_CORRECTOR: [&str; 5] = ["p1-c2", "p2-c2", "p2-c3", "p3-c4", "sa-solver"];
 
 fn error(run: &Run) -> f64 {
-    let error = run.records.scalars.get("error");
-    error.copied().unwrap_or(f64::NAN)
+    run.records
+        .scalars
+        .get("error")
+        .copied()
+        .unwrap_or(f64::NAN)
 }
 
 fn number(axes: &Axes, axis: &str) -> f64 {
@@ -33,12 +36,15 @@ fn number(axes: &Axes, axis: &str) -> f64 {
 fn error_with_corrector(view: &CheckView<'_>) -> f64 {
     let mut min_errors: BTreeMap<u64, [f64; 2]> = BTreeMap::new();
     for (axes, run) in &view.runs {
-        let is_corrected = |name: &&str| axes.get("method") == Some(&Value::from(*name));
-        let side = usize::from(METHODS_WITH_CORRECTOR.iter().any(is_corrected));
+        let has_corrector = METHODS_WITH_CORRECTOR
+            .iter()
+            .any(|name| axes.get("method") == Some(&Value::from(*name)));
         let steps = number(axes, "steps") as u64;
-        let min_errors = &mut min_errors.entry(steps).or_insert([f64::INFINITY; 2])[side];
-        *min_errors = min_errors.min(error(run));
+        let [plain, corrected] = min_errors.entry(steps).or_insert([f64::INFINITY; 2]);
+        let min_error = if has_corrector { corrected } else { plain };
+        *min_error = min_error.min(error(run));
     }
+
     let logarithms = min_errors
         .values()
         .map(|[plain, corrected]| log(corrected / plain));
@@ -50,13 +56,15 @@ fn shift_of_best_noise(view: &CheckView<'_>) -> f64 {
     let mut best: BTreeMap<u64, [f64; 2]> = BTreeMap::new();
     for (axes, run) in &view.runs {
         let steps = number(axes, "steps") as u64;
-        let best = best.entry(steps).or_insert([f64::INFINITY, f64::NAN]);
-        if error(run) < best[0] {
-            *best = [error(run), number(axes, "noise-level")];
+        let [min_error, best_noise] = best.entry(steps).or_insert([f64::INFINITY, f64::NAN]);
+        if error(run) < *min_error {
+            *min_error = error(run);
+            *best_noise = number(axes, "noise-level");
         }
     }
-    let last_and_first = best.values().next_back().zip(best.values().next());
-    last_and_first.map_or(f64::NAN, |([_, at_max_steps], [_, at_min_steps])| {
-        at_max_steps - at_min_steps
-    })
+
+    match (best.values().next(), best.values().next_back()) {
+        (Some([_, at_min_steps]), Some([_, at_max_steps])) => at_max_steps - at_min_steps,
+        _ => f64::NAN,
+    }
 }

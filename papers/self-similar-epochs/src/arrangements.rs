@@ -1,39 +1,11 @@
-//! Arrangements: the orders in which training examples are presented.
+//! Arrangements: the orders in which training examples are presented. Numbered comments quote the
+//! pseudo-code of the paper's page.
 
 use harness_numerics::random::{select_front, shuffle, uniform_below, unit};
 use rand::Rng;
 use serde::Deserialize;
 
 use crate::associations::{Associations, ROWS};
-
-/// A pair in which one entity is updated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Example {
-    /// The side of the updated entity, called the *focus*.
-    pub focus: usize,
-    /// A row and a column.
-    pub pair: [u32; 2],
-}
-
-/// The order of the examples. In every arrangement, each pair's frequency is proportional to its
-/// count κ.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Arrangement {
-    /// Pairs drawn independently.
-    Independent,
-    /// All pairs of κ in a new random order in each epoch.
-    Permuted,
-    /// The paper's microbatches: one column with all rows whose association exceeds a common random
-    /// threshold, then one row with its columns, and so on.
-    Coordinated,
-    /// Like `Coordinated`, with an independent threshold for each entity.
-    OwnThresholds,
-    /// Coordinated examples, shuffled within each epoch.
-    ShuffledEpochs,
-    /// Coordinated examples for eight runs, shuffled together, of which the first eighth is used.
-    ShuffledRuns,
-}
 
 /// An infinite iterator over examples.
 #[derive(Clone, Debug)]
@@ -50,6 +22,37 @@ pub struct Examples<'a, R> {
 }
 
 impl<'a, R: Rng> Examples<'a, R> {
+    /// Queues one coordinated microbatch, on whose pairs the trainer then takes SGD steps.
+    fn microbatch(&mut self) {
+        let focus = self.focus;
+        let rng = &mut self.rng;
+
+        // 2: draw a column j with probability ∝ M[j] = maxᵢ κ[i, j]
+        let side = &self.associations.sides[1 - focus];
+        let partner = side.by_largest.draw(rng);
+        let largest = side.largest[partner as usize];
+
+        // 3: draw one u uniformly from (0, 1)
+        let mut threshold = largest * unit(rng);
+
+        // 4: for each row i with κ[i, j] > u·M[j], in random order:
+        let start = self.queue.len();
+        for (entity, count) in &side.partners[partner as usize] {
+            if self.arrangement == Arrangement::OwnThresholds {
+                threshold = largest * unit(rng);
+            }
+            if *count > threshold {
+                let mut pair = [partner; 2];
+                pair[focus] = *entity;
+                self.queue.push(Example { focus, pair });
+            }
+        }
+        shuffle(rng, &mut self.queue[start..]);
+
+        // 6: do the same with rows and columns exchanged
+        self.focus = 1 - focus;
+    }
+
     /// Creates the iterator for a run of `run_length` examples.
     pub const fn new(
         associations: &'a Associations,
@@ -67,42 +70,17 @@ impl<'a, R: Rng> Examples<'a, R> {
         }
     }
 
-    /// Draws a column in proportion to its largest association and a uniform threshold below that,
-    /// then queues all rows above the threshold in random order. Rows and columns swap roles on
-    /// every call.
-    fn microbatch(&mut self) {
-        let (focus, rng) = (self.focus, &mut self.rng);
-        let side = &self.associations.sides[1 - focus];
-        let partner = side.by_largest.draw(rng);
-        let largest = side.largest[partner as usize];
-        let start = self.queue.len();
-        let mut threshold = largest * unit(rng);
-        for (entity, count) in &side.partners[partner as usize] {
-            if self.arrangement == Arrangement::OwnThresholds {
-                threshold = largest * unit(rng);
-            }
-            if *count > threshold {
-                let mut pair = [partner; 2];
-                pair[focus] = *entity;
-                self.queue.push(Example { focus, pair });
-            }
-        }
-        shuffle(rng, &mut self.queue[start..]);
-        self.focus = 1 - focus;
-    }
-
     fn refill(&mut self) {
         let pairs = &self.associations.pairs;
-        let coin = |rng: &mut R| (rng.next_u32() >> 31) as usize;
         match self.arrangement {
             Arrangement::Independent => {
                 let pair = pairs[uniform_below(&mut self.rng, pairs.len() as u32) as usize];
-                let focus = coin(&mut self.rng);
+                let focus = draw_focus(&mut self.rng);
                 self.queue.push(Example { focus, pair });
             }
             Arrangement::Permuted => {
-                for pair in pairs {
-                    let (focus, pair) = (coin(&mut self.rng), *pair);
+                for &pair in pairs {
+                    let focus = draw_focus(&mut self.rng);
                     self.queue.push(Example { focus, pair });
                 }
                 shuffle(&mut self.rng, &mut self.queue);
@@ -135,4 +113,38 @@ impl<R: Rng> Iterator for Examples<'_, R> {
         // Popping from the end is fine, since a reversed random order is still random.
         self.queue.pop()
     }
+}
+
+/// Chooses between rows and columns with a fair coin.
+fn draw_focus(rng: &mut impl Rng) -> usize {
+    (rng.next_u32() >> 31) as usize
+}
+
+/// A pair in which one entity is updated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Example {
+    /// The side of the updated entity, called the *focus*.
+    pub focus: usize,
+    /// A row and a column.
+    pub pair: [u32; 2],
+}
+
+/// The order of the examples. In every arrangement, each pair's frequency is proportional to its
+/// count κ.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Arrangement {
+    /// Pairs drawn independently.
+    Independent,
+    /// All pairs of κ in a new random order in each epoch.
+    Permuted,
+    /// The paper's microbatches: one column with all rows whose association exceeds a common random
+    /// threshold, then one row with its columns, and so on.
+    Coordinated,
+    /// Like `Coordinated`, with an independent threshold for each entity.
+    OwnThresholds,
+    /// Coordinated examples, shuffled within each epoch.
+    ShuffledEpochs,
+    /// Coordinated examples for eight runs, shuffled together, of which the first eighth is used.
+    ShuffledRuns,
 }

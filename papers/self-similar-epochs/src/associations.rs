@@ -36,15 +36,14 @@ pub struct Side {
 
 impl Side {
     fn new(partners: Vec<Vec<(u32, f64)>>) -> Self {
-        let counts = |entity: &Vec<(u32, f64)>| entity.iter().map(|(_, count)| *count).collect();
-        let counts: Vec<Vec<f64>> = partners.iter().map(counts).collect();
-        let largest = counts
+        let largest: Vec<f64> = partners
             .iter()
-            .map(|entity_counts| entity_counts.iter().copied().fold(0.0, f64::max));
-        let largest: Vec<f64> = largest.collect();
-        let sums = counts
+            .map(|entries| entries.iter().map(|(_, count)| *count).fold(0.0, f64::max))
+            .collect();
+        let sums = partners
             .iter()
-            .map(|entity_counts| entity_counts.iter().sum::<f64>());
+            .map(|entries| entries.iter().map(|(_, count)| *count).sum::<f64>());
+
         Self {
             by_largest: WeightedSampler::new(largest.iter().copied()),
             negatives: WeightedSampler::new(sums.map(|sum| pow(sum, 0.75))),
@@ -99,6 +98,7 @@ impl Counts {
             let first = entity * self.partners;
             &self.values[first..first + self.partners]
         });
+
         let sums = vectorised_call(
             #[inline(always)]
             || {
@@ -137,6 +137,7 @@ impl Instance {
     pub fn blocks(entities: usize, classes: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let class = consecutive(entities, classes);
         let size = (entities / classes) as u32;
+
         let mut pairs = Vec::with_capacity(entities * degree);
         for (row, class) in (0..).zip(&class) {
             for _ in 0..degree {
@@ -148,6 +149,7 @@ impl Instance {
                 pairs.push([row, column]);
             }
         }
+
         Self {
             associations: Associations::new(pairs, [entities; 2]),
             classes: [class.clone(), class],
@@ -160,29 +162,38 @@ impl Instance {
     pub fn ratings(entities: usize, topics: usize, degree: usize, rng: &mut impl Rng) -> Self {
         let size = entities / topics;
         let popularity = WeightedSampler::new((1..=size).map(|rank| 1.0 / rank as f64));
-        let (mut pairs, mut favourites) = (Vec::new(), Vec::new());
+
+        let mut pairs = Vec::new();
+        let mut favourites = Vec::new();
         for row in 0..entities as u32 {
             let tastes = tastes(topics, rng);
-            let larger = |one: usize, other| {
-                if tastes[other] > tastes[one] {
-                    other
-                } else {
-                    one
-                }
-            };
-            favourites.push((0..topics).fold(0, larger));
+            favourites.push(favourite_topic(&tastes));
+
             let topic = WeightedSampler::new(tastes);
-            let draw = |_| [row, topic.draw(rng) * size as u32 + popularity.draw(rng)];
-            let mut drawn: Vec<[u32; 2]> = (0..degree).map(draw).collect();
+            let mut drawn: Vec<[u32; 2]> = (0..degree)
+                .map(|_| [row, topic.draw(rng) * size as u32 + popularity.draw(rng)])
+                .collect();
             drawn.sort_unstable();
             drawn.dedup();
             pairs.append(&mut drawn);
         }
+
         Self {
             associations: Associations::new(pairs, [entities; 2]),
             classes: [favourites, consecutive(entities, topics)],
         }
     }
+}
+
+/// Returns the index of the strongest taste, or the first such index in a tie.
+fn favourite_topic(tastes: &[f64]) -> usize {
+    let mut favourite = 0;
+    for (topic, taste) in tastes.iter().enumerate() {
+        if *taste > tastes[favourite] {
+            favourite = topic;
+        }
+    }
+    favourite
 }
 
 /// Draws an unnormalised Dirichlet(0.1, …, 0.1) sample: uniform samples raised to the exponent

@@ -46,6 +46,7 @@ impl BudgetSweep {
             cell.at(index + 1, &[("budget", budget), ("quality", quality)])?;
             curve.push([budget, quality]);
         }
+
         let needed = first_crossing(&curve, *self.level);
         cell.scalars(&[
             ("needed", needed.unwrap_or_else(|end| end)),
@@ -61,9 +62,11 @@ impl BudgetSweep {
         task: &dyn Task,
         budget: u64,
     ) -> Result<f64, CellError> {
-        let (associations, length) = (task.associations(), budget as usize);
-        let (starts, mut seeds) = (&mut cell.stream("starts")?, cell.stream("negatives")?);
+        let associations = task.associations();
+        let starts = &mut cell.stream("starts")?;
         let mut model = Word2Vec::new(associations, || uniform(starts, -1.0, 1.0));
+
+        let length = budget as usize;
         let examples = Examples::new(
             associations,
             self.arrangement,
@@ -71,6 +74,8 @@ impl BudgetSweep {
             cell.stream("examples")?,
         );
         let mut pairs = examples.take(length).map(|example| example.pair);
+
+        let mut seeds = cell.stream("negatives")?;
         for job in 0..budget.div_ceil(JOB) {
             cell.check_stop()?;
             let rate = decayed(*self.rate, (job * JOB) as f64 / budget as f64);
@@ -91,7 +96,8 @@ fn first_crossing(curve: &[[f64; 2]], level: f64) -> Result<f64, f64> {
         None => Err(curve[curve.len() - 1][0]),
         Some(0) => Err(curve[0][0]),
         Some(index) => {
-            let ([x0, y0], [x1, y1]) = (curve[index - 1], curve[index]);
+            let [x0, y0] = curve[index - 1];
+            let [x1, y1] = curve[index];
             Ok(x0 + (x1 - x0) * (level - y0) / (y1 - y0))
         }
     }

@@ -61,21 +61,9 @@ impl Embeddings {
     /// Creates the embeddings from each side's coordinates, `dimension` per entity.
     pub fn new(dimension: usize, sides: [Vec<f64>; 2]) -> Self {
         let width = dimension.next_multiple_of(LANES);
-        let padded = |side: Vec<f64>| {
-            let mut padded = vec![0.0; side.len() / dimension * width];
-            for (to, from) in padded
-                .chunks_exact_mut(width)
-                .zip(side.chunks_exact(dimension))
-            {
-                for (to, from) in to.iter_mut().zip(from) {
-                    *to = *from as f32;
-                }
-            }
-            padded
-        };
         Self {
             width,
-            sides: sides.map(padded),
+            sides: sides.map(|side| pad(&side, dimension, width)),
         }
     }
 
@@ -89,8 +77,10 @@ impl Embeddings {
     /// Applies the updates in order. If `both_sided` is true, also updates the partners and
     /// negative samples.
     pub fn learn(&mut self, updates: &[Update], rate: f32, both_sided: bool) {
-        let (width, [rows, columns]) = (self.width, &mut self.sides);
+        let width = self.width;
+        let [rows, columns] = &mut self.sides;
         let mut old = vec![0.0; width];
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -102,6 +92,7 @@ impl Embeddings {
                     };
                     let start = update.entity as usize * width;
                     let entity = &mut focus_side[start..start + width];
+
                     if both_sided {
                         old.copy_from_slice(entity);
                     }
@@ -127,6 +118,20 @@ impl Embeddings {
     }
 }
 
+/// Rounds concatenated embeddings to `f32`, and zero-pads each from `dimension` to `width` entries.
+fn pad(side: &[f64], dimension: usize, width: usize) -> Vec<f32> {
+    let mut padded = vec![0.0; side.len() / dimension * width];
+    for (to, from) in padded
+        .chunks_exact_mut(width)
+        .zip(side.chunks_exact(dimension))
+    {
+        for (to, from) in to.iter_mut().zip(from) {
+            *to = *from as f32;
+        }
+    }
+    padded
+}
+
 /// Takes a gradient step in a on −ln σ(a·b) − Σ ln σ(−a·n), for the partner b and the negative
 /// samples n. Returns the weights with which b and each n were added to a, which are also the
 /// weights for adding a to them.
@@ -136,6 +141,7 @@ fn step(a: &mut [f32], others: &[f32], indices: &[u32; 1 + NEGATIVES], rate: f32
         #[inline(always)]
         |index| &others[index as usize * a.len()..][..a.len()],
     );
+
     // Padded to a full SIMD vector. The last two entries are unused.
     let mut weights = [0.0; LANES];
     for (weight, vector) in weights.iter_mut().zip(&vectors) {
@@ -146,6 +152,7 @@ fn step(a: &mut [f32], others: &[f32], indices: &[u32; 1 + NEGATIVES], rate: f32
         *weight = -0.5 * rate * (1.0 + tanh_single(0.5 * *weight));
     }
     weights[0] += rate;
+
     for (weight, vector) in weights.iter().zip(&vectors) {
         axpy(*weight, vector, a);
     }
@@ -189,7 +196,8 @@ pub(crate) fn axpy(a: f32, x: &[f32], y: &mut [f32]) {
 /// cosines over all ordered pairs, including each entity with itself.
 fn contrast(vectors: &[f32], width: usize, classes: &[usize]) -> f64 {
     let count = classes.iter().max().map_or(0, |last| last + 1);
-    let (mut sums, mut sizes) = (vec![0.0; count * width], vec![0.0; count]);
+    let mut sums = vec![0.0; count * width];
+    let mut sizes = vec![0.0; count];
     vectorised_call(
         #[inline(always)]
         || {
@@ -200,6 +208,7 @@ fn contrast(vectors: &[f32], width: usize, classes: &[usize]) -> f64 {
             }
         },
     );
+
     let mut total = vec![0.0; width];
     let mut within = 0.0;
     for sum in sums.chunks_exact(width) {
@@ -207,6 +216,7 @@ fn contrast(vectors: &[f32], width: usize, classes: &[usize]) -> f64 {
         within += f64::from(dot(sum, sum));
     }
     let all = f64::from(dot(&total, &total));
+
     let entities = classes.len() as f64;
     let pairs_within: f64 = sizes.iter().map(|size| size * size).sum();
     (within - entities) / (pairs_within - entities)

@@ -57,8 +57,12 @@ impl Shared for AssociationSetup {
             DataKind::Blocks => Instance::blocks,
             DataKind::Ratings => Instance::ratings,
         };
-        let sizes = [self.entities.size(), self.classes.size()];
-        Ok(draw(sizes[0], sizes[1], self.degree.size(), rng))
+        Ok(draw(
+            self.entities.size(),
+            self.classes.size(),
+            self.degree.size(),
+            rng,
+        ))
     }
 
     fn bytes(instance: &Instance) -> usize {
@@ -86,13 +90,8 @@ fn draw_pairs(classes: &[usize], rng: &mut impl Rng) -> Vec<[usize; 2]> {
     let count = classes.len() as u32;
     let mut pairs = Vec::with_capacity(2 * COMPARED_PAIRS);
     for same_class in [true, false] {
-        while pairs.len()
-            < if same_class {
-                COMPARED_PAIRS
-            } else {
-                2 * COMPARED_PAIRS
-            }
-        {
+        let end = pairs.len() + COMPARED_PAIRS;
+        while pairs.len() < end {
             let [one, other] = [(); 2].map(|()| uniform_below(rng, count) as usize);
             if one != other && (classes[one] == classes[other]) == same_class {
                 pairs.push([one, other]);
@@ -106,17 +105,15 @@ fn draw_pairs(classes: &[usize], rng: &mut impl Rng) -> Vec<[usize; 2]> {
 /// of every pair.
 fn similarities(counts: &Counts, pairs: &[[usize; 2]]) -> (f64, Vec<f64>) {
     let overlaps: Vec<[f64; 2]> = pairs.iter().map(|pair| counts.overlap(*pair)).collect();
-    let sum = |index: usize| {
-        overlaps[..COMPARED_PAIRS]
-            .iter()
-            .map(|overlap| overlap[index])
-            .sum::<f64>()
-    };
+    let within_class = &overlaps[..COMPARED_PAIRS];
+    let minima: f64 = within_class.iter().map(|[min, _]| min).sum();
+    let maxima: f64 = within_class.iter().map(|[_, max]| max).sum();
+
     // Two entities without examples have J = 0.
     let jaccard = overlaps
         .iter()
         .map(|[intersection, union_size]| intersection / union_size.max(1.0));
-    (sum(0) / sum(1), jaccard.collect())
+    (minima / maxima, jaccard.collect())
 }
 
 fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
@@ -124,38 +121,51 @@ fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
     values.sum::<f64>() / count
 }
 
+/// Returns the sample's root mean square error, divided by the standard deviation of the truth.
+fn normalised_error(sample: &[f64], truth: &[f64]) -> f64 {
+    let centre = mean(truth.iter().copied());
+    let variance = mean(truth.iter().map(|j| (j - centre) * (j - centre)));
+    let square = mean(sample.iter().zip(truth).map(|(a, b)| (a - b) * (a - b)));
+    (square / variance).sqrt()
+}
+
 impl Experiment for Similarity {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<AssociationSetup>()?;
         let associations = &instance.associations;
         let sizes = instance.classes.each_ref().map(Vec::len);
+
         let length = (*self.epochs * associations.pairs.len() as f64) as usize;
         let rng = cell.stream("examples")?;
-        let examples = Examples::new(associations, self.arrangement, length, rng);
-        let examples: Vec<_> = examples.take(length).collect();
+        let examples: Vec<_> = Examples::new(associations, self.arrangement, length, rng)
+            .take(length)
+            .collect();
         // Microbatches preserve the similarities of their focus side. Other arrangements have no
         // focus.
         let has_focus = !matches!(
             self.arrangement,
             Arrangement::Independent | Arrangement::Permuted
         );
-        let mut pairs = cell.stream("compared")?;
-        let (mut similarity_ratios, mut errors) = ([0.0; 2], 0.0);
+
+        let mut pair_rng = cell.stream("compared")?;
+        let mut similarity_ratios = [0.0; 2];
+        let mut errors = 0.0;
         for (side, classes) in instance.classes.iter().enumerate() {
             cell.check_stop()?;
-            let sample = examples.iter();
-            let sample = sample.filter(|example| !has_focus || example.focus == side);
-            let sample = Counts::new(side, sizes, sample.map(|example| example.pair));
-            let truth = Counts::new(side, sizes, associations.pairs.iter().copied());
-            let pairs = draw_pairs(classes, &mut pairs);
-            let (pooled_sample, sample) = similarities(&sample, &pairs);
-            let (pooled_truth, truth) = similarities(&truth, &pairs);
+            let sampled_pairs = examples
+                .iter()
+                .filter(|example| !has_focus || example.focus == side)
+                .map(|example| example.pair);
+            let sample_counts = Counts::new(side, sizes, sampled_pairs);
+            let true_counts = Counts::new(side, sizes, associations.pairs.iter().copied());
+
+            let pairs = draw_pairs(classes, &mut pair_rng);
+            let (pooled_sample, sample) = similarities(&sample_counts, &pairs);
+            let (pooled_truth, truth) = similarities(&true_counts, &pairs);
             similarity_ratios[side] = pooled_sample / pooled_truth;
-            let centre = mean(truth.iter().copied());
-            let variance = mean(truth.iter().map(|j| (j - centre) * (j - centre)));
-            let square = mean(sample.iter().zip(&truth).map(|(a, b)| (a - b) * (a - b)));
-            errors += (square / variance).sqrt();
+            errors += normalised_error(&sample, &truth);
         }
+
         let [rows, columns] = similarity_ratios;
         cell.scalars(&[
             // The subsequence's within-class similarity divided by the true one.
@@ -180,12 +190,30 @@ enum UpdatedSides {
     Two,
 }
 
+/// The settings that a group's runs share.
+#[derive(Clone, Copy)]
+struct GroupSettings {
+    arrangement: Arrangement,
+    moves: UpdatedSides,
+    rate: f64,
+    dimension: usize,
+    trainings: u64,
+    /// The maximum number of examples in a run.
+    length: usize,
+}
+
+/// The state of one run.
+struct Training<'a> {
+    embeddings: Embeddings,
+    examples: Examples<'a, ChaCha8Rng>,
+    negatives_rng: ChaCha8Rng,
+}
+
 /// Several runs on the same associations, each with its own initialisation and examples.
 struct RunGroup<'a> {
     task: &'a dyn Task,
-    rate: f64,
-    moves: UpdatedSides,
-    trainings: Vec<(Embeddings, Examples<'a, ChaCha8Rng>, ChaCha8Rng)>,
+    settings: GroupSettings,
+    trainings: Vec<Training<'a>>,
     updates: Vec<Update>,
 }
 
@@ -193,49 +221,62 @@ impl<'a> RunGroup<'a> {
     fn new(
         cell: &CellContext<'_>,
         task: &'a dyn Task,
-        arrangement: Arrangement,
-        (rate, moves): (f64, UpdatedSides),
-        [trainings, dimension, length]: [u64; 3],
+        settings: GroupSettings,
     ) -> Result<Self, CellError> {
         let associations = task.associations();
         let sizes = associations
             .sides
             .each_ref()
             .map(|side| side.partners.len());
-        let start_run = |training| {
-            let rng = |label| cell.substream(label, &format!("training={training}"));
-            let start = Embeddings::random(sizes, dimension as usize, &mut rng("starts")?);
-            let order = rng("examples")?;
-            let examples = Examples::new(associations, arrangement, length as usize, order);
-            Ok((start, examples, rng("negatives")?))
-        };
+
+        let mut trainings = Vec::new();
+        for index in 0..settings.trainings {
+            let name = format!("training={index}");
+            let mut start_rng = cell.substream("starts", &name)?;
+            let order_rng = cell.substream("examples", &name)?;
+            trainings.push(Training {
+                embeddings: Embeddings::random(sizes, settings.dimension, &mut start_rng),
+                examples: Examples::new(
+                    associations,
+                    settings.arrangement,
+                    settings.length,
+                    order_rng,
+                ),
+                negatives_rng: cell.substream("negatives", &name)?,
+            });
+        }
+
         Ok(Self {
             task,
-            rate,
-            moves,
-            trainings: (0..trainings)
-                .map(start_run)
-                .collect::<Result<_, CellError>>()?,
+            settings,
+            trainings,
             updates: Vec::new(),
         })
     }
 
     /// Trains each run on `count` more examples.
     fn learn(&mut self, count: u64) {
-        for (embeddings, examples, negatives) in &mut self.trainings {
-            let examples = examples.take(count as usize);
-            let update = |example| Update::new(example, self.task.associations(), negatives);
+        let associations = self.task.associations();
+        let rate = self.settings.rate as f32;
+        let both_sided = self.settings.moves == UpdatedSides::Two;
+
+        for training in &mut self.trainings {
+            let examples = training.examples.by_ref().take(count as usize);
+            let rng = &mut training.negatives_rng;
             self.updates.clear();
-            self.updates.extend(examples.map(update));
-            let both_sided = self.moves == UpdatedSides::Two;
-            embeddings.learn(&self.updates, self.rate as f32, both_sided);
+            self.updates
+                .extend(examples.map(|example| Update::new(example, associations, rng)));
+            training.embeddings.learn(&self.updates, rate, both_sided);
         }
     }
 
     /// Returns the mean quality over the runs.
     fn quality(&self) -> f64 {
-        let run_quality = |(embeddings, ..): &(Embeddings, _, _)| self.task.quality(embeddings);
-        mean(self.trainings.iter().map(run_quality))
+        mean(
+            self.trainings
+                .iter()
+                .map(|training| self.task.quality(&training.embeddings)),
+        )
     }
 }
 
@@ -268,28 +309,38 @@ impl Experiment for ExamplesToTarget {
 impl ExamplesToTarget {
     /// Records the examples needed, and returns the quality at which training stopped.
     pub(crate) fn run_on(&self, cell: &CellContext<'_>, task: &dyn Task) -> Result<f64, CellError> {
-        let sizes = [*self.trainings, *self.dimension, *self.examples];
-        let step = (*self.rate, self.moves);
-        let mut group = RunGroup::new(cell, task, self.arrangement, step, sizes)?;
+        let settings = GroupSettings {
+            arrangement: self.arrangement,
+            moves: self.moves,
+            rate: *self.rate,
+            dimension: self.dimension.size(),
+            trainings: *self.trainings,
+            length: self.examples.size(),
+        };
+        let mut group = RunGroup::new(cell, task, settings)?;
+
         let levels = [*self.level * 2.0 / 3.0, *self.level];
         let mut examples_needed = [*self.examples as f64; 2];
-        let (mut examples_seen, mut previous_quality) = (0, group.quality());
+        let mut examples_seen = 0;
+        let mut previous_quality = group.quality();
         while examples_seen < *self.examples && previous_quality < *self.level {
             cell.check_stop()?;
             let count = (*self.every).min(*self.examples - examples_seen);
             group.learn(count);
             let quality = group.quality();
+
+            // Interpolate the first crossing of each level.
             for (examples_needed, level) in examples_needed.iter_mut().zip(levels) {
-                if previous_quality < level
-                    && quality >= level
-                    && *examples_needed >= *self.examples as f64
-                {
+                let is_first = *examples_needed >= *self.examples as f64;
+                if is_first && previous_quality < level && quality >= level {
                     *examples_needed = examples_seen as f64
                         + count as f64 * (level - previous_quality) / (quality - previous_quality);
                 }
             }
-            (examples_seen, previous_quality) = (examples_seen + count, quality);
+            examples_seen += count;
+            previous_quality = quality;
         }
+
         cell.scalars(&[
             // The examples needed for two thirds of the target quality.
             ("needed-early", examples_needed[0]),
@@ -313,9 +364,16 @@ pub(crate) struct QualityCurve {
 impl Experiment for QualityCurve {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<AssociationSetup>()?;
-        let sizes = [*self.trainings, *self.dimension, cell.last_step()];
-        let step = (*self.rate, self.moves);
-        let mut group = RunGroup::new(cell, &*instance, self.arrangement, step, sizes)?;
+        let settings = GroupSettings {
+            arrangement: self.arrangement,
+            moves: self.moves,
+            rate: *self.rate,
+            dimension: self.dimension.size(),
+            trainings: *self.trainings,
+            length: cell.last_step() as usize,
+        };
+        let mut group = RunGroup::new(cell, &*instance, settings)?;
+
         let mut examples_seen = 0;
         for examples in cell.checkpoints() {
             group.learn(*examples - examples_seen);

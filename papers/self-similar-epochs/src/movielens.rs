@@ -31,8 +31,8 @@ struct Ratings {
 
 /// Returns the associations in rows of (user, film, rating, time), from the oldest to the newest.
 fn liked_pairs(table: &Dataset) -> Vec<[u32; 2]> {
-    let rows = (0..table.rows).map(|row| table.row(row));
-    let mut liked: Vec<_> = rows
+    let mut liked: Vec<_> = (0..table.rows)
+        .map(|row| table.row(row))
         .filter(|row| row.len() >= 4 && row[2] >= LIKED)
         .collect();
     liked.sort_by(|a, b| a[a.len() - 1].total_cmp(&b[b.len() - 1]));
@@ -52,6 +52,31 @@ fn entities(pairs: &[[u32; 2]]) -> [Vec<u32>; 2] {
     })
 }
 
+/// Replaces users and films by their indices in `ids`, and drops the pairs that have none.
+fn renumber(pairs: &[[u32; 2]], ids: &[Vec<u32>; 2]) -> Vec<[u32; 2]> {
+    pairs
+        .iter()
+        .filter_map(|[user, film]| {
+            let row = ids[ROWS].binary_search(user).ok()?;
+            let column = ids[COLUMNS].binary_search(film).ok()?;
+            Some([row as u32, column as u32])
+        })
+        .collect()
+}
+
+/// Returns the mean cosine between the user's and the film's embedding in each pair.
+fn mean_cosine(embeddings: &Embeddings, pairs: &[[u32; 2]]) -> f64 {
+    let width = embeddings.width;
+    let cosines = pairs.iter().map(|pair| {
+        let [user, film] = [ROWS, COLUMNS]
+            .map(|side| &embeddings.sides[side][pair[side] as usize * width..][..width]);
+        let norms = (dot(user, user) * dot(film, film)).sqrt();
+        // An output vector of word2vec is zero until its word is first drawn.
+        f64::from(dot(user, film) / norms.max(f32::MIN_POSITIVE))
+    });
+    cosines.sum::<f64>() / pairs.len() as f64
+}
+
 fn refusal() -> Outcome {
     let reason = format!(
         "`{DATASET}` needs rows of (user, film, rating, time), in which {MIN_ENTITIES} or more users and \
@@ -68,22 +93,21 @@ impl Ratings {
         shuffle(rng, &mut pairs);
         let (test, training) = pairs.split_at(pairs.len() / 5);
         let ids = entities(training);
-        let renumbered = |pairs: &[[u32; 2]]| -> Vec<[u32; 2]> {
-            let index = |side: usize, id| Some(ids[side].binary_search(id).ok()? as u32);
-            let pairs = pairs.iter();
-            pairs
-                .filter_map(|[user, film]| Some([index(ROWS, user)?, index(COLUMNS, film)?]))
-                .collect()
-        };
-        let (positives, mut all) = (renumbered(test), renumbered(&pairs));
+        let positives = renumber(test, &ids);
+
+        let mut all = renumber(&pairs, &ids);
         all.sort_unstable();
         let sizes = ids.each_ref().map(Vec::len);
-        let draws = (0..positives.len()).map(|_| sizes.map(|n| uniform_below(rng, n as u32)));
-        let negatives: Vec<_> = draws
+        let negatives: Vec<_> = (0..positives.len())
+            .map(|_| sizes.map(|n| uniform_below(rng, n as u32)))
             .filter(|pair| all.binary_search(pair).is_err())
             .collect();
-        (!negatives.is_empty()).then(|| Self {
-            training: Associations::new(renumbered(training), sizes),
+        if negatives.is_empty() {
+            return None;
+        }
+
+        Some(Self {
+            training: Associations::new(renumber(training, &ids), sizes),
             positives,
             negatives,
         })
@@ -97,16 +121,7 @@ impl Task for Ratings {
 
     /// Returns the cosine gap: the mean cosine of the positive pairs minus that of the negative ones.
     fn quality(&self, embeddings: &Embeddings) -> f64 {
-        let width = embeddings.width;
-        let cosine = |pair: &[u32; 2]| {
-            let [user, film] = [ROWS, COLUMNS]
-                .map(|side| &embeddings.sides[side][pair[side] as usize * width..][..width]);
-            let norms = (dot(user, user) * dot(film, film)).sqrt();
-            // An output vector of word2vec is zero until its word is first drawn.
-            f64::from(dot(user, film) / norms.max(f32::MIN_POSITIVE))
-        };
-        let mean = |pairs: &[[u32; 2]]| pairs.iter().map(cosine).sum::<f64>() / pairs.len() as f64;
-        mean(&self.positives) - mean(&self.negatives)
+        mean_cosine(embeddings, &self.positives) - mean_cosine(embeddings, &self.negatives)
     }
 
     fn word2vec_quality(&self, model: &Word2Vec) -> f64 {
@@ -121,8 +136,10 @@ impl Task for Ratings {
 pub(crate) struct OnRatings<E>(E);
 
 fn on_ratings(cell: &CellContext<'_>, run: impl FnOnce(&Ratings) -> CellResult) -> CellResult {
-    let ratings = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?);
-    ratings.map_or_else(|| Ok(refusal()), |ratings| run(&ratings))
+    let Some(ratings) = Ratings::split(cell.dataset(DATASET)?, &mut cell.stream("data")?) else {
+        return Ok(refusal());
+    };
+    run(&ratings)
 }
 
 impl Experiment for OnRatings<ExamplesToTarget> {

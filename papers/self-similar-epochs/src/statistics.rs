@@ -10,17 +10,24 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[Check {
 /// Returns the fraction of examples that coordinated microbatches save over independent sampling at
 /// the largest learning rate, minus that at the smallest.
 fn growth_of_the_saving(view: &CheckView<'_>) -> f64 {
-    // The runs are sorted by label, and hence by learning rate.
-    let examples_needed = |arrangement| {
-        let expected = Some(Value::from(arrangement));
-        let runs = view.runs.iter();
-        let runs = runs.filter(move |(label, _)| label.get("arrangement") == expected.as_ref());
-        runs.map(|(_, run)| run.records.scalars["needed"])
-    };
-    let saved_fractions = examples_needed("coordinated").zip(examples_needed("independent"));
-    let saved_fractions: Vec<f64> = saved_fractions
+    let saved_fractions: Vec<f64> = examples_needed(view, "coordinated")
+        .into_iter()
+        .zip(examples_needed(view, "independent"))
         .map(|(coordinated, independent)| 1.0 - coordinated / independent)
         .collect();
-    let first_and_last = saved_fractions.first().zip(saved_fractions.last());
-    first_and_last.map_or(f64::NAN, |(first, last)| last - first)
+    match (saved_fractions.first(), saved_fractions.last()) {
+        (Some(first), Some(last)) => last - first,
+        _ => f64::NAN,
+    }
+}
+
+/// Returns the examples that an arrangement needs. The runs are sorted by label, and hence by
+/// learning rate.
+fn examples_needed(view: &CheckView<'_>, arrangement: &str) -> Vec<f64> {
+    let expected = Value::from(arrangement);
+    view.runs
+        .iter()
+        .filter(|(label, _)| label.get("arrangement") == Some(&expected))
+        .map(|(_, run)| run.records.scalars["needed"])
+        .collect()
 }

@@ -20,15 +20,16 @@ impl Weighted {
         let mut columns: Vec<(u32, u32)> = (0..scaled.len() as u32)
             .map(|index| (u32::MAX, index))
             .collect();
-        let indices = 0..scaled.len();
+
+        // Fill up each index whose weight is below the mean from one whose weight is above it.
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
-            indices.partition(|index| scaled[*index] < 1.0);
-        while let (Some(one), Some(other)) = (small.pop(), large.last().copied()) {
-            columns[one] = ((scaled[one] * 4_294_967_296.0) as u32, other as u32);
-            scaled[other] -= 1.0 - scaled[one];
-            if scaled[other] < 1.0 {
+            (0..scaled.len()).partition(|index| scaled[*index] < 1.0);
+        while let (Some(index), Some(alias)) = (small.pop(), large.last().copied()) {
+            columns[index] = ((scaled[index] * 4_294_967_296.0) as u32, alias as u32);
+            scaled[alias] -= 1.0 - scaled[index];
+            if scaled[alias] < 1.0 {
                 large.pop();
-                small.push(other);
+                small.push(alias);
             }
         }
         Self { columns }
@@ -38,11 +39,11 @@ impl Weighted {
     #[inline]
     pub fn draw(&self, rng: &mut impl Rng) -> u32 {
         let index = uniform_below(rng, self.columns.len() as u32);
-        let (threshold, other) = self.columns[index as usize];
+        let (threshold, alias) = self.columns[index as usize];
         if rng.next_u32() < threshold {
             index
         } else {
-            other
+            alias
         }
     }
 }

@@ -50,6 +50,30 @@ impl Congruential {
     }
 }
 
+/// Returns each word's probability of surviving the subsampling, in units of 2⁻³².
+fn survival_probabilities(counts: &[f64]) -> Vec<u32> {
+    let threshold = FREQUENT * counts.iter().sum::<f64>();
+    counts
+        .iter()
+        .map(|count| {
+            let probability = (threshold / count).sqrt() + threshold / count;
+            (probability.min(1.0) * f64::from(u32::MAX)) as u32
+        })
+        .collect()
+}
+
+/// Returns the distribution function of negative samples, scaled to `i32::MAX`.
+fn negative_distribution(counts: &[f64]) -> Vec<u32> {
+    let total: f64 = counts.iter().map(|count| pow(*count, 0.75)).sum();
+    counts
+        .iter()
+        .scan(0.0, |sum, count| {
+            *sum += pow(*count, 0.75);
+            Some((*sum / total * f64::from(i32::MAX)).round() as u32)
+        })
+        .collect()
+}
+
 /// The model. The words are the rows followed by the columns.
 #[derive(Clone, Debug)]
 pub(crate) struct Word2Vec {
@@ -72,26 +96,18 @@ impl Word2Vec {
         // The script builds the vocabulary from the distinct pairs, so a word's count is its number of partners.
         let words = associations.sides.iter().flat_map(|side| &side.partners);
         let counts: Vec<f64> = words.map(|partners| partners.len() as f64).collect();
-        let threshold = FREQUENT * counts.iter().sum::<f64>();
-        let kept = counts.iter().map(|count| {
-            let probability = (threshold / count).sqrt() + threshold / count;
-            (probability.min(1.0) * f64::from(u32::MAX)) as u32
-        });
-        let total: f64 = counts.iter().map(|count| pow(*count, 0.75)).sum();
-        let cumulative = counts.iter().scan(0.0, |sum, count| {
-            *sum += pow(*count, 0.75);
-            Some((*sum / total * f64::from(i32::MAX)).round() as u32)
-        });
+
         let mut inputs = vec![[0.0; WIDTH]; counts.len()];
         for input in &mut inputs {
             input[..DIMENSION].fill_with(|| (uniform() / DIMENSION as f64) as f32);
         }
+
         Self {
             rows: associations.sides[ROWS].partners.len(),
             inputs,
             outputs: vec![[0.0; WIDTH]; counts.len()],
-            kept: kept.collect(),
-            cumulative: cumulative.collect(),
+            kept: survival_probabilities(&counts),
+            cumulative: negative_distribution(&counts),
             sigmoids: from_fn(|index| {
                 let score = (index as f64 / 500.0 - 1.0) * f64::from(MAX_SCORE);
                 (1.0 / (1.0 + exp(-score))) as f32
@@ -109,6 +125,7 @@ impl Word2Vec {
             let sentence = words.map(|word| (self.kept[word] >= rng.next()).then_some(word));
             self.sentences.push(sentence);
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -139,7 +156,9 @@ impl Word2Vec {
             let draw = rng.next() % i32::MAX as u32;
             *target = (self.cumulative.partition_point(|sum| *sum < draw), 0.0);
         }
-        let (input, mut change) = (&mut self.inputs[context], [0.0; WIDTH]);
+
+        let input = &mut self.inputs[context];
+        let mut change = [0.0; WIDTH];
         for (index, (target, label)) in targets.into_iter().enumerate() {
             let output = &mut self.outputs[target];
             let score = dot(input, output);
@@ -164,9 +183,9 @@ impl Word2Vec {
 
     /// Returns the vectors whose dot products predict a column from a row, and those that predict a row from a column.
     pub(crate) fn predictors(&self) -> [Embeddings; 2] {
-        let [inputs, outputs] =
-            [&self.inputs, &self.outputs].map(|words| words.split_at(self.rows));
-        [[inputs.0, outputs.1], [outputs.0, inputs.1]].map(|sides| Embeddings {
+        let (row_inputs, column_inputs) = self.inputs.split_at(self.rows);
+        let (row_outputs, column_outputs) = self.outputs.split_at(self.rows);
+        [[row_inputs, column_outputs], [row_outputs, column_inputs]].map(|sides| Embeddings {
             width: WIDTH,
             sides: sides.map(|side| side.as_flattened().to_vec()),
         })

@@ -16,8 +16,8 @@ use serde::Deserialize;
 use crate::noise::{Factors, UnitNoise, WeightNoise};
 use crate::posterior::Posterior;
 use crate::pruning::{
-    Small as PrunedNetwork, connected, count, multiply_adds, relu_network, scores, strongest,
-    strongest_by_layer, widths,
+    Small as PrunedNetwork, connected, multiply_adds, relu_network, removed_fraction, scores,
+    separation, strongest, strongest_by_layer, widths,
 };
 use crate::training::Task;
 
@@ -76,9 +76,13 @@ impl Shared for TrainingSetup {
     type Made = TrainedNetwork;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let is_range = self.least_width <= self.most_width;
-        let error = || AxisError::invalid("least-width", "must be at most `most-width`");
-        is_range.then_some(()).ok_or_else(error)
+        if self.least_width > self.most_width {
+            return Err(AxisError::invalid(
+                "least-width",
+                "must be at most `most-width`",
+            ));
+        }
+        Ok(())
     }
 
     fn datasets(&self) -> Vec<&'static str> {
@@ -86,16 +90,7 @@ impl Shared for TrainingSetup {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<TrainedNetwork, CellError> {
-        let data = setup.dataset("digits")?;
-        let [images, test_images] = digits(data, TRAINING_IMAGES, &mut setup.stream("images")?);
-        let mut images = images.select(&(0..self.images.get() as u32).collect::<Vec<_>>());
-        if self.labels == Labels::Random {
-            let mut rng = setup.substream("images", "labels")?;
-            let classes = (0..data.rows).map(|row| data.label(row) as u32 + 1).max();
-            images
-                .classes
-                .fill_with(|| uniform_below(&mut rng, classes.unwrap_or(1)));
-        }
+        let [images, test_images] = self.split_images(setup)?;
         let network = relu_network(&self.widths(&mut setup.stream("shape")?));
         let start = network.normal(2.0, &mut setup.stream("start")?);
         let task = Task {
@@ -104,39 +99,37 @@ impl Shared for TrainingSetup {
             steps: self.steps.get(),
         };
 
-        let (network, images) = (&task.network, &task.images);
+        let network = &task.network;
         let mut weights = start.clone();
         let mut rng = [setup.stream("batches")?, setup.stream("noise")?];
-        let divergence_weight = *self.divergence_weight / images.rows() as f64;
-        let by_scores = |weights: &[f64]| {
-            let scores = scores(network, weights, images);
-            let median_score = median(&scores);
-            scores.iter().map(|score| score / median_score).collect()
-        };
+        let divergence_weight = *self.divergence_weight / task.images.rows() as f64;
         let (strengths, is_kept): (Vec<f64>, Vec<bool>) = match self.noise {
             NoisePlacement::None => {
                 let mut factors = Factors::ones(network);
                 task.train(&mut weights, &mut factors, 1..=task.steps, &mut rng);
-                (by_scores(&weights), vec![true; factors.values.len()])
+                (
+                    relative_scores(&task, &weights),
+                    vec![true; factors.values.len()],
+                )
             }
             NoisePlacement::Units => {
                 let low = -*self.prior_width;
                 let mut noise = UnitNoise::new(network, low, divergence_weight, *self.noise_rate);
                 task.train(&mut weights, &mut noise, 1..=task.steps, &mut rng);
-                let mut means = Factors::ones(network);
-                means.values = noise.posteriors().map(Posterior::mean).collect();
-                means.scale(&mut weights);
-                let ratios: Vec<f64> = noise.posteriors().map(Posterior::signal_to_noise).collect();
-                let is_kept = ratios.iter().map(|ratio| *ratio > 1.0).collect();
-                (ratios, is_kept)
+                let ratios = noise.posteriors().map(Posterior::signal_to_noise).collect();
+                (ratios, noise.finish(&mut weights))
             }
             NoisePlacement::Weights => {
                 let mut noise = WeightNoise::new(network, divergence_weight, *self.noise_rate);
                 task.train(&mut weights, &mut noise, 1..=task.steps, &mut rng);
                 noise.remove_noisy(&mut weights);
-                (by_scores(&weights), connected(network, &weights))
+                (
+                    relative_scores(&task, &weights),
+                    connected(network, &weights),
+                )
             }
         };
+
         Ok(TrainedNetwork {
             task,
             test_images,
@@ -153,7 +146,30 @@ impl Shared for TrainingSetup {
     }
 }
 
+/// Returns the units' importance scores, divided by their median.
+fn relative_scores(task: &Task, weights: &[f64]) -> Vec<f64> {
+    let scores = scores(&task.network, weights, &task.images);
+    let median_score = median(&scores);
+    scores.iter().map(|score| score / median_score).collect()
+}
+
 impl TrainingSetup {
+    /// Returns the training and test images.
+    fn split_images(&self, setup: &Setup<'_, '_>) -> Result<[Labelled; 2], CellError> {
+        let data = setup.dataset("digits")?;
+        let [images, test_images] = digits(data, TRAINING_IMAGES, &mut setup.stream("images")?);
+        let mut images = images.select(&(0..self.images.get() as u32).collect::<Vec<_>>());
+
+        if self.labels == Labels::Random {
+            let mut rng = setup.substream("images", "labels")?;
+            let classes = (0..data.rows).map(|row| data.label(row) as u32 + 1).max();
+            images
+                .classes
+                .fill_with(|| uniform_below(&mut rng, classes.unwrap_or(1)));
+        }
+        Ok([images, test_images])
+    }
+
     /// Draws the widths of a network with one to three hidden layers.
     fn widths(&self, rng: &mut ChaCha8Rng) -> Vec<usize> {
         let choices = self.most_width.get() - self.least_width.get() + 1;
@@ -195,22 +211,47 @@ impl TrainedNetwork {
         self.task.train(weights, &mut factors, steps, rng);
     }
 
+    /// Trains a network of the pruned shape from a fresh initialisation.
+    fn train_from_scratch(
+        &self,
+        start_rng: &mut ChaCha8Rng,
+        rng: &mut [ChaCha8Rng; 2],
+    ) -> Vec<f64> {
+        let network = &self.task.network;
+        let mut weights = network.normal(2.0, start_rng);
+        let counts = widths(network, &self.is_kept);
+        for (layer, ranges) in network.parameter_ranges().iter().enumerate() {
+            // Scale the initial variance to the number of remaining inputs.
+            let inputs = network.shape(layer).0 as f64 / counts[layer].max(1) as f64;
+            for weight in &mut weights[ranges.weights.clone()] {
+                *weight *= inputs.sqrt();
+            }
+        }
+
+        let mut factors = Factors::of_kept(network, &self.is_kept);
+        self.task
+            .train(&mut weights, &mut factors, 1..=self.task.steps, rng);
+        weights
+    }
+
     /// Returns the widths for the largest uniform fraction of units per layer that needs no more
     /// multiplications than the method's pruned network.
     fn uniform_widths(&self) -> Vec<usize> {
         let network = &self.task.network;
         let max = multiply_adds(&widths(network, &self.is_kept));
         let full_widths = self.task.widths();
-        let candidates = (0..=1000).rev().map(|fraction| {
+
+        for per_mille in (0..=1000).rev() {
             let mut counts: Vec<usize> = full_widths
                 .iter()
-                .map(|width| (width * fraction + 500) / 1000)
+                .map(|width| (width * per_mille + 500) / 1000)
                 .collect();
             counts[full_widths.len() - 1] = network.outputs();
-            counts
-        });
-        let mut fitting = candidates.filter(|counts| multiply_adds(counts) <= max);
-        fitting.next().unwrap_or_else(|| vec![0; full_widths.len()])
+            if multiply_adds(&counts) <= max {
+                return counts;
+            }
+        }
+        vec![0; full_widths.len()]
     }
 }
 
@@ -240,47 +281,51 @@ pub(crate) struct PruningResults {
     pruning: Pruning,
 }
 
-impl Experiment for PruningResults {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let trained = cell.shared::<TrainingSetup>()?;
+impl Pruning {
+    /// Returns the weights before any unit is removed, and the units to keep.
+    fn select(
+        self,
+        cell: &CellContext<'_>,
+        trained: &TrainedNetwork,
+    ) -> Result<(Vec<f64>, Vec<bool>), CellError> {
         let Task {
-            network,
-            images,
-            steps,
+            network, images, ..
         } = &trained.task;
         let mut rng = [cell.stream("batches")?, cell.stream("noise")?];
         let mut weights = trained.weights.clone();
         let mut is_kept = trained.is_kept.clone();
-        match self.pruning {
-            Pruning::Own => {}
-            Pruning::Weakest => is_kept = strongest(&trained.strengths, is_kept.len() * 3 / 5),
-            Pruning::FromScratch => {
-                weights = network.normal(2.0, &mut cell.substream("start", "small")?);
-                let counts = widths(network, &is_kept);
-                for (layer, ranges) in network.parameter_ranges().iter().enumerate() {
-                    // Scale the initial variance to the number of remaining inputs.
-                    let inputs = network.shape(layer).0 as f64 / counts[layer].max(1) as f64;
-                    for weight in &mut weights[ranges.weights.clone()] {
-                        *weight *= inputs.sqrt();
-                    }
-                }
-                let mut factors = Factors::of_kept(network, &is_kept);
-                trained
-                    .task
-                    .train(&mut weights, &mut factors, 1..=*steps, &mut rng);
+
+        match self {
+            Self::Own => {}
+            Self::Weakest => is_kept = strongest(&trained.strengths, is_kept.len() * 3 / 5),
+            Self::FromScratch => {
+                let mut start_rng = cell.substream("start", "small")?;
+                weights = trained.train_from_scratch(&mut start_rng, &mut rng);
             }
-            Pruning::Scores | Pruning::ScoresUntuned | Pruning::EqualShares => {
+            Self::Scores | Self::ScoresUntuned | Self::EqualShares => {
                 weights = trained.half_trained(&mut rng);
-                let counts = match self.pruning {
-                    Pruning::EqualShares => trained.uniform_widths(),
+                let counts = match self {
+                    Self::EqualShares => trained.uniform_widths(),
                     _ => widths(network, &is_kept),
                 };
                 is_kept = strongest_by_layer(network, &scores(network, &weights, images), &counts);
-                if self.pruning != Pruning::ScoresUntuned {
+                if self != Self::ScoresUntuned {
                     trained.fine_tune(&mut weights, &is_kept, &mut rng);
                 }
             }
         }
+        Ok((weights, is_kept))
+    }
+}
+
+impl Experiment for PruningResults {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let trained = cell.shared::<TrainingSetup>()?;
+        let Task {
+            network, images, ..
+        } = &trained.task;
+        let (mut weights, is_kept) = self.pruning.select(cell, &trained)?;
+
         let unpruned_accuracy = trained.accuracy(&weights, &trained.test_images);
         Factors::of_kept(network, &is_kept).scale(&mut weights);
         let accuracy = trained.accuracy(&weights, &trained.test_images);
@@ -288,31 +333,32 @@ impl Experiment for PruningResults {
         let full_multiply_adds = multiply_adds(&trained.task.widths());
         let factor = full_multiply_adds / multiply_adds(&widths(network, &is_kept));
         let pruned = PrunedNetwork::of(network, &weights, &is_kept);
-        let layers = pruned.network.parameter_ranges().iter();
-        let nonzero = layers
+        let nonzero = pruned
+            .network
+            .parameter_ranges()
+            .iter()
             .flat_map(|ranges| &pruned.weights[ranges.weights.clone()])
             .filter(|weight| **weight != 0.0);
         let sparsity = full_multiply_adds / nonzero.count().max(1) as f64;
-        let count_above = |min: f64| {
-            let strong = trained.strengths.iter().filter(|ratio| **ratio > min);
-            strong.count().max(1) as f64
-        };
+
         let workspace = trained.outputs(&weights, &trained.test_images);
         let pruned_outputs = pruned.outputs(&trained.test_images);
         let pairs = workspace.outputs().iter().zip(&pruned_outputs);
         let difference = pairs.fold(0.0, |max: f64, (x, y)| max.max((x - y).abs()));
-        let fraction = |is_kept: &[bool]| 1.0 - count(is_kept) as f64 / is_kept.len() as f64;
+
         cell.scalars(&[
             ("accuracy", accuracy),
             ("change", accuracy - unpruned_accuracy),
             ("training-accuracy", trained.accuracy(&weights, images)),
-            ("removed", fraction(&is_kept)),
-            ("hidden-removed", fraction(&is_kept[network.inputs()..])),
+            ("removed", removed_fraction(&is_kept)),
+            (
+                "hidden-removed",
+                removed_fraction(&is_kept[network.inputs()..]),
+            ),
             // The factor by which pruning reduces the multiplications.
             ("factor", factor),
             ("factor-over-sparsity", factor / sparsity),
-            // The number of units with a strength above 2, divided by the number above ½.
-            ("separation", count_above(2.0) / count_above(0.5)),
+            ("separation", separation(&trained.strengths)),
             // The largest difference between the outputs with masked and with removed units.
             ("difference", difference),
         ])?;
@@ -343,6 +389,7 @@ impl Experiment for RemovalCurve {
             network, images, ..
         } = &trained.task;
         let mut rng = [cell.stream("batches")?, cell.stream("noise")?];
+
         let (weights, scores) = match self.tuning {
             FineTuning::Untuned => (trained.weights.clone(), trained.strengths.clone()),
             FineTuning::Tuned => {
@@ -354,23 +401,25 @@ impl Experiment for RemovalCurve {
         let full_widths = trained.task.widths();
         let mut sorted = scores.clone();
         sorted.sort_by(nan_first);
+
         for percent in cell.checkpoints() {
-            let part = |count: usize| count * *percent as usize / 100;
+            let removed = |count: usize| count * *percent as usize / 100;
             let mut weights = weights.clone();
             let is_kept = if self.tuning == FineTuning::Tuned {
                 let counts: Vec<usize> = full_widths
                     .iter()
-                    .map(|width| width - part(*width))
+                    .map(|width| width - removed(*width))
                     .collect();
                 let is_kept = strongest_by_layer(network, &scores, &counts);
                 trained.fine_tune(&mut weights, &is_kept, &mut rng.clone());
                 is_kept
             } else {
-                strongest(&scores, scores.len() - part(scores.len()))
+                strongest(&scores, scores.len() - removed(scores.len()))
             };
+
             Factors::of_kept(network, &is_kept).scale(&mut weights);
             let accuracy = trained.accuracy(&weights, &trained.test_images);
-            let strength = sorted[part(scores.len())];
+            let strength = sorted[removed(scores.len())];
             cell.at(*percent, &[("accuracy", accuracy), ("strength", strength)])?;
         }
         Ok(Outcome::Done)

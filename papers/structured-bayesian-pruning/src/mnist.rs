@@ -16,6 +16,7 @@ use std::cell::RefCell;
 use harness_cell::ranges::{BoundedInt, NonNegative};
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use kit_vision::{Images, Score};
+use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use self::batch::Batch;
@@ -24,7 +25,7 @@ use self::network::Network;
 pub(crate) use self::pretraining::Pretraining;
 use self::training::{Regulariser, Trained, initial_noise, posteriors, schedule, train_epoch};
 use crate::posterior::Posterior;
-use crate::pruning::{count, multiply_adds};
+use crate::pruning::{count, multiply_adds, removed_fraction, separation};
 
 /// Returns the widths of the published network, from the pixels to the classes.
 fn widths(images: &Images<'_>) -> [usize; 4] {
@@ -68,11 +69,92 @@ struct State {
     noise: Trained<f64>,
 }
 
+impl DenseMnist {
+    /// Trains for one epoch, unless the shared pretraining already covers it.
+    fn advance(
+        &self,
+        state: &mut State,
+        network: &mut Network,
+        batches: &[Batch],
+        noise_stream: &ChaCha8Rng,
+    ) {
+        let pretraining = self.pretraining_epochs.get();
+        if let Some(epoch) = state.epoch.checked_sub(pretraining) {
+            let regulariser = if self.method == Method::GroupLasso {
+                let squares = *self.pretraining_penalty as f32;
+                let groups = self.group_penalty.map_or(1.0, |penalty| *penalty as f32);
+                Regulariser::Weights(Penalty::Groups { squares, groups })
+            } else {
+                // A stream for each epoch keeps the generator out of the snapshots.
+                let mut rng = noise_stream.clone();
+                rng.set_stream(state.epoch);
+                Regulariser::Divergence {
+                    weight: *self.divergence_weight,
+                    noise: &mut state.noise,
+                    rng,
+                }
+            };
+
+            let rate_factor = schedule(epoch, self.epochs.get() - pretraining);
+            train_epoch(
+                network,
+                batches,
+                &mut state.weights,
+                regulariser,
+                rate_factor,
+            );
+        }
+        state.epoch += 1;
+    }
+
+    /// Returns the metrics after an epoch. `pretraining_scores` has the scores of the first epochs.
+    fn evaluate(
+        &self,
+        state: &State,
+        network: &mut Network,
+        pretraining_scores: &[Score],
+        test_images: &Images<'_>,
+        widths: &[usize; 4],
+    ) -> [(&'static str, f64); 11] {
+        let weights = &state.weights.values;
+        let pretraining = self.pretraining_epochs.get();
+        let is_pretraining = state.epoch <= pretraining;
+
+        let strengths: Vec<f64> = if self.method == Method::GroupLasso && !is_pretraining {
+            let norms = network.outgoing_norms(weights);
+            norms.iter().map(|norm| norm / NEGLIGIBLE_NORM).collect()
+        } else {
+            posteriors(&state.noise.values)
+                .map(Posterior::signal_to_noise)
+                .collect()
+        };
+
+        let before = pretraining_scores[state.epoch.min(pretraining) as usize];
+        measure(
+            state,
+            widths,
+            &strengths,
+            1.0 - before.accuracy,
+            |factors| {
+                if is_pretraining {
+                    before
+                } else {
+                    network.score(weights, factors, test_images)
+                }
+            },
+        )
+    }
+}
+
 impl Experiment for DenseMnist {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_shorter = self.pretraining_epochs.get() < self.epochs.get();
-        let error = || AxisError::invalid("pretraining-epochs", "must be less than `epochs`");
-        is_shorter.then_some(()).ok_or_else(error)
+        if self.pretraining_epochs.get() >= self.epochs.get() {
+            return Err(AxisError::invalid(
+                "pretraining-epochs",
+                "must be less than `epochs`",
+            ));
+        }
+        Ok(())
     }
 
     fn datasets(&self) -> Vec<&'static str> {
@@ -84,7 +166,9 @@ impl Experiment for DenseMnist {
             Ok(images) => images.split(),
             Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
-        let (widths, batches) = (widths(&images), Batch::all(&images));
+        let widths = widths(&images);
+        let batches = Batch::all(&images);
+
         let network = RefCell::new(Network::new(&widths));
         let pretrained = cell.shared::<Pretraining>()?;
         let mut state = State {
@@ -92,52 +176,16 @@ impl Experiment for DenseMnist {
             weights: Trained::new(pretrained.weights.clone()),
             noise: initial_noise(network.borrow().units()),
         };
-        let (noise_stream, pretraining) = (cell.stream("noise")?, self.pretraining_epochs.get());
-        let step = |state: &mut State| {
-            if let Some(epoch) = state.epoch.checked_sub(pretraining) {
-                let regulariser = if self.method == Method::GroupLasso {
-                    let squares = *self.pretraining_penalty as f32;
-                    let groups = self.group_penalty.map_or(1.0, |penalty| *penalty as f32);
-                    Regulariser::Weights(Penalty::Groups { squares, groups })
-                } else {
-                    // A stream for each epoch keeps the generator out of the snapshots.
-                    let mut rng = noise_stream.clone();
-                    rng.set_stream(state.epoch);
-                    let (weight, noise) = (*self.divergence_weight, &mut state.noise);
-                    Regulariser::Divergence { weight, noise, rng }
-                };
-                let rate_factor = schedule(epoch, self.epochs.get() - pretraining);
+
+        let noise_stream = cell.stream("noise")?;
+        cell.run_steps_resumable(
+            &mut state,
+            |state| self.advance(state, &mut network.borrow_mut(), &batches, &noise_stream),
+            |state, _epoch| {
                 let network = &mut network.borrow_mut();
-                train_epoch(
-                    network,
-                    &batches,
-                    &mut state.weights,
-                    regulariser,
-                    rate_factor,
-                );
-            }
-            state.epoch += 1;
-        };
-        let measure = |state: &mut State, _| {
-            let (weights, is_pretraining) = (&state.weights.values, state.epoch <= pretraining);
-            let strengths: Vec<f64> = if self.method == Method::GroupLasso && !is_pretraining {
-                let norms = network.borrow_mut().outgoing_norms(weights);
-                norms.iter().map(|norm| norm / NEGLIGIBLE_NORM).collect()
-            } else {
-                let posteriors = posteriors(&state.noise.values);
-                posteriors.map(Posterior::signal_to_noise).collect()
-            };
-            let before = pretrained.scores[state.epoch.min(pretraining) as usize];
-            let score = |factors: &[f64]| {
-                if is_pretraining {
-                    before
-                } else {
-                    network.borrow().score(weights, factors, &test_images)
-                }
-            };
-            measure(state, &widths, &strengths, 1.0 - before.accuracy, score)
-        };
-        cell.run_steps_resumable(&mut state, step, measure)
+                self.evaluate(state, network, &pretrained.scores, &test_images, &widths)
+            },
+        )
     }
 }
 
@@ -158,10 +206,12 @@ fn measure(
     } else {
         vec![1.0; ratios.len()]
     };
-    let masked = means.iter().zip(&is_kept);
-    let masked: Vec<f64> = masked
+    let masked: Vec<f64> = means
+        .iter()
+        .zip(&is_kept)
         .map(|(mean, is_kept)| if *is_kept { *mean } else { 0.0 })
         .collect();
+
     let unpruned = score(&means);
     let pruned = if is_kept.contains(&false) {
         score(&masked)
@@ -172,7 +222,6 @@ fn measure(
     let (pixels, hidden) = is_kept.split_at(widths[0]);
     let (first, second) = hidden.split_at(widths[1]);
     let kept = [count(pixels), count(first), count(second), widths[3]];
-    let count_above = |min: f64| ratios.iter().filter(|ratio| **ratio > min).count().max(1) as f64;
     let error = 1.0 - pruned.accuracy;
     [
         ("error", error),
@@ -184,10 +233,7 @@ fn measure(
         ("pixels", kept[0] as f64),
         ("first-width", kept[1] as f64),
         ("second-width", kept[2] as f64),
-        (
-            "hidden-removed",
-            1.0 - count(hidden) as f64 / hidden.len() as f64,
-        ),
-        ("separation", count_above(2.0) / count_above(0.5)),
+        ("hidden-removed", removed_fraction(hidden)),
+        ("separation", separation(ratios)),
     ]
 }

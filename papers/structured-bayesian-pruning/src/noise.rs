@@ -1,4 +1,7 @@
 //! Noise that is applied to a network's weights in every step and learnt together with them.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. Its loop over batches is
+//! [`Task::train`](crate::training::Task::train).
 
 use std::ops::Range;
 
@@ -11,6 +14,147 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::posterior::Posterior;
 use crate::training::Optimiser;
+
+/// The paper's noise: a random factor for each unit, drawn once per batch. See [`Posterior`] for
+/// the factor θ and its parameters μ and s.
+#[derive(Clone, Debug)]
+pub struct UnitNoise {
+    factors: Factors,
+    /// The lower bound a of ln θ.
+    low: f64,
+    /// The weight of the KL divergence, divided by the number of training images.
+    divergence_weight: f64,
+    /// The parameters μ of all units, followed by s of all units.
+    pub parameters: Vec<f64>,
+    /// The derivatives of ln θ with respect to the parameters.
+    derivatives: Vec<f64>,
+    /// The objective's gradient with respect to the parameters in the last step.
+    pub gradient: Vec<f64>,
+    optimiser: Optimiser,
+}
+
+impl Noise for UnitNoise {
+    fn add_to(&mut self, weights: &mut [f64], rng: &mut ChaCha8Rng) {
+        // 3: u ← uniform between Φ((−20 − μ)/σ) and Φ(−μ/σ)
+        // 4: θ ← exp(μ + σ·Φ⁻¹(u))
+        // `Posterior::draw` maps each sample from (0, 1) to that range, and then to θ.
+        self.factors.values.fill_with(|| random::unit(rng));
+        self.draw();
+
+        // 5: multiply each unit's output by its θ
+        self.factors.scale(weights);
+    }
+
+    fn learn(&mut self, _weights: &[f64], noisy: &[f64], gradient: &mut [f64], rate_factor: f64) {
+        let units = self.factors.values.len();
+
+        // 6: loss ← mean cross-entropy + (κ/N)·Σ KL(μ, σ)
+        // `draw` has stored the gradient of the KL term. Each product is a unit's ∂loss/∂ln θ.
+        for (unit, derivative) in self.factors.products(gradient, noisy).enumerate() {
+            for index in [unit, units + unit] {
+                self.gradient[index] += derivative * self.derivatives[index];
+            }
+        }
+        self.factors.scale(gradient);
+
+        // 7: take an Adam step on the weights, μ and log σ
+        // The caller updates the weights.
+        self.optimiser
+            .step(rate_factor, &mut self.parameters, &self.gradient);
+        let (locations, deviations) = self.parameters.split_at_mut(units);
+        clip(locations, [self.low, 0.0]);
+        clip(deviations, [-8.0, 5.0]);
+    }
+}
+
+impl UnitNoise {
+    /// Folds the mean factors into the trained weights, and returns which units to keep.
+    pub(crate) fn finish(&self, weights: &mut [f64]) -> Vec<bool> {
+        // 8: remove each unit with mean(θ) / std(θ) ≤ 1
+        let is_kept = self
+            .posteriors()
+            .map(|posterior| posterior.signal_to_noise() > 1.0)
+            .collect();
+
+        // 9: multiply the other units' outputs by mean(θ)
+        let mut means = self.factors.clone();
+        means.values = self.posteriors().map(Posterior::mean).collect();
+        means.scale(weights);
+        is_kept
+    }
+
+    /// Creates almost noise-free factors, with μ = 0 and s = −5.
+    pub fn new(
+        network: &Network<f64>,
+        low: f64,
+        divergence_weight: f64,
+        learning_rate: f64,
+    ) -> Self {
+        let factors = Factors::ones(network);
+        let units = factors.values.len();
+        Self {
+            factors,
+            low,
+            divergence_weight,
+            // 1: μ ← 0,  log σ ← −5
+            parameters: [vec![0.0; units], vec![-5.0; units]].concat(),
+            derivatives: vec![0.0; 2 * units],
+            gradient: vec![0.0; 2 * units],
+            optimiser: Optimiser::new(2 * units, learning_rate),
+        }
+    }
+
+    /// Iterates over the units' learnt posteriors.
+    pub fn posteriors(&self) -> impl Iterator<Item = Posterior> + '_ {
+        let (locations, deviations) = self.parameters.split_at(self.factors.values.len());
+        locations
+            .iter()
+            .zip(deviations)
+            .map(|(location, deviation)| Posterior {
+                location: *location,
+                log_deviation: *deviation,
+                low: self.low,
+            })
+    }
+
+    /// Transforms uniform samples into factors θ, and computes all derivatives except that of the
+    /// loss.
+    fn draw(&mut self) {
+        let factors = &mut self.factors.values[..];
+        let units = factors.len();
+        let (locations, deviations) = self.parameters.split_at(units);
+        let (location_derivatives, deviation_derivatives) = self.derivatives.split_at_mut(units);
+        let (location_gradient, deviation_gradient) = self.gradient.split_at_mut(units);
+        let low = self.low;
+        let weight = self.divergence_weight;
+
+        vectorised_call(
+            #[inline(always)]
+            || {
+                // Slicing to equal lengths lets the compiler remove the bounds checks in the loop.
+                let deviations = &deviations[..units];
+                let deviation_derivatives = &mut deviation_derivatives[..units];
+                let deviation_gradient = &mut deviation_gradient[..units];
+
+                for unit in 0..units {
+                    let posterior = Posterior {
+                        location: locations[unit],
+                        log_deviation: deviations[unit],
+                        low,
+                    };
+                    let (factor, derivatives) = posterior.draw(factors[unit]);
+                    factors[unit] = factor;
+                    location_derivatives[unit] = derivatives[0];
+                    deviation_derivatives[unit] = derivatives[1];
+
+                    let derivatives = posterior.divergence_slopes();
+                    location_gradient[unit] = weight * derivatives[0];
+                    deviation_gradient[unit] = weight * derivatives[1];
+                }
+            },
+        );
+    }
+}
 
 /// A perturbation applied to the weights before each gradient is computed.
 pub trait Noise {
@@ -37,8 +181,10 @@ pub struct Factors {
 impl Factors {
     /// Creates factors that are all 1.
     pub fn ones(network: &Network<f64>) -> Self {
-        let layers = network.parameter_ranges().iter().enumerate();
-        let outgoing: Vec<_> = layers
+        let outgoing: Vec<_> = network
+            .parameter_ranges()
+            .iter()
+            .enumerate()
             .flat_map(|(layer, ranges)| {
                 let (units, width) = network.shape(layer);
                 let start = ranges.weights.start;
@@ -77,8 +223,10 @@ impl Factors {
 
     /// Yields, for each unit, the dot product of `x` and `y` over its outgoing weights.
     pub fn products<'a>(&'a self, x: &'a [f64], y: &'a [f64]) -> impl Iterator<Item = f64> + 'a {
-        let rows = self.outgoing.iter().cloned();
-        rows.map(|outgoing| dot(&x[outgoing.clone()], &y[outgoing]))
+        self.outgoing
+            .iter()
+            .cloned()
+            .map(|outgoing| dot(&x[outgoing.clone()], &y[outgoing]))
     }
 }
 
@@ -95,115 +243,6 @@ impl Noise for Factors {
 fn clip(values: &mut [f64], [min, max]: [f64; 2]) {
     for value in values {
         *value = value.clamp(min, max);
-    }
-}
-
-/// The paper's noise: a random factor for each unit, drawn once per batch. See [`Posterior`] for
-/// the factor θ and its parameters μ and s.
-#[derive(Clone, Debug)]
-pub struct UnitNoise {
-    factors: Factors,
-    /// The lower bound a of ln θ.
-    low: f64,
-    /// The weight of the KL divergence, divided by the number of training images.
-    divergence_weight: f64,
-    /// The parameters μ of all units, followed by s of all units.
-    pub parameters: Vec<f64>,
-    /// The derivatives of ln θ with respect to the parameters.
-    derivatives: Vec<f64>,
-    /// The objective's gradient with respect to the parameters in the last step.
-    pub gradient: Vec<f64>,
-    optimiser: Optimiser,
-}
-
-impl UnitNoise {
-    /// Creates almost noise-free factors, with μ = 0 and s = −5.
-    pub fn new(
-        network: &Network<f64>,
-        low: f64,
-        divergence_weight: f64,
-        learning_rate: f64,
-    ) -> Self {
-        let factors = Factors::ones(network);
-        let units = factors.values.len();
-        Self {
-            factors,
-            low,
-            divergence_weight,
-            parameters: [vec![0.0; units], vec![-5.0; units]].concat(),
-            derivatives: vec![0.0; 2 * units],
-            gradient: vec![0.0; 2 * units],
-            optimiser: Optimiser::new(2 * units, learning_rate),
-        }
-    }
-
-    /// Iterates over the units' learnt posteriors.
-    pub fn posteriors(&self) -> impl Iterator<Item = Posterior> + '_ {
-        let (locations, deviations) = self.parameters.split_at(self.factors.values.len());
-        let pairs = locations.iter().zip(deviations);
-        pairs.map(|(location, deviation)| Posterior {
-            location: *location,
-            log_deviation: *deviation,
-            low: self.low,
-        })
-    }
-
-    /// Transforms uniform samples into factors θ, and computes all derivatives except that of the
-    /// loss.
-    fn draw(&mut self) {
-        let factors = &mut self.factors.values[..];
-        let units = factors.len();
-        let (locations, deviations) = self.parameters.split_at(units);
-        let (location_derivatives, deviation_derivatives) = self.derivatives.split_at_mut(units);
-        let (location_gradient, deviation_gradient) = self.gradient.split_at_mut(units);
-        let (low, weight) = (self.low, self.divergence_weight);
-        vectorised_call(
-            #[inline(always)]
-            || {
-                // Slicing to equal lengths lets the compiler remove the bounds checks in the loop.
-                let deviations = &deviations[..units];
-                let deviation_derivatives = &mut deviation_derivatives[..units];
-                let deviation_gradient = &mut deviation_gradient[..units];
-                for unit in 0..units {
-                    let posterior = Posterior {
-                        location: locations[unit],
-                        log_deviation: deviations[unit],
-                        low,
-                    };
-                    let (factor, derivatives) = posterior.draw(factors[unit]);
-                    factors[unit] = factor;
-                    location_derivatives[unit] = derivatives[0];
-                    deviation_derivatives[unit] = derivatives[1];
-                    let derivatives = posterior.divergence_slopes();
-                    location_gradient[unit] = weight * derivatives[0];
-                    deviation_gradient[unit] = weight * derivatives[1];
-                }
-            },
-        );
-    }
-}
-
-impl Noise for UnitNoise {
-    fn add_to(&mut self, weights: &mut [f64], rng: &mut ChaCha8Rng) {
-        self.factors.values.fill_with(|| random::unit(rng));
-        self.draw();
-        self.factors.scale(weights);
-    }
-
-    fn learn(&mut self, _weights: &[f64], noisy: &[f64], gradient: &mut [f64], rate_factor: f64) {
-        let units = self.factors.values.len();
-        // ∂loss/∂ln θ of a unit.
-        for (unit, derivative) in self.factors.products(gradient, noisy).enumerate() {
-            for index in [unit, units + unit] {
-                self.gradient[index] += derivative * self.derivatives[index];
-            }
-        }
-        self.factors.scale(gradient);
-        self.optimiser
-            .step(rate_factor, &mut self.parameters, &self.gradient);
-        let (locations, deviations) = self.parameters.split_at_mut(units);
-        clip(locations, [self.low, 0.0]);
-        clip(deviations, [-8.0, 5.0]);
     }
 }
 
@@ -262,6 +301,7 @@ impl Noise for WeightNoise {
             draws,
             ..
         } = self;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -278,6 +318,11 @@ impl Noise for WeightNoise {
     }
 
     fn learn(&mut self, weights: &[f64], noisy: &[f64], gradient: &mut [f64], rate_factor: f64) {
+        // The constants of Molchanov et al.'s approximation of the KL divergence.
+        const K1: f64 = 0.635_76;
+        const K2: f64 = 1.8732;
+        const K3: f64 = 1.486_95;
+
         let Self {
             layers,
             log_variances,
@@ -285,21 +330,24 @@ impl Noise for WeightNoise {
             ..
         } = self;
         let divergence_weight = self.divergence_weight;
+
         vectorised_call(
             #[inline(always)]
             || {
                 for layer in &*layers {
-                    let (weights, noisy) = (&weights[layer.clone()], &noisy[layer.clone()]);
+                    let weights = &weights[layer.clone()];
                     let count = weights.len();
-                    let (noisy, v) = (&noisy[..count], &log_variances[layer.clone()][..count]);
+                    let noisy = &noisy[layer.clone()][..count];
+                    let v = &log_variances[layer.clone()][..count];
                     let gradient = &mut gradient[layer.clone()][..count];
                     let noise_gradient = &mut noise_gradient[layer.clone()][..count];
+
                     for index in 0..count {
                         let weight = weights[index];
                         let ratio = log_ratio(v[index], weight);
-                        let q = sigmoid(1.8732 + 1.486_95 * ratio);
-                        let derivative = divergence_weight
-                            * (-0.635_76 * 1.486_95 * q * (1.0 - q) - 0.5 * sigmoid(-ratio));
+                        let q = sigmoid(K2 + K3 * ratio);
+                        let derivative =
+                            divergence_weight * (-K1 * K3 * q * (1.0 - q) - 0.5 * sigmoid(-ratio));
                         noise_gradient[index] =
                             0.5 * gradient[index] * (noisy[index] - weight) + derivative;
                         gradient[index] -= 2.0 * weight / (weight * weight + 1e-12) * derivative;
@@ -307,6 +355,7 @@ impl Noise for WeightNoise {
                 }
             },
         );
+
         self.optimiser
             .step(rate_factor, &mut self.log_variances, &self.gradient);
         clip(&mut self.log_variances, [-20.0, 4.0]);

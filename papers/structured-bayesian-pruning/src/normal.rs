@@ -75,6 +75,7 @@ pub fn quantile(p: f64) -> f64 {
     let denominator = polynomial(&[0.001_308, 0.189_269, 1.432_788, 1.0], t);
     let magnitude = t - numerator / denominator;
     let x = if p < 0.5 { -magnitude } else { magnitude };
+
     let r = (cumulative(x) - p) / density(x);
     x - r * (1.0 - r * (0.5 * x - r * (2.0 * x * x + 1.0) / 6.0))
 }

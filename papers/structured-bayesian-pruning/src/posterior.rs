@@ -53,8 +53,9 @@ impl Posterior {
         /// ½ ln(2πe).
         const ENTROPY: f64 = 1.418_938_533_204_672_7;
         let truncation = self.truncation();
-        let ([alpha, beta], [density_alpha, density_beta]) =
-            (truncation.bounds, truncation.densities);
+        let [alpha, beta] = truncation.bounds;
+        let [density_alpha, density_beta] = truncation.densities;
+
         let d = alpha * density_alpha - beta * density_beta;
         -self.log_deviation - ln(truncation.normaliser) - d / (2.0 * truncation.normaliser)
             + ln(-self.low)
@@ -65,12 +66,11 @@ impl Posterior {
     #[inline(always)]
     pub fn divergence_slopes(self) -> [f64; 2] {
         let truncation = self.truncation();
-        let ([alpha, beta], [density_alpha, density_beta]) =
-            (truncation.bounds, truncation.densities);
-        let (curved_alpha, curved_beta) = (
-            density_alpha * (1.0 - alpha * alpha),
-            density_beta * (1.0 - beta * beta),
-        );
+        let [alpha, beta] = truncation.bounds;
+        let [density_alpha, density_beta] = truncation.densities;
+        let curved_alpha = density_alpha * (1.0 - alpha * alpha);
+        let curved_beta = density_beta * (1.0 - beta * beta);
+
         let normaliser = truncation.normaliser;
         let d = (alpha * density_alpha - beta * density_beta) / normaliser;
         let p = (density_alpha - density_beta) / (truncation.sigma * normaliser);
@@ -83,15 +83,21 @@ impl Posterior {
     #[inline(always)]
     pub fn draw(self, u: f64) -> (f64, [f64; 2]) {
         const MIN_PROBABILITY: f64 = 1e-5;
+
         let truncation = self.truncation();
-        let ([alpha, beta], [density_alpha, density_beta]) =
-            (truncation.bounds, truncation.densities);
+        let [alpha, beta] = truncation.bounds;
+        let [density_alpha, density_beta] = truncation.densities;
+
+        // Invert the distribution function of ln θ.
         let p = truncation.lower_cdf + u * truncation.normaliser;
         let z = quantile(p.clamp(MIN_PROBABILITY, 1.0 - MIN_PROBABILITY));
         let logarithm = (self.location + truncation.sigma * z)
             .max(self.low)
             .min(0.0);
-        let (left, right) = ((1.0 - u) * density_alpha, u * density_beta);
+
+        // The derivatives also pass through both ends of the range of p.
+        let left = (1.0 - u) * density_alpha;
+        let right = u * density_beta;
         let scale = 1.0 / density(z);
         let derivatives = [
             1.0 - (left + right) * scale,

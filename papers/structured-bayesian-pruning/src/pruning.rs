@@ -17,14 +17,14 @@ pub fn relu_network<T: Real>(widths: &[usize]) -> Network<T> {
 
 /// Returns each layer's range in a global numbering of the units, from inputs to outputs.
 fn layers(network: &Network<f64>) -> Vec<Range<usize>> {
+    let mut ranges = Vec::new();
+    let mut start = 0;
     let outputs = network.layers().iter().map(|layer| layer.outputs);
-    let mut end = 0;
-    let widths = std::iter::once(network.inputs()).chain(outputs);
-    let ranges = widths.map(|width| {
-        end += width;
-        end - width..end
-    });
-    ranges.collect()
+    for width in std::iter::once(network.inputs()).chain(outputs) {
+        ranges.push(start..start + width);
+        start += width;
+    }
+    ranges
 }
 
 /// Returns the number of kept units in each layer, followed by the number of outputs.
@@ -38,6 +38,18 @@ pub fn widths(network: &Network<f64>, kept: &[bool]) -> Vec<usize> {
 /// Counts the kept units.
 pub fn count(kept: &[bool]) -> usize {
     kept.iter().filter(|kept| **kept).count()
+}
+
+pub(crate) fn removed_fraction(kept: &[bool]) -> f64 {
+    1.0 - count(kept) as f64 / kept.len() as f64
+}
+
+/// Returns the number of units with a strength above 2, divided by the number above ½. It is 1 if
+/// no unit is near the threshold for pruning.
+pub(crate) fn separation(strengths: &[f64]) -> f64 {
+    let [strong, not_weak] =
+        [2.0, 0.5].map(|min| strengths.iter().filter(|strength| **strength > min).count());
+    strong.max(1) as f64 / not_weak.max(1) as f64
 }
 
 /// Returns the number of multiplications per image, at least 1.
@@ -57,6 +69,7 @@ pub fn scores(network: &Network<f64>, weights: &[f64], images: &Labelled) -> Vec
         let width = network.shape(layer).0;
         (0..width).map(move |unit| deviation(outputs.iter().skip(unit).step_by(width)))
     });
+
     let factors = Factors::ones(network);
     let norms = factors.products(weights, weights).map(f64::sqrt);
     norms
@@ -87,8 +100,10 @@ pub fn strongest(scores: &[f64], count: usize) -> Vec<bool> {
 pub fn strongest_by_layer(network: &Network<f64>, scores: &[f64], counts: &[usize]) -> Vec<bool> {
     let mut layers = layers(network);
     layers.pop();
-    let kept = layers.into_iter().zip(counts);
-    kept.flat_map(|(units, count)| strongest(&scores[units], *count))
+    layers
+        .into_iter()
+        .zip(counts)
+        .flat_map(|(units, count)| strongest(&scores[units], *count))
         .collect()
 }
 
@@ -98,6 +113,8 @@ pub fn connected(network: &Network<f64>, weights: &[f64]) -> Vec<bool> {
     let layers = layers(network);
     let units = layers[layers.len() - 1].start;
     let mut kept = vec![true; units + network.outputs()];
+
+    // Removing a unit can disconnect others, so repeat until nothing changes.
     loop {
         let before = kept.clone();
         for (ranges, pair) in network.parameter_ranges().iter().zip(layers.windows(2)) {
@@ -116,6 +133,7 @@ pub fn connected(network: &Network<f64>, weights: &[f64]) -> Vec<bool> {
                 kept[unit] &= used[unit];
             }
         }
+
         if kept == before {
             kept.truncate(units);
             return kept;
@@ -139,18 +157,21 @@ impl Small {
     /// A layer that lost all its units keeps one.
     pub fn of(network: &Network<f64>, weights: &[f64], kept: &[bool]) -> Self {
         let kept = [kept, &vec![true; network.outputs()]].concat();
-        let layers = layers(network).into_iter().map(|units| {
-            let kept_units: Vec<usize> = (0..units.len())
-                .filter(|index| kept[units.start + index])
-                .collect();
-            if kept_units.is_empty() {
-                vec![0]
-            } else {
-                kept_units
-            }
-        });
-        let layers: Vec<Vec<usize>> = layers.collect();
+        let layers: Vec<Vec<usize>> = layers(network)
+            .into_iter()
+            .map(|units| {
+                let kept_units: Vec<usize> = (0..units.len())
+                    .filter(|index| kept[units.start + index])
+                    .collect();
+                if kept_units.is_empty() {
+                    vec![0]
+                } else {
+                    kept_units
+                }
+            })
+            .collect();
         let widths: Vec<usize> = layers.iter().map(Vec::len).collect();
+
         let mut small = Vec::new();
         for (layer, ranges) in network.parameter_ranges().iter().enumerate() {
             let width = network.shape(layer).1;
@@ -162,6 +183,7 @@ impl Small {
             }
             small.extend(next.iter().map(|to| bias[*to]));
         }
+
         Self {
             inputs: layers[0].clone(),
             network: relu_network(&widths),
@@ -172,8 +194,8 @@ impl Small {
     /// Returns the outputs for rows that contain all of the original inputs.
     pub fn outputs(&self, rows: &Labelled) -> Vec<f64> {
         let mut workspace = Workspace::default();
-        let rows = (0..rows.rows()).map(|row| rows.row(row));
-        let inputs: Vec<f64> = rows
+        let inputs: Vec<f64> = (0..rows.rows())
+            .map(|row| rows.row(row))
             .flat_map(|row| self.inputs.iter().map(|input| row[*input]))
             .collect();
         self.network.forward(&self.weights, &inputs, &mut workspace);

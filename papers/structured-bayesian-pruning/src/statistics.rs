@@ -18,31 +18,41 @@ struct Point {
 
 /// Returns SBP's test error minus group lasso's at the same saving, averaged over group lasso's runs.
 fn error_at_equal_savings(view: &CheckView<'_>) -> f64 {
-    let curve = |method: &str| {
-        let runs = view.runs.iter().filter(|(label, _)| {
-            label
-                .get("method")
-                .is_some_and(|value| value.to_string() == method)
-        });
-        let mut points: Vec<Point> = runs.map(|(_, run)| final_point(run)).collect();
-        points.sort_by(|a, b| a.saving.total_cmp(&b.saving));
-        points
-    };
-    let (sbp, lasso) = (curve("sbp"), curve("group-lasso"));
-    let excess = |point: &Point| error_at(&sbp, point.saving) - point.error;
-    lasso.iter().map(excess).sum::<f64>() / lasso.len() as f64
+    let sbp = trade_off_curve(view, "sbp");
+    let lasso = trade_off_curve(view, "group-lasso");
+    let excess: f64 = lasso
+        .iter()
+        .map(|point| error_at(&sbp, point.saving) - point.error)
+        .sum();
+    excess / lasso.len() as f64
+}
+
+/// Returns the final point of each of a method's runs, sorted by saving.
+fn trade_off_curve(view: &CheckView<'_>, method: &str) -> Vec<Point> {
+    let runs = view.runs.iter().filter(|(label, _)| {
+        label
+            .get("method")
+            .is_some_and(|value| value.to_string() == method)
+    });
+    let mut points: Vec<Point> = runs.map(|(_, run)| final_point(run)).collect();
+    points.sort_by(|a, b| a.saving.total_cmp(&b.saving));
+    points
 }
 
 fn final_point(run: &Run) -> Point {
-    let last = |metric: &str| {
-        let curve = run.records.curves.get(metric);
-        let last = curve.and_then(|curve| curve.values.last());
-        last.copied().unwrap_or(f64::NAN)
-    };
     Point {
-        saving: ln(last("factor")),
-        error: last("error"),
+        saving: ln(last_value(run, "factor")),
+        error: last_value(run, "error"),
     }
+}
+
+fn last_value(run: &Run, metric: &str) -> f64 {
+    run.records
+        .curves
+        .get(metric)
+        .and_then(|curve| curve.values.last())
+        .copied()
+        .unwrap_or(f64::NAN)
 }
 
 /// Interpolates a sorted curve linearly. It is constant below its first point, and NaN beyond its last.

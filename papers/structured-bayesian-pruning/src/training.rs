@@ -80,6 +80,7 @@ impl Task {
                 .map(|_| uniform_below(&mut rng, classes))
                 .collect(),
         };
+
         Self {
             network: relu_network(widths),
             images,
@@ -105,7 +106,6 @@ impl Task {
         steps: RangeInclusive<u64>,
         [batches, draws]: &mut [ChaCha8Rng; 2],
     ) {
-        let mut optimiser = Optimiser::new(weights.len(), LEARNING_RATE);
         // The gradient, which takes most of the time, is computed in single precision.
         let network = relu_network(&self.widths());
         let inputs: Vec<f32> = self.images.inputs.iter().map(|x| *x as f32).collect();
@@ -116,22 +116,29 @@ impl Task {
         };
         let order = Batches::of_epochs(examples.rows(), BATCH);
         let mut training = Training::new(&network, examples, order);
-        let (mut noisy, mut gradient) = (weights.to_vec(), weights.to_vec());
+
+        let mut optimiser = Optimiser::new(weights.len(), LEARNING_RATE);
+        let mut noisy = weights.to_vec();
+        let mut gradient = weights.to_vec();
         let mut rounded = vec![0.0_f32; weights.len()];
         for step in steps {
-            let remaining = (self.steps - step + 1) as f64 / (self.steps / 2 + 1) as f64;
-            let rate_factor = if step <= self.steps / 2 {
-                1.0
-            } else {
-                remaining
-            };
             noisy.copy_from_slice(weights);
             noise.add_to(&mut noisy, draws);
             convert(&noisy, &mut rounded);
             convert(training.gradient(&rounded, batches), &mut gradient);
+
+            let rate_factor = self.rate_factor(step);
             noise.learn(weights, &noisy, &mut gradient, rate_factor);
             optimiser.step(rate_factor, weights, &gradient);
         }
+    }
+
+    /// Returns the factor on the learning rate in a step.
+    fn rate_factor(&self, step: u64) -> f64 {
+        if step <= self.steps / 2 {
+            return 1.0;
+        }
+        (self.steps - step + 1) as f64 / (self.steps / 2 + 1) as f64
     }
 }
 

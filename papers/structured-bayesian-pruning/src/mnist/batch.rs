@@ -23,6 +23,7 @@ impl Batch {
             pixels.finish_row();
         }
         pixels.shrink();
+
         let mut transposed = pixels.clone();
         pixels.transpose(columns, &mut transposed);
         Self {
@@ -34,7 +35,9 @@ impl Batch {
 
     /// Splits the images in their stored order, because the authors do not shuffle.
     pub(super) fn all(images: &Images<'_>) -> Vec<Self> {
-        let batch = |start| Self::new(&images.slice(start..images.rows().min(start + BATCH)));
-        (0..images.rows()).step_by(BATCH).map(batch).collect()
+        (0..images.rows())
+            .step_by(BATCH)
+            .map(|start| Self::new(&images.slice(start..images.rows().min(start + BATCH))))
+            .collect()
     }
 }

@@ -55,7 +55,7 @@ impl GroupNorms {
     }
 
     /// Prepares the gradient of ½ `squares` ‖W‖² + `groups` (Σ ‖row‖ + Σ ‖column‖).
-    pub(super) fn prepare(&mut self, [squares, groups]: [f32; 2], weights: &[f32]) {
+    pub(super) fn prepare(&mut self, squares: f32, groups: f32, weights: &[f32]) {
         self.measure(weights);
         let factor = |squared_norm: f32| groups / (squared_norm + SMOOTHING).sqrt();
         for (out, sums) in self.row_factors.iter_mut().zip(&self.rows) {
@@ -72,16 +72,12 @@ impl GroupNorms {
         reason = "must be inlined into loops that are compiled for wider vectors"
     )]
     #[inline(always)]
-    pub(super) fn add_gradient(
-        &self,
-        (panel, row): (usize, usize),
-        weights: &Row,
-        gradient: &mut Row,
-    ) {
-        let (row, columns) = (self.row_factors[row], &self.column_factors[panel]);
+    pub(super) fn add_gradient(&self, panel: usize, row: usize, weights: &Row, gradient: &mut Row) {
+        let row_factor = self.row_factors[row];
+        let column_factors = &self.column_factors[panel];
         for lane in 0..PANEL {
             gradient[lane] = flushed(
-                gradient[lane] + (row + columns[lane]) * weights[lane],
+                gradient[lane] + (row_factor + column_factors[lane]) * weights[lane],
                 NEGLIGIBLE,
             );
         }

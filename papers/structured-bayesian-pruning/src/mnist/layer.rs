@@ -58,7 +58,8 @@ pub(super) fn zeros(length: usize) -> Buffer {
 impl Layer {
     /// Creates the buffers of a layer whose parameters and units follow those of `before`.
     pub(super) fn new(inputs: usize, outputs: usize, before: Option<&Self>) -> Self {
-        let (parameter, unit) = before.map_or((0, 0), |it| (it.parameters.end, it.units.end));
+        let parameter = before.map_or(0, |layer| layer.parameters.end);
+        let unit = before.map_or(0, |layer| layer.units.end);
         Self {
             inputs,
             outputs,
@@ -92,6 +93,7 @@ impl Layer {
             self.x.extend(self.inputs, std::iter::once(1.0));
             self.x.finish_row();
         }
+
         self.x.scale_columns(&self.factors);
         self.x.transpose(self.inputs + 1, &mut self.x_transposed);
     }
@@ -108,14 +110,17 @@ impl Layer {
         match penalty {
             Penalty::None => self.products.fill(ZERO),
             Penalty::Squares(_) => {}
-            Penalty::Groups { squares, groups } => self.norms.prepare([squares, groups], weights),
+            Penalty::Groups { squares, groups } => self.norms.prepare(squares, groups, weights),
         }
+
         let panels = weights
             .as_chunks_mut::<PANEL>()
             .0
             .chunks_mut(self.inputs + 1);
         let dy = self.y.as_flattened().as_chunks::<PANEL>().0.chunks(rows);
-        let (mut panels, mut offset) = (panels.zip(dy).enumerate(), self.parameters.start);
+        let mut panels = panels.zip(dy).enumerate();
+        let mut offset = self.parameters.start;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -127,15 +132,17 @@ impl Layer {
                         {
                             let mut g = add_rows([0.0; PANEL], x, dy, NEGLIGIBLE);
                             match penalty {
+                                // The last row holds the biases.
                                 _ if input == self.inputs => {}
                                 Penalty::None => add_products(&mut self.products[input], w, &g),
                                 Penalty::Squares(squares) => add_decay(squares, w, &mut g),
                                 Penalty::Groups { .. } => {
-                                    self.norms.add_gradient((panel, input), w, &mut g);
+                                    self.norms.add_gradient(panel, input, w, &mut g);
                                 }
                             }
                             *out = g;
                         }
+
                         let weights = weights.as_flattened_mut();
                         update(offset, weights, &gradient.as_flattened()[..weights.len()]);
                         offset += weights.len();

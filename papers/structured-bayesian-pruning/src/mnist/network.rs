@@ -30,6 +30,7 @@ impl Network {
         for pair in widths.windows(2) {
             layers.push(Layer::new(pair[0], pair[1], layers.last()));
         }
+
         let widest = widths.iter().fold(0, |max, width| max.max(width + 1));
         Self {
             layers,
@@ -86,15 +87,17 @@ impl Network {
     }
 
     fn forward(&mut self, parameters: &[f32], factors: &[f64], batch: &Batch) {
-        let (rows, mut before) = (batch.labels.len(), None::<&[f32]>);
+        let rows = batch.labels.len();
+        let mut before: Option<&[f32]> = None;
         for layer in &mut self.layers {
-            for (own, factor) in layer.factors.iter_mut().zip(&factors[layer.units.clone()]) {
-                *own = *factor as f32;
+            for (rounded, factor) in layer.factors.iter_mut().zip(&factors[layer.units.clone()]) {
+                *rounded = *factor as f32;
             }
             match before {
                 None => layer.read_pixels(batch),
                 Some(y) => layer.read_outputs(y, rows),
             }
+
             let y = &mut layer.y.as_flattened_mut()[..length(rows, layer.outputs)];
             layer
                 .x
@@ -105,9 +108,12 @@ impl Network {
 
     /// Replaces the logits by the gradient of `scale` times the mean cross-entropy.
     fn differentiate_loss(&mut self, labels: &[u8], scale: f32) {
-        let (rows, last) = (labels.len(), self.layers.len() - 1);
+        let rows = labels.len();
+        let last = self.layers.len() - 1;
         let layer = &mut self.layers[last];
-        let (y, logits) = (layer.y.as_flattened_mut(), &mut self.lanes[..layer.outputs]);
+        let y = layer.y.as_flattened_mut();
+        let logits = &mut self.lanes[..layer.outputs];
+
         for first in (0..rows).step_by(LANES) {
             let count = LANES.min(rows - first);
             logits.fill(ZERO);
@@ -116,6 +122,7 @@ impl Network {
                     logit[lane] = y[index(rows, first + lane, class)];
                 }
             }
+
             loss_and_gradient(logits, &labels[first..][..count], scale / rows as f32);
             for (class, gradient) in logits.iter().enumerate() {
                 for lane in 0..count {
@@ -125,11 +132,9 @@ impl Network {
         }
     }
 
-    /// Replaces the outputs of the layer before `depth` by their gradient. It is zero wherever the ReLU is, so the
-    /// product leaves out the neurons that no image of the batch activates.
-    fn backward(&mut self, depth: usize, parameters: &[f32], rows: usize) {
-        let (earlier, later) = self.layers.split_at_mut(depth);
-        let (before, layer) = (&mut earlier[depth - 1], &later[0]);
+    /// Stores the gradient of a layer's outputs as a sparse matrix.
+    fn compress_output_gradient(&mut self, depth: usize, rows: usize) {
+        let layer = &self.layers[depth];
         let dy = &layer.y.as_flattened()[..length(rows, layer.outputs)];
         self.dy.clear();
         for row in 0..rows {
@@ -138,6 +143,11 @@ impl Network {
             }
             self.dy.finish_row();
         }
+    }
+
+    /// Lists the inputs of a layer that are non-zero for some image of the batch.
+    fn find_active_inputs(&mut self, depth: usize) {
+        let layer = &self.layers[depth];
         self.active.clear();
         for (input, entries) in (0..layer.inputs).zip(layer.x_transposed.rows()) {
             if !entries.is_empty() {
@@ -145,6 +155,16 @@ impl Network {
                 self.active.push(input);
             }
         }
+    }
+
+    /// Replaces the outputs of the layer before `depth` by their gradient. It is zero wherever the ReLU is, so the
+    /// product leaves out the neurons that no image of the batch activates.
+    fn backward(&mut self, depth: usize, parameters: &[f32], rows: usize) {
+        self.compress_output_gradient(depth, rows);
+        self.find_active_inputs(depth);
+        let (earlier, later) = self.layers.split_at_mut(depth);
+        let before = &mut earlier[depth - 1];
+        let layer = &later[0];
 
         // The buffer holds the active columns of (diag(θ) W)ᵀ, followed by those of the inputs' gradient.
         let padded = layer.outputs.next_multiple_of(PANEL);
@@ -152,6 +172,7 @@ impl Network {
             .reuse(length(padded + rows, self.active.len()) / LANES);
         let buffer = self.transposed.as_flattened_mut();
         let (transposed, dx) = buffer.split_at_mut(length(padded, self.active.len()));
+
         let weights = parameters[layer.parameters.clone()].as_chunks::<PANEL>().0;
         let panels = transposed.as_chunks_mut::<PANEL>().0.chunks_mut(padded);
         for (inputs, out) in self.active.chunks(PANEL).zip(panels) {
@@ -169,6 +190,8 @@ impl Network {
             }
         }
         self.dy.multiply(transposed, padded, dx);
+
+        // Scatter the gradient to the entries that passed the ReLU.
         let y = before.y.as_flattened_mut();
         y.fill(0.0);
         for (row, entries) in layer.x.rows().enumerate() {
@@ -188,7 +211,8 @@ impl Network {
         &mut self,
         parameters: &mut [f32],
         factors: &[f64],
-        (batch, scale): (&Batch, f32),
+        batch: &Batch,
+        scale: f32,
         penalty: Penalty,
         mut update: impl FnMut(usize, &mut [f32], &[f32]),
     ) {

@@ -34,14 +34,15 @@ impl Shared for Pretraining {
         // The experiment has already skipped a dataset without images.
         let images = Images::of(setup.dataset("mnist")?).map_err(CellError::Bug)?;
         let [images, test_images] = images.split();
-        let (batches, mut network) = (Batch::all(&images), Network::new(&widths(&images)));
+        let batches = Batch::all(&images);
+
+        let mut network = Network::new(&widths(&images));
         let mut weights = Trained::new(network.initial(&mut setup.stream("start")?));
         let ones = vec![1.0; network.units()];
         let mut scores = vec![network.score(&weights.values, &ones, &test_images)];
-        let (epochs, penalty) = (
-            self.pretraining_epochs.get(),
-            *self.pretraining_penalty as f32,
-        );
+
+        let epochs = self.pretraining_epochs.get();
+        let penalty = *self.pretraining_penalty as f32;
         for epoch in 0..epochs {
             let decay = Regulariser::<ChaCha8Rng>::Weights(Penalty::Squares(penalty));
             train_epoch(
@@ -53,6 +54,7 @@ impl Shared for Pretraining {
             );
             scores.push(network.score(&weights.values, &ones, &test_images));
         }
+
         Ok(Pretrained {
             weights: weights.values,
             scores,

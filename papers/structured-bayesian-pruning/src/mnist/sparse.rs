@@ -80,7 +80,8 @@ impl Sparse {
     /// Appends the non-zero `values` to the unfinished row, starting at column `first`.
     #[inline]
     pub(super) fn extend(&mut self, first: usize, values: impl Iterator<Item = f32>) {
-        let (entries, mut end) = (&mut self.entries[..], self.end);
+        let entries = &mut self.entries[..];
+        let mut end = self.end;
         for (column, value) in (first as u32..).zip(values) {
             // Overwriting a zero is faster than a mispredicted branch.
             entries[end] = (column, value);
@@ -99,8 +100,9 @@ impl Sparse {
     }
 
     pub(super) fn rows(&self) -> impl Iterator<Item = &[(u32, f32)]> {
-        let ranges = self.offsets.windows(2);
-        ranges.map(|range| &self.entries[range[0]..range[1]])
+        self.offsets
+            .windows(2)
+            .map(|range| &self.entries[range[0]..range[1]])
     }
 
     /// Copies `source`, and multiplies each entry by `factor(row, column)`.
@@ -124,6 +126,7 @@ impl Sparse {
 
     /// Writes the transpose to `out`, by a counting sort.
     pub(super) fn transpose(&self, columns: usize, out: &mut Self) {
+        // The counts are shifted, so that `offsets[column + 1]` becomes the start of that column.
         out.offsets.clear();
         out.offsets.resize(columns + 2, 0);
         for (column, _) in &self.entries[..self.end] {
@@ -132,6 +135,8 @@ impl Sparse {
         for column in 2..columns + 2 {
             out.offsets[column] += out.offsets[column - 1];
         }
+
+        // Placing the entries advances each of these offsets to its column's end.
         for (row, entries) in (0..).zip(self.rows()) {
             for (column, value) in entries {
                 let next = &mut out.offsets[*column as usize + 1];
@@ -161,9 +166,12 @@ impl Sparse {
 
     /// Computes out ← self · right, where `right` has `inner` rows. Each sum runs in column order.
     pub(super) fn multiply(&mut self, right: &[f32], inner: usize, out: &mut [f32]) {
-        let (right, out) = (right.as_chunks::<PANEL>().0, out.as_chunks_mut::<PANEL>().0);
-        let (rows, blocks) = (self.offsets.len() - 1, inner.div_ceil(BLOCK));
+        let (right, _) = right.as_chunks::<PANEL>();
+        let (out, _) = out.as_chunks_mut::<PANEL>();
+        let rows = self.offsets.len() - 1;
+        let blocks = inner.div_ceil(BLOCK);
         self.find_blocks(inner);
+
         vectorised_call(
             #[inline(always)]
             || {

@@ -102,18 +102,18 @@ fn draw(noise: &[f64], factors: &mut [f64], of_factor: &mut [f64], of_divergence
     let (locations, deviations) = noise.split_at(units);
     let (factor_mu, factor_s) = of_factor.split_at_mut(units);
     let (divergence_mu, divergence_s) = of_divergence.split_at_mut(units);
+
     vectorised_call(
         #[inline(always)]
         || {
             // Slicing to equal lengths lets the compiler remove the bounds checks in the loop.
-            let (factors, locations, deviations) = (
-                &mut factors[..units],
-                &locations[..units],
-                &deviations[..units],
-            );
+            let factors = &mut factors[..units];
+            let locations = &locations[..units];
+            let deviations = &deviations[..units];
             let (factor_mu, factor_s) = (&mut factor_mu[..units], &mut factor_s[..units]);
             let (divergence_mu, divergence_s) =
                 (&mut divergence_mu[..units], &mut divergence_s[..units]);
+
             for unit in 0..units {
                 let posterior = posterior(locations[unit], deviations[unit]);
                 (factors[unit], [factor_mu[unit], factor_s[unit]]) = posterior.draw(factors[unit]);
@@ -153,60 +153,74 @@ pub(super) fn train_epoch(
     let mut aligned = zeros(weights.values.len());
     let parameters = aligned.as_flattened_mut();
     parameters.copy_from_slice(&weights.values);
-    let units = network.units();
-    let mut factors = vec![1.0; units];
-    let mut adam = weights.take_optimiser(rate_factor * LEARNING_RATE);
-    let mut step = |network: &mut Network, factors: &[f64], batch, penalty| {
+
+    let learning_rate = rate_factor * LEARNING_RATE;
+    let mut adam = weights.take_optimiser(learning_rate);
+    let mut step = |network: &mut Network, factors: &[f64], batch: &Batch, penalty| {
         adam.begin();
         network.gradient(
             parameters,
             factors,
-            (batch, images as f32),
+            batch,
+            images as f32,
             penalty,
             #[inline(always)]
             |offset, parameters, gradient| adam.update(offset, parameters, gradient),
         );
     };
+
     match regulariser {
         Regulariser::Weights(penalty) => {
+            let factors = vec![1.0; network.units()];
             for batch in batches {
                 step(network, &factors, batch, penalty);
             }
         }
-        Regulariser::Divergence {
-            weight,
-            noise,
-            mut rng,
-        } => {
-            let mut noise_adam = noise.take_optimiser(rate_factor * LEARNING_RATE);
-            let (mut derivatives, mut noise_gradient) =
-                (vec![0.0; 2 * units], vec![0.0; 2 * units]);
-            let mut factor_gradient = vec![0.0; units];
-            for batch in batches {
-                factors.fill_with(|| unit(&mut rng));
-                draw(
-                    &noise.values,
-                    &mut factors,
-                    &mut derivatives,
-                    &mut noise_gradient,
-                );
-                step(network, &factors, batch, Penalty::None);
-                network.factor_gradient(&mut factor_gradient);
-                for (index, outer) in factor_gradient.iter().chain(&factor_gradient).enumerate() {
-                    let sum = outer * derivatives[index] + weight * noise_gradient[index];
-                    let is_free = (LIMITS[0]..=LIMITS[1]).contains(&noise.values[index]);
-                    noise_gradient[index] = if is_free { sum } else { 0.0 };
-                }
-                noise_adam.begin();
-                vectorised_call(
-                    #[inline(always)]
-                    || noise_adam.update(0, &mut noise.values, &noise_gradient),
-                );
-            }
-            noise.store_optimiser(noise_adam);
+        Regulariser::Divergence { weight, noise, rng } => {
+            train_noise(network, batches, noise, weight, learning_rate, rng, step);
         }
     }
+
     weights.values.copy_from_slice(parameters);
     weights.store_optimiser(adam);
     weights.flush();
+}
+
+/// Trains the noise for one epoch. `step_weights` updates the weights under each batch's factors.
+fn train_noise(
+    network: &mut Network,
+    batches: &[Batch],
+    noise: &mut Trained<f64>,
+    divergence_weight: f64,
+    learning_rate: f64,
+    mut rng: impl Rng,
+    mut step_weights: impl FnMut(&mut Network, &[f64], &Batch, Penalty),
+) {
+    let units = network.units();
+    let mut factors = vec![1.0; units];
+    let mut factor_gradient = vec![0.0; units];
+    let mut derivatives = vec![0.0; 2 * units];
+    let mut gradient = vec![0.0; 2 * units];
+    let mut adam = noise.take_optimiser(learning_rate);
+
+    for batch in batches {
+        factors.fill_with(|| unit(&mut rng));
+        draw(&noise.values, &mut factors, &mut derivatives, &mut gradient);
+        step_weights(network, &factors, batch, Penalty::None);
+
+        // `gradient` holds that of the KL divergence. The chain rule through ln θ adds the loss's.
+        network.factor_gradient(&mut factor_gradient);
+        for (index, outer) in factor_gradient.iter().chain(&factor_gradient).enumerate() {
+            let sum = outer * derivatives[index] + divergence_weight * gradient[index];
+            let is_free = (LIMITS[0]..=LIMITS[1]).contains(&noise.values[index]);
+            gradient[index] = if is_free { sum } else { 0.0 };
+        }
+
+        adam.begin();
+        vectorised_call(
+            #[inline(always)]
+            || adam.update(0, &mut noise.values, &gradient),
+        );
+    }
+    noise.store_optimiser(adam);
 }

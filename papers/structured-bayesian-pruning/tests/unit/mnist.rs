@@ -69,14 +69,14 @@ fn start() -> Vec<f32> {
 }
 
 /// Collects the gradient. Each parameter is spoilt after its update, so nothing may read it later.
-fn gradient(factors: &[f64], batch: (&Batch, f32), penalty: Penalty) -> Vec<f32> {
+fn gradient(factors: &[f64], batch: &Batch, scale: f32, penalty: Penalty) -> Vec<f32> {
     let mut parameters = start();
     let mut gradient = vec![f32::NAN; parameters.len()];
     let update = |offset: usize, parameters: &mut [f32], piece: &[f32]| {
         gradient[offset..][..piece.len()].copy_from_slice(piece);
         parameters.fill(f32::NAN);
     };
-    Network::new(&WIDTHS).gradient(&mut parameters, factors, batch, penalty, update);
+    Network::new(&WIDTHS).gradient(&mut parameters, factors, batch, scale, penalty, update);
     gradient
 }
 
@@ -89,7 +89,7 @@ fn the_sparse_gradient_equals_the_dense_one() {
     let inverses: Vec<f64> = factors.iter().map(|factor| 1.0 / factor).collect();
     for rows in [128, 22, 1] {
         let batch = Batch::new(&images.slice(0..rows));
-        let gradient = gradient(&factors, (&batch, 1.0), Penalty::None);
+        let gradient = gradient(&factors, &batch, 1.0, Penalty::None);
         let (mut batch, mut expected) =
             (kit_vision::Batch::default(), vec![0.0; dense.parameters()]);
         images.gather(&(0..rows as u32).collect::<Vec<_>>(), &mut batch);
@@ -123,7 +123,8 @@ fn without_active_neurons_only_the_last_biases_have_a_gradient() {
     network.gradient(
         &mut parameters,
         &[1.0; UNITS],
-        (&batch, 1.0),
+        &batch,
+        1.0,
         Penalty::None,
         update,
     );
@@ -143,7 +144,7 @@ fn the_group_penalty_has_the_gradient_of_its_definition() {
     );
     let batch = Batch::new(&Images::of(&data).unwrap().slice(0..22));
     let [loss, gradient] =
-        [Penalty::None, penalty].map(|penalty| gradient(&[1.0; UNITS], (&batch, 1.0), penalty));
+        [Penalty::None, penalty].map(|penalty| gradient(&[1.0; UNITS], &batch, 1.0, penalty));
     let mut norms = network.outgoing_norms(&parameters).into_iter();
     let mut offset = 0;
     for pair in WIDTHS.windows(2) {

@@ -1,6 +1,7 @@
 //! Stochastic gradient descent in low precision, and averages of its iterates.
 //!
-//! w holds the weights, α is the step size and g̃ the stochastic gradient.
+//! w holds the weights, α is the step size and g̃ the stochastic gradient. Numbered comments quote
+//! the pseudo-code of the paper's page. [`Swalp`](crate::method::Swalp) combines the two parts.
 
 #![expect(
     clippy::inline_always,
@@ -11,12 +12,6 @@ use harness_numerics::kernels::{inlined::axpy, vectorised_call};
 use serde::Deserialize;
 
 use crate::rounding::{Grid, Rounder};
-
-/// An SGD update for one problem, with its step size and sampler.
-pub trait Descent {
-    /// Applies w ← w − α g̃(w) in full precision. Mark implementations `inline(always)`.
-    fn descend(&mut self, weights: &mut [f64]);
-}
 
 /// Low-precision SGD, w ← Q(w − α g̃(w)). Only the updated weights are rounded.
 #[derive(Clone, Debug)]
@@ -38,9 +33,13 @@ impl<D: Descent> LowPrecision<D> {
         vectorised_call(
             #[inline(always)]
             || {
+                // 1: for t = 1, …, S + T:
                 for _ in 0..count {
+                    // 2: v ← w − α·(stochastic gradient at w)
                     self.descent.descend(&mut self.weights);
+                    // 3: w ← clip(δ·floor(v/δ + u))
                     self.rounder.onto_grid(&self.grid, &mut self.weights);
+                    // After the S warm-up steps, SWALP calls `Mean::add` here.
                     then(&self.weights);
                 }
             },
@@ -67,6 +66,7 @@ impl Mean {
     /// Adds an iterate and returns the number added so far.
     #[inline(always)]
     pub fn add(&mut self, weights: &[f64]) -> f64 {
+        // 4: if t > S:  total ← total + w
         axpy(1.0, weights, &mut self.sum);
         self.count += 1.0;
         self.count
@@ -79,8 +79,15 @@ impl Mean {
 
     /// Returns the mean.
     pub fn value(&self) -> Vec<f64> {
+        // 5: return total / T
         self.sum.iter().map(|sum| sum / self.count).collect()
     }
+}
+
+/// An SGD update for one problem, with its step size and sampler.
+pub trait Descent {
+    /// Applies w ← w − α g̃(w) in full precision. Mark implementations `inline(always)`.
+    fn descend(&mut self, weights: &mut [f64]);
 }
 
 /// Returns ‖a − b‖².

@@ -33,8 +33,14 @@ pub(crate) struct StepScan {
     spacing: Spacing,
 }
 
-/// The function, σ, δ, and the moments at each step size.
-type Scan = (Slope, f64, f64, Vec<(f64, Moments)>);
+/// One random function, with its stationary moments at each step size.
+pub(crate) struct Scan {
+    slope: Slope,
+    noise: f64,
+    spacing: f64,
+    /// The step sizes in ascending order, each with its moments.
+    by_step: Vec<(f64, Moments)>,
+}
 
 /// The smallest step size, 2⁻¹².
 const MIN_STEP: f64 = 1.0 / 4096.0;
@@ -44,22 +50,24 @@ impl Shared for StepScan {
     type Made = Scan;
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Scan, CellError> {
-        let mut rng = setup.stream("instance")?;
-        let mut draw = |low, high| uniform(&mut rng, low, high);
+        let rng = &mut setup.stream("instance")?;
         let mut slope = Slope {
-            linear: draw(0.3, 1.0),
-            bend: draw(0.2, 0.6),
-            rate: draw(0.5, 2.0),
-            shift: draw(0.4, 1.2),
+            linear: uniform(rng, 0.3, 1.0),
+            bend: uniform(rng, 0.2, 0.6),
+            rate: uniform(rng, 0.5, 2.0),
+            shift: uniform(rng, 0.4, 1.2),
         };
-        let (minimiser, noise) = (draw(0.0, 1.0), draw(0.5, 1.5));
-        if unit(&mut rng) < 0.5 {
+        let minimiser = uniform(rng, 0.0, 1.0);
+        let noise = uniform(rng, 0.5, 1.5);
+        if unit(rng) < 0.5 {
             slope.shift = -slope.shift;
         }
+
         let spacing = self.spacing.0;
         let max_step = (4.0 * spacing / noise).min(1.0 / slope.smoothness());
         let steps = (0..=12).map(|power| MIN_STEP * f64::from(1 << power));
-        let scan = steps.filter(|step| *step <= max_step).map(|step| {
+        let mut by_step = Vec::new();
+        for step in steps.filter(|step| *step <= max_step) {
             let chain = Chain {
                 slope,
                 minimiser,
@@ -67,14 +75,19 @@ impl Shared for StepScan {
                 noise,
                 spacing,
             };
-            Ok((step, moments(&chain, 7.5)?))
-        });
-        let scan: Vec<_> = scan.collect::<Result<_, CellError>>()?;
-        Ok((slope, noise, spacing, scan))
+            by_step.push((step, moments(&chain, 7.5)?));
+        }
+
+        Ok(Scan {
+            slope,
+            noise,
+            spacing,
+            by_step,
+        })
     }
 
     fn bytes(scan: &Scan) -> usize {
-        size_of_val(scan.3.as_slice())
+        size_of_val(scan.by_step.as_slice())
     }
 }
 
@@ -84,6 +97,31 @@ impl Shared for StepScan {
 enum Rounding {
     Stochastic,
     None,
+}
+
+impl Rounding {
+    /// Returns the stationary mean squared error of a chain on a quadratic.
+    fn variance(self, chain: &Chain) -> Result<f64, CellError> {
+        let Chain {
+            slope,
+            step,
+            noise,
+            spacing,
+            ..
+        } = *chain;
+        let rounding_variance = match self {
+            Self::None => 0.0,
+            // Noise of at least one grid spacing makes the fractional part uniform.
+            Self::Stochastic if step * noise >= spacing => spacing * spacing / 6.0,
+            Self::Stochastic => return Ok(moments(chain, 8.0)?.square),
+        };
+        Ok(theory::added_noise_variance(
+            slope.linear,
+            noise,
+            step,
+            rounding_variance,
+        ))
+    }
 }
 
 /// Computes the limiting errors of the average and the iterate (E3).
@@ -96,21 +134,30 @@ pub(crate) struct NoiseBalls {
 
 impl Experiment for NoiseBalls {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_known = self.rounding != Rounding::None || self.estimate == Estimate::Iterate;
-        let unknown = || AxisError::invalid("rounding", "`none` requires the estimate `iterate`");
-        is_known.then_some(()).ok_or_else(unknown)
+        if self.rounding == Rounding::None && self.estimate != Estimate::Iterate {
+            return Err(AxisError::invalid(
+                "rounding",
+                "`none` requires the estimate `iterate`",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let shared = cell.shared::<StepScan>()?;
-        let (slope, noise, spacing, scan) = &*shared;
+        let Scan {
+            slope,
+            noise,
+            spacing,
+            by_step,
+        } = &*shared;
         let curvature = slope.curvature();
         let floor = theory::floor_of(*noise, *spacing, curvature);
         let bias = -0.5 * slope.third() / curvature * floor;
-        let smallest = scan[0].1;
+
         let (limit, predicted) = match self.estimate {
             Estimate::Average => {
-                let small = scan.iter().filter(|(step, _)| step * noise <= *spacing);
+                let small = by_step.iter().filter(|(step, _)| step * noise <= *spacing);
                 let squares = small.map(|(_, moments)| moments.bias * moments.bias);
                 (squares.fold(0.0, f64::max), bias * bias)
             }
@@ -119,15 +166,18 @@ impl Experiment for NoiseBalls {
                 (variance, variance)
             }
             Estimate::Iterate => {
-                let squares = scan.iter().map(|(_, moments)| moments.square);
+                let squares = by_step.iter().map(|(_, moments)| moments.square);
                 (squares.fold(f64::INFINITY, f64::min), floor)
             }
         };
+
+        let (_, smallest) = by_step[0];
         let (small_bias, small_square) = match self.rounding {
             // Formula 4.6 of the fact sheet, with gradient noise as the only source of variance.
             Rounding::None => (bias * limit / floor, limit),
             Rounding::Stochastic => (smallest.bias, smallest.square),
         };
+
         cell.scalars(&[
             // The limiting squared error. Each ratio is exact over predicted.
             ("limit", limit),
@@ -155,28 +205,23 @@ impl Experiment for BestStep {
         let minimiser = uniform(rng, 0.0, 1.0);
         let noise = uniform(rng, 0.3, 2.0);
         let spacing = *self.relative_spacing * noise;
-        let variance = |step: f64| -> Result<f64, CellError> {
-            let added = |size: f64| theory::added_noise_variance(curvature, noise, step, size);
-            if self.rounding == Rounding::None {
-                return Ok(added(0.0));
-            }
-            if step * noise >= spacing {
-                return Ok(added(spacing * spacing / 6.0));
-            }
-            let chain = Chain {
+        let variance = |step| {
+            self.rounding.variance(&Chain {
                 slope: Slope::quadratic(curvature),
                 minimiser,
                 step,
                 noise,
                 spacing,
-            };
-            Ok(moments(&chain, 8.0)?.square)
+            })
         };
+
+        // Try αλ from 10⁻⁴ to 1, with four values per decade.
         let mut best = f64::INFINITY;
         for index in 0..17 {
             let contraction = libm::pow(10.0, -4.0 + 0.25 * f64::from(index));
             best = best.min(variance(contraction / curvature)?);
         }
+
         let small = variance(1e-4 / curvature)?;
         let floor = theory::floor_of(noise, spacing, curvature);
         cell.scalars(&[

@@ -58,6 +58,7 @@ impl Smooth for Logistic {
                 }
             },
         );
+
         for (entry, weight) in out.iter_mut().zip(weights) {
             *entry = *entry * self.row_weight() + self.penalty * weight;
         }
@@ -72,8 +73,10 @@ impl Smooth for Logistic {
                 axpy(coefficient * entry, row, sums);
             }
         }
-        let diagonal = out.iter_mut().step_by(self.dimension + 1);
-        diagonal.for_each(|entry| *entry += self.penalty);
+
+        for entry in out.iter_mut().step_by(self.dimension + 1) {
+            *entry += self.penalty;
+        }
     }
 }
 
@@ -110,6 +113,7 @@ impl Descent for BatchDescent<'_> {
         for coefficient in &mut coefficients {
             *coefficient = self.step_size / BATCH as f64 * sigmoid(*coefficient);
         }
+
         let shrink = 1.0 - self.step_size * self.data.penalty;
         for (index, weights) in weights.as_chunks_mut::<BLOCK>().0.iter_mut().enumerate() {
             let mut sums = weights.map(|weight| shrink * weight);
@@ -143,71 +147,126 @@ pub(crate) struct Chains {
     averaged_steps: BoundedInt<50, 1_000_000_000>,
 }
 
-/// Each step size, with the squared distance and squared gradient of the average and the iterate.
-type FinalErrors = Vec<(f64, [[f64; 2]; 2])>;
+/// The errors of an estimate of the minimiser.
+#[derive(Clone, Copy, Default)]
+struct Errors {
+    /// The squared distance from the minimiser.
+    distance: f64,
+    /// The squared norm of the gradient.
+    gradient: f64,
+}
+
+/// The final errors at one step size.
+pub(crate) struct FinalErrors {
+    step_size: f64,
+    average: Errors,
+    iterate: Errors,
+}
+
+/// A function with its minimiser, against which estimates are measured.
+struct Reference {
+    function: Logistic,
+    minimiser: Vec<f64>,
+    gradient: Vec<f64>,
+}
+
+impl Reference {
+    fn solve(mut function: Logistic) -> Result<Self, CellError> {
+        let mut gradient = vec![0.0; function.dimension];
+        let start = vec![0.0; function.dimension];
+        if let Some(minimiser) = newton::minimise(&mut function, start) {
+            function.gradient(&minimiser, &mut gradient);
+            if squared_norm(&gradient) <= 1e-14 {
+                return Ok(Self {
+                    function,
+                    minimiser,
+                    gradient,
+                });
+            }
+        }
+        Err(CellError::Bug(
+            "Newton's method did not converge".to_owned(),
+        ))
+    }
+
+    fn errors(&mut self, weights: &[f64]) -> Errors {
+        self.function.gradient(weights, &mut self.gradient);
+        Errors {
+            distance: squared_distance(weights, &self.minimiser),
+            gradient: squared_norm(&self.gradient),
+        }
+    }
+}
+
+impl Chains {
+    /// Runs SWALP with one step size.
+    fn run_chain(
+        &self,
+        setup: &Setup<'_, '_>,
+        data: &Logistic,
+        reference: &mut Reference,
+        step_size: f64,
+    ) -> Result<FinalErrors, CellError> {
+        /// The iterate fluctuates, so its errors are averaged over this many checkpoints.
+        const CHECKPOINTS: u64 = 50;
+
+        let sgd = LowPrecision {
+            descent: BatchDescent {
+                data,
+                step_size,
+                order: setup.stream("order")?,
+            },
+            weights: vec![0.0; data.dimension],
+            grid: Grid {
+                spacing: self.spacing.0,
+                limit: 16.0,
+            },
+            rounder: Rounder::new(self.rounding, setup.stream("rounding")?),
+        };
+        let warm_up = self.averaged_steps.get() / 5;
+        let mut swalp = Swalp::around(sgd).with_warm_up(warm_up);
+        swalp.run(warm_up);
+
+        let mut iterate = Errors::default();
+        for _ in 0..CHECKPOINTS {
+            swalp.run(self.averaged_steps.get() / CHECKPOINTS);
+            let errors = reference.errors(swalp.weights());
+            iterate.distance += errors.distance / CHECKPOINTS as f64;
+            iterate.gradient += errors.gradient / CHECKPOINTS as f64;
+        }
+
+        let average = swalp.average().expect("at least 50 iterates are averaged");
+        Ok(FinalErrors {
+            step_size,
+            average: reference.errors(&average),
+            iterate,
+        })
+    }
+}
 
 impl Shared for Chains {
     const STREAMS: &'static [&'static str] = &["instance", "order", "rounding"];
-    type Made = FinalErrors;
+    type Made = Vec<FinalErrors>;
 
     fn datasets(&self) -> Vec<&'static str> {
         vec!["digits"]
     }
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<FinalErrors, CellError> {
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let data = two_groups_of_digits(setup)?;
-        let mut function = data.clone();
-        let mut gradient = vec![0.0; data.dimension];
-        let minimiser = newton::minimise(&mut function, vec![0.0; data.dimension])
-            .filter(|weights| {
-                function.gradient(weights, &mut gradient);
-                squared_norm(&gradient) <= 1e-14
-            })
-            .ok_or_else(|| CellError::Bug("Newton's method did not converge".to_owned()))?;
-        let mut measure = |weights: &[f64]| {
-            function.gradient(weights, &mut gradient);
-            [
-                squared_distance(weights, &minimiser),
-                squared_norm(&gradient),
-            ]
-        };
-        let steps: &[f64] = match self.step_grid {
+        let mut reference = Reference::solve(data.clone())?;
+
+        let step_sizes: &[f64] = match self.step_grid {
             StepGrid::Coarse => &[0.0625, 0.25, 1.0],
             StepGrid::Fine => &[0.015_625, 0.0625, 0.25, 0.5, 1.0, 2.0],
         };
-        let mut run = |step_size: &f64| {
-            let sgd = LowPrecision {
-                descent: BatchDescent {
-                    data: &data,
-                    step_size: *step_size,
-                    order: setup.stream("order")?,
-                },
-                weights: vec![0.0; data.dimension],
-                grid: Grid {
-                    spacing: self.spacing.0,
-                    limit: 16.0,
-                },
-                rounder: Rounder::new(self.rounding, setup.stream("rounding")?),
-            };
-            let warm_up = self.averaged_steps.get() / 5;
-            let mut swalp = Swalp::around(sgd).with_warm_up(warm_up);
-            swalp.run(warm_up);
-            let mut iterate = [0.0; 2];
-            for _ in 0..50 {
-                swalp.run(self.averaged_steps.get() / 50);
-                let error = measure(swalp.weights());
-                iterate
-                    .iter_mut()
-                    .zip(error)
-                    .for_each(|(mean, error)| *mean += error / 50.0);
-            }
-            let average = swalp.average().expect("at least 50 iterates are averaged");
-            Ok((*step_size, [measure(&average), iterate]))
-        };
-        steps.iter().map(&mut run).collect()
+        step_sizes
+            .iter()
+            .map(|step_size| self.run_chain(setup, &data, &mut reference, *step_size))
+            .collect()
     }
 
-    fn bytes(errors: &FinalErrors) -> usize {
+    fn bytes(errors: &Self::Made) -> usize {
         size_of_val(errors.as_slice())
     }
 }
@@ -217,20 +276,25 @@ impl Shared for Chains {
 fn two_groups_of_digits(setup: &Setup<'_, '_>) -> Result<Logistic, CellError> {
     let mut images = Labelled::of(setup.dataset("digits")?, 16.0).pooled(2);
     Moments::of(16, images.inputs.chunks_exact(16)).centre(&mut images.inputs);
+
     let last = images.classes.iter().max().copied().unwrap_or(0);
     let mut classes: Vec<u32> = (0..=last).collect();
     shuffle(&mut setup.stream("instance")?, &mut classes);
-    let row = |image: usize| {
-        let first = classes[..classes.len() / 2].contains(&images.classes[image]);
-        let sign = if first { 1.0 } else { -1.0 };
+    let positive_classes = &classes[..classes.len() / 2];
+
+    let mut rows = Vec::new();
+    for image in 0..images.rows() {
+        let is_positive = positive_classes.contains(&images.classes[image]);
+        let sign = if is_positive { 1.0 } else { -1.0 };
         let mut row = [0.0; 4 * BLOCK];
         for (entry, feature) in row.iter_mut().zip(images.row(image).iter().chain([&1.0])) {
             *entry = sign * feature;
         }
-        row.as_chunks().0.to_vec()
-    };
+        rows.extend_from_slice(row.as_chunks::<BLOCK>().0);
+    }
+
     Ok(Logistic {
-        rows: (0..images.rows()).flat_map(row).collect(),
+        rows,
         dimension: 4 * BLOCK,
         penalty: 0.01,
     })
@@ -256,15 +320,23 @@ pub(crate) struct Digits {
 
 impl Experiment for Digits {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let errors = cell.shared::<Chains>()?;
-        let is_selected =
-            |step: f64| self.step == Step::Best || step.to_bits() == 0.25_f64.to_bits();
-        let of = |measure: usize| {
-            let selected = errors.iter().filter(|(step, _)| is_selected(*step));
-            let values = selected.map(|(_, errors)| errors[self.estimate as usize][measure]);
-            values.fold(f64::INFINITY, f64::min)
-        };
-        cell.scalars(&[("distance", of(0)), ("gradient", of(1))])?;
+        let runs = cell.shared::<Chains>()?;
+
+        let mut distance = f64::INFINITY;
+        let mut gradient = f64::INFINITY;
+        for run in &*runs {
+            if self.step == Step::Quarter && run.step_size.to_bits() != 0.25_f64.to_bits() {
+                continue;
+            }
+            let errors = match self.estimate {
+                Estimate::Average => run.average,
+                Estimate::Iterate => run.iterate,
+            };
+            distance = distance.min(errors.distance);
+            gradient = gradient.min(errors.gradient);
+        }
+
+        cell.scalars(&[("distance", distance), ("gradient", gradient)])?;
         Ok(Outcome::Done)
     }
 }

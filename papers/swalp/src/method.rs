@@ -48,6 +48,7 @@ impl<F: FnMut(&[f64], &mut [f64])> Swalp<Sgd<F>> {
         if let Err(message) = Spacing::try_from(grid.spacing) {
             panic!("invalid grid spacing: {message}");
         }
+
         Self::around(LowPrecision {
             descent: Sgd {
                 gradient,
@@ -92,6 +93,7 @@ impl<D: Descent> Swalp<D> {
         let warm_up = self.warm_up.min(steps);
         self.warm_up -= warm_up;
         self.sgd.steps(warm_up, |_| {});
+
         self.sgd.steps(
             steps - warm_up,
             #[inline(always)]

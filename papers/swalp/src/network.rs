@@ -48,7 +48,8 @@ impl<T: Number> Hooks<T> for Quantiser<T> {
 
 impl<T: Number> Quantiser<T> {
     fn parameters(&mut self, network: &Network<T>, values: &mut [T]) {
-        let (bits, rounder) = (self.bits, &mut self.rounder);
+        let bits = self.bits;
+        let rounder = &mut self.rounder;
         for (ranges, layer) in network.parameter_ranges().iter().zip(network.layers()) {
             rounder.columns(bits, layer.outputs, &mut values[ranges.weights.clone()]);
             rounder.block(bits, &mut values[ranges.bias.clone()]);
@@ -72,9 +73,11 @@ impl<T: Number> Training<T> {
         };
         let network = Network::dense(widths, relu);
         let mut weights = network.normal(2.0, initial_rng);
+
         let rounder = Rounder::new(rounding, rounding_rng);
         let mut quantiser = Quantiser { bits, rounder };
         quantiser.parameters(&network, &mut weights);
+
         Self {
             momentum: Momentum::new(weights.len(), T::from_f64(0.9), T::from_f64(weight_decay)),
             gradient: vec![T::ZERO; weights.len()],
@@ -88,22 +91,29 @@ impl<T: Number> Training<T> {
     /// Takes one step on a batch: g = Q(∇); M ← 0.9M + g + wd·w; w ← Q(w − αM); M ← Q(M). Q is the
     /// quantiser, M the momentum buffer and wd the weight decay.
     pub fn step(&mut self, batch: Examples<'_, T>, step_size: f64) {
-        let (network, workspace) = (&self.network, &mut self.workspace);
-        let (weights, gradient) = (&mut self.weights, &mut self.gradient);
-        network.forward_with(weights, batch.inputs, workspace, &mut self.quantiser);
+        let Self {
+            network,
+            weights,
+            gradient,
+            quantiser,
+            workspace,
+            momentum,
+        } = self;
+
+        network.forward_with(weights, batch.inputs, workspace, quantiser);
         let row_weight = T::from_f64(1.0 / batch.rows() as f64);
         workspace.set_loss_gradient(batch.targets, network.outputs(), row_weight);
         gradient.fill(T::ZERO);
-        let quantiser = &mut self.quantiser;
         network.backward_with(weights, batch.inputs, workspace, gradient, quantiser);
         quantiser.parameters(network, gradient);
+
         let step_size = T::from_f64(step_size);
         vectorised_call(
             #[inline(always)]
-            || self.momentum.step(step_size, weights, gradient),
+            || momentum.step(step_size, weights, gradient),
         );
         quantiser.parameters(network, weights);
-        quantiser.parameters(network, &mut self.momentum.velocity);
+        quantiser.parameters(network, &mut momentum.velocity);
     }
 }
 
@@ -126,6 +136,7 @@ pub fn scheduled_step(epoch: u64, start: u64, first: f64, averaging: f64) -> f64
 const TRAINING_ROWS: usize = 1000;
 /// The batch size. An incomplete last batch is dropped.
 const BATCH: usize = 32;
+const WEIGHT_DECAY: f64 = 5e-4;
 /// The `word-length` that selects single precision, the usual full-precision baseline.
 const SINGLE: u64 = 32;
 /// The `word-length` that selects double precision.
@@ -161,7 +172,6 @@ impl Shared for TrainedNetwork {
     type Made = [[f64; 2]; 2];
 
     fn validate(&self) -> Result<(), AxisError> {
-        let invalid = |axis, message: &str| Err(AxisError::invalid(axis, message.to_owned()));
         let is_valid = match self.word_length.get() {
             ..=16 => self.rounding != Rounding::None,
             SINGLE | DOUBLE => self.rounding == Rounding::None,
@@ -169,13 +179,19 @@ impl Shared for TrainedNetwork {
         };
         if !is_valid {
             let message = "2 to 16 bits are rounded, 32 and 64 are not (`none`)";
-            return invalid("word-length", message);
+            return Err(AxisError::invalid("word-length", message));
         }
         if (self.schedule == Schedule::Averaging) != (*self.averaging_step > 0.0) {
-            return invalid("averaging-step", "above 0 for `averaging`, 0 for `decay`");
+            return Err(AxisError::invalid(
+                "averaging-step",
+                "above 0 for `averaging`, 0 for `decay`",
+            ));
         }
         if self.average_from.get() >= self.epochs.get() {
-            return invalid("average-from", "no epoch is left for the average");
+            return Err(AxisError::invalid(
+                "average-from",
+                "no epoch is left for the average",
+            ));
         }
         Ok(())
     }
@@ -203,29 +219,58 @@ impl TrainedNetwork {
         let images = digits(setup.dataset("digits")?, TRAINING_ROWS, &mut initial_rng);
         let width = images[0].width;
         let inputs = [0, 1].map(|part| -> Vec<T> {
-            let pixels = images[part].inputs.iter();
-            pixels.map(|pixel| T::from_f64(*pixel)).collect()
+            images[part]
+                .inputs
+                .iter()
+                .map(|pixel| T::from_f64(*pixel))
+                .collect()
         });
         let [train, test] = [0, 1].map(|part| Examples {
             width,
             inputs: &inputs[part],
             targets: Targets::Classes(&images[part].classes),
         });
+
         let widths = [width, self.hidden_width.size(), 10];
         let precision = (self.word_length.get() as u32, self.rounding);
         let rounding_rng = setup.stream("rounding")?;
-        let mut training = Training::new(&widths, precision, 5e-4, &mut initial_rng, rounding_rng);
-        let mut order = setup.stream("order")?;
+        let mut training = Training::new(
+            &widths,
+            precision,
+            WEIGHT_DECAY,
+            &mut initial_rng,
+            rounding_rng,
+        );
+        let average = self.train(&mut training, train, &mut setup.stream("order")?);
+
+        let mut workspace = Workspace::default();
+        Ok([&average, &training.weights].map(|weights| {
+            let network = &training.network;
+            network.forward(weights, test.inputs, &mut workspace);
+            let error_rate = 1.0 - test.accuracy(&workspace);
+            [100.0 * error_rate, test.mean_loss(&mut workspace)]
+        }))
+    }
+
+    /// Trains for all epochs, and returns the average of the weights.
+    fn train<T: Number>(
+        &self,
+        training: &mut Training<T>,
+        examples: Examples<'_, T>,
+        rng: &mut ChaCha8Rng,
+    ) -> Vec<T> {
         let mut average = Average::new(training.weights.len());
-        let (mut batches, mut batch) = (Batches::of_epochs(TRAINING_ROWS, BATCH), Batch::default());
+        let mut batches = Batches::of_epochs(TRAINING_ROWS, BATCH);
+        let mut batch = Batch::default();
         let start = match self.schedule {
             Schedule::Averaging => self.average_from.get(),
             Schedule::Decay => self.epochs.get(),
         };
+
         for epoch in 0..self.epochs.get() {
             let step_size = scheduled_step(epoch, start, *self.step_size, *self.averaging_step);
             for _ in 0..TRAINING_ROWS / BATCH {
-                batch.gather(train, batches.draw(&mut order));
+                batch.gather(examples, batches.draw(rng));
                 training.step(batch.examples(), step_size);
                 if epoch >= start {
                     vectorised_call(
@@ -235,13 +280,7 @@ impl TrainedNetwork {
                 }
             }
         }
-        let mut workspace = Workspace::default();
-        Ok([&average.mean, &training.weights].map(|weights| {
-            let network = &training.network;
-            network.forward(weights, test.inputs, &mut workspace);
-            let error_rate = 1.0 - test.accuracy(&workspace);
-            [100.0 * error_rate, test.mean_loss(&mut workspace)]
-        }))
+        average.mean
     }
 }
 
@@ -255,10 +294,13 @@ pub(crate) struct SmallNetwork {
 
 impl Experiment for SmallNetwork {
     fn validate(&self) -> Result<(), AxisError> {
-        let is_available =
-            self.schedule == Schedule::Averaging || self.estimate == Estimate::Iterate;
-        let none = || AxisError::invalid("estimate", "there is no average on the schedule `decay`");
-        is_available.then_some(()).ok_or_else(none)
+        if self.schedule == Schedule::Decay && self.estimate == Estimate::Average {
+            return Err(AxisError::invalid(
+                "estimate",
+                "there is no average on the schedule `decay`",
+            ));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {

@@ -37,8 +37,8 @@ impl Descent for QuadraticDescent {
     #[inline(always)]
     fn descend(&mut self, weights: &mut [f64]) {
         fill_inverted(&mut self.rng, &mut self.draws);
-        let all = weights.iter_mut().zip(&self.minimiser).zip(&self.draws);
-        for ((weight, minimiser), draw) in all {
+        let coordinates = weights.iter_mut().zip(&self.minimiser).zip(&self.draws);
+        for ((weight, minimiser), draw) in coordinates {
             let gradient = CURVATURE * (*weight - minimiser) + self.noise * draw;
             *weight -= self.step_size * gradient;
         }
@@ -56,8 +56,9 @@ pub(crate) struct Chains {
 
 /// The errors of the three averages.
 pub(crate) struct Averages {
-    /// α, σ and δ.
-    setting: [f64; 3],
+    step_size: f64,
+    noise: f64,
+    spacing: f64,
     steps: u64,
     /// For each [`Cycle`], its length and the mean of (w̄ − `w*`)² over all coordinates.
     cycles: [(u64, f64); 3],
@@ -72,10 +73,13 @@ impl Shared for Chains {
         let noise = uniform(&mut rng, 0.5, 1.0);
         let spacing = [0.5, 0.25, 0.125][uniform_below(&mut rng, 3) as usize];
         let step_size = uniform(&mut rng, 0.05, 0.15) * spacing / noise;
-        let mut draw = || uniform(&mut rng, 0.0, 1.0);
-        let minimiser: Vec<f64> = (0..self.dimension.size()).map(|_| draw()).collect();
+        let minimiser: Vec<f64> = (0..self.dimension.size())
+            .map(|_| uniform(&mut rng, 0.0, 1.0))
+            .collect();
+        // The coordinates are independent, so the chains run as one long vector.
         let minimiser = minimiser.repeat(self.chains.size());
         let count = minimiser.len();
+
         let grid = Grid {
             spacing,
             limit: f64::INFINITY,
@@ -92,10 +96,14 @@ impl Shared for Chains {
             grid,
             rounder: Rounder::new(Rounding::Stochastic, setup.stream("rounding")?),
         };
-        let cycle = |factor: f64| (factor / step_size).round() as u64;
-        let cycles = [1, cycle(2.0), cycle(16.0)];
-        let steps = 24 * cycles[2];
-        sgd.steps(cycle(12.0), |_| {});
+
+        // Lengths are in units of 1/α.
+        let [short, warm_up, long] =
+            [2.0, 12.0, 16.0].map(|time: f64| (time / step_size).round() as u64);
+        let cycles = [1, short, long];
+        let steps = 24 * long;
+        sgd.steps(warm_up, |_| {});
+
         let mut averages = cycles.map(|cycle| (cycle, Mean::new(count)));
         let mut step = 0;
         sgd.steps(
@@ -110,9 +118,12 @@ impl Shared for Chains {
                 }
             },
         );
+
         let square = |mean: &[f64]| squared_distance(mean, &sgd.descent.minimiser) / count as f64;
         Ok(Averages {
-            setting: [step_size, noise, spacing],
+            step_size,
+            noise,
+            spacing,
             steps,
             cycles: averages.map(|(cycle, average)| (cycle, square(&average.value()))),
         })
@@ -159,16 +170,25 @@ pub(crate) struct RareAverages {
 impl Experiment for RareAverages {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let averages = cell.shared::<Chains>()?;
-        let ([step, noise, spacing], steps) = (averages.setting, averages.steps as f64);
-        let added = |part| added_noise_variance(CURVATURE, noise, step, spacing * spacing / part);
+        let Averages {
+            step_size,
+            noise,
+            spacing,
+            steps,
+            ..
+        } = *averages;
+        let added = |divisor| {
+            added_noise_variance(CURVATURE, noise, step_size, spacing * spacing / divisor)
+        };
         let variance = match self.noise_law {
             NoiseModel::OfTheStep => small_step_variance(CURVATURE, noise, spacing),
             NoiseModel::Sixth => added(6.0),
             NoiseModel::Quarter => added(4.0),
         };
+
         let (cycle, square) = averages.cycles[self.cycle as usize];
-        let correlation = libm::pow(1.0 - step * CURVATURE, cycle as f64);
-        let predicted = variance_of_mean(variance, correlation, steps / cycle as f64);
+        let correlation = libm::pow(1.0 - step_size * CURVATURE, cycle as f64);
+        let predicted = variance_of_mean(variance, correlation, steps as f64 / cycle as f64);
         cell.scalars(&[
             ("cost", square / averages.cycles[0].1),
             // The measured squared error divided by the predicted one.

@@ -34,11 +34,13 @@ impl Regression {
             .map(|_| scale * standard_normal(rng))
             .collect();
         let truth: Vec<f64> = (0..dimension).map(|_| uniform(rng, -1.0, 1.0)).collect();
-        let size = uniform(rng, 0.05, 0.3);
+        let noise = uniform(rng, 0.05, 0.3);
         let targets: Vec<f64> = inputs
             .chunks_exact(dimension)
-            .map(|row| dot(row, &truth) + size * standard_normal(rng))
+            .map(|row| dot(row, &truth) + noise * standard_normal(rng))
             .collect();
+
+        // Solve the normal equations.
         let mut gram = vec![0.0; dimension * dimension];
         let mut minimiser = vec![0.0; dimension];
         for (row, target) in inputs.chunks_exact(dimension).zip(&targets) {
@@ -105,9 +107,69 @@ pub(crate) struct Chains<const COARSE: bool> {
     averaged_steps: BoundedInt<100, 1_000_000_000>,
 }
 
-/// The squared distance of the nearest grid point from w*, and each checkpoint with the squared
-/// distances of the average, the iterate and the low-precision average.
-type RegressionCurves = (f64, Vec<(u64, [f64; 3])>);
+/// The squared distances from w*.
+pub(crate) struct RegressionCurves {
+    /// That of the nearest grid point.
+    grid_point: f64,
+    /// Each checkpoint, with those of the average, the iterate and the low-precision average.
+    curves: Vec<(u64, [f64; 3])>,
+}
+
+impl<const COARSE: bool> Chains<COARSE> {
+    /// Runs one of the two chains, and adds half of its squared distances to `curves`.
+    fn add_chain(
+        &self,
+        setup: &Setup<'_, '_>,
+        data: &Regression,
+        grid: Grid,
+        chain: &str,
+        curves: &mut [(u64, [f64; 3])],
+    ) -> Result<(), CellError> {
+        let d = self.dimension.size();
+        let rng = setup.substream("rounding", chain)?;
+        let mut sgd = LowPrecision {
+            descent: SampleDescent {
+                data,
+                step_size: *self.step_size,
+                order: setup.substream("order", chain)?,
+            },
+            weights: vec![0.0; d],
+            grid,
+            rounder: Rounder::new(self.rounding, rng),
+        };
+        let warm_up = (20.0 * d as f64 * 0.5 / *self.step_size).round() as u64;
+        sgd.steps(warm_up, |_| {});
+
+        let rng = setup.substream("rounding", &format!("average {chain}"))?;
+        let mut rounder = Rounder::new(self.rounding, rng);
+        let mut average = Mean::new(d);
+        let mut coarse = vec![0.0; d];
+        let mut done = 0;
+        for (checkpoint, distances) in curves {
+            sgd.steps(
+                *checkpoint - done,
+                #[inline(always)]
+                |weights| {
+                    let count = average.add(weights);
+                    if COARSE {
+                        let step = 1.0 / count;
+                        for (coarse, weight) in coarse.iter_mut().zip(weights) {
+                            *coarse += step * (weight - *coarse);
+                        }
+                        rounder.onto_grid(&grid, &mut coarse);
+                    }
+                },
+            );
+            done = *checkpoint;
+
+            let estimates = [&average.value(), &sgd.weights, &coarse];
+            for (distance, weights) in distances.iter_mut().zip(estimates) {
+                *distance += 0.5 * squared_distance(weights, &data.minimiser);
+            }
+        }
+        Ok(())
+    }
+}
 
 impl<const COARSE: bool> Shared for Chains<COARSE> {
     const STREAMS: &'static [&'static str] = &["instance", "order", "rounding"];
@@ -132,7 +194,7 @@ impl<const COARSE: bool> Shared for Chains<COARSE> {
         let data = Regression::draw(self.rows.size(), d, &mut setup.stream("instance")?)
             .ok_or_else(|| CellError::Bug("the inputs do not have full rank".to_owned()))?;
         let grid = Grid::word(self.spacing.0, self.word_length.get() as u32);
-        let warm_up = (20.0 * d as f64 * 0.5 / *self.step_size).round() as u64;
+
         // Checkpoints from T/100 to T, four per decade.
         let last = self.averaged_steps.get() as f64;
         let checkpoint =
@@ -141,50 +203,18 @@ impl<const COARSE: bool> Shared for Chains<COARSE> {
             .map(|index| (checkpoint(index) as u64, [0.0; 3]))
             .collect();
         for chain in ["0", "1"] {
-            let rng = setup.substream("rounding", chain)?;
-            let mut sgd = LowPrecision {
-                descent: SampleDescent {
-                    data: &data,
-                    step_size: *self.step_size,
-                    order: setup.substream("order", chain)?,
-                },
-                weights: vec![0.0; d],
-                grid,
-                rounder: Rounder::new(self.rounding, rng),
-            };
-            let rng = setup.substream("rounding", &format!("average {chain}"))?;
-            let mut rounder = Rounder::new(self.rounding, rng);
-            sgd.steps(warm_up, |_| {});
-            let (mut average, mut coarse) = (Mean::new(d), vec![0.0; d]);
-            let mut done = 0;
-            for (checkpoint, distances) in &mut curves {
-                sgd.steps(
-                    *checkpoint - done,
-                    #[inline(always)]
-                    |weights| {
-                        let count = average.add(weights);
-                        if COARSE {
-                            let step = 1.0 / count;
-                            for (coarse, weight) in coarse.iter_mut().zip(weights) {
-                                *coarse += step * (weight - *coarse);
-                            }
-                            rounder.onto_grid(&grid, &mut coarse);
-                        }
-                    },
-                );
-                done = *checkpoint;
-                let estimates = [&average.value(), &sgd.weights, &coarse];
-                for (distance, weights) in distances.iter_mut().zip(estimates) {
-                    *distance += 0.5 * squared_distance(weights, &data.minimiser);
-                }
-            }
+            self.add_chain(setup, &data, grid, chain, &mut curves)?;
         }
+
         let nearest: Vec<f64> = data.minimiser.iter().map(|w| grid.nearest(*w)).collect();
-        Ok((squared_distance(&nearest, &data.minimiser), curves))
+        Ok(RegressionCurves {
+            grid_point: squared_distance(&nearest, &data.minimiser),
+            curves,
+        })
     }
 
-    fn bytes(curves: &RegressionCurves) -> usize {
-        size_of_val(curves.1.as_slice())
+    fn bytes(distances: &RegressionCurves) -> usize {
+        size_of_val(distances.curves.as_slice())
     }
 }
 
@@ -201,7 +231,8 @@ impl Experiment for LeastSquares {
             Evaluated::CoarseAverage => cell.shared::<Chains<true>>()?,
             Evaluated::Average | Evaluated::Iterate => cell.shared::<Chains<false>>()?,
         };
-        let (grid_point, curves) = &*shared;
+
+        let RegressionCurves { grid_point, curves } = &*shared;
         for (checkpoint, distances) in curves {
             let distance = distances[self.estimate as usize];
             let metrics = [

@@ -164,6 +164,7 @@ impl<T: Number> Rounder<T> {
         if self.rounding == Rounding::None {
             return;
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -176,6 +177,7 @@ impl<T: Number> Rounder<T> {
                 }
                 let rest = rest.iter().map(|value| value.abs());
                 let largest = largest.into_iter().chain(rest).fold(T::ZERO, T::or_larger);
+
                 let spacings = repeat(block_spacing(bits, largest));
                 self.apply(
                     &spacings,
@@ -193,6 +195,7 @@ impl<T: Number> Rounder<T> {
         if self.rounding == Rounding::None {
             return;
         }
+
         let mut spacings = std::mem::take(&mut self.spacings);
         vectorised_call(
             #[inline(always)]
@@ -201,6 +204,7 @@ impl<T: Number> Rounder<T> {
                 for spacing in &mut spacings {
                     *spacing = block_spacing(bits, *spacing);
                 }
+
                 let width = joined_width(columns);
                 while spacings.len() < width {
                     spacings.extend_from_within(..);

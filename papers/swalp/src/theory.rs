@@ -127,6 +127,7 @@ impl Chain {
         let width = self.step * self.noise / self.spacing;
         let reach = 1.0 + 9.0 * width;
         let first = floor(mean - reach) as i64;
+
         let integral = |index: i64| {
             let distance = index as f64 - mean;
             let scaled = distance / width;
@@ -137,6 +138,7 @@ impl Chain {
         let mut row: Vec<f64> = (first..first + count)
             .map(|k| (integral(k + 1) - 2.0 * integral(k) + integral(k - 1)).max(0.0))
             .collect();
+
         let total: f64 = row.iter().sum();
         for probability in &mut row {
             *probability /= total;
@@ -152,48 +154,64 @@ impl Chain {
         let half = deviations * sqrt(spread / self.slope.linear);
         let start = libm::ceil((self.minimiser - half) / self.spacing) as i64;
         let end = floor((self.minimiser + half) / self.spacing) as i64;
-        let count = (end - start + 1) as usize;
         let rows: Vec<_> = (start..=end).map(|from| self.transition(from)).collect();
-        let reach = |(index, (first, row)): (usize, &(i64, Vec<f64>))| {
-            let (low, here) = (first - start, index as i64);
-            (here - low).max(low + row.len() as i64 - 1 - here).max(1) as usize
-        };
-        let band = rows.iter().enumerate().map(reach).max().unwrap_or(1);
-        let band = band.min(count);
-        let width = 2 * band + 1;
-        // P(i → j) is stored at i · width + j + band − i. Transitions off the grid are dropped.
-        let mut probabilities = vec![0.0; count * width];
-        for (from, (first, row)) in rows.iter().enumerate() {
-            let inside = |index: i64| (0..count as i64).contains(&index);
-            let targets = (*first - start..).zip(row).filter(|(to, _)| inside(*to));
-            let total: f64 = targets.clone().map(|(_, probability)| probability).sum();
-            for (to, probability) in targets {
-                probabilities[from * width + to as usize + band - from] = probability / total;
-            }
-        }
-        vectorised_call(
-            #[inline(always)]
-            || eliminate(&mut probabilities, count, band),
-        );
-        let mut masses = vec![1.0; count];
-        for to in 1..count {
-            let near = to.saturating_sub(band)..to;
-            masses[to] = near
-                .map(|from| masses[from] * probabilities[from * width + to + band - from])
-                .sum();
-        }
+        let masses = stationary_masses(&rows, start);
+
         let total: f64 = masses.iter().sum();
         let errors = (start..).map(|k| k as f64 * self.spacing - self.minimiser);
-        let sum = |power: fn(f64) -> f64| -> f64 {
+        let expectation = |power: fn(f64) -> f64| -> f64 {
             let terms = masses.iter().zip(errors.clone());
             terms.map(|(mass, error)| mass / total * power(error)).sum()
         };
         Moments {
-            bias: sum(|error| error),
-            square: sum(|error| error * error),
-            edge: (masses[0] + masses[count - 1]) / total,
+            bias: expectation(|error| error),
+            square: expectation(|error| error * error),
+            edge: (masses[0] + masses[masses.len() - 1]) / total,
         }
     }
+}
+
+/// Returns the unnormalised stationary distribution, given the [`Chain::transition`] of each grid
+/// index from `start` on.
+fn stationary_masses(rows: &[(i64, Vec<f64>)], start: i64) -> Vec<f64> {
+    let count = rows.len();
+    let band = bandwidth(rows, start).min(count);
+    let width = 2 * band + 1;
+
+    // P(i → j) is stored at i · width + j + band − i. Transitions off the grid are dropped.
+    let mut probabilities = vec![0.0; count * width];
+    for (from, (first, row)) in rows.iter().enumerate() {
+        let targets = (*first - start..)
+            .zip(row)
+            .filter(|(to, _)| (0..count as i64).contains(to));
+        let total: f64 = targets.clone().map(|(_, probability)| probability).sum();
+        for (to, probability) in targets {
+            probabilities[from * width + to as usize + band - from] = probability / total;
+        }
+    }
+
+    vectorised_call(
+        #[inline(always)]
+        || eliminate(&mut probabilities, count, band),
+    );
+
+    let mut masses = vec![1.0; count];
+    for to in 1..count {
+        masses[to] = (to.saturating_sub(band)..to)
+            .map(|from| masses[from] * probabilities[from * width + to + band - from])
+            .sum();
+    }
+    masses
+}
+
+/// Returns the longest jump of any transition, in grid points.
+fn bandwidth(rows: &[(i64, Vec<f64>)], start: i64) -> usize {
+    let mut longest = 1;
+    for (from, (first, row)) in (start..).zip(rows) {
+        let last = first + row.len() as i64 - 1;
+        longest = i64::max(longest, (from - first).max(last - from));
+    }
+    longest as usize
 }
 
 /// Eliminates the states from the last to the second. The ratios left above the diagonal give the
@@ -206,6 +224,7 @@ fn eliminate(probabilities: &mut [f64], count: usize, band: usize) {
         let near = band.min(last);
         let row = &row[band - near..band];
         let leaving: f64 = row.iter().sum();
+
         for from in last - near..last {
             let other = &mut before[from * width..(from + 1) * width];
             let index = last + band - from;

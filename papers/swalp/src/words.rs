@@ -46,6 +46,7 @@ impl Words {
         self.taken = 0;
         self.filled = count.max(MIN_BUFFER).next_multiple_of(LANES);
         self.buffer.resize(self.filled.max(self.buffer.len()), 0);
+
         harness_numerics::kernels::vectorised_call(
             #[inline(always)]
             || {

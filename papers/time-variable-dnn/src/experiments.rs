@@ -3,7 +3,7 @@
 use harness_cell::ranges::{BoundedInt, NonNegative, OpenFraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::norm;
-use harness_numerics::random::{standard_normal, uniform};
+use harness_numerics::random::uniform;
 use harness_numerics::real::Real;
 use harness_numerics::spectrum::SpectrumError;
 use kit_nets::Targets;
@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use crate::fractional::{Factors as L1Coefficients, stability_limit};
 use crate::network::{Kind as UpdateRule, Layers as LayerInitialisation, Network, Passes};
-use crate::recursion::{Dissipative, Recursion, critical_factor};
+use crate::recursion::{Dissipative, Recursion, critical_factor, draw_normal};
 use crate::training::{StepSizes, Training};
 use crate::waves;
 
@@ -94,48 +94,66 @@ impl NetworkTraining {
     fn train<T: Real>(&self, cell: &CellContext<'_>) -> CellResult {
         let epochs = cell.last_step();
         let problems = *self.problems as f64;
+
         // The log loss and the horizon at each checkpoint, summed over the problems.
-        let mut sums = vec![[0.0; 2]; cell.checkpoints().len()];
-        let mut test_error = 0.0;
+        let mut sums = vec![(0.0, 0.0); cell.checkpoints().len()];
+        let mut log_test_error = 0.0;
         for problem in 0..*self.problems {
-            let stream = |label: &str| cell.substream(label, &format!("problem={problem}"));
-            let (training_set, test_set) = self.draw::<T>(cell, &mut stream("data")?)?;
-            let rng = &mut stream("first-steps")?;
-            let steps = self.step_sizes.start(*self.horizon, self.depth.size(), rng);
-            let widths = match self.data {
-                DataKind::Digits => [PIXELS, self.width.size(), DIGITS],
-                DataKind::Waves => [2 * waves::FREQUENCIES, self.width.size(), waves::LAYERS],
-            };
-            let mut network = Network::new((self.network, *self.order), self.layers, widths, steps);
-            network.draw(self.layers, &mut stream("weights")?);
-            let (examples, batch) = (training_set.examples(), self.batch.size());
-            let mut training = Training::new(network, self.step_sizes, examples, batch);
+            let name = format!("problem={problem}");
+            let (training_set, test_set) =
+                self.draw::<T>(cell, &mut cell.substream("data", &name)?)?;
+            let examples = training_set.examples();
+            let network = self.draw_network(cell, &name)?;
+            let mut training = Training::new(network, self.step_sizes, examples, self.batch.size());
             if let Some(step_rate) = self.step_rate {
                 training.step_rate = *step_rate;
             }
-            let mut shuffle_rng = stream("batches")?;
+
+            let mut shuffle_rng = cell.substream("batches", &name)?;
             let mut epoch = 0;
-            for (checkpoint, sums) in cell.checkpoints().iter().zip(&mut sums) {
+            for (checkpoint, (log_loss, horizon)) in cell.checkpoints().iter().zip(&mut sums) {
                 while epoch < *checkpoint {
                     cell.check_stop()?;
                     let remaining = 1.0 - epoch as f64 / epochs as f64;
                     training.epoch(*self.rate * remaining, &mut shuffle_rng);
                     epoch += 1;
                 }
-                sums[0] += log(training.measure(examples)[0]);
-                sums[1] += training.network.steps.iter().sum::<f64>();
+                let [loss, _] = training.measure(examples);
+                *log_loss += log(loss);
+                *horizon += training.network.steps.iter().sum::<f64>();
             }
-            test_error += log(training.measure(test_set.examples())[1]);
+
+            let [_, error] = training.measure(test_set.examples());
+            log_test_error += log(error);
         }
-        for (checkpoint, [loss, horizon]) in cell.checkpoints().iter().zip(sums) {
+
+        for (checkpoint, (log_loss, horizon)) in cell.checkpoints().iter().zip(sums) {
             let values = [
-                ("loss", exp(loss / problems)),
+                ("loss", exp(log_loss / problems)),
                 ("steps-sum", horizon / problems),
             ];
             cell.at(*checkpoint, &values)?;
         }
-        cell.scalar("test-error", exp(test_error / problems))?;
+        cell.scalar("test-error", exp(log_test_error / problems))?;
         Ok(Outcome::Done)
+    }
+
+    /// Draws the initial network of the problem called `name`.
+    fn draw_network<T: Real>(
+        &self,
+        cell: &CellContext<'_>,
+        name: &str,
+    ) -> Result<Network<T>, CellError> {
+        let rng = &mut cell.substream("first-steps", name)?;
+        let steps = self.step_sizes.start(*self.horizon, self.depth.size(), rng);
+        let widths = match self.data {
+            DataKind::Digits => [PIXELS, self.width.size(), DIGITS],
+            DataKind::Waves => [2 * waves::FREQUENCIES, self.width.size(), waves::LAYERS],
+        };
+
+        let mut network = Network::new((self.network, *self.order), self.layers, widths, steps);
+        network.draw(self.layers, &mut cell.substream("weights", name)?);
+        Ok(network)
     }
 
     /// Draws the training and test sets.
@@ -147,17 +165,18 @@ impl NetworkTraining {
         let (examples, tests) = (self.examples.size(), self.tests.size());
         if self.data == DataKind::Digits {
             let [training_set, test_set] = digits(cell.dataset("digits")?, examples, rng);
-            let classes =
-                [&training_set, &test_set].map(|images| Targets::Classes(&images.classes));
-            let training_set = to_batch(&training_set.inputs, PIXELS, classes[0], examples);
+            let training_classes = Targets::Classes(&training_set.classes);
+            let test_classes = Targets::Classes(&test_set.classes);
             return Ok((
-                training_set,
-                to_batch(&test_set.inputs, PIXELS, classes[1], tests),
+                to_batch(&training_set.inputs, PIXELS, training_classes, examples),
+                to_batch(&test_set.inputs, PIXELS, test_classes, tests),
             ));
         }
+
         let width = 2 * waves::FREQUENCIES;
         let mut rows = [examples, tests].map(|count| waves::draw(count, rng));
-        let moments = Moments::of(width, rows[0][0].chunks_exact(width));
+        let [training_inputs, _] = &rows[0];
+        let moments = Moments::of(width, training_inputs.chunks_exact(width));
         let [training_set, test_set] = rows.each_mut().map(|[inputs, targets]| {
             moments.standardise(inputs);
             let targets = rounded(targets);
@@ -213,14 +232,14 @@ impl Experiment for GradientRatio {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let count = self.images.size();
         let [images, _] = digits(cell.dataset("digits")?, count, &mut cell.stream("data")?);
-        let (kind, layers) = (
-            (self.network, *self.order),
-            LayerInitialisation::Contracting,
-        );
+
+        let kind = (self.network, *self.order);
+        let layers = LayerInitialisation::Contracting;
         let widths = [PIXELS, self.width.size(), DIGITS];
         let mut network: Network<f64> =
             Network::new(kind, layers, widths, vec![1.0; self.depth.size()]);
         network.draw(layers, &mut cell.stream("weights")?);
+
         let mut passes = Passes::default();
         network.forward(&images.inputs, &mut passes);
         let mut output_gradient = passes.outputs.clone();
@@ -230,6 +249,7 @@ impl Experiment for GradientRatio {
             1.0 / count as f64,
         );
         network.backward(&output_gradient, &mut passes);
+
         let gradient_norm_ratio = passes.slope(0) / passes.slope(self.depth.size());
         cell.scalar("slope-left", gradient_norm_ratio)?;
         Ok(Outcome::Done)
@@ -258,10 +278,12 @@ enum TheoreticalLimit {
 
 impl Experiment for StabilityLimit {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (width, rng) = (self.width.size(), &mut cell.stream("recursion")?);
+        let width = self.width.size();
+        let rng = &mut cell.stream("recursion")?;
         let layer = Dissipative::random(width, rng).map_err(as_bug)?;
-        let start = normal(width, rng);
+        let start = draw_normal(width, rng);
         let critical = critical_factor(&layer, &start, *self.order, self.time_steps.size());
+
         let limit = match self.theory {
             TheoreticalLimit::Fractional => stability_limit(*self.order),
             TheoreticalLimit::Euler => 2.0,
@@ -274,10 +296,6 @@ impl Experiment for StabilityLimit {
         ])?;
         Ok(Outcome::Done)
     }
-}
-
-fn normal(count: usize, rng: &mut impl Rng) -> Vec<f64> {
-    (0..count).map(|_| standard_normal(rng)).collect()
 }
 
 fn as_bug(error: SpectrumError) -> CellError {
@@ -306,6 +324,7 @@ impl Experiment for Relaxation {
         let sizes: Vec<f64> = (0..*self.depth).map(|_| uniform(rng, 0.5, 1.5)).collect();
         let sum: f64 = sizes.iter().sum();
         let steps: Vec<f64> = sizes.iter().map(|size| size / sum).collect();
+
         let mut recursion = Recursion::new(vec![1.0]);
         let mut factors = L1Coefficients::default();
         for step in 0..steps.len() {
@@ -316,6 +335,7 @@ impl Experiment for Relaxation {
             let layer = [-rate * recursion.state[0]];
             recursion.step(factors.layer, &factors.past, &layer);
         }
+
         let exact = exp(rate * rate) * erfc(rate);
         cell.scalar("error", (recursion.state[0] / exact - 1.0).abs())?;
         Ok(Outcome::Done)
@@ -343,32 +363,39 @@ enum FactorBound {
 
 impl Experiment for Contraction {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (width, rng) = (self.width.size(), &mut cell.stream("recursion")?);
+        let width = self.width.size();
+        let rng = &mut cell.stream("recursion")?;
         let order = uniform(rng, 0.1, 0.95);
-        let mut states = [(); 2].map(|()| Recursion::new(normal(width, rng)));
+        let mut states = [(); 2].map(|()| Recursion::new(draw_normal(width, rng)));
         let largest_factor = match self.largest {
             FactorBound::Proven => 2.0 * order,
             FactorBound::TwiceEuler => 4.0,
         };
-        let distance = |[one, other]: &[Recursion; 2]| {
-            let pairs = one.state.iter().zip(&other.state);
-            norm(&pairs.map(|(x, y)| x - y).collect::<Vec<_>>())
-        };
-        let initial_distance = distance(&states);
-        let (mut spread, mut steps) = (1.0_f64, Vec::new());
-        let (mut factors, mut h) = (L1Coefficients::default(), vec![0.0; width]);
+        let initial_distance = distance(&states[0], &states[1]);
+
+        let mut spread = 1.0_f64;
+        let mut steps = Vec::new();
+        let mut factors = L1Coefficients::default();
+        let mut h = vec![0.0; width];
         for _ in 0..*self.depth {
             let factor = largest_factor * uniform(rng, 0.3, 1.0);
             steps.push(libm::pow(factor / libm::tgamma(2.0 - order), 1.0 / order));
             factors.set(&steps, order);
+
             let layer = Dissipative::random(width, rng).map_err(as_bug)?;
             for recursion in &mut states {
                 layer.apply(&recursion.state, &mut h);
                 recursion.step(factors.layer, &factors.past, &h);
             }
-            spread = spread.max(distance(&states) / initial_distance);
+            spread = spread.max(distance(&states[0], &states[1]) / initial_distance);
         }
+
         cell.scalar("spread", spread)?;
         Ok(Outcome::Done)
     }
+}
+
+fn distance(one: &Recursion, other: &Recursion) -> f64 {
+    let pairs = one.state.iter().zip(&other.state);
+    norm(&pairs.map(|(x, y)| x - y).collect::<Vec<_>>())
 }

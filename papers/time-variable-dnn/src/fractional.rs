@@ -23,6 +23,7 @@ impl Factors {
         let growth = pow(*last, order);
         self.layer = growth * tgamma(2.0 - order);
         self.past.resize(earlier.len(), 0.0);
+
         // The time from the start of step j to the end of the last one.
         let mut span = *last;
         let mut power = pow(span, 1.0 - order);
@@ -41,9 +42,11 @@ impl Factors {
         let growth = pow(steps[last], order);
         let mut span: f64 = steps.iter().sum();
         step_gradient[last] += gradient.layer * self.layer * order / steps[last];
+
         // The span of step j contains all steps from j on, so its derivative contributes to each of
         // them.
-        let (mut in_spans, mut before) = (0.0, 0.0);
+        let mut in_spans = 0.0;
+        let mut previous_factor = 0.0;
         for (index, step) in steps.iter().enumerate() {
             let mut factor = 0.0;
             if index < last {
@@ -52,9 +55,10 @@ impl Factors {
                 step_gradient[last] += product * order / steps[last];
                 factor = gradient.past[index] * growth / step;
             }
-            in_spans += (factor - before) * (1.0 - order) * pow(span, -order);
+
+            in_spans += (factor - previous_factor) * (1.0 - order) * pow(span, -order);
             step_gradient[index] += in_spans;
-            before = factor;
+            previous_factor = factor;
             span -= step;
         }
     }
@@ -66,6 +70,7 @@ impl Factors {
         self.layer = growth * libm::lgamma(2.0 - order);
         self.past.clear();
         self.past.resize(index, 0.0);
+
         let mut span = 0.0;
         for j in (0..index).rev() {
             span += steps[j];
@@ -88,7 +93,10 @@ pub fn stability_limit(order: f64) -> f64 {
     const TERMS: i32 = 20;
     let root = pow(3.0 + 8.0_f64.sqrt(), f64::from(TERMS));
     let normaliser = 0.5 * (root + 1.0 / root);
-    let (mut b, mut c, mut sum) = (-1.0, -normaliser, 0.0);
+
+    let mut b = -1.0;
+    let mut c = -normaliser;
+    let mut sum = 0.0;
     for k in 0..TERMS {
         let (k, n) = (f64::from(k), f64::from(TERMS));
         c = b - c;

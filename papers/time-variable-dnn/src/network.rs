@@ -72,6 +72,7 @@ impl AffineMap {
         while out.len() < size {
             out.extend_from_within(..out.len().min(size - out.len()));
         }
+
         for source in self.sources.clone() {
             let weights = &parameters[self.weights(source)];
             add_product(
@@ -111,24 +112,27 @@ impl<T: Real> Network<T> {
     ) -> Self {
         let [inputs, width, outputs] = widths;
         let depth = steps.len();
+
+        let mut maps = Vec::new();
         let mut start = 0;
-        let mut map = |first: usize, last: usize, shape: (usize, usize)| {
-            let sources = if kind == Kind::Densenet {
-                first..last + 1
+        for index in 0..=depth + 1 {
+            // In a DenseNet, every map but the first reads all values from `u_0` on.
+            let first = if kind == Kind::Densenet {
+                index.min(1)
             } else {
-                last..last + 1
+                index
             };
+            let rows = if index == 0 { inputs } else { width };
+            let columns = if index > depth { outputs } else { width };
             let map = AffineMap {
-                sources,
-                shape,
+                sources: first..index + 1,
+                shape: (rows, columns),
                 start,
             };
             start = map.bias().end;
-            map
-        };
-        let mut maps = vec![map(0, 0, (inputs, width))];
-        maps.extend((1..=depth).map(|layer| map(1, layer, (width, width))));
-        maps.push(map(1, depth + 1, (width, outputs)));
+            maps.push(map);
+        }
+
         Self {
             kind,
             order,
@@ -149,8 +153,10 @@ impl<T: Real> Network<T> {
         let last = self.maps.len() - 1;
         for (index, map) in self.maps.iter().enumerate() {
             let contracts = layers == Layers::Contracting && (1..last).contains(&index);
-            let deviation = if contracts { 0.3 } else { 1.0 }
-                / ((map.shape.0 * map.sources.len()) as f64).sqrt();
+            let gain = if contracts { 0.3 } else { 1.0 };
+            let fan_in = map.shape.0 * map.sources.len();
+            let deviation = gain / (fan_in as f64).sqrt();
+
             for entry in map.start..map.bias().start {
                 let is_diagonal = (entry - map.start) % (map.shape.1 + 1) == 0;
                 let mean = if contracts && is_diagonal { -0.5 } else { 0.0 };
@@ -159,68 +165,60 @@ impl<T: Real> Network<T> {
         }
     }
 
-    /// Runs the forward pass on a batch.
+    /// Runs the forward pass on a batch. Numbered comments quote the pseudo-code of the paper's page.
     pub fn forward(&self, inputs: &[T], passes: &mut Passes<T>) {
         let depth = self.steps.len();
-        passes.values.resize_with(depth + 2, Vec::new);
-        for list in [
-            &mut passes.layers,
-            &mut passes.changes,
-            &mut passes.change_gradients,
-        ] {
-            list.resize_with(depth, Vec::new);
-        }
-        passes.factors.resize_with(depth, Factors::default);
-        let Passes {
-            values,
-            layers,
-            changes,
-            factors,
-            ..
-        } = passes;
-        values[0].clear();
-        values[0].extend_from_slice(inputs);
-        let (source, states) = values.split_at_mut(1);
+        passes.resize(depth);
+
+        // 3: u ← tanh(x·W + b)
+        passes.values[0].clear();
+        passes.values[0].extend_from_slice(inputs);
+        let (source, states) = passes.values.split_at_mut(1);
         self.maps[0].apply(&self.parameters, source, &mut states[0]);
         self.activation.apply(&mut states[0]);
+
+        // 4: for l = 1, …, L:
         for layer in 0..depth {
-            let h = &mut layers[layer];
-            self.maps[layer + 1].apply(&self.parameters, values, h);
+            // 5: u ← u + τₗ·tanh(u·Kₗ + bₗ)
+            let h = &mut passes.layers[layer];
+            self.maps[layer + 1].apply(&self.parameters, &passes.values, h);
             self.activation.apply(h);
-            let layer_factors = &mut factors[layer];
-            let (before, after) = values.split_at_mut(layer + 2);
-            if self.kind == Kind::Fractional {
-                layer_factors.set(&self.steps[..=layer], self.order);
-                let (earlier, later) = changes.split_at_mut(layer);
-                let change = &mut later[0];
-                set_multiple(layer_factors.layer, h, change);
-                for (past, earlier_change) in layer_factors.past.iter().zip(earlier) {
-                    add_multiple(-past, earlier_change, change);
-                }
-                after[0].clone_from(change);
-            } else {
-                set_multiple(self.steps[layer], h, &mut after[0]);
-            }
-            if self.kind != Kind::Densenet {
-                add_multiple(1.0, &before[layer + 1], &mut after[0]);
-            }
+            self.forward_step(layer, passes);
         }
-        self.maps[depth + 1].apply(&self.parameters, values, &mut passes.outputs);
+
+        self.maps[depth + 1].apply(&self.parameters, &passes.values, &mut passes.outputs);
+    }
+
+    /// Computes `u_{l+1}` from `u_l` and `h_l`.
+    fn forward_step(&self, layer: usize, passes: &mut Passes<T>) {
+        let h = &passes.layers[layer];
+        let (before, after) = passes.values.split_at_mut(layer + 2);
+
+        if self.kind == Kind::Fractional {
+            let layer_factors = &mut passes.factors[layer];
+            layer_factors.set(&self.steps[..=layer], self.order);
+            let (earlier, later) = passes.changes.split_at_mut(layer);
+            let change = &mut later[0];
+            set_multiple(layer_factors.layer, h, change);
+            for (past, earlier_change) in layer_factors.past.iter().zip(earlier) {
+                add_multiple(-past, earlier_change, change);
+            }
+            after[0].clone_from(change);
+        } else {
+            set_multiple(self.steps[layer], h, &mut after[0]);
+        }
+
+        if self.kind != Kind::Densenet {
+            add_multiple(1.0, &before[layer + 1], &mut after[0]);
+        }
     }
 
     /// Computes the gradients after a forward pass, given the gradient with respect to the outputs.
     pub fn backward(&self, output_gradient: &[T], passes: &mut Passes<T>) {
         let depth = self.steps.len();
-        passes.gradient.clear();
-        passes.gradient.resize(self.parameters.len(), T::ZERO);
-        passes.value_gradients.resize_with(depth + 2, Vec::new);
-        for (value_gradients, values) in passes.value_gradients.iter_mut().zip(&passes.values) {
-            value_gradients.clear();
-            value_gradients.resize(values.len(), T::ZERO);
-        }
-        passes.step_slopes.clear();
-        passes.step_slopes.resize(depth, 0.0);
+        passes.zero_gradients(self.parameters.len(), depth);
         self.backward_map(depth + 1, output_gradient, passes);
+
         let mut upstream = std::mem::take(&mut passes.scratch);
         for layer in (0..depth).rev() {
             self.backward_step(layer, passes, &mut upstream);
@@ -228,6 +226,7 @@ impl<T: Real> Network<T> {
                 .pull_back(&passes.layers[layer], &[], &mut upstream);
             self.backward_map(layer + 1, &upstream, passes);
         }
+
         upstream.clone_from(&passes.value_gradients[1]);
         self.activation
             .pull_back(&passes.values[1], &[], &mut upstream);
@@ -246,6 +245,7 @@ impl<T: Real> Network<T> {
             passes.step_slopes[layer] = inner_product(&after[0], &passes.layers[layer]);
             return;
         }
+
         // Later changes also depend on d_l.
         let (changes, later_changes) = passes.change_gradients.split_at_mut(layer + 1);
         let change = &mut changes[layer];
@@ -257,13 +257,14 @@ impl<T: Real> Network<T> {
         }
         let layer_factors = &passes.factors[layer];
         set_multiple(layer_factors.layer, change, h_gradient);
-        let layer_factor_gradient = inner_product(change, &passes.layers[layer]);
-        let earlier = passes.changes[..layer].iter();
-        let past_gradients = earlier.map(|earlier| -inner_product(change, earlier));
-        passes.factor_gradient.layer = layer_factor_gradient;
-        passes.factor_gradient.past.clear();
-        passes.factor_gradient.past.extend(past_gradients);
-        let (steps, factor_gradient) = (&self.steps[..=layer], &passes.factor_gradient);
+
+        let factor_gradient = &mut passes.factor_gradient;
+        factor_gradient.layer = inner_product(change, &passes.layers[layer]);
+        factor_gradient.past.clear();
+        for earlier in &passes.changes[..layer] {
+            factor_gradient.past.push(-inner_product(change, earlier));
+        }
+        let steps = &self.steps[..=layer];
         layer_factors.pull_back(steps, self.order, factor_gradient, &mut passes.step_slopes);
     }
 
@@ -277,6 +278,7 @@ impl<T: Real> Network<T> {
             ..
         } = passes;
         let map = &self.maps[map];
+
         for source in map.sources.clone() {
             let weights = map.weights(source);
             add_weights_gradient(
@@ -325,6 +327,27 @@ pub struct Passes<T> {
 }
 
 impl<T: Real> Passes<T> {
+    fn resize(&mut self, depth: usize) {
+        self.values.resize_with(depth + 2, Vec::new);
+        self.layers.resize_with(depth, Vec::new);
+        self.changes.resize_with(depth, Vec::new);
+        self.change_gradients.resize_with(depth, Vec::new);
+        self.factors.resize_with(depth, Factors::default);
+    }
+
+    fn zero_gradients(&mut self, parameters: usize, depth: usize) {
+        self.gradient.clear();
+        self.gradient.resize(parameters, T::ZERO);
+        self.step_slopes.clear();
+        self.step_slopes.resize(depth, 0.0);
+
+        self.value_gradients.resize_with(depth + 2, Vec::new);
+        for (value_gradients, values) in self.value_gradients.iter_mut().zip(&self.values) {
+            value_gradients.clear();
+            value_gradients.resize(values.len(), T::ZERO);
+        }
+    }
+
     /// Returns the norm of the loss gradient with respect to `u_l`, over the entire batch.
     pub fn slope(&self, state: usize) -> f64 {
         let value_gradients = &self.value_gradients[state + 1];
@@ -374,6 +397,7 @@ fn inner_product<T: Real>(x: &[T], y: &[T]) -> f64 {
             }
         },
     );
+
     let rest = x_rest.iter().zip(y_rest).map(|(x, y)| *x * *y);
     sums.into_iter().chain(rest).map(T::to_f64).sum()
 }

@@ -10,6 +10,13 @@ use rand::Rng;
 
 use crate::fractional::Factors as L1Coefficients;
 
+/// A recursion is stable if its final oscillation is at most this.
+const MAX_OSCILLATION: f64 = 1e-3;
+
+pub(crate) fn draw_normal(count: usize, rng: &mut impl Rng) -> Vec<f64> {
+    (0..count).map(|_| standard_normal(rng)).collect()
+}
+
 /// The dissipative layer h(u) = −Kᵀ tanh(K u + b), with ‖K‖ = 1.
 #[derive(Clone, Debug)]
 pub struct Dissipative {
@@ -20,14 +27,15 @@ pub struct Dissipative {
 impl Dissipative {
     /// Draws a layer with normal entries, then normalises K.
     pub fn random(width: usize, rng: &mut impl Rng) -> Result<Self, SpectrumError> {
-        let mut normal =
-            |count: usize| (0..count).map(|_| standard_normal(rng)).collect::<Vec<_>>();
-        let mut matrix = normal(width * width);
+        let mut matrix = draw_normal(width * width, rng);
         let norm = largest_singular_value(&matrix, width, width)?;
         for entry in &mut matrix {
             *entry /= norm;
         }
-        let bias = normal(width).iter().map(|entry| 0.3 * entry).collect();
+        let bias = draw_normal(width, rng)
+            .iter()
+            .map(|entry| 0.3 * entry)
+            .collect();
         Ok(Self { matrix, bias })
     }
 
@@ -39,6 +47,7 @@ impl Dissipative {
             *hidden += bias;
         }
         f64::tanh_in_place(&mut hidden);
+
         transposed_vector(&self.matrix, &hidden, out);
         for entry in out {
             *entry = -*entry;
@@ -86,11 +95,10 @@ impl Recursion {
             .zip(late)
             .map(|(next, change)| (next - change) / 4.0);
         let count = oscillations.len() as f64;
-        (oscillations
+        let squares: f64 = oscillations
             .map(|oscillation| oscillation * oscillation)
-            .sum::<f64>()
-            / count)
-            .sqrt()
+            .sum();
+        (squares / count).sqrt()
     }
 }
 
@@ -99,8 +107,7 @@ impl Recursion {
 pub fn critical_factor(layer: &Dissipative, start: &[f64], order: f64, steps: usize) -> f64 {
     let mut factors = L1Coefficients::default();
     factors.set(&vec![1.0; steps], order);
-    // With uniform steps, each step's coefficients are a suffix of the last step's.
-    let past = |step: usize| &factors.past[steps - 1 - step..];
+
     let (mut low, mut high) = (libm::log(0.3), libm::log(3.0));
     for _ in 0..10 {
         let middle = 0.5 * (low + high);
@@ -108,14 +115,16 @@ pub fn critical_factor(layer: &Dissipative, start: &[f64], order: f64, steps: us
         let mut h = vec![0.0; start.len()];
         for step in 0..steps {
             layer.apply(&recursion.state, &mut h);
-            recursion.step(libm::exp(middle), past(step), &h);
+            // With uniform steps, each step's coefficients are a suffix of the last step's.
+            let past = &factors.past[steps - 1 - step..];
+            recursion.step(libm::exp(middle), past, &h);
         }
-        let is_stable = recursion.oscillation() <= 1e-3;
-        (low, high) = if is_stable {
-            (middle, high)
+
+        if recursion.oscillation() <= MAX_OSCILLATION {
+            low = middle;
         } else {
-            (low, middle)
-        };
+            high = middle;
+        }
     }
     libm::exp(0.5 * (low + high))
 }

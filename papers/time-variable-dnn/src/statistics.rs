@@ -18,30 +18,40 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[
 const TRAINED_LOSS: f64 = 1.15;
 
 fn final_loss(run: &Run) -> f64 {
-    let curve = run.records.curves.get("loss");
-    let last = curve.and_then(|curve| curve.values.last());
-    last.copied().unwrap_or(f64::NAN)
+    run.records
+        .curves
+        .get("loss")
+        .and_then(|curve| curve.values.last())
+        .copied()
+        .unwrap_or(f64::NAN)
+}
+
+fn number(label: &Axes, axis: &str) -> f64 {
+    label.get(axis).and_then(Value::as_f64).unwrap_or(f64::NAN)
+}
+
+/// Returns the final loss of the run with the given `step-sizes`.
+fn loss_with(view: &CheckView<'_>, step_sizes: &str) -> f64 {
+    let expected = Value::from(step_sizes);
+    view.runs
+        .iter()
+        .find(|(label, _)| label.get("step-sizes") == Some(&expected))
+        .map_or(f64::NAN, |(_, run)| final_loss(run))
 }
 
 /// Returns the fraction of the gain from per-layer step sizes that one shared step size achieves.
 /// Gains are differences in the log of the final loss.
 fn fraction_of_gain(view: &CheckView<'_>) -> f64 {
-    let loss = |name: &str| {
-        let matches = |value: &Value| *value == Value::from(name);
-        let mut runs = view.runs.iter();
-        let run = runs.find(|(label, _)| label.get("step-sizes").is_some_and(matches));
-        run.map_or(f64::NAN, |(_, run)| final_loss(run))
-    };
-    let gain = |name: &str| log(loss("fixed") / loss(name));
-    gain("shared") / gain("learned")
+    let fixed = loss_with(view, "fixed");
+    log(fixed / loss_with(view, "shared")) / log(fixed / loss_with(view, "learned"))
 }
 
 /// Returns the largest depth that trains with learned steps, divided by that with frozen steps.
 fn depth_gain(view: &CheckView<'_>) -> f64 {
-    let number = |label: &Axes, axis| label.get(axis).and_then(Value::as_f64).unwrap_or(f64::NAN);
     let [learned, frozen] = [true, false].map(|is_learned| {
-        let runs = view.runs.iter();
-        let mut losses: Vec<[f64; 2]> = runs
+        let mut losses: Vec<[f64; 2]> = view
+            .runs
+            .iter()
             .filter(|(label, _)| (number(label, "step-rate") > 0.0) == is_learned)
             .map(|(label, run)| [number(label, "depth"), final_loss(run)])
             .collect();
@@ -58,12 +68,12 @@ fn largest_trained_depth(losses: &[[f64; 2]]) -> f64 {
         return losses.first().map_or(f64::NAN, |[depth, _]| *depth);
     };
     let [depth, loss] = losses[last];
-    losses
-        .get(last + 1)
-        .map_or(depth, |[next_depth, next_loss]| {
-            let fraction = log(TRAINED_LOSS / loss) / log(next_loss / loss);
-            depth * pow(next_depth / depth, fraction)
-        })
+    let Some([next_depth, next_loss]) = losses.get(last + 1) else {
+        return depth;
+    };
+
+    let fraction = log(TRAINED_LOSS / loss) / log(next_loss / loss);
+    depth * pow(next_depth / depth, fraction)
 }
 
 #[cfg(test)]

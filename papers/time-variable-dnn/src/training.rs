@@ -1,4 +1,7 @@
 //! Training by Adam, with several ways of treating the step sizes τ.
+//!
+//! Numbered comments quote the pseudo-code of the paper's page. Its lines 3 to 5 are
+//! [`Network::forward`].
 
 use std::mem::take;
 
@@ -17,6 +20,138 @@ use crate::network::{Network, Passes};
 /// The lower bound on learned step sizes. Negative steps would let a network of any horizon match
 /// one with a longer horizon.
 const MIN_STEP: f64 = 1e-4;
+
+/// Training state.
+#[derive(Clone, Debug)]
+pub struct Training<'a, T> {
+    /// The network being trained.
+    pub network: Network<T>,
+    step_sizes: StepSizes,
+    /// The learning rate of the step sizes relative to that of the weights.
+    pub(crate) step_rate: f64,
+    /// The horizon T.
+    horizon: f64,
+    examples: Examples<'a, T>,
+    batches: Batches,
+    batch: Batch<T>,
+    passes: Passes<T>,
+    output_gradient: Vec<T>,
+    weights_adam: Adam<T>,
+    steps_adam: Adam<f64>,
+}
+
+impl<'a, T: Real> Training<'a, T> {
+    /// Trains for one epoch.
+    pub fn epoch(&mut self, rate: f64, rng: &mut impl Rng) {
+        set_rate(&mut self.weights_adam, rate);
+        set_rate(&mut self.steps_adam, rate * self.step_rate);
+
+        // 2: for each mini-batch x:
+        loop {
+            self.batch.gather(self.examples, self.batches.draw(rng));
+            self.learn();
+            if self.batches.is_at_start() {
+                break;
+            }
+        }
+    }
+
+    /// Takes one Adam step on the current batch.
+    fn learn(&mut self) {
+        let batch = self.batch.examples();
+        let network = &mut self.network;
+        let passes = &mut self.passes;
+
+        // 3: u ← tanh(x·W + b)
+        // 4: for l = 1, …, L:
+        // 5: u ← u + τₗ·tanh(u·Kₗ + bₗ)
+        network.forward(batch.inputs, passes);
+
+        // 6: take an Adam step on loss(u·V + c), for all weights and all τₗ
+        let width = passes.outputs.len() / batch.rows();
+        self.output_gradient.clone_from(&passes.outputs);
+        let scale = T::from_f64(1.0 / batch.rows() as f64);
+        batch
+            .targets
+            .loss_gradient(&mut self.output_gradient, width, scale);
+        network.backward(&self.output_gradient, passes);
+
+        let adam = &mut self.weights_adam;
+        let parameters = &mut network.parameters;
+        adam.begin();
+        vectorised_call(
+            #[inline(always)]
+            || adam.update(0, parameters, &passes.gradient),
+        );
+        if !matches!(self.step_sizes, StepSizes::Fixed | StepSizes::FixedLarge) {
+            self.update_step_sizes();
+        }
+    }
+
+    fn update_step_sizes(&mut self) {
+        let steps = &mut self.network.steps;
+        let gradient = &mut self.passes.step_slopes;
+        if self.step_sizes == StepSizes::Shared {
+            let mean = gradient.iter().sum::<f64>() / gradient.len() as f64;
+            gradient.fill(mean);
+        }
+        self.steps_adam.begin();
+        self.steps_adam.update(0, steps, gradient);
+
+        // 7: τₗ ← max(τₗ, 0.0001)
+        for step in &mut *steps {
+            *step = step.max(MIN_STEP);
+        }
+
+        if self.step_sizes == StepSizes::SumKept {
+            let factor = self.horizon / steps.iter().sum::<f64>();
+            for step in steps {
+                *step *= factor;
+            }
+        }
+    }
+
+    /// Creates the training state.
+    pub fn new(
+        network: Network<T>,
+        step_sizes: StepSizes,
+        examples: Examples<'a, T>,
+        batch: usize,
+    ) -> Self {
+        Self {
+            step_sizes,
+            step_rate: step_sizes.relative_rate(),
+            horizon: network.steps.iter().sum(),
+            examples,
+            batches: Batches::of_epochs(examples.rows(), batch),
+            batch: Batch::default(),
+            passes: Passes::default(),
+            output_gradient: Vec::new(),
+            weights_adam: Adam::new(network.parameters.len(), 0.0, Betas::DEFAULT, 1e-8),
+            steps_adam: Adam::new(network.steps.len(), 0.0, Betas::DEFAULT, 1e-8),
+            network,
+        }
+    }
+
+    /// Returns the mean loss, and the classification error rate or the mean squared error.
+    pub fn measure(&mut self, examples: Examples<'_, T>) -> [f64; 2] {
+        self.network.forward(examples.inputs, &mut self.passes);
+        let outputs = &mut self.passes.outputs;
+        let rows = examples.rows() as f64;
+        let count = outputs.len() as f64;
+        let width = outputs.len() / examples.rows();
+
+        let correct = match examples.targets {
+            Targets::Classes(classes) => count_correct(outputs, width, classes) as f64,
+            Targets::Values(_) => 0.0,
+        };
+        let loss = examples.targets.total(outputs, width).to_f64();
+        match examples.targets {
+            Targets::Classes(_) => [loss / rows, 1.0 - correct / rows],
+            Targets::Values(_) => [loss / rows, 2.0 * loss / count],
+        }
+    }
+}
 
 /// The initialisation and training of the step sizes. T is the horizon and L the number of layers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -42,12 +177,14 @@ pub enum StepSizes {
 impl StepSizes {
     /// Returns the initial step sizes τ.
     pub fn start(self, horizon: f64, depth: usize, rng: &mut impl Rng) -> Vec<f64> {
-        let step = |_| match self {
-            Self::FixedLarge | Self::LearnedLarge => horizon,
-            Self::LearnedRandom => uniform(rng, 0.0, horizon),
-            _ => horizon / depth as f64,
-        };
-        (0..depth).map(step).collect()
+        (0..depth)
+            .map(|_| match self {
+                Self::FixedLarge | Self::LearnedLarge => horizon,
+                Self::LearnedRandom => uniform(rng, 0.0, horizon),
+                // 1: τₗ ← 1/L for every layer (with the horizon T = 1)
+                _ => horizon / depth as f64,
+            })
+            .collect()
     }
 
     /// Returns the learning rate of the step sizes relative to that of the weights.
@@ -56,115 +193,6 @@ impl StepSizes {
             Self::Fixed | Self::FixedLarge => 0.0,
             Self::Learned | Self::Shared | Self::SumKept => 1.0,
             Self::LearnedLarge | Self::LearnedRandom => 10.0,
-        }
-    }
-}
-
-/// Training state.
-#[derive(Clone, Debug)]
-pub struct Training<'a, T> {
-    /// The network being trained.
-    pub network: Network<T>,
-    step_sizes: StepSizes,
-    /// The learning rate of the step sizes relative to that of the weights.
-    pub(crate) step_rate: f64,
-    /// The horizon T.
-    horizon: f64,
-    examples: Examples<'a, T>,
-    batches: Batches,
-    batch: Batch<T>,
-    passes: Passes<T>,
-    output_gradient: Vec<T>,
-    weights_adam: Adam<T>,
-    steps_adam: Adam<f64>,
-}
-
-impl<'a, T: Real> Training<'a, T> {
-    /// Creates the training state.
-    pub fn new(
-        network: Network<T>,
-        step_sizes: StepSizes,
-        examples: Examples<'a, T>,
-        batch: usize,
-    ) -> Self {
-        Self {
-            step_sizes,
-            step_rate: step_sizes.relative_rate(),
-            horizon: network.steps.iter().sum(),
-            examples,
-            batches: Batches::of_epochs(examples.rows(), batch),
-            batch: Batch::default(),
-            passes: Passes::default(),
-            output_gradient: Vec::new(),
-            weights_adam: Adam::new(network.parameters.len(), 0.0, Betas::DEFAULT, 1e-8),
-            steps_adam: Adam::new(network.steps.len(), 0.0, Betas::DEFAULT, 1e-8),
-            network,
-        }
-    }
-
-    /// Trains for one epoch.
-    pub fn epoch(&mut self, rate: f64, rng: &mut impl Rng) {
-        set_rate(&mut self.weights_adam, rate);
-        set_rate(&mut self.steps_adam, rate * self.step_rate);
-        loop {
-            self.batch.gather(self.examples, self.batches.draw(rng));
-            self.learn();
-            if self.batches.is_at_start() {
-                break;
-            }
-        }
-    }
-
-    /// Takes one Adam step on the current batch.
-    fn learn(&mut self) {
-        let (network, passes, batch) = (&mut self.network, &mut self.passes, self.batch.examples());
-        network.forward(batch.inputs, passes);
-        let width = passes.outputs.len() / batch.rows();
-        self.output_gradient.clone_from(&passes.outputs);
-        let scale = T::from_f64(1.0 / batch.rows() as f64);
-        batch
-            .targets
-            .loss_gradient(&mut self.output_gradient, width, scale);
-        network.backward(&self.output_gradient, passes);
-        let (adam, parameters) = (&mut self.weights_adam, &mut network.parameters);
-        adam.begin();
-        vectorised_call(
-            #[inline(always)]
-            || adam.update(0, parameters, &passes.gradient),
-        );
-        if matches!(self.step_sizes, StepSizes::Fixed | StepSizes::FixedLarge) {
-            return;
-        }
-        if self.step_sizes == StepSizes::Shared {
-            let mean = passes.step_slopes.iter().sum::<f64>() / passes.step_slopes.len() as f64;
-            passes.step_slopes.fill(mean);
-        }
-        self.steps_adam.begin();
-        self.steps_adam
-            .update(0, &mut network.steps, &passes.step_slopes);
-        for step in &mut network.steps {
-            *step = step.max(MIN_STEP);
-        }
-        if self.step_sizes == StepSizes::SumKept {
-            let factor = self.horizon / network.steps.iter().sum::<f64>();
-            network.steps.iter_mut().for_each(|step| *step *= factor);
-        }
-    }
-
-    /// Returns the mean loss, and the classification error rate or the mean squared error.
-    pub fn measure(&mut self, examples: Examples<'_, T>) -> [f64; 2] {
-        self.network.forward(examples.inputs, &mut self.passes);
-        let outputs = &mut self.passes.outputs;
-        let (rows, count) = (examples.rows() as f64, outputs.len() as f64);
-        let width = outputs.len() / examples.rows();
-        let correct = match examples.targets {
-            Targets::Classes(classes) => count_correct(outputs, width, classes) as f64,
-            Targets::Values(_) => 0.0,
-        };
-        let loss = examples.targets.total(outputs, width).to_f64();
-        match examples.targets {
-            Targets::Classes(_) => [loss / rows, 1.0 - correct / rows],
-            Targets::Values(_) => [loss / rows, 2.0 * loss / count],
         }
     }
 }

@@ -45,11 +45,14 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
         *index = root.map(|part| permittivity.sqrt() * part);
     }
     indices[LAYERS + 1] = [std::f64::consts::SQRT_2, 0.0];
+
     // The round-trip factor of each layer at frequency 1. Higher frequencies use its powers.
     let round_trips = indices.map(|[a, b]| {
-        let (angle, decay) = (2.0 * THICKNESS * a, exp(-2.0 * THICKNESS * b));
+        let angle = 2.0 * THICKNESS * a;
+        let decay = exp(-2.0 * THICKNESS * b);
         [decay * cos(angle), decay * sin(angle)]
     });
+
     // Recurse from the back layer, with the independent frequencies in the inner loop.
     let mut reflections = [interface(indices[LAYERS], indices[LAYERS + 1]); FREQUENCIES];
     for layer in (1..=LAYERS).rev() {
@@ -70,12 +73,14 @@ pub fn reflections(permittivities: &[f64; LAYERS]) -> [Complex; FREQUENCIES] {
 pub fn draw(count: usize, rng: &mut impl Rng) -> [Vec<f64>; 2] {
     let [low, high] = PERMITTIVITY_RANGE;
     let deviation = (high - low) / 12.0_f64.sqrt();
-    let mut rows = [Vec::new(), Vec::new()];
+
+    let mut inputs = Vec::new();
+    let mut targets = Vec::new();
     for _ in 0..count {
         let stack = [(); LAYERS].map(|()| uniform(rng, low, high));
         let exact = reflections(&stack).into_iter().flatten();
-        rows[0].extend(exact.map(|part| part + NOISE * standard_normal(rng)));
-        rows[1].extend(stack.map(|permittivity| (permittivity - 0.5 * (low + high)) / deviation));
+        inputs.extend(exact.map(|part| part + NOISE * standard_normal(rng)));
+        targets.extend(stack.map(|permittivity| (permittivity - 0.5 * (low + high)) / deviation));
     }
-    rows
+    [inputs, targets]
 }

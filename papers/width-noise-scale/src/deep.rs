@@ -36,11 +36,12 @@ impl DeepNetwork {
 
     /// Computes each layer's input and the logits.
     fn forward<'a>(&mut self, images: impl ExactSizeIterator<Item = &'a SparseImage>) {
-        let (groups, last) = (images.len().div_ceil(LANES), self.weights.len() - 1);
+        let groups = images.len().div_ceil(LANES);
         let buffers = self.inputs.iter_mut().chain([&mut self.outputs]);
         for (buffer, width) in buffers.zip(&self.widths) {
             buffer.reuse(groups * width);
         }
+
         self.inputs[0].fill(ZERO);
         self.labels.clear();
         for (index, image) in images.enumerate() {
@@ -50,12 +51,18 @@ impl DeepNetwork {
             }
             self.labels.push(image.class as u8);
         }
+
+        let last = self.weights.len() - 1;
         for (layer, weights) in self.weights[..last].iter().enumerate() {
             let (below, above) = self.inputs.split_at_mut(layer + 1);
             linear::relu_forward(weights, self.widths[layer], &below[layer], &mut above[0]);
         }
-        let (weights, x) = (&self.weights[last], &self.inputs[last]);
-        linear::forward(weights, self.widths[last], x, &mut self.outputs);
+        linear::forward(
+            &self.weights[last],
+            self.widths[last],
+            &self.inputs[last],
+            &mut self.outputs,
+        );
     }
 }
 
@@ -68,12 +75,15 @@ impl Classifier for DeepNetwork {
                 return false;
             }
         }
+
         for (layer, weights) in self.weights.iter_mut().enumerate().rev() {
-            let (fan_in, x) = (self.widths[layer], &self.inputs[layer]);
+            let fan_in = self.widths[layer];
+            let x = &self.inputs[layer];
             if layer > 0 {
                 self.input_gradient.reuse(x.len());
                 linear::relu_backward(weights, fan_in, x, &self.outputs, &mut self.input_gradient);
             }
+
             // Scaling the output's gradient updates the weights in one pass, without storing their gradient.
             let factor = -rates[layer.min(1)] as f32;
             for entry in self.outputs.as_flattened_mut() {
@@ -90,8 +100,11 @@ impl Classifier for DeepNetwork {
         for group in images.chunks(LANES) {
             self.forward(group.iter());
             for (lane, image) in group.iter().enumerate() {
-                let own = self.outputs[image.class][lane];
-                let below = self.outputs.iter().filter(|other| other[lane] < own);
+                let label_output = self.outputs[image.class][lane];
+                let below = self
+                    .outputs
+                    .iter()
+                    .filter(|other| other[lane] < label_output);
                 correct += u32::from(below.count() + 1 == self.outputs.len());
             }
         }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::network::{Network, Parameterisation};
 use crate::sweep::{best_setting, train};
-use crate::tasks::{Task, place_of_largest as argmax};
+use crate::tasks::{Examples, Task, place_of_largest as argmax};
 
 /// The number of hidden units.
 type Width = BoundedInt<1, 100_000>;
@@ -63,18 +63,33 @@ enum Keyword {
     All,
 }
 
+/// The results of a sweep. The first entries describe the untrained network.
+pub(crate) struct SweepResults {
+    scales: Vec<f64>,
+    rates: Vec<f64>,
+    accuracies: Vec<f64>,
+}
+
+/// The random inputs of one network's training, which all learning rates share.
+struct Instance<const CLASSES: usize> {
+    /// The training and test examples.
+    data: [Examples; 2],
+    start: Network<CLASSES>,
+    /// The order of the examples, over all epochs.
+    order: Vec<usize>,
+}
+
 impl Shared for LearningRateSweep {
     const STREAMS: &'static [&'static str] = &["data", "starts", "orders"];
-    /// The noise scales, learning rates and accuracies. The first entries describe the untrained
-    /// network.
-    type Made = [Vec<f64>; 3];
+    type Made = SweepResults;
 
     fn validate(&self) -> Result<(), AxisError> {
         if !self.epochs.is_multiple_of(10) {
             let message = format!("{} is not a multiple of 10", *self.epochs);
             return Err(AxisError::invalid("epochs", message));
         }
-        let (examples, batch) = (self.examples.size(), self.batch());
+        let examples = self.examples.size();
+        let batch = self.batch();
         if !examples.is_multiple_of(batch) {
             let message = format!("cannot split {examples} examples into equal batches of {batch}");
             return Err(AxisError::invalid("batch", message));
@@ -82,15 +97,15 @@ impl Shared for LearningRateSweep {
         Ok(())
     }
 
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<[Vec<f64>; 3], CellError> {
+    fn make(&self, setup: &Setup<'_, '_>) -> Result<SweepResults, CellError> {
         match self.task {
             Task::Product => self.run::<2>(setup),
             Task::Teacher => self.run::<3>(setup),
         }
     }
 
-    fn bytes(columns: &[Vec<f64>; 3]) -> usize {
-        24 * columns[0].len()
+    fn bytes(results: &SweepResults) -> usize {
+        24 * results.scales.len()
     }
 }
 
@@ -102,60 +117,85 @@ impl LearningRateSweep {
         }
     }
 
-    fn run<const CLASSES: usize>(&self, setup: &Setup<'_, '_>) -> Result<[Vec<f64>; 3], CellError> {
-        let (inputs, batch) = (self.inputs.size(), self.batch());
+    fn width(&self) -> usize {
         let width = self.width.size() / self.narrower.map_or(1, BoundedInt::size);
-        let width = width.max(1);
-        let output_divisor = if self.rescaled {
+        width.max(1)
+    }
+
+    fn output_divisor(&self) -> f64 {
+        if self.rescaled {
             *self.variance / 2.0
         } else {
             1.0
-        };
-        let prepare = |network| {
-            let rng = |label| setup.substream(label, &format!("network={network}"));
-            let counts = [self.examples.size(), self.tests.size()];
-            let data = self.task.draw(inputs, counts, &mut rng("data")?);
-            let starts = &mut rng("starts")?;
-            let start = Network::random(
-                [inputs, width],
-                *self.variance,
-                1.0 / output_divisor,
-                starts,
-            );
-            let mut orders = rng("orders")?;
-            let mut epoch: Vec<usize> = (0..counts[0]).collect();
-            let epochs = (0..*self.epochs).flat_map(|_| {
-                shuffle(&mut orders, &mut epoch);
-                epoch.clone()
-            });
-            Ok((data, start, epochs.collect::<Vec<usize>>()))
-        };
+        }
+    }
+
+    fn draw_instance<const CLASSES: usize>(
+        &self,
+        setup: &Setup<'_, '_>,
+        index: usize,
+    ) -> Result<Instance<CLASSES>, CellError> {
+        let name = format!("network={index}");
+        let inputs = self.inputs.size();
+        let counts = [self.examples.size(), self.tests.size()];
+        let data = self
+            .task
+            .draw(inputs, counts, &mut setup.substream("data", &name)?);
+        let start = Network::random(
+            [inputs, self.width()],
+            *self.variance,
+            1.0 / self.output_divisor(),
+            &mut setup.substream("starts", &name)?,
+        );
+
+        let mut rng = setup.substream("orders", &name)?;
+        let mut epoch: Vec<usize> = (0..self.examples.size()).collect();
+        let mut order = Vec::new();
+        for _ in 0..*self.epochs {
+            shuffle(&mut rng, &mut epoch);
+            order.extend_from_slice(&epoch);
+        }
+
+        Ok(Instance { data, start, order })
+    }
+
+    fn run<const CLASSES: usize>(&self, setup: &Setup<'_, '_>) -> Result<SweepResults, CellError> {
+        let width = self.width();
+        let batch = self.batch();
         // Narrow networks vary more, so average more of them.
-        let networks = self.networks.size().max((128 / width).min(8));
-        let networks = (0..networks).map(prepare);
-        let networks: Vec<_> = networks.collect::<Result<_, CellError>>()?;
-        let mean = |accuracy: &dyn Fn(Network<CLASSES>, &_, &[usize]) -> f64| {
-            let accuracies = networks.iter();
-            let accuracies =
-                accuracies.map(|(data, start, order)| accuracy(start.clone(), data, order));
-            accuracies.sum::<f64>() / networks.len() as f64
+        let count = self.networks.size().max((128 / width).min(8));
+        let instances = (0..count)
+            .map(|index| self.draw_instance::<CLASSES>(setup, index))
+            .collect::<Result<Vec<_>, _>>()?;
+
+        let untrained = instances.iter().map(|instance| {
+            let [_, tests] = &instance.data;
+            instance.start.clone().accuracy(tests).unwrap_or(f64::NAN)
+        });
+        let mut results = SweepResults {
+            scales: vec![0.0],
+            rates: vec![0.0],
+            accuracies: vec![untrained.sum::<f64>() / count as f64],
         };
 
-        let start = mean(&|mut start, [_, tests], _| start.accuracy(tests).unwrap_or(f64::NAN));
-        let mut columns = [vec![0.0], vec![0.0], vec![start]];
         for doublings in 0..*self.rates as i32 {
-            let scale = output_divisor * ldexp(*self.smallest, doublings);
+            let scale = self.output_divisor() * ldexp(*self.smallest, doublings);
             let rate = match self.parameterisation {
                 Parameterisation::Ntk => scale * batch as f64,
                 Parameterisation::Standard => scale * batch as f64 / width as f64,
             };
-            let rates = self.parameterisation.rates(rate, inputs, width);
-            let accuracy = mean(&|start, data, order| train(start, data, order, batch, rates));
-            for (column, value) in columns.iter_mut().zip([scale, rate, accuracy]) {
-                column.push(value);
-            }
+            let rates = self.parameterisation.rates(rate, self.inputs.size(), width);
+            let accuracies = instances.iter().map(|Instance { data, start, order }| {
+                train(start.clone(), data, order, batch, rates)
+            });
+
+            results.scales.push(scale);
+            results.rates.push(rate);
+            results
+                .accuracies
+                .push(accuracies.sum::<f64>() / count as f64);
         }
-        Ok(columns)
+        Ok(results)
     }
 }
 
@@ -175,9 +215,14 @@ pub(crate) struct BestRate {
 impl Experiment for BestRate {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sweep = cell.shared::<LearningRateSweep>()?;
-        let [scales, rates, accuracies] = &*sweep;
+        let SweepResults {
+            scales,
+            rates,
+            accuracies,
+        } = &*sweep;
         let divisor = if self.without_width { *self.width } else { 1 };
         let scales: Vec<f64> = scales.iter().map(|scale| scale / divisor as f64).collect();
+
         for (metric, values) in [
             ("scale", &scales),
             ("rate", rates),
@@ -187,6 +232,7 @@ impl Experiment for BestRate {
                 cell.at(index as u64, &[(metric, *value)])?;
             }
         }
+
         let accuracies = &accuracies[1..];
         let points_below_best = self.below_best.map_or(0, BoundedInt::size);
         let index = argmax(accuracies).saturating_sub(points_below_best);

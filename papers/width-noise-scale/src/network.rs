@@ -73,6 +73,7 @@ impl<const C: usize> Network<C> {
         let groups = width.div_ceil(LANES);
         let mut incoming = vec![Lanes::default(); groups * inputs];
         let mut outgoing = vec![[Lanes::default(); C]; groups];
+
         for unit in 0..width {
             let (group, lane) = (unit / LANES, unit % LANES);
             for input in 0..inputs {
@@ -82,6 +83,7 @@ impl<const C: usize> Network<C> {
                 outgoing[group][class][lane] = v[unit * C + class];
             }
         }
+
         Self {
             inputs,
             incoming,
@@ -101,8 +103,10 @@ impl<const C: usize> Network<C> {
     ) -> Self {
         let [w, v] = [[inputs, width], [width, C]].map(|[fan_in, units]| {
             let weights = normal_vector(rng, (variance / fan_in as f64).sqrt(), fan_in * units);
-            let weights = weights.into_iter().map(|weight| weight as f32);
-            weights.collect::<Vec<f32>>()
+            weights
+                .into_iter()
+                .map(|weight| weight as f32)
+                .collect::<Vec<f32>>()
         });
         Self::new(inputs, [&w, &v], logit_factor)
     }
@@ -148,15 +152,18 @@ impl<const C: usize> Network<C> {
             let outputs = forward(&self.incoming, &self.outgoing, input, hidden);
             self.errors[index] = outputs.map(|output| self.logit_factor * output);
         }
+
         // A separate loop lets the exponentials of several examples overlap.
         for (error, example) in self.errors.iter_mut().zip(batch) {
             if !error.iter().all(|output| output.is_finite()) {
                 return false;
             }
-            let (probabilities, label) = (softmax(*error), examples.classes[*example]);
+            let probabilities = softmax(*error);
+            let label = examples.classes[*example];
             let target = |class| f32::from(u8::from(class == label));
             *error = from_fn(|class| self.logit_factor * (probabilities[class] - target(class)));
         }
+
         let [hidden_rate, output_rate] = rates;
         let weights = self.incoming.chunks_exact_mut(self.inputs);
         for (index, (incoming, outgoing)) in weights.zip(&mut self.outgoing).enumerate() {
@@ -170,6 +177,7 @@ impl<const C: usize> Network<C> {
                     let change = output_rate * error;
                     *row = lanes_from_fn(|k| row[k] - change * hidden[k]);
                 }
+
                 let active = lanes_from_fn(|k| if hidden[k] > 0.0 { hidden_rate } else { 0.0 });
                 let change = lanes_from_fn(|k| active[k] * gradient[k]);
                 for (row, input) in incoming.iter_mut().zip(examples.input(*example)) {
@@ -200,6 +208,7 @@ impl<const C: usize> Network<C> {
                     if !outputs.iter().all(|output| output.is_finite()) {
                         return false;
                     }
+
                     // Ties go to the first class.
                     let label_output = outputs[*class];
                     let is_first = outputs[..*class]
@@ -233,6 +242,7 @@ fn forward<const C: usize>(
         {
             sum = lanes_from_fn(|k| sum[k] + input * row[k]);
         }
+
         // NaN propagates, unlike with `f32::max`.
         let active = lanes_from_fn(|k| if sum[k] < 0.0 { 0.0 } else { sum[k] });
         *hidden = active;
@@ -240,6 +250,7 @@ fn forward<const C: usize>(
             *sum = lanes_from_fn(|k| sum[k] + active[k] * row[k]);
         }
     }
+
     // Without `black_box`, the compiler optimises the loop for the final sums and processes only
     // two units at a time.
     let sums = black_box(sums);

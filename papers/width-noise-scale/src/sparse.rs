@@ -65,9 +65,12 @@ pub(crate) struct SparseNetwork {
 impl SparseNetwork {
     /// Creates a network from W (one row per input) and V (one row per hidden unit).
     pub(crate) fn new(width: usize, [w, v]: [&[f32]; 2]) -> Self {
-        let (inputs, classes) = (w.len() / width, v.len() / width);
+        let inputs = w.len() / width;
+        let classes = v.len() / width;
         let groups = width.div_ceil(TILE * LANES) * TILE;
-        let [mut incoming, mut outgoing] = [inputs, classes].map(|rows| Buffer::new(rows * groups));
+
+        let mut incoming = Buffer::new(inputs * groups);
+        let mut outgoing = Buffer::new(classes * groups);
         for unit in 0..width {
             let (group, lane) = (unit / LANES, unit % LANES);
             for input in 0..inputs {
@@ -78,6 +81,7 @@ impl SparseNetwork {
                 outgoing[class * groups + group][lane] = v[unit * classes + class];
             }
         }
+
         Self {
             inputs,
             classes,
@@ -96,6 +100,7 @@ impl Classifier for SparseNetwork {
         self.reserve(batch.len());
         let rates = rates.map(|rate| (rate / batch.len() as f64) as f32);
         let batch = batch.iter().map(|row| &images[*row as usize]).enumerate();
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -121,8 +126,12 @@ impl Classifier for SparseNetwork {
             || {
                 for image in images {
                     self.forward(0, image);
-                    let own = self.outputs[image.class];
-                    let below = self.outputs.iter().filter(|other| **other < own).count();
+                    let label_output = self.outputs[image.class];
+                    let below = self
+                        .outputs
+                        .iter()
+                        .filter(|other| **other < label_output)
+                        .count();
                     correct += u32::from(below + 1 == self.classes);
                 }
             },
@@ -158,6 +167,7 @@ impl SparseNetwork {
             // NaN propagates, unlike with `f32::max`.
             *value = if *value < 0.0 { 0.0 } else { *value };
         }
+
         let outputs = &mut self.outputs[slot * self.classes..][..self.classes];
         for (output, row) in outputs
             .iter_mut()
@@ -200,11 +210,15 @@ impl SparseNetwork {
 
     /// Subtracts the example's gradient from the weights.
     #[inline(always)]
-    fn descend(&mut self, slot: usize, image: &SparseImage, [hidden_rate, output_rate]: [f32; 2]) {
-        let (units, errors) = (slot * self.groups.., &self.outputs[slot * self.classes..]);
+    fn descend(&mut self, slot: usize, image: &SparseImage, rates: [f32; 2]) {
+        let [hidden_rate, output_rate] = rates;
+        let units = slot * self.groups..;
+
+        let errors = &self.outputs[slot * self.classes..];
         for (row, error) in self.outgoing.chunks_exact_mut(self.groups).zip(errors) {
             add_scaled(row, -output_rate * error, &self.hidden[units.clone()]);
         }
+
         let tiles = self.incoming.as_chunks_mut::<TILE>().0;
         let gradients = self.gradients[units].as_chunks::<TILE>().0;
         for (rows, gradient) in tiles.chunks_exact_mut(self.inputs).zip(gradients) {

@@ -22,8 +22,11 @@ const fn check(name: &'static str, evaluate: fn(&CheckView<'_>) -> f64) -> Check
 }
 
 fn curve<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
-    let curve = run.records.curves.get(metric);
-    curve.and_then(|curve| curve.values.get(1..)).unwrap_or(&[])
+    run.records
+        .curves
+        .get(metric)
+        .and_then(|curve| curve.values.get(1..))
+        .unwrap_or(&[])
 }
 
 fn best_value(run: &Run, setting: &str) -> f64 {
@@ -32,8 +35,10 @@ fn best_value(run: &Run, setting: &str) -> f64 {
 
 fn best_accuracy(run: &Run) -> f64 {
     // `f64::max` ignores the initial NaN, and accuracies are never NaN.
-    let accuracies = curve(run, "accuracy").iter();
-    accuracies.copied().fold(f64::NAN, f64::max)
+    curve(run, "accuracy")
+        .iter()
+        .copied()
+        .fold(f64::NAN, f64::max)
 }
 
 fn slope(points: &[(f64, f64)]) -> f64 {
@@ -58,12 +63,15 @@ fn largest_difference(view: &CheckView<'_>) -> f64 {
     let [(_, one), (_, other)] = view.runs.as_slice() else {
         return f64::NAN;
     };
-    let accuracies = curve(one, "accuracy").iter().zip(curve(other, "accuracy"));
-    let pairs = curve(one, "scale").iter().zip(accuracies);
-    let small_scales = pairs.take_while(|(scale, _)| **scale <= 0.5);
-    let differences = small_scales.map(|(_, (one, other))| (one - other).abs());
+
     // Accuracies are never NaN.
-    differences.fold(0.0, f64::max)
+    let accuracies = curve(one, "accuracy").iter().zip(curve(other, "accuracy"));
+    curve(one, "scale")
+        .iter()
+        .zip(accuracies)
+        .take_while(|(scale, _)| **scale <= 0.5)
+        .map(|(_, (one, other))| (one - other).abs())
+        .fold(0.0, f64::max)
 }
 
 /// Returns the exponent with which the largest usable batch size grows with the width. That batch
@@ -88,6 +96,9 @@ fn gain(view: &CheckView<'_>, offset: usize) -> f64 {
     // The labels are sorted by width.
     let mut accuracies = view.runs.iter().rev().map(|(_, run)| best_accuracy(run));
     let widest = accuracies.next();
-    let accuracy_pair = widest.zip(accuracies.nth(offset.saturating_sub(1)));
-    accuracy_pair.map_or(f64::NAN, |(widest, narrower)| widest - narrower)
+    let narrower = accuracies.nth(offset.saturating_sub(1));
+    match (widest, narrower) {
+        (Some(widest), Some(narrower)) => widest - narrower,
+        _ => f64::NAN,
+    }
 }

@@ -17,11 +17,16 @@ pub fn train<const C: usize>(
     batch: usize,
     rates: [f64; 2],
 ) -> f64 {
-    let (mut finite, mut sum) = (true, 0.0);
+    let mut finite = true;
+    let mut sum = 0.0;
     for (tenth, order) in (1..=10).zip(order.chunks(order.len() / 10)) {
         finite = finite && network.learn(examples, order, batch, rates);
         if tenth >= 8 {
-            let accuracy = finite.then(|| network.accuracy(tests)).flatten();
+            let accuracy = if finite {
+                network.accuracy(tests)
+            } else {
+                None
+            };
             finite = accuracy.is_some();
             sum += accuracy.unwrap_or(1.0 / C as f64);
         }
@@ -46,7 +51,8 @@ pub fn best_setting(settings: &[f64], accuracies: &[f64]) -> f64 {
 /// one minus `tolerance`.
 pub(crate) fn plateau_centre(settings: &[f64], accuracies: &[f64], tolerance: f64) -> f64 {
     let best = accuracies[argmax(accuracies)];
-    let (mut sum, mut weights) = (0.0, 0.0);
+    let mut sum = 0.0;
+    let mut weights = 0.0;
     for (setting, accuracy) in settings.iter().zip(accuracies) {
         let weight = (accuracy - best + tolerance).max(0.0);
         sum += weight * log(*setting);

@@ -46,8 +46,12 @@ impl Task {
                 let directions = normal(2 * dimension, rng);
                 let (first, second) = directions.split_at(dimension);
                 let overlap = dot(first, second) / dot(first, first);
-                let second = second.iter().zip(first).map(|(s, f)| s - overlap * f);
-                let [first, second] = [first.to_vec(), second.collect::<Vec<f64>>()];
+                let second: Vec<f64> = second
+                    .iter()
+                    .zip(first)
+                    .map(|(s, f)| s - overlap * f)
+                    .collect();
+                let first = first.to_vec();
                 Box::new(move |input| usize::from(dot(&first, input) * dot(&second, input) > 0.0))
             }
             Self::Teacher => {
@@ -55,6 +59,7 @@ impl Task {
                 Box::new(move |input| place_of_largest(&teacher.outputs(input)))
             }
         };
+
         counts.map(|count| {
             let inputs = normal(count * dimension, rng);
             Examples {
@@ -89,11 +94,13 @@ impl Teacher {
     /// roughly balanced.
     fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
         const DRAWS: usize = 4000;
+
         let mut teacher = Self {
             incoming: normal(UNITS * dimension, rng),
             outgoing: normal(CLASSES * UNITS, rng),
             moments: [[0.0, 1.0]; CLASSES],
         };
+
         let mut sums = [[0.0; 2]; CLASSES];
         for input in normal(DRAWS * dimension, rng).chunks_exact(dimension) {
             for ([sum, squares], output) in sums.iter_mut().zip(teacher.outputs(input)) {
@@ -101,6 +108,7 @@ impl Teacher {
                 *squares += output * output;
             }
         }
+
         teacher.moments = sums.map(|sums| {
             let [mean, square] = sums.map(|sum| sum / DRAWS as f64);
             [mean, (square - mean * mean).sqrt()]
@@ -120,7 +128,9 @@ impl Teacher {
 
 /// Returns the index of the largest value, or the last such index in a tie.
 pub fn place_of_largest(values: &[f64]) -> usize {
-    let indexed = values.iter().enumerate();
-    let largest = indexed.max_by(|(_, one), (_, other)| nan_first(one, other));
-    largest.map_or(0, |(index, _)| index)
+    values
+        .iter()
+        .enumerate()
+        .max_by(|(_, one), (_, other)| nan_first(one, other))
+        .map_or(0, |(index, _)| index)
 }

@@ -34,15 +34,11 @@ pub(crate) const CUSTOM_STATISTICS: &[Check] = &[
     },
     Check {
         name: "time-in-dimension",
-        evaluate: |view| {
-            time_over_optimal(view, |run| {
-                scalar(run, "rounds") / scalar(run, "rounds-per-dimension")
-            })
-        },
+        evaluate: |view| largest_time_exponent(view, dimension),
     },
     Check {
         name: "time-in-inverse-accuracy",
-        evaluate: |view| time_over_optimal(view, |run| scalar(run, "inverse-accuracy")),
+        evaluate: |view| largest_time_exponent(view, |run| scalar(run, "inverse-accuracy")),
     },
     Check {
         name: "network-factor",
@@ -63,10 +59,15 @@ fn scalar(run: &Run, metric: &str) -> f64 {
 
 /// Returns the slope of ln y against ln x over the runs, or NaN if a run never reached its target.
 fn slope(view: &CheckView<'_>, x: &str, y: &str) -> f64 {
-    let logarithm = |run, metric| libm::log(scalar(run, metric));
-    let runs = view.runs.iter();
-    let points: Vec<_> = runs
-        .map(|(_, run)| (logarithm(run, x), logarithm(run, y)))
+    log_log_slope(view, |run| scalar(run, x), |run| scalar(run, y))
+}
+
+/// Like [`slope`], for quantities that are derived from the metrics.
+fn log_log_slope(view: &CheckView<'_>, x: impl Fn(&Run) -> f64, y: impl Fn(&Run) -> f64) -> f64 {
+    let points: Vec<_> = view
+        .runs
+        .iter()
+        .map(|(_, run)| (libm::log(x(run)), libm::log(y(run))))
         .collect();
     fit_line(&points).map_or(f64::NAN, |line| line.slope)
 }
@@ -74,83 +75,103 @@ fn slope(view: &CheckView<'_>, x: &str, y: &str) -> f64 {
 /// Returns the largest ratio between the measured times and the model A X² + B Xτ/√γ, where
 /// X = `RL_ℓ/ε`. A, B ≥ 0 minimise the squared relative error.
 fn model_factor(view: &CheckView<'_>) -> f64 {
-    let delays = [0.0, 3.0, 10.0, 30.0, 100.0, 300.0];
-    let runs = view.runs.iter().flat_map(|(_, run)| {
+    // The model's two terms, each divided by the measured time.
+    let mut terms = Vec::new();
+    for (_, run) in &view.runs {
         let x = scalar(run, "inverse-accuracy");
-        let network = x / scalar(run, "gap").sqrt();
-        delays.map(|delay| {
-            let time = scalar(run, &format!("time-{delay}"));
-            [x * x / time, network * delay / time]
-        })
-    });
-    let terms: Vec<[f64; 2]> = runs.collect();
-    let sum = |of: &dyn Fn(&[f64; 2]) -> f64| terms.iter().map(of).sum::<f64>();
-    let (aa, ab, bb) = (
-        sum(&|[a, _]| a * a),
-        sum(&|[a, b]| a * b),
-        sum(&|[_, b]| b * b),
-    );
-    let (a1, b1) = (sum(&|[a, _]| *a), sum(&|[_, b]| *b));
-    let determinant = aa * bb - ab * ab;
-    let mut fit = [
-        (a1 * bb - b1 * ab) / determinant,
-        (b1 * aa - a1 * ab) / determinant,
-    ];
-    if fit[0] < 0.0 {
-        fit = [0.0, b1 / bb];
-    } else if fit[1] < 0.0 {
-        fit = [a1 / aa, 0.0];
+        let root_gamma = scalar(run, "gap").sqrt();
+        for tau in [0.0, 3.0, 10.0, 30.0, 100.0, 300.0] {
+            let time = scalar(run, &format!("time-{tau}"));
+            terms.push([x * x / time, x / root_gamma * tau / time]);
+        }
     }
-    let factor = |[a, b]: &[f64; 2]| {
-        let ratio = fit[0] * a + fit[1] * b;
+
+    let [a, b] = fit_non_negative(&terms);
+    maximum(terms.iter().map(|[computation, communication]| {
+        let ratio = a * computation + b * communication;
         ratio.max(1.0 / ratio)
-    };
-    maximum(terms.iter().map(factor))
+    }))
 }
 
-/// Returns the slowdown of a path against a complete graph at τ = 10 for the largest k, divided by
-/// that for the smallest k. Returns NaN if there is only one k.
+/// Returns the A, B ≥ 0 that minimise Σ (A u + B v − 1)² over the pairs (u, v).
+fn fit_non_negative(pairs: &[[f64; 2]]) -> [f64; 2] {
+    let sum_uu: f64 = pairs.iter().map(|[u, _]| u * u).sum();
+    let sum_uv: f64 = pairs.iter().map(|[u, v]| u * v).sum();
+    let sum_vv: f64 = pairs.iter().map(|[_, v]| v * v).sum();
+    let sum_u: f64 = pairs.iter().map(|[u, _]| u).sum();
+    let sum_v: f64 = pairs.iter().map(|[_, v]| v).sum();
+
+    // Solve the normal equations by Cramer's rule.
+    let determinant = sum_uu * sum_vv - sum_uv * sum_uv;
+    let a = (sum_u * sum_vv - sum_v * sum_uv) / determinant;
+    let b = (sum_v * sum_uu - sum_u * sum_uv) / determinant;
+
+    if a < 0.0 {
+        [0.0, sum_v / sum_vv]
+    } else if b < 0.0 {
+        [sum_u / sum_uu, 0.0]
+    } else {
+        [a, b]
+    }
+}
+
+/// Returns the [`slowdown`] for the largest k, divided by that for the smallest k. Returns NaN if there
+/// is only one k.
 fn price_fall(view: &CheckView<'_>) -> f64 {
-    let pairs = |(axes, _): &(Axes, &Run)| axes.get("pairs").and_then(Value::as_f64);
-    let slowdown = |k: f64| {
-        let time = |graph: &str| {
-            let axes = Axes::new().with("pairs", k).with("graph", graph);
-            view.find(&axes)
-                .map_or(f64::NAN, |run| scalar(run, "time-10"))
-        };
-        time("path") / time("complete")
-    };
-    let all = || view.runs.iter().filter_map(pairs);
-    let (max_pairs, min_pairs) = (maximum(all()), -maximum(all().map(|k| -k)));
-    if max_pairs > min_pairs {
-        slowdown(max_pairs) / slowdown(min_pairs)
+    let pairs = view
+        .runs
+        .iter()
+        .filter_map(|(axes, _)| axes.get("pairs")?.as_f64());
+    let smallest = pairs.clone().fold(f64::INFINITY, f64::min);
+    let largest = maximum(pairs);
+
+    if largest > smallest {
+        slowdown(view, largest) / slowdown(view, smallest)
     } else {
         f64::NAN
     }
 }
 
-/// Returns the largest slope of ln(time/(D + 2√D Δτ)) against ln x over Δτ = 0, 10, 100, where √D =
-/// 1/(2ε). A round costs 2Δτ plus one node's subgradients, for a network of diameter Δ.
-fn time_over_optimal(view: &CheckView<'_>, x: fn(&Run) -> f64) -> f64 {
-    let slope = |distance: f64| {
-        let points = view.runs.iter().map(|(_, run)| {
-            let root_dimension = 0.5 * scalar(run, "inverse-accuracy");
-            let time = scalar(run, "rounds") * (2.0 * distance + scalar(run, "samples"));
-            let optimal = root_dimension * root_dimension + 2.0 * root_dimension * distance;
-            (libm::log(x(run)), libm::log(time / optimal))
-        });
-        fit_line(&points.collect::<Vec<_>>()).map_or(f64::NAN, |line| line.slope)
-    };
-    maximum([0.0, 10.0, 100.0].map(slope))
+/// Returns the time on a path divided by that on a complete graph, for τ = 10 and k = `pairs`.
+fn slowdown(view: &CheckView<'_>, pairs: f64) -> f64 {
+    let [path, complete] = ["path", "complete"].map(|graph| {
+        let axes = Axes::new().with("pairs", pairs).with("graph", graph);
+        view.find(&axes)
+            .map_or(f64::NAN, |run| scalar(run, "time-10"))
+    });
+    path / complete
+}
+
+/// Returns the largest exponent of [`time_over_optimal`] in x, over Δτ = 0, 10 and 100.
+fn largest_time_exponent(view: &CheckView<'_>, x: fn(&Run) -> f64) -> f64 {
+    let slopes = [0.0, 10.0, 100.0]
+        .map(|delta_tau| log_log_slope(view, x, |run| time_over_optimal(run, delta_tau)));
+    maximum(slopes)
+}
+
+/// Returns the time of randomised smoothing divided by the optimal D + 2√D Δτ, where √D = 1/(2ε). A round
+/// costs 2Δτ plus one node's subgradients, for a network of diameter Δ.
+fn time_over_optimal(run: &Run, delta_tau: f64) -> f64 {
+    let root_d = 0.5 * scalar(run, "inverse-accuracy");
+    let time = scalar(run, "rounds") * (2.0 * delta_tau + scalar(run, "samples"));
+    let optimal = root_d * root_d + 2.0 * root_d * delta_tau;
+    time / optimal
+}
+
+/// Returns the dimension d of a run of randomised smoothing.
+fn dimension(run: &Run) -> f64 {
+    scalar(run, "rounds") / scalar(run, "rounds-per-dimension")
 }
 
 /// Returns the largest worst-node error on any other graph, divided by that on the complete graph.
 fn network_factor(view: &CheckView<'_>) -> f64 {
-    let complete = Axes::new().with("graph", "complete");
-    let complete = view
-        .find(&complete)
+    let on_complete = view
+        .find(&Axes::new().with("graph", "complete"))
         .map_or(f64::NAN, |run| scalar(run, "worst-error"));
-    let is_other = |axes: &Axes| axes.get("graph").and_then(Value::as_text) != Some("complete");
-    let others = view.runs.iter().filter(|(axes, _)| is_other(axes));
-    maximum(others.map(|(_, run)| scalar(run, "worst-error"))) / complete
+    let on_others = view
+        .runs
+        .iter()
+        .filter(|(axes, _)| axes.get("graph").and_then(Value::as_text) != Some("complete"))
+        .map(|(_, run)| scalar(run, "worst-error"));
+    maximum(on_others) / on_complete
 }

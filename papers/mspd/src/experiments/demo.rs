@@ -103,6 +103,7 @@ impl Experiment for Demo {
         let data = cell.dataset("breast-cancer")?;
         let rng = &mut cell.stream("instance")?;
         let f = Hinge::try_new(Table::BreastCancer, data, n, Split::ByClass, rng)?;
+
         let graph = Graph::new(&Network::Of(self.graph), n, rng)?;
         let laplacian = graph.laplacian_matrix();
         let w = Mat::from_fn(n, n, |i, j| laplacian[i * n + j] / graph.largest);
@@ -112,12 +113,15 @@ impl Experiment for Demo {
         for &eta in STEP_SIZES {
             runs.push((eta, self.train(cell, &problem, eta)?));
         }
+
         // The best step size depends on the time, so each checkpoint chooses its own.
         for (index, &time) in cell.checkpoints().iter().enumerate() {
-            let (mut error, mut step_size) = (f64::INFINITY, f64::NAN);
+            let mut error = f64::INFINITY;
+            let mut step_size = f64::NAN;
             for (eta, errors) in &runs {
                 if errors[index] < error {
-                    (error, step_size) = (errors[index], *eta);
+                    error = errors[index];
+                    step_size = *eta;
                 }
             }
             cell.at(time, &[("error", error), ("step-size", step_size)])?;
@@ -141,6 +145,7 @@ impl Demo {
         };
         let rng = cell.substream("instance", "method")?;
         let mut solutions = (self.method)(problem, schedule, rng);
+
         let mut solution = Row::zeros(problem.f.dimension());
         let mut round = 0;
         let mut errors = Vec::new();

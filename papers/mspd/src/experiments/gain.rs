@@ -23,16 +23,17 @@ pub(crate) struct Gain {
     pub(super) descent_steps: BoundedInt<1, 100_000>,
 }
 
+/// The number of tuning trials. It must cover the grid of 18 points for each of three gossip matrices.
 pub(super) type Trials = BoundedInt<54, 100_000>;
 
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Method {
     PrimalDual,
     SubgradientDescent,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Options {
     /// The gossip, the step size and the number of local steps. Descent also needs a decaying step to converge.
@@ -41,95 +42,162 @@ pub(super) enum Options {
     Best,
 }
 
-/// The initial standard deviation of a random move along each coordinate of a [`Point`].
-const STRIDES: Point = [1.0, 1.0, 1.0, 0.1, 1.5];
+/// The initial standard deviation of a random move along each coordinate.
+const STRIDES: Point = Point {
+    log_total_step: 1.0,
+    log_damping: 1.0,
+    decay: 1.0,
+    relative_relaxation: 0.1,
+    log_local_steps: 1.5,
+};
+/// The factor by which the strides shrink during the search.
+const FINAL_STRIDE_FACTOR: f64 = 0.1;
 
-impl Gain {
-    /// Returns the nearest point that the options allow.
-    fn allowed(&self, [total, damping, decay, fraction, local]: Point) -> Point {
-        let (decay, local) = (decay.clamp(0.0, 8.0), local.clamp(0.0, 10.0));
-        match (self.options, self.method) {
-            (Options::Standard, Method::PrimalDual) => [total, 0.0, 0.0, 1.0, local],
-            (Options::Standard, Method::SubgradientDescent) => [total, 0.0, decay, 1.0, local],
-            (Options::Best, _) => [total, damping.min(0.0), decay, fraction.max(0.1), local],
-        }
-    }
+/// With this power, the step size is already below 1 % of its initial value halfway through a run.
+const MAX_DECAY: f64 = 8.0;
+/// The search allows 1,024 local steps.
+const MAX_LOG_LOCAL_STEPS: f64 = 10.0;
+/// The factor on the gossip must stay positive.
+const MIN_RELATIVE_RELAXATION: f64 = 0.1;
 
-    /// Returns the first trials: three step sizes, one or 16 local steps, and three momenta if they are allowed.
-    fn grid(&self, problem: &Hinge) -> Vec<Point> {
-        let steps = [4.0, 16.0 * problem.radius()].map(|step| step / problem.local_lipschitz());
-        let [low, high] = steps.map(log2);
-        let mut points = Vec::new();
-        for total in [low, f64::midpoint(low, high), high] {
-            for local in [0.0, 4.0] {
-                let point = |damping| self.allowed([total, damping, 2.0, 0.98, local]);
-                points.extend([-1.0, -3.0, -5.0].map(point));
-            }
-        }
-        points.dedup();
-        points
-    }
-
-    fn trial(
-        &self,
-        budget: &Budget<'_, '_, Hinge>,
-        (gossip, point): (&Gossip, Point),
-    ) -> Result<Trial, CellError> {
-        match self.method {
-            Method::PrimalDual => budget.mspd_at(gossip, point),
-            Method::SubgradientDescent => budget.descent_at(&gossip.clone().averaging(), point),
-        }
-    }
-
-    /// Returns the lowest error and its setting. The grid is tried with every gossip matrix. Each remaining trial
-    /// moves the best point at random, by strides that shrink tenfold during the search.
-    fn tune<'g>(
-        &self,
-        budget: &Budget<'_, '_, Hinge>,
-        gossips: &'g [Gossip; 3],
-        rng: &mut impl Rng,
-    ) -> Result<(f64, (&'g Gossip, Point)), CellError> {
-        let (grid, trials) = (self.grid(budget.problem), self.trials.size());
-        let fixed = gossips.len() * grid.len();
-        let mut best = (f64::INFINITY, (&gossips[0], grid[0]));
-        for index in 0..trials {
-            let (mut gossip, mut point) = best.1;
-            if index < fixed {
-                (gossip, point) = (&gossips[index / grid.len()], grid[index % grid.len()]);
-            } else {
-                let scale = pow(0.1, (index - fixed) as f64 / (trials - fixed) as f64);
-                while point.map(f64::to_bits) == best.1.1.map(f64::to_bits) {
-                    for (value, stride) in point.iter_mut().zip(STRIDES) {
-                        if unit(rng) < 0.5 {
-                            *value += scale * stride * standard_normal(rng);
-                        }
-                    }
-                    point = self.allowed(point);
-                }
-            }
-            let error = self.trial(budget, (gossip, point))?.error;
-            if error < best.0 {
-                best = (error, (gossip, point));
-            }
-        }
-        Ok(best)
-    }
+/// A setting and its error on the partition that is used for tuning.
+struct Candidate<'g> {
+    gossip: &'g Gossip,
+    point: Point,
+    error: f64,
 }
 
 impl Experiment for Gain {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (graph, [tuning, measuring]) = &*cell.shared::<TwoPartitions>()?;
+        let (graph, [tuning, held_out]) = &*cell.shared::<TwoPartitions>()?;
         let chebyshev = Gossip::chebyshev(graph);
         let gossips = [
             Gossip::plain(graph),
             chebyshev.clone(),
             chebyshev.repeated(),
         ];
-        let budget = |problem| Budget::new(problem, *self.descent_steps, *self.delay, cell);
-        let (error, setting) = self.tune(&budget(tuning), &gossips, &mut cell.stream("search")?)?;
-        let rounds = setting.0.rounds as f64;
-        cell.scalars(&[("tuning-error", error), ("gossip-rounds", rounds)])?;
-        self.trial(&budget(measuring), setting)?
-            .record(measuring, cell)
+
+        let budget = Budget::new(tuning, *self.descent_steps, *self.delay, cell);
+        let best = self.tune(&budget, &gossips, &mut cell.stream("search")?)?;
+        cell.scalar("tuning-error", best.error)?;
+        cell.scalar("gossip-rounds", best.gossip.rounds as f64)?;
+
+        let budget = Budget::new(held_out, *self.descent_steps, *self.delay, cell);
+        let trial = self.run_trial(&budget, best.gossip, best.point)?;
+        trial.record(held_out, cell)
+    }
+}
+
+impl Gain {
+    /// Tries the grid with every gossip matrix, and spends the remaining trials on random moves from the
+    /// best point.
+    fn tune<'g>(
+        &self,
+        budget: &Budget<'_, '_, Hinge>,
+        gossips: &'g [Gossip; 3],
+        rng: &mut impl Rng,
+    ) -> Result<Candidate<'g>, CellError> {
+        let grid = self.grid(budget.problem);
+        let mut best = Candidate {
+            gossip: &gossips[0],
+            point: grid[0],
+            error: f64::INFINITY,
+        };
+        for gossip in gossips {
+            for &point in &grid {
+                let error = self.run_trial(budget, gossip, point)?.error;
+                if error < best.error {
+                    best = Candidate {
+                        gossip,
+                        point,
+                        error,
+                    };
+                }
+            }
+        }
+
+        let moves = self.trials.size() - gossips.len() * grid.len();
+        for index in 0..moves {
+            let scale = pow(FINAL_STRIDE_FACTOR, index as f64 / moves as f64);
+            let point = self.random_move(best.point, scale, rng);
+            let error = self.run_trial(budget, best.gossip, point)?.error;
+            if error < best.error {
+                best.point = point;
+                best.error = error;
+            }
+        }
+        Ok(best)
+    }
+
+    /// Returns the first trials: three total steps from 4/L to 16R/L, one or 16 local steps, and the
+    /// momenta 1/2, 7/8 and 31/32 if they are allowed.
+    fn grid(&self, problem: &Hinge) -> Vec<Point> {
+        let low = log2(4.0 / problem.local_lipschitz());
+        let high = log2(16.0 * problem.radius() / problem.local_lipschitz());
+
+        let mut points = Vec::new();
+        for log_total_step in [low, f64::midpoint(low, high), high] {
+            for log_local_steps in [0.0, 4.0] {
+                for log_damping in [-1.0, -3.0, -5.0] {
+                    points.push(self.restrict(Point {
+                        log_total_step,
+                        log_damping,
+                        decay: 2.0,
+                        // The limit of stability is 1.
+                        relative_relaxation: 0.98,
+                        log_local_steps,
+                    }));
+                }
+            }
+        }
+        points.dedup();
+        points
+    }
+
+    /// Moves each coordinate with probability ½, until that gives another allowed point.
+    fn random_move(&self, start: Point, scale: f64, rng: &mut impl Rng) -> Point {
+        loop {
+            let mut coordinates = start.to_array();
+            for (value, stride) in coordinates.iter_mut().zip(STRIDES.to_array()) {
+                if unit(rng) < 0.5 {
+                    *value += scale * stride * standard_normal(rng);
+                }
+            }
+
+            let point = self.restrict(Point::from_array(coordinates));
+            if point != start {
+                return point;
+            }
+        }
+    }
+
+    /// Returns the nearest point that the options allow.
+    fn restrict(&self, mut point: Point) -> Point {
+        point.log_damping = point.log_damping.min(0.0);
+        point.decay = point.decay.clamp(0.0, MAX_DECAY);
+        point.relative_relaxation = point.relative_relaxation.max(MIN_RELATIVE_RELAXATION);
+        point.log_local_steps = point.log_local_steps.clamp(0.0, MAX_LOG_LOCAL_STEPS);
+
+        if self.options == Options::Standard {
+            // β = 0 and ω = 1.
+            point.log_damping = 0.0;
+            point.relative_relaxation = 1.0;
+            if self.method == Method::PrimalDual {
+                point.decay = 0.0;
+            }
+        }
+        point
+    }
+
+    fn run_trial(
+        &self,
+        budget: &Budget<'_, '_, Hinge>,
+        gossip: &Gossip,
+        point: Point,
+    ) -> Result<Trial, CellError> {
+        match self.method {
+            Method::PrimalDual => budget.mspd_at(gossip, point),
+            Method::SubgradientDescent => budget.descent_at(&gossip.clone().averaging(), point),
+        }
     }
 }

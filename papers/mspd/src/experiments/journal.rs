@@ -51,7 +51,8 @@ impl Shared for WorstCasePath {
 
     fn make(&self, _: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let nodes = self.nodes.size();
-        let problem = WorstCase::new(nodes, (nodes + 1) / 3, *self.horizon, *self.delay);
+        let group = Theorem::Decentralised.group_size(nodes);
+        let problem = WorstCase::new(nodes, group, *self.horizon, *self.delay);
         Ok((path(nodes)?, problem))
     }
 
@@ -80,17 +81,12 @@ pub(crate) struct JournalSchedule<S> {
 
 impl<P: Target, S: Shared<Made = (Graph, P)>> Experiment for JournalSchedule<S> {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<S>()?;
-        let (graph, problem) = &*instance;
+        let (graph, problem) = &*cell.shared::<S>()?;
+        // T and M are proportional to 1/ε.
         let divisor = self.shorten.map_or(1.0, |divisor| *divisor as f64);
         let Mspd { outer, inner, .. } =
             Mspd::journal(&simulation(graph, problem), divisor * problem.target());
         let gossip = Gossip::plain(graph);
-        let (scale, root) = (
-            problem.radius() * problem.local_lipschitz(),
-            gossip.root_gap,
-        );
-        let bound = |t: u64| scale * (1.0 / (root * t as f64) + root / inner as f64);
 
         let mut method = PrimalDual::new(problem, &gossip, inner);
         let mut over_bound = 0.0_f64;
@@ -100,8 +96,10 @@ impl<P: Target, S: Shared<Made = (Graph, P)>> Experiment for JournalSchedule<S> 
                 method.step();
             }
             let error = problem.average(&method.iterates.mean()) - problem.optimum();
-            over_bound = over_bound.max(error / bound(t));
+            let bound = upper_bound(problem, gossip.root_gap, t, inner);
+            over_bound = over_bound.max(error / bound);
         }
+
         let errors = method.iterates.errors(problem);
         cell.scalars(&[
             ("mean-over-accuracy", errors.mean / problem.target()),
@@ -112,6 +110,12 @@ impl<P: Target, S: Shared<Made = (Graph, P)>> Experiment for JournalSchedule<S> 
         ])?;
         Ok(Outcome::Done)
     }
+}
+
+/// Returns Theorem 18's bound on the error after t iterations of M local steps: RL (1/(√γ t) + √γ/M).
+fn upper_bound(problem: &impl LocalFunctions, root_gamma: f64, t: u64, m: u64) -> f64 {
+    let rl = problem.radius() * problem.local_lipschitz();
+    rl * (1.0 / (root_gamma * t as f64) + root_gamma / m as f64)
 }
 
 /// Measures the lowest error of any node until time t, on the worst-case function built for t.
@@ -136,6 +140,32 @@ enum Theorem {
     Decentralised,
 }
 
+impl Theorem {
+    /// Returns the number of nodes at each end of the path that hold the function.
+    const fn group_size(self, nodes: usize) -> usize {
+        match self {
+            Self::Centralised => 1,
+            Self::Decentralised => (nodes + 1) / 3,
+        }
+    }
+
+    /// Returns the bound √(1/(1 + c)² + 1/(1 + t))/36 on the error until time t, for the delay τ. Here c is
+    /// proportional to the number of times that a message can cross the path.
+    ///
+    /// Theorem 14 is Theorem 8 with `L_ℓ = 3 L_g`, so both have the constant 1/36 here.
+    fn lower_bound(self, path: &Graph, t: f64, tau: f64) -> f64 {
+        let diameter = (path.nodes - 1) as f64;
+        let c = match self {
+            Self::Centralised => t / (2.0 * diameter * tau),
+            Self::Decentralised => 2.0 * t * path.gap.sqrt() / tau,
+        };
+        libm::hypot(1.0 / (1.0 + c), 1.0 / (1.0 + t).sqrt()) / 36.0
+    }
+}
+
+/// The initial step sizes of descent, in units of R/L.
+const INITIAL_STEP_SIZES: [f64; 5] = [0.01, 0.03, 0.1, 0.3, 1.0];
+
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Method {
@@ -147,50 +177,63 @@ enum Method {
 
 impl Experiment for LowerBound {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (nodes, t, delay) = (self.nodes.size(), *self.horizon as f64, *self.delay);
+        let nodes = self.nodes.size();
         let graph = path(nodes)?;
-        // Theorem 14 is Theorem 8 with L_ℓ = 3 L_g, so both have the constant 1/36 here.
-        let (group, crossings) = match self.theorem {
-            Theorem::Centralised => (1, t / (2.0 * (nodes - 1) as f64 * delay)),
-            Theorem::Decentralised => ((nodes + 1) / 3, 2.0 * t * graph.gap.sqrt() / delay),
-        };
-        let bound = libm::hypot(1.0 / (1.0 + crossings), 1.0 / (1.0 + t).sqrt()) / 36.0;
-        let problem = WorstCase::new(nodes, group, *self.horizon, delay);
+        let group = self.theorem.group_size(nodes);
+        let problem = WorstCase::new(nodes, group, *self.horizon, *self.delay);
 
-        let time = t * self.overrun.map_or(1.0, |factor| *factor as f64);
-        let (mut lowest, mut iterations) = (-problem.optimum(), 0);
-        let mut observe = |iterates: &Iterates| {
+        // The function is 0 at the starting point.
+        let mut lowest = -problem.optimum();
+        let mut iterations = 0;
+        self.run_method(&graph, &problem, |iterates| {
             lowest = lowest.min(iterates.errors(&problem).best);
             lowest = lowest.min(iterates.last_errors(&problem).best);
             iterations = iterates.count;
             cell.check_stop()
-        };
-        match self.method {
-            Method::Journal => {
-                let schedule = Mspd::journal_within(&simulation(&graph, &problem), time, delay);
-                let gossip = Gossip::plain(&graph);
-                let mut method = PrimalDual::new(&problem, &gossip, schedule.inner);
-                for _ in 0..schedule.outer {
-                    method.step();
-                    observe(&method.iterates)?;
-                }
-            }
-            Method::Descent => {
-                let averaging = Gossip::plain(&graph).averaging();
-                for first in [0.01, 0.03, 0.1, 0.3, 1.0] {
-                    let mut method = Descent::new(&problem, &averaging, 1, 1.0, decreasing(first));
-                    for _ in 0..iterations_within(time, 1.0 + delay) {
-                        method.step();
-                        observe(&method.iterates)?;
-                    }
-                }
-            }
-        }
+        })?;
+
+        let t = *self.horizon as f64;
+        let bound = self.theorem.lower_bound(&graph, t, *self.delay);
         cell.scalars(&[
             ("lowest-over-bound", lowest / bound),
             ("lowest-over-floor", lowest / problem.floor()),
             ("iterations", iterations as f64),
         ])?;
         Ok(Outcome::Done)
+    }
+}
+
+impl LowerBound {
+    /// Runs the method until its time is up, and calls `observe` after every iteration.
+    fn run_method(
+        &self,
+        graph: &Graph,
+        problem: &WorstCase,
+        mut observe: impl FnMut(&Iterates) -> Result<(), CellError>,
+    ) -> Result<(), CellError> {
+        let time = *self.horizon as f64 * self.overrun.map_or(1.0, |factor| *factor as f64);
+        let gossip = Gossip::plain(graph);
+
+        match self.method {
+            Method::Journal => {
+                let schedule = Mspd::journal_within(&simulation(graph, problem), time, *self.delay);
+                let mut method = PrimalDual::new(problem, &gossip, schedule.inner);
+                for _ in 0..schedule.outer {
+                    method.step();
+                    observe(&method.iterates)?;
+                }
+            }
+            Method::Descent => {
+                let averaging = gossip.averaging();
+                for first in INITIAL_STEP_SIZES {
+                    let mut method = Descent::new(problem, &averaging, 1, 1.0, decreasing(first));
+                    for _ in 0..iterations_within(time, 1.0 + *self.delay) {
+                        method.step();
+                        observe(&method.iterates)?;
+                    }
+                }
+            }
+        }
+        Ok(())
     }
 }

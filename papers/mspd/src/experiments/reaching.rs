@@ -33,9 +33,11 @@ pub(crate) struct Hard {
 
 /// Checks that the number of nodes is a multiple of 3.
 pub(crate) fn check_thirds(nodes: Nodes) -> Result<(), AxisError> {
-    let message = "the hard functions need a multiple of 3 nodes";
-    let error = || AxisError::invalid("nodes", message);
-    nodes.is_multiple_of(3).then_some(()).ok_or_else(error)
+    if !nodes.is_multiple_of(3) {
+        let message = "the hard functions need a multiple of 3 nodes";
+        return Err(AxisError::invalid("nodes", message));
+    }
+    Ok(())
 }
 
 impl Shared for Hard {
@@ -50,7 +52,8 @@ impl Shared for Hard {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let mut rng = setup.stream("weights")?;
-        let (nodes, pairs) = (self.nodes.size(), self.pairs.size());
+        let nodes = self.nodes.size();
+        let pairs = self.pairs.size();
         let problem = HardPath::random(nodes, pairs, self.communication_alone, &mut rng);
         Ok((Graph::new(&self.graph, nodes, &mut rng)?, problem))
     }
@@ -157,13 +160,32 @@ enum InnerSteps {
     Linear,
     /// ⌈3X⌉.
     Triple,
-    /// ⌈X²/29⌉.
+    /// ⌈X²/29⌉, which is about ⌈X⌉ on the easiest instance.
     Quadratic,
 }
 
-/// For each number of local steps, the iterations needed to reach ε and the rounds and subgradients
-/// per iteration.
-type Costs = Vec<[f64; 3]>;
+/// The cost of reaching ε with one number of local steps.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Cost {
+    /// T, or infinity if ε was not reached.
+    iterations: f64,
+    /// K.
+    rounds_per_iteration: f64,
+    /// M.
+    local_steps: f64,
+}
+
+impl Cost {
+    /// Returns the communication rounds TK.
+    fn rounds(&self) -> f64 {
+        self.iterations * self.rounds_per_iteration
+    }
+
+    /// Returns the time T (Kτ + M) for the delay τ.
+    fn time(&self, delay: f64) -> f64 {
+        self.iterations * (self.rounds_per_iteration * delay + self.local_steps)
+    }
+}
 
 /// The axes that determine a run of [`Reach`]. Several experiments contain the same runs, and the first
 /// cell to finish one keeps its costs for the others.
@@ -182,7 +204,7 @@ pub(crate) struct Run {
 impl Shared for Run {
     const STREAMS: &'static [&'static str] = Hard::STREAMS;
 
-    type Made = OnceLock<Costs>;
+    type Made = OnceLock<Vec<Cost>>;
 
     fn make(&self, _: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         Ok(OnceLock::new())
@@ -193,33 +215,94 @@ impl Shared for Run {
     }
 }
 
+impl Experiment for Reach {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let (graph, problem) = &*cell.shared::<Hard>()?;
+        let cache = cell.shared::<Run>()?;
+        let costs = match cache.get() {
+            Some(costs) => costs.clone(),
+            None if self.method.is_primal_dual() => vec![self.mspd_cost(graph, problem, cell)?],
+            None => self.descent_costs(graph, problem, cell)?,
+        };
+        cache.get_or_init(|| costs.clone());
+
+        // No method needs fewer subgradients, or fewer rounds on a path.
+        let min_subgradients = problem.least_subgradients() as f64;
+        let min_rounds = problem.wall() as f64;
+        let mut worst_ratio = 0.0_f64;
+        for (metric, delay) in DELAYS {
+            let time = lowest(&costs, |cost| cost.time(delay));
+            let lower_bound = min_subgradients.max(delay * min_rounds);
+            worst_ratio = worst_ratio.max(time / lower_bound);
+            cell.scalar(metric, time)?;
+        }
+
+        let subgradients = lowest(&costs, |cost| cost.time(0.0));
+        cell.scalars(&[
+            ("iterations", lowest(&costs, |cost| cost.iterations)),
+            ("rounds", lowest(&costs, Cost::rounds)),
+            (
+                "subgradients-per-dimension",
+                subgradients / min_subgradients,
+            ),
+            ("time-over-floor", worst_ratio),
+            ("inverse-accuracy", inverse_accuracy(problem)),
+            ("gap", graph.gap),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}
+
+/// Returns a metric at the number of local steps that is best for it.
+fn lowest(costs: &[Cost], metric: impl Fn(&Cost) -> f64) -> f64 {
+    costs.iter().map(metric).fold(f64::INFINITY, f64::min)
+}
+
+/// Returns X = RL/ε. The hard instances have R = 1.
+fn inverse_accuracy(problem: &HardPath) -> f64 {
+    problem.local_lipschitz() / problem.accuracy()
+}
+
 impl Reach {
-    fn costs(
+    fn mspd_cost(
         &self,
         graph: &Graph,
         problem: &HardPath,
         cell: &CellContext<'_>,
-    ) -> Result<Costs, CellError> {
+    ) -> Result<Cost, CellError> {
         let gossip = self.method.gossip(graph);
-        let (rounds, accuracy) = (gossip.rounds as f64, problem.accuracy());
-        if self.method.is_primal_dual() {
-            let x = problem.local_lipschitz() / accuracy;
-            let inner = match self.inner_steps {
-                InnerSteps::Linear => x,
-                InnerSteps::Triple => 3.0 * x,
-                InnerSteps::Quadratic => x * x / 29.0,
-            };
-            let root = gossip.root_gap;
-            let (inner, limit) = match self.method {
-                Method::Mspd => (inner.ceil(), 4.0 * inner.ceil()),
-                Method::Journal => ((2.0 * inner * root).ceil(), 4.0 * x / root),
-                _ => (inner.ceil(), 4.0 * inner.ceil() / root),
-            };
-            let stop = || cell.check_stop();
-            let iterations =
-                outer_iterations(problem, &gossip, inner as u64, accuracy, limit, stop)?;
-            return Ok(vec![[iterations, rounds, inner]]);
-        }
+        let root_gamma = gossip.root_gap;
+        let x = inverse_accuracy(problem);
+        let m = match self.inner_steps {
+            InnerSteps::Linear => x,
+            InnerSteps::Triple => 3.0 * x,
+            InnerSteps::Quadratic => x * x / 29.0,
+        };
+
+        // By default, a run gives up after about the conference version's T = 4X, or twice the journal's T.
+        let (local_steps, limit) = match self.method {
+            Method::Mspd => (m.ceil(), 4.0 * m.ceil()),
+            Method::Journal => ((2.0 * m * root_gamma).ceil(), 4.0 * x / root_gamma),
+            _ => (m.ceil(), 4.0 * m.ceil() / root_gamma),
+        };
+
+        let inner = local_steps as u64;
+        let stop = || cell.check_stop();
+        Ok(Cost {
+            iterations: outer_iterations(problem, &gossip, inner, problem.accuracy(), limit, stop)?,
+            rounds_per_iteration: gossip.rounds as f64,
+            local_steps,
+        })
+    }
+
+    /// Returns the cost of the best step-size schedule, for each number of local steps.
+    fn descent_costs(
+        &self,
+        graph: &Graph,
+        problem: &HardPath,
+        cell: &CellContext<'_>,
+    ) -> Result<Vec<Cost>, CellError> {
+        let gossip = self.method.gossip(graph);
         let (locals, sizes, limit): (&[u64], &[StepSizes], f64) = match self.method {
             Method::ChebyshevDescent => {
                 let limit = 8.0 * problem.least_subgradients() as f64;
@@ -227,67 +310,34 @@ impl Reach {
             }
             _ => (&[1], &TUNED_PLAIN, 100.0 / graph.gap),
         };
+
         let mut costs = Vec::new();
         for &local in locals {
             let factor = 1.0 / (local as f64).sqrt();
-            let create = |sizes: &StepSizes| Descent::new(problem, &gossip, local, factor, *sizes);
+            let mut methods: Vec<_> = sizes
+                .iter()
+                .map(|sizes| Descent::new(problem, &gossip, local, factor, *sizes))
+                .collect();
+
             // Run all schedules in lockstep, so that the first to converge ends the search.
-            let mut methods: Vec<_> = sizes.iter().map(create).collect();
-            let mut step_and_test = || {
-                methods.iter_mut().for_each(Descent::step);
-                methods.iter().any(|method| method.is_within(accuracy))
-            };
             let mut iterations = f64::INFINITY;
             for iteration in 1..=(limit / local as f64).ceil() as u64 {
                 cell.check_stop()?;
-                if step_and_test() {
+                methods.iter_mut().for_each(Descent::step);
+                if methods
+                    .iter()
+                    .any(|method| method.is_within(problem.accuracy()))
+                {
                     iterations = iteration as f64;
                     break;
                 }
             }
-            costs.push([iterations, rounds, local as f64]);
+            costs.push(Cost {
+                iterations,
+                rounds_per_iteration: gossip.rounds as f64,
+                local_steps: local as f64,
+            });
         }
         Ok(costs)
-    }
-}
-
-impl Experiment for Reach {
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let hard = cell.shared::<Hard>()?;
-        let (graph, problem) = &*hard;
-        let slot = cell.shared::<Run>()?;
-        let costs = match slot.get() {
-            Some(costs) => costs.clone(),
-            None => self.costs(graph, problem, cell)?,
-        };
-        slot.get_or_init(|| costs.clone());
-        let minimum =
-            |of: &dyn Fn(&[f64; 3]) -> f64| costs.iter().map(of).fold(f64::INFINITY, f64::min);
-        let time = |delay: f64| {
-            minimum(&|[iterations, rounds, local]| iterations * (rounds * delay + local))
-        };
-        let subgradients = problem.least_subgradients() as f64;
-        let floor = |delay: f64| subgradients.max(delay * problem.wall() as f64);
-        let time_over_floor = DELAYS.map(|(_, delay)| time(delay) / floor(delay));
-        cell.scalars(&DELAYS.map(|(name, delay)| (name, time(delay))))?;
-        // `time-over-floor` is the largest ratio of the time to its lower bound, over the delays.
-        cell.scalars(&[
-            ("iterations", minimum(&|[iterations, ..]| *iterations)),
-            (
-                "rounds",
-                minimum(&|[iterations, rounds, _]| iterations * rounds),
-            ),
-            ("subgradients-per-dimension", time(0.0) / subgradients),
-            (
-                "time-over-floor",
-                time_over_floor.into_iter().fold(0.0, f64::max),
-            ),
-            (
-                "inverse-accuracy",
-                problem.local_lipschitz() / problem.accuracy(),
-            ),
-            ("gap", graph.gap),
-        ])?;
-        Ok(Outcome::Done)
     }
 }

@@ -5,6 +5,7 @@ use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Ou
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
+use crate::fast::ROUNDING_SLACK;
 use crate::fast::fused::Descent;
 use crate::fast::gossip::Gossip;
 use crate::fast::smoothing::RandomisedSmoothing;
@@ -58,6 +59,22 @@ enum Method {
 
 /// DRS sees only the average function, so more nodes would change nothing but the rounding errors.
 const NODES: usize = 3;
+/// The norm of the nodes' linear terms.
+const TILT: f64 = 1.0;
+/// A run has converged at round t if it stays within ε until this multiple of t.
+const CONFIRMATION_FACTOR: u64 = 4;
+/// The accuracy ε on a cone, whose initial error is 0.8.
+const CONE_ACCURACY: f64 = 0.1;
+/// The round at which a run on a cone gives up.
+const CONE_MAX_ROUNDS: f64 = 200.0;
+
+/// The result of a run.
+struct Convergence {
+    /// The round at which it converged, or infinity.
+    rounds: f64,
+    /// The largest ratio of the error to [`bound`], or 0 for the subgradient method.
+    error_over_bound: f64,
+}
 
 impl Experiment for Rounds {
     fn validate(&self) -> Result<(), AxisError> {
@@ -70,63 +87,120 @@ impl Experiment for Rounds {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let (dimension, root) = (self.dimension.size(), (*self.dimension as f64).sqrt());
-        let count = self.coordinates.unwrap_or(self.dimension).size();
-        let root_count = (count as f64).sqrt();
-        let mut instance = cell.stream("instance")?;
-        let (problem, target, max_rounds) = match self.shape {
-            ShapeName::Cone => {
-                let problem = Tilted::cones(NODES, dimension, 1.0, &mut instance);
-                (problem, 0.1, 200.0)
-            }
-            ShapeName::Largest => {
-                let shape = Shape::Largest(count);
-                let problem = Tilted::in_dimension(NODES, shape, dimension, 1.0, &mut instance);
-                (problem, 0.5 / root_count, 40.0 * root_count * root.sqrt())
-            }
+        let result = match self.method {
+            Method::Drs => self.run_drs(1.0 / self.fourth_root_of_dimension(), cell)?,
+            Method::WiderSmoothing => self.run_drs(1.0, cell)?,
+            Method::NoSmoothing => self.run_drs(0.0, cell)?,
+            Method::Subgradient => Convergence {
+                rounds: subgradient_rounds(self.coordinates(), self.accuracy(), cell)?,
+                error_over_bound: 0.0,
+            },
         };
-        let samples = match (self.method, self.samples) {
-            (Method::Subgradient, _) => 1,
-            (_, Some(samples)) => *samples,
-            (_, None) => (10.0 * root_count / root.sqrt() - 1e-9).ceil() as u64,
-        };
-        let mut excess = 0.0_f64;
-        let rounds = if self.method == Method::Subgradient {
-            subgradient_rounds(count, target, cell)?
-        } else {
-            let radius = match self.method {
-                Method::Drs => 1.0 / root.sqrt(),
-                Method::WiderSmoothing => 1.0,
-                Method::NoSmoothing | Method::Subgradient => 0.0,
-            };
-            let mut rng = cell.stream("smoothing")?;
-            let mut method = RandomisedSmoothing::new(&problem, samples, radius);
-            let mut first = 1;
-            // A run has converged at round t if it stays below the target until round 4t.
-            let factor = if self.first_hit { 1 } else { 4 };
-            while method.rounds < factor * first && (method.rounds as f64) < max_rounds {
-                cell.check_stop()?;
-                method.step(&mut rng);
-                let (error, t) = (method.error(), method.rounds as f64);
-                excess = excess.max(error / bound(dimension as f64, samples as f64, t));
-                if error > target {
-                    first = method.rounds + 1;
-                }
-            }
-            if first > method.rounds {
-                f64::INFINITY
-            } else {
-                first as f64
-            }
-        };
+
+        let d = *self.dimension as f64;
         cell.scalars(&[
-            ("rounds", rounds),
-            ("samples", samples as f64),
-            ("rounds-per-dimension", rounds / dimension as f64),
-            ("error-over-bound", excess),
-            ("inverse-accuracy", 1.0 / target),
+            ("rounds", result.rounds),
+            ("samples", self.samples() as f64),
+            ("rounds-per-dimension", result.rounds / d),
+            ("error-over-bound", result.error_over_bound),
+            ("inverse-accuracy", 1.0 / self.accuracy()),
         ])?;
         Ok(Outcome::Done)
+    }
+}
+
+impl Rounds {
+    /// Runs DRS with the smoothing radius u = `radius` · α.
+    fn run_drs(&self, radius: f64, cell: &CellContext<'_>) -> Result<Convergence, CellError> {
+        let problem = self.problem(cell)?;
+        let samples = self.samples();
+        let mut rng = cell.stream("smoothing")?;
+        let mut method = RandomisedSmoothing::new(&problem, samples, radius);
+        let factor = if self.first_hit {
+            1
+        } else {
+            CONFIRMATION_FACTOR
+        };
+
+        // The error has been within ε from round `first` on.
+        let mut first = 1;
+        let mut error_over_bound = 0.0_f64;
+        while method.rounds < factor * first && (method.rounds as f64) < self.max_rounds() {
+            cell.check_stop()?;
+            method.step(&mut rng);
+
+            let error = method.error();
+            let bound = bound(*self.dimension as f64, samples as f64, method.rounds as f64);
+            error_over_bound = error_over_bound.max(error / bound);
+            if error > self.accuracy() {
+                first = method.rounds + 1;
+            }
+        }
+
+        let rounds = if first > method.rounds {
+            f64::INFINITY
+        } else {
+            first as f64
+        };
+        Ok(Convergence {
+            rounds,
+            error_over_bound,
+        })
+    }
+
+    fn problem(&self, cell: &CellContext<'_>) -> Result<Tilted, CellError> {
+        let d = self.dimension.size();
+        let rng = &mut cell.stream("instance")?;
+        Ok(match self.shape {
+            ShapeName::Cone => Tilted::cones(NODES, d, TILT, rng),
+            ShapeName::Largest => {
+                Tilted::in_dimension(NODES, Shape::Largest(self.coordinates()), d, TILT, rng)
+            }
+        })
+    }
+
+    /// Returns ε.
+    fn accuracy(&self) -> f64 {
+        match self.shape {
+            ShapeName::Cone => CONE_ACCURACY,
+            ShapeName::Largest => 0.5 / self.root_of_coordinates(),
+        }
+    }
+
+    /// Returns the round at which a run gives up. On the maximum, that is the theorem's 20d^¼/ε.
+    fn max_rounds(&self) -> f64 {
+        match self.shape {
+            ShapeName::Cone => CONE_MAX_ROUNDS,
+            ShapeName::Largest => {
+                40.0 * self.root_of_coordinates() * self.fourth_root_of_dimension()
+            }
+        }
+    }
+
+    /// Returns the number of subgradients per node and round.
+    fn samples(&self) -> u64 {
+        match (self.method, self.samples) {
+            (Method::Subgradient, _) => 1,
+            (_, Some(samples)) => *samples,
+            (_, None) => {
+                // This is 5/(εd^¼) for ε = 1/(2√D).
+                let exact = 10.0 * self.root_of_coordinates() / self.fourth_root_of_dimension();
+                (exact - ROUNDING_SLACK).ceil() as u64
+            }
+        }
+    }
+
+    /// Returns D.
+    fn coordinates(&self) -> usize {
+        self.coordinates.unwrap_or(self.dimension).size()
+    }
+
+    fn root_of_coordinates(&self) -> f64 {
+        (self.coordinates() as f64).sqrt()
+    }
+
+    fn fourth_root_of_dimension(&self) -> f64 {
+        (*self.dimension as f64).sqrt().sqrt()
     }
 }
 
@@ -140,11 +214,13 @@ fn subgradient_rounds(
     let mut unused = cell.stream("instance")?;
     let problem = Tilted::new(1, Shape::Largest(dimension), 0.0, &mut unused);
     let single_node = Gossip::exact(1);
+
     let mut best = f64::INFINITY;
     for factor in [0.5, 1.0, 2.0, 4.0, 8.0] {
         let horizon = (factor * dimension as f64).ceil();
         let size = StepSizes::Constant(1.0 / horizon.sqrt());
         let mut method = Descent::new(&problem, &single_node, 1, 1.0, size);
+        // Only a run that ends before the best one so far can improve on it.
         while (method.iterates.count as f64) < horizon.min(best - 1.0) {
             cell.check_stop()?;
             method.step();

@@ -10,10 +10,43 @@ use crate::fast::iterates::Iterates;
 use crate::fast::primal_dual::iterations_within;
 use crate::problems::LocalFunctions;
 
-/// A setting, on the scales on which it is searched: log₂ of an iteration's total step, log₂(1 − β) for
-/// the momentum β, the power p of the decay (1 − t/T)ᵖ, ω/(1 + β) for the factor ω on the gossip, and
-/// log₂ of the number of local steps.
-pub(crate) type Point = [f64; 5];
+/// A setting, on the scales on which it is searched.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Point {
+    /// log₂ of an iteration's total step, including what the momentum adds to it later.
+    pub(crate) log_total_step: f64,
+    /// log₂(1 − β) for the momentum β.
+    pub(crate) log_damping: f64,
+    /// The power p of the decay (1 − t/T)ᵖ.
+    pub(crate) decay: f64,
+    /// ω/(1 + β) for the factor ω on the gossip.
+    pub(crate) relative_relaxation: f64,
+    /// log₂ of the number of local steps.
+    pub(crate) log_local_steps: f64,
+}
+
+impl Point {
+    /// Creates a point from its fields in the order of their declaration.
+    pub(crate) const fn from_array(values: [f64; 5]) -> Self {
+        Self {
+            log_total_step: values[0],
+            log_damping: values[1],
+            decay: values[2],
+            relative_relaxation: values[3],
+            log_local_steps: values[4],
+        }
+    }
+
+    pub(crate) const fn to_array(self) -> [f64; 5] {
+        [
+            self.log_total_step,
+            self.log_damping,
+            self.decay,
+            self.relative_relaxation,
+            self.log_local_steps,
+        ]
+    }
+}
 
 /// A setting and its result. Values that the method does not have are NaN.
 #[derive(Clone, Copy, Debug)]
@@ -40,14 +73,14 @@ impl Trial {
     };
 
     /// Returns the setting at a point, without a result.
-    fn at([log_total, log_damping, decay, fraction, log_local]: Point) -> Self {
-        let momentum = 1.0 - exp2(log_damping);
+    fn at(point: Point) -> Self {
+        let momentum = 1.0 - exp2(point.log_damping);
         Self {
-            step_size: exp2(log_total + log_damping),
-            local_steps: exp2(log_local).round(),
+            step_size: exp2(point.log_total_step + point.log_damping),
+            local_steps: exp2(point.log_local_steps).round(),
             momentum,
-            decay,
-            relaxation: fraction * (1.0 + momentum),
+            decay: point.decay,
+            relaxation: point.relative_relaxation * (1.0 + momentum),
             ..Self::NONE
         }
     }
@@ -58,10 +91,11 @@ impl Trial {
     }
 
     /// Adds the errors of a run. They stay infinite if it completed no iteration.
-    pub(crate) fn measured(mut self, iterates: &Iterates, problem: &impl LocalFunctions) -> Self {
+    pub(crate) fn evaluate(mut self, iterates: &Iterates, problem: &impl LocalFunctions) -> Self {
         if iterates.count > 0 {
+            let error_of_last = iterates.last_errors(problem).worst;
             self.error_of_average = iterates.errors(problem).worst;
-            self.error = (self.error_of_average).min(iterates.last_errors(problem).worst);
+            self.error = self.error_of_average.min(error_of_last);
         }
         self
     }
@@ -75,6 +109,7 @@ impl Trial {
         if self.error.is_infinite() {
             return Ok(Outcome::OutOfBudget { step: 0 });
         }
+
         cell.scalars(&[
             ("worst-error", self.error),
             ("error-of-average", self.error_of_average),
@@ -119,25 +154,28 @@ impl<'r, 'a, P: LocalFunctions> Budget<'r, 'a, P> {
     pub(crate) fn mspd_at(&self, gossip: &Gossip, point: Point) -> Result<Trial, CellError> {
         let trial = Trial::at(point);
         let inner = trial.local_steps as u64;
+
         let mut method = PrimalDual::new(self.problem, gossip, inner);
         for size in trial.step_sizes(self.iterations(gossip.rounds, inner)) {
             self.cell.check_stop()?;
             method.step_with(size, trial.relaxation, trial.momentum);
         }
-        Ok(trial.measured(&method.iterates, self.problem))
+        Ok(trial.evaluate(&method.iterates, self.problem))
     }
 
     /// Runs subgradient descent with an [averaging](Gossip::averaging) matrix.
     pub(crate) fn descent_at(&self, averaging: &Gossip, point: Point) -> Result<Trial, CellError> {
         let mut trial = Trial::at(point);
+        // The local steps share the iteration's step.
         trial.step_size /= trial.local_steps;
         let local = trial.local_steps as u64;
         let gossip = averaging.clone().over_relaxed(trial.relaxation);
+
         let mut method = HeavyBall::new(self.problem, &gossip, local, trial.momentum);
         for size in trial.step_sizes(self.iterations(gossip.rounds, local)) {
             self.cell.check_stop()?;
             method.step(size);
         }
-        Ok(trial.measured(&method.iterates, self.problem))
+        Ok(trial.evaluate(&method.iterates, self.problem))
     }
 }

@@ -36,8 +36,10 @@ impl<'de> Deserialize<'de> for Method {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
         let word = || IntoDeserializer::<D::Error>::into_deserializer(name.as_str());
-        (equal_time::Method::deserialize(word()).map(Self::Supplementary))
-            .or_else(|_| gain::Method::deserialize(word()).map(Self::Tuned))
+        match equal_time::Method::deserialize(word()) {
+            Ok(method) => Ok(Self::Supplementary(method)),
+            Err(_) => gain::Method::deserialize(word()).map(Self::Tuned),
+        }
     }
 }
 

@@ -52,11 +52,14 @@ impl SubgradientDescent {
     /// If `local_steps` is 0.
     pub fn run(&self, oracle: &mut impl Oracle, step_size: impl Fn(u64) -> f64) -> Iterates {
         assert!(self.local_steps > 0, "`local_steps` must be at least 1");
-        let (dimension, radius) = (oracle.dimension(), oracle.radius());
+        let dimension = oracle.dimension();
+        let radius = oracle.radius();
         let mut polynomial = Polynomial::new(self.mixing, oracle.eigengap(), 1.0);
         let weight = averaging_weight(polynomial.root_gap, polynomial.largest);
+
         let mut iterates = Iterates::zeros(oracle.nodes(), dimension);
-        let (mut averaged, mut subgradients) = (iterates.last.clone(), iterates.last.clone());
+        let mut averaged = iterates.last.clone();
+        let mut subgradients = iterates.last.clone();
         for t in 0..self.iterations {
             let size = radius / oracle.lipschitz() * step_size(t);
             let x = &mut iterates.last;
@@ -64,6 +67,7 @@ impl SubgradientDescent {
             for (averaged, x) in averaged.iter_mut().zip(&*x) {
                 *averaged = x + weight * *averaged;
             }
+
             for step in 0..self.local_steps {
                 oracle.subgradients(x, &mut subgradients);
                 if step == 0 {

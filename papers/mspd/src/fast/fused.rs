@@ -17,14 +17,12 @@ use crate::problems::oracle::{Oracle, Simulation};
 
 /// Returns a problem as an [`Oracle`], from which [`crate::method::Mspd`] derives its schedules.
 pub(crate) fn simulation(graph: &Graph, problem: &impl LocalFunctions) -> impl Oracle {
-    let (dimension, radius) = (problem.dimension(), problem.radius());
-    let subgradient = |node, x: &[f64], out: &mut [f64]| problem.subgradient(node, x, out);
     Simulation::new(
         graph,
-        dimension,
-        radius,
+        problem.dimension(),
+        problem.radius(),
         problem.local_lipschitz(),
-        subgradient,
+        |node, x, out| problem.subgradient(node, x, out),
     )
 }
 
@@ -81,8 +79,8 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
         let largest = self.steps.gossip.largest / omega;
         self.state.set_steps(size * problem.nodes() as f64, largest);
         self.steps.prox.step_size = size;
-        let (steps, iterates) = (&mut self.steps, &mut self.iterates);
-        (self.state).step_with_momentum(steps, iterates, beta, problem.radius());
+        self.state
+            .step_with_momentum(&mut self.steps, &mut self.iterates, beta, problem.radius());
     }
 
     /// Returns `Σ_i δ_i`, an upper bound on the inexactness of the last proximal steps.
@@ -90,35 +88,44 @@ impl<'a, P: LocalFunctions> PrimalDual<'a, P> {
     /// `δ_i` bounds the suboptimality in `f_i/n − ⟨y, ·⟩ + ‖· − θ‖²/(2η)` over B(R), using the
     /// linearisations at the inner iterates. The inner steps are repeated to obtain them.
     pub fn defect(&self) -> f64 {
-        let (prox, state) = (&self.steps.prox, &self.state);
+        let nodes = self.steps.prox.problem.nodes();
+        (0..nodes).map(|node| self.node_defect(node)).sum()
+    }
+
+    /// Returns `δ_i` for node i.
+    fn node_defect(&self, node: usize) -> f64 {
+        let prox = &self.steps.prox;
         let problem = prox.problem;
-        let (nodes, eta) = (problem.nodes() as f64, state.primal_step);
+        let d = problem.dimension();
+        let n = problem.nodes() as f64;
         let inner = prox.inner as f64;
-        let dimension = problem.dimension();
-        let (mut work, mut g) = (vec![0.0; dimension], vec![0.0; dimension]);
-        let row = |matrix: &'_ [f64], node: usize| matrix[node * dimension..][..dimension].to_vec();
-        let of_node = |node: usize| {
-            let (old, dual) = (row(&state.previous, node), row(&state.duals, node));
-            let (anchor, mut x) = (row(&state.anchors, node), old.clone());
-            let mut gradient = vec![0.0; dimension];
-            let mut intercept = 0.0;
-            let observe = |m: f64, x: &[f64]| {
-                let weight = 2.0 * (m + 1.0) / (inner * (inner + 1.0) * nodes);
-                problem.subgradient(node, x, &mut g);
-                axpy(weight, &g, &mut gradient);
-                intercept += weight * (problem.value(node, x) - dot(&g, x));
-            };
-            prox.approach(node, &anchor, &mut x, &mut work, observe);
-            axpy(-1.0, &dual, &mut gradient);
-            axpy(1.0 / eta, &x, &mut gradient);
-            axpy(-1.0 / eta, &old, &mut gradient);
-            let base = intercept + (dot(&old, &old) - dot(&x, &x)) / (2.0 * eta);
-            let displacement: f64 = x.iter().zip(&old).map(|(a, b)| (a - b) * (a - b)).sum();
-            let reached =
-                problem.value(node, &x) / nodes - dot(&dual, &x) + displacement / (2.0 * eta);
-            reached - base + problem.radius() * dot(&gradient, &gradient).sqrt()
-        };
-        (0..problem.nodes()).map(of_node).sum()
+        let eta = self.state.primal_step;
+        let old = &self.state.previous[node * d..][..d];
+        let dual = &self.state.duals[node * d..][..d];
+        let anchor = &self.state.anchors[node * d..][..d];
+
+        // A weighted mean of the linearisations is an affine lower bound on f_i/n.
+        let mut x = old.to_vec();
+        let mut g = vec![0.0; d];
+        let mut gradient = vec![0.0; d];
+        let mut intercept = 0.0;
+        prox.approach(node, anchor, &mut x, &mut vec![0.0; d], |m, x| {
+            let weight = 2.0 * (m + 1.0) / (inner * (inner + 1.0) * n);
+            problem.subgradient(node, x, &mut g);
+            axpy(weight, &g, &mut gradient);
+            intercept += weight * (problem.value(node, x) - dot(&g, x));
+        });
+
+        // Add the dual term, and the tangent of the quadratic at x.
+        axpy(-1.0, dual, &mut gradient);
+        axpy(1.0 / eta, &x, &mut gradient);
+        axpy(-1.0 / eta, old, &mut gradient);
+        intercept += (dot(old, old) - dot(&x, &x)) / (2.0 * eta);
+
+        // Subtract that bound's minimum on the ball from the objective at x.
+        let displacement: f64 = x.iter().zip(old).map(|(a, b)| (a - b) * (a - b)).sum();
+        let objective = problem.value(node, &x) / n - dot(dual, &x) + displacement / (2.0 * eta);
+        objective - intercept + problem.radius() * dot(&gradient, &gradient).sqrt()
     }
 }
 
@@ -139,14 +146,18 @@ impl<P: LocalFunctions> Steps for FusedSteps<'_, P> {
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn proximal(&mut self, anchors: &[f64], x: &mut [f64]) {
         let prox = &self.prox;
-        if (prox.problem).fused_inner_steps(x, anchors, prox.inner, prox.step_size) {
+        if prox
+            .problem
+            .fused_inner_steps(x, anchors, prox.inner, prox.step_size)
+        {
             return;
         }
+
         let length = INTERLEAVED * self.subgradient.len();
         let groups = x.chunks_mut(length).zip(anchors.chunks(length));
         for (group, (rows, anchors)) in groups.enumerate() {
-            let (first, work) = (INTERLEAVED * group, &mut self.subgradient);
-            prox.approach(first, anchors, rows, work, |_, _| ());
+            let first = INTERLEAVED * group;
+            prox.approach(first, anchors, rows, &mut self.subgradient, |_, _| ());
         }
     }
 }
@@ -256,7 +267,8 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
     #[inline(always)]
     #[expect(clippy::inline_always, reason = "compiled for wider vectors by `step`")]
     fn local_steps(&mut self, size: f64) {
-        let (dimension, work) = (self.subgradient.len(), &mut self.subgradient);
+        let dimension = self.subgradient.len();
+        let work = &mut self.subgradient;
         let rows = self.iterates.last.chunks_exact_mut(dimension);
         for (node, (row, mixed)) in rows.zip(self.averaged.chunks_exact(dimension)).enumerate() {
             for step in 0..self.local {

@@ -28,15 +28,10 @@ pub struct Gossip {
 
 impl Gossip {
     fn new(nodes: usize, matrix: Vec<f64>, rounds: u64, root_gap: f64, largest: f64) -> Self {
-        let support = |rows: &[f64]| {
-            let column = |index: &usize| rows.iter().skip(*index).step_by(nodes);
-            let is_non_zero = |index: &usize| column(index).any(|entry| entry.abs() > 0.0);
-            let end = (0..nodes).rfind(is_non_zero).map_or(0, |last| last + 1);
-            (0..end).find(is_non_zero).unwrap_or(end)..end
-        };
+        let blocks = matrix.chunks(ROWS * nodes);
         Self {
             nodes,
-            support: matrix.chunks(ROWS * nodes).map(support).collect(),
+            support: blocks.map(|rows| non_zero_columns(rows, nodes)).collect(),
             matrix,
             rounds,
             root_gap,
@@ -110,9 +105,8 @@ impl Gossip {
     /// Returns I − Q² for the [averaging](Self::averaging) matrix Q: the gossip matrix of two products.
     pub(crate) fn repeated(self) -> Self {
         let root_gap = 2.0 * self.root_gap / (1.0 + self.root_gap * self.root_gap);
-        let matrix = self.averaging().twice().affine(1.0, -1.0);
-        let rounds = matrix.rounds;
-        Self::new(matrix.nodes, matrix.matrix, rounds, root_gap, 1.0)
+        let gossip = self.averaging().twice().affine(1.0, -1.0);
+        Self::new(gossip.nodes, gossip.matrix, gossip.rounds, root_gap, 1.0)
     }
 
     /// Returns a I + b G.
@@ -135,4 +129,13 @@ impl Gossip {
             add_product(matrix, neighbours, support.len(), width, out);
         }
     }
+}
+
+/// Returns the shortest range that contains all non-zero columns of a row-major matrix.
+fn non_zero_columns(matrix: &[f64], width: usize) -> Range<usize> {
+    let column = |index: usize| matrix.iter().skip(index).step_by(width);
+    let is_non_zero = |index: &usize| column(*index).any(|entry| entry.abs() > 0.0);
+    let end = (0..width).rfind(is_non_zero).map_or(0, |last| last + 1);
+    let start = (0..end).find(is_non_zero).unwrap_or(end);
+    start..end
 }

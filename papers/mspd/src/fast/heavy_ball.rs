@@ -40,7 +40,10 @@ impl<'a, P: LocalFunctions> HeavyBall<'a, P> {
 
     /// Runs one iteration.
     pub(crate) fn step(&mut self, size: f64) {
-        let (dimension, radius) = (self.problem.dimension(), self.problem.radius());
+        let dimension = self.problem.dimension();
+        let radius = self.problem.radius();
+
+        // Z ← X after the local steps
         self.stepped.copy_from_slice(&self.iterates.last);
         vectorised_call(
             #[inline(always)]
@@ -53,6 +56,8 @@ impl<'a, P: LocalFunctions> HeavyBall<'a, P> {
                 }
             },
         );
+
+        // X ← Q·Z + β·(X − previous X)
         self.averaging.apply(&self.stepped, &mut self.averaged);
         vectorised_call(
             #[inline(always)]

@@ -16,7 +16,7 @@ use harness_numerics::kernels::norm;
 /// The number of rows in a block.
 const BLOCK: usize = 24;
 /// The number of features that are processed together. It divides the dimension.
-const GROUP: usize = 8;
+pub(crate) const GROUP: usize = 8;
 
 /// A single-precision copy of one node's rows.
 #[derive(Clone, Debug)]
@@ -36,6 +36,7 @@ impl Screen {
             let column = |feature| std::array::from_fn(|row| entry(row * dimension + feature));
             columns.extend((0..dimension).map(column));
         }
+
         let max_norm = rows.chunks_exact(dimension).map(norm).fold(0.0, f64::max);
         // Twice the standard bound for a dot product of rounded inputs; the rest covers rounding 1 ± error.
         let error = (dimension + 2) as f64 * f64::from(f32::EPSILON) * max_norm;
@@ -49,6 +50,7 @@ impl Screen {
         let error = (self.error * dot(x, x).sqrt()) as f32;
         // A huge x could overflow in single precision. Comparisons with NaN decide no row.
         let error = if error < 1.0 { error } else { f32::NAN };
+
         let blocks = rows.chunks(BLOCK * dimension);
         for (index, rows) in blocks.enumerate() {
             // Without the barrier, the comparisons below keep part of the sums scalar.
@@ -58,6 +60,7 @@ impl Screen {
             for (row, margin) in margins.iter().enumerate() {
                 inactive |= if *margin > 1.0 + error { 2 << row } else { 0 };
             }
+
             let mut remaining = !(inactive >> 1);
             loop {
                 let next = remaining.trailing_zeros() as usize;

@@ -58,12 +58,15 @@ impl Iterates {
     /// Returns `max_i ‖θ_i − θ̄‖_∞` of the last iterate.
     pub fn disagreement(&self) -> f64 {
         let nodes = self.last.len() / self.dimension;
-        let column = |index: usize| self.last.iter().skip(index).step_by(self.dimension);
-        let spread = |index: usize| {
-            let mean = column(index).sum::<f64>() / nodes as f64;
-            column(index).fold(0.0_f64, |max, x| max.max((x - mean).abs()))
-        };
-        (0..self.dimension).map(spread).fold(0.0, f64::max)
+        let mut largest = 0.0_f64;
+        for index in 0..self.dimension {
+            let column = self.last.iter().skip(index).step_by(self.dimension);
+            let mean = column.clone().sum::<f64>() / nodes as f64;
+            for x in column {
+                largest = largest.max((x - mean).abs());
+            }
+        }
+        largest
     }
 }
 

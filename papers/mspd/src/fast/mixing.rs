@@ -9,6 +9,7 @@
 
 use std::mem::swap;
 
+use crate::fast::ROUNDING_SLACK;
 use crate::problems::scale;
 
 /// The kind of gossip in each iteration of a method.
@@ -26,7 +27,7 @@ impl Mixing {
         match self {
             Self::Plain => 1,
             // For a star, 1/√γ is an integer up to rounding.
-            Self::Chebyshev => (1.0 / eigengap.sqrt() + 1e-9) as u64,
+            Self::Chebyshev => (1.0 / eigengap.sqrt() + ROUNDING_SLACK) as u64,
         }
     }
 }
@@ -60,6 +61,8 @@ impl Polynomial {
     pub(crate) fn new(mixing: Mixing, gap: f64, largest: f64) -> Self {
         assert!(gap > 0.0 && gap <= 1.0, "the eigengap must be in (0, 1]");
         let rounds = mixing.rounds(gap);
+
+        // A complete graph has γ = 1 up to rounding, where c₂ is infinite.
         let (form, root_gap, largest) = if mixing == Mixing::Plain || gap > 1.0 - 1e-9 {
             (Form::Linear(1.0 / largest), gap.sqrt(), 1.0)
         } else {
@@ -70,6 +73,7 @@ impl Polynomial {
             let largest = (1.0 + q) * (1.0 + q) / (1.0 + q * q);
             (Form::Chebyshev { c2, c3 }, (1.0 - q) / (1.0 + q), largest)
         };
+
         Self {
             form,
             rounds,
@@ -93,10 +97,12 @@ impl Polynomial {
                 return scale(factor, out);
             }
         };
+
         let [current, previous] = &mut self.buffers;
         x.clone_into(current);
         previous.clear();
         previous.resize(x.len(), 0.0);
+
         // The same recurrence on scalars gives the normalisation T_K(c₂).
         let (mut a_previous, mut a) = (0.0, 1.0);
         for round in 0..self.rounds {
@@ -108,6 +114,7 @@ impl Polynomial {
             swap(current, previous);
             (a_previous, a) = (a, factor * a - a_previous);
         }
+
         for ((out, x), current) in out.iter_mut().zip(x).zip(&*current) {
             *out = x - current / a;
         }

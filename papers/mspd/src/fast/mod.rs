@@ -10,3 +10,6 @@ pub(crate) mod mixing;
 pub(crate) mod primal_dual;
 pub(crate) mod smoothing;
 pub(crate) mod tiled_row;
+
+/// A count that is within this distance of an integer is rounded to that integer, whether up or down.
+pub(crate) const ROUNDING_SLACK: f64 = 1e-9;

@@ -12,6 +12,7 @@
 use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 
+use crate::fast::ROUNDING_SLACK;
 use crate::fast::iterates::{Iterates, blend, project};
 use crate::fast::mixing::{Mixing, Polynomial};
 use crate::problems::oracle::Oracle;
@@ -72,7 +73,8 @@ impl Mspd {
     pub fn journal(oracle: &impl Oracle, accuracy: f64) -> Self {
         let count = 2.0 * inverse_accuracy(oracle, accuracy);
         let root_gap = oracle.eigengap().sqrt();
-        let (outer, inner) = ((count / root_gap).ceil(), (count * root_gap).ceil());
+        let outer = (count / root_gap).ceil();
+        let inner = (count * root_gap).ceil();
         Self::new(Mixing::Plain, outer as u64, inner as u64)
     }
 
@@ -90,12 +92,9 @@ impl Mspd {
         // Solves M (M + τ) = γ · time.
         let half = 0.5 * delay;
         let exact = (half * half + oracle.eigengap() * time).sqrt() - half;
-        let inner = (exact - 1e-9).ceil().max(1.0);
-        Self::new(
-            Mixing::Plain,
-            iterations_within(time, inner + delay),
-            inner as u64,
-        )
+        let inner = (exact - ROUNDING_SLACK).ceil().max(1.0);
+        let outer = iterations_within(time, inner + delay);
+        Self::new(Mixing::Plain, outer, inner as u64)
     }
 
     /// Runs the method from 0.
@@ -104,6 +103,7 @@ impl Mspd {
         let mut iterates = Iterates::zeros(oracle.nodes(), oracle.dimension());
         let scale = oracle.nodes() as f64 * oracle.radius() / oracle.lipschitz();
         let primal_step = self.step_factor * scale * polynomial.root_gap;
+
         let mut state = State::new(iterates.last.len(), primal_step, polynomial.largest);
         let mut steps = OracleSteps {
             polynomial,
@@ -112,7 +112,9 @@ impl Mspd {
             subgradients: iterates.last.clone(),
             oracle,
         };
-        let (radius, largest) = (steps.oracle.radius(), steps.polynomial.largest);
+
+        let radius = steps.oracle.radius();
+        let largest = steps.polynomial.largest;
         for t in 0..self.outer {
             let step = primal_step * libm::pow(1.0 - t as f64 / self.outer as f64, self.decay);
             state.set_steps(step, largest / self.relaxation);
@@ -132,12 +134,12 @@ fn inverse_accuracy(oracle: &impl Oracle, accuracy: f64) -> f64 {
 /// Returns the largest N with N (`gossip_time` + N) ≤ `time`.
 pub(crate) fn equal_counts(time: f64, gossip_time: f64) -> u64 {
     let half = 0.5 * gossip_time;
-    ((half * half + time).sqrt() - half + 1e-9) as u64
+    ((half * half + time).sqrt() - half + ROUNDING_SLACK) as u64
 }
 
 /// Returns the number of iterations of the given duration that fit in `time`.
 pub(crate) fn iterations_within(time: f64, duration: f64) -> u64 {
-    (time / duration + 1e-9) as u64
+    (time / duration + ROUNDING_SLACK) as u64
 }
 
 /// Returns the weights of the iterate and of the target in inner step m, whose size is 2η/(m + 2).
@@ -193,6 +195,7 @@ impl State {
     }
 
     /// Runs one outer iteration, adds `beta` times the previous move, and projects onto the ball.
+    /// The running average gets the iterate before that addition.
     pub(crate) fn step_with_momentum(
         &mut self,
         steps: &mut impl Steps,
@@ -203,8 +206,10 @@ impl State {
         if beta <= 0.0 {
             return self.step(steps, iterates);
         }
+
         self.older.clone_from(&self.previous);
         self.step(steps, iterates);
+
         axpy(beta, &self.previous, &mut iterates.last);
         axpy(-beta, &self.older, &mut iterates.last);
         for row in iterates.last.chunks_exact_mut(iterates.dimension) {
@@ -219,6 +224,7 @@ impl State {
             *extrapolated = 2.0 * current - previous;
         }
         steps.gossip(&self.anchors, &mut self.gossiped);
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -251,7 +257,8 @@ impl<O: Oracle> Steps for OracleSteps<'_, O> {
 
     #[inline(always)]
     fn proximal(&mut self, anchors: &[f64], x: &mut [f64]) {
-        let (dimension, radius) = (self.oracle.dimension(), self.oracle.radius());
+        let dimension = self.oracle.dimension();
+        let radius = self.oracle.radius();
         for m in 0..self.inner {
             self.oracle.subgradients(x, &mut self.subgradients);
             blend(

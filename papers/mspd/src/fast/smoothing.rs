@@ -69,15 +69,19 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
             #[inline(always)]
             || self.average(),
         );
+
         let alpha = self.alpha;
         axpy(1.0 / alpha, &self.mean, &mut self.gradients);
         self.alpha = 2.0 / (1.0 + (1.0 + 4.0 / (alpha * alpha)).sqrt());
-        let root = (self.point.len() as f64).sqrt().sqrt();
-        let growth = ((self.rounds + 2) as f64 / self.samples).sqrt();
+
+        // z ← the projection of −ηG, for η = α/(2(d^¼ + √((t + 2)/K_s))) with the new α
+        let fourth_root = (self.point.len() as f64).sqrt().sqrt();
+        let noise_term = ((self.rounds + 2) as f64 / self.samples).sqrt();
+        let size = self.alpha / (2.0 * (fourth_root + noise_term));
         self.anchor.fill(0.0);
-        let size = self.alpha / (2.0 * (root + growth));
         axpy(-size, &self.gradients, &mut self.anchor);
         project(&mut self.anchor, 1.0);
+
         for (x, z) in self.point.iter_mut().zip(&self.anchor) {
             *x = (1.0 - alpha) * *x + alpha * z;
         }
@@ -93,6 +97,7 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
         for ((y, x), z) in self.query.iter_mut().zip(&self.point).zip(&self.anchor) {
             *y = (1.0 - alpha) * x + alpha * z;
         }
+
         self.mean.fill(0.0);
         let points = self.draws.chunks_exact(self.point.len());
         let weight = 1.0 / (points.len() * self.problem.nodes()) as f64;

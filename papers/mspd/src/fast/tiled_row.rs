@@ -78,12 +78,14 @@ impl TiledRow {
         let (y, y_anchor) = (&row[x.len()..], &anchor[x.len()..]);
         self.x_anchor.as_flattened_mut()[self.offset..].copy_from_slice(&anchor[..x.len()]);
         x.copy_from_slice(&row[..x.len()]);
+
         let chunks = y.chunks(TILE).zip(y_anchor.chunks(TILE));
         for (tile, (y, anchor)) in self.tiles.iter_mut().zip(chunks) {
             tile.y[..y.len()].copy_from_slice(y);
             tile.target[..y.len()].copy_from_slice(anchor);
         }
-        (self.factor, self.argmax) = (1.0, first_maximum(y).0);
+        self.factor = 1.0;
+        self.argmax = first_maximum(y).0;
     }
 
     /// Copies out the row.
@@ -124,6 +126,7 @@ impl TiledRow {
                 squares[lane] += x[lane] * x[lane];
             }
         }
+
         let factor = self.factor;
         if factor < 1.0 {
             self.update_y(squares, |y, target| old * (y * factor) + new * target);
@@ -177,6 +180,7 @@ impl TiledRow {
                 .fold(false, |has, y| has | is_maximal(*y))
         };
         let tile = self.tiles.iter().position(has_maximum).unwrap_or(0);
+
         // Bit 0 stays unused, so that all coordinates take the same operations and vectorise.
         let mut bits = 2_u64 << TILE;
         for (index, y) in self.tiles[tile].y.iter().enumerate() {

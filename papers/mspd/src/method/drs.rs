@@ -19,10 +19,12 @@ pub fn randomised_smoothing(
     let zero = Row::<f64>::zeros(d);
     let (mut x, mut z, mut sum) = (zero.clone(), zero.clone(), zero.clone());
     let mut alpha = 1.0_f64;
+
     for t in 0..rounds {
         // Average all nodes' subgradients at K points around y.
         let y = (1.0 - alpha) * &x + alpha * &z;
-        let (draws, mut g) = (draw(), zero.clone());
+        let draws = draw();
+        let mut g = zero.clone();
         for noise in &draws {
             let point = &y + alpha / fourth_root * RowRef::from_slice(noise);
             let point: Vec<f64> = point.iter().copied().collect();
@@ -30,6 +32,7 @@ pub fn randomised_smoothing(
                 g += RowRef::from_slice(&subgradient(i, &point)) / (n * draws.len()) as f64;
             }
         }
+
         // Take a step of accelerated dual averaging.
         let next_alpha = 2.0 / (1.0 + (1.0 + 4.0 / (alpha * alpha)).sqrt());
         let noise_term = ((t + 2) as f64 / draws.len() as f64).sqrt();

@@ -60,7 +60,9 @@ fn errors(problem: &impl LocalFunctions, state: &[f64], factor: f64) -> Errors {
     let weight = factor / problem.nodes() as f64;
     let mut mean = vec![0.0; problem.dimension()];
     let mut row = mean.clone();
-    let (mut worst, mut best) = (f64::NEG_INFINITY, f64::INFINITY);
+    let mut worst = f64::NEG_INFINITY;
+    let mut best = f64::INFINITY;
+
     for entries in state.chunks_exact(mean.len()) {
         row.fill(0.0);
         axpy(factor, entries, &mut row);
@@ -69,6 +71,7 @@ fn errors(problem: &impl LocalFunctions, state: &[f64], factor: f64) -> Errors {
         worst = worst.max(error);
         best = best.min(error);
     }
+
     let mean = problem.average(&mean) - problem.optimum();
     Errors { mean, worst, best }
 }

@@ -46,18 +46,14 @@ impl HardPath {
         } else {
             FRAC_1_SQRT_2
         };
-        let rescale_to_mean = |weights: &mut [f64], mean: f64| {
-            scale(
-                mean * weights.len() as f64 / weights.iter().sum::<f64>(),
-                weights,
-            );
-        };
+        let chain_mean = 3.0 * term_weight * chain_constant(pairs);
+
         let third = chain.len() / 3;
-        let unit = 3.0 * term_weight * unit(pairs);
-        rescale_to_mean(&mut chain[..third], unit);
-        rescale_to_mean(&mut chain[2 * third..], unit);
+        rescale_to_mean(&mut chain[..third], chain_mean);
+        rescale_to_mean(&mut chain[2 * third..], chain_mean);
         chain[third..2 * third].fill(0.0);
         rescale_to_mean(&mut max_weights, term_weight);
+
         Self {
             pairs,
             chain,
@@ -74,9 +70,11 @@ impl HardPath {
     ) -> Self {
         let mut draw = |_| uniform(rng, 0.5, 1.5);
         let chain = (0..nodes).map(&mut draw).collect();
-        let max_weights = (0..if communication_only { 0 } else { nodes })
-            .map(draw)
-            .collect();
+        let max_weights = if communication_only {
+            Vec::new()
+        } else {
+            (0..nodes).map(draw).collect()
+        };
         Self::new(pairs, chain, max_weights)
     }
 
@@ -99,7 +97,9 @@ impl HardPath {
     #[inline(always)]
     fn chain_subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
         // The pairs cover every coordinate except the first or the last.
-        (out[0], out[x.len() - 1]) = (0.0, 0.0);
+        out[0] = 0.0;
+        out[x.len() - 1] = 0.0;
+
         let factor = self.chain[node];
         let first = self.first_pair(node);
         let pairs = x[first..].chunks_exact(2);
@@ -120,8 +120,13 @@ impl HardPath {
     }
 }
 
+fn rescale_to_mean(weights: &mut [f64], mean: f64) {
+    let sum: f64 = weights.iter().sum();
+    scale(mean * weights.len() as f64 / sum, weights);
+}
+
 /// Returns the constant c.
-fn unit(pairs: usize) -> f64 {
+fn chain_constant(pairs: usize) -> f64 {
     1.0 / (3.0 * (4 * pairs + 3) as f64).sqrt()
 }
 
@@ -132,7 +137,11 @@ impl LocalFunctions for HardPath {
 
     fn dimension(&self) -> usize {
         let chain_length = 2 * self.pairs + 1;
-        chain_length + usize::from(!self.max_weights.is_empty()) * self.least_subgradients()
+        if self.max_weights.is_empty() {
+            chain_length
+        } else {
+            chain_length + self.least_subgradients()
+        }
     }
 
     #[inline(always)]
@@ -171,11 +180,14 @@ impl LocalFunctions for HardPath {
     ) {
         let chain_length = 2 * self.pairs + 1;
         let step = |x: f64, c: f64, g: f64| old * x + new * (c - step_size * g);
-        let ((x, y), (c, anchor)) = (x.split_at_mut(chain_length), anchor.split_at(chain_length));
+        let (x, y) = x.split_at_mut(chain_length);
+        let (c, anchor) = anchor.split_at(chain_length);
+
         self.chain_subgradient(node, x, &mut work[..chain_length]);
         for ((x, c), g) in x.iter_mut().zip(c).zip(work) {
             *x = step(*x, *c, *g);
         }
+
         let Some(weight) = self.max_weights.get(node) else {
             return;
         };
@@ -192,6 +204,7 @@ impl LocalFunctions for HardPath {
         if self.max_weights.len() < self.nodes() || inner < MIN_TILED_STEPS {
             return false;
         }
+
         let dimension = self.dimension();
         let row = TiledRow::new(2 * self.pairs + 1, self.least_subgradients());
         let mut rows = vec![row; INTERLEAVED];
@@ -201,6 +214,7 @@ impl LocalFunctions for HardPath {
                 let range = node * dimension..(node + 1) * dimension;
                 row.load(&x[range.clone()], &anchors[range]);
             }
+
             // Each stage runs on all rows before the next, so that their latencies overlap.
             for m in 0..inner {
                 let weights = inner_weights(m as f64);
@@ -219,6 +233,7 @@ impl LocalFunctions for HardPath {
                     row.find_maximum();
                 }
             }
+
             for (node, row) in (first..).zip(&*rows) {
                 row.store(&mut x[node * dimension..][..dimension]);
             }
@@ -238,15 +253,16 @@ impl LocalFunctions for HardPath {
     }
 
     fn lipschitz(&self, node: usize) -> f64 {
-        let terms = 2 * self.pairs + 3 * (1 - self.first_pair(node));
-        let chain = self.chain[node] * (terms as f64).sqrt();
+        // The pairs give 2k entries ±1. The term −x₁ turns one of them into −2, which adds 3.
+        let squared_norm = 2 * self.pairs + 3 * (1 - self.first_pair(node));
+        let chain = self.chain[node] * (squared_norm as f64).sqrt();
         libm::hypot(chain, self.max_weights.get(node).copied().unwrap_or(0.0))
     }
 
     fn average(&self, x: &[f64]) -> f64 {
         let (x, y) = x.split_at(2 * self.pairs + 1);
         let steps: f64 = x.windows(2).map(|pair| (pair[0] - pair[1]).abs()).sum();
-        let chain = unit(self.pairs) * (steps - x[0]);
+        let chain = chain_constant(self.pairs) * (steps - x[0]);
         if self.max_weights.is_empty() {
             return chain;
         }

@@ -13,7 +13,7 @@ use kit_tables::{Scaling, View, views};
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::fast::hinge_screen::Screen;
+use crate::fast::hinge_screen::{GROUP, Screen};
 use crate::problems::LocalFunctions;
 use crate::problems::hinge_minimum::{enclosing_ball, minimum};
 use crate::problems::network::{Graph, Network};
@@ -112,14 +112,25 @@ struct Solved {
 impl Solved {
     fn new(table: Table, data: &Dataset, ball: Ball, max_rows: usize) -> Result<Self, CellError> {
         let classes = table.view().of(data);
-        let (width, signs) = (classes.width, classes.signs.clone());
-        let reference = table.reference(data);
-        let reference = reference.filter(|(count, _)| ball == Ball::Fixed && *count <= max_rows);
+        let width = classes.width;
+        let signs = classes.signs.clone();
+        let reference = match ball {
+            Ball::Fixed => table
+                .reference(data)
+                .filter(|(count, _)| *count <= max_rows),
+            Ball::Enclosing => None,
+        };
+
         let count = reference.map_or(signs.len(), |(count, _)| count);
         let kept = stratified_sample(&signs[..count], max_rows);
-        let (all, factor) = (classes.absorbed(), 1.0 / (width as f64).sqrt());
-        let inputs = kept.iter().flat_map(|row| &all[row * width..][..width]);
-        let inputs: Vec<f64> = inputs.map(|input| input * factor).collect();
+        let signed_rows = classes.absorbed();
+        let factor = 1.0 / (width as f64).sqrt();
+        let inputs: Vec<f64> = kept
+            .iter()
+            .flat_map(|row| &signed_rows[row * width..][..width])
+            .map(|input| input * factor)
+            .collect();
+
         let solution = match (reference, ball) {
             (Some((_, optimum)), _) => Ok((RADIUS, optimum)),
             (None, Ball::Fixed) => minimum(&inputs, width, RADIUS).map(|value| (RADIUS, value)),
@@ -191,12 +202,12 @@ impl Hinge {
         rng: &mut impl Rng,
     ) -> Result<Self, CellError> {
         let solved = Solved::new(table, dataset, Ball::Fixed, usize::MAX)?;
-        Ok(Self::partitioned(&solved, nodes, split, rng))
+        Ok(Self::partition(&solved, nodes, split, rng))
     }
 
-    fn partitioned(solved: &Solved, nodes: usize, split: Split, rng: &mut impl Rng) -> Self {
-        let (inputs, signs) = (&solved.inputs, &solved.signs);
-        let (width, count) = (solved.width, signs.len());
+    fn partition(solved: &Solved, nodes: usize, split: Split, rng: &mut impl Rng) -> Self {
+        let signs = &solved.signs;
+        let count = signs.len();
         let mut order: Vec<usize> = (0..count).collect();
         if split != Split::InOrder {
             shuffle(rng, &mut order);
@@ -204,11 +215,14 @@ impl Hinge {
         if split == Split::ByClass {
             order.sort_by(|a, b| signs[*a].total_cmp(&signs[*b]));
         }
-        let dimension = width.next_multiple_of(8);
+
+        let width = solved.width;
+        let dimension = width.next_multiple_of(GROUP);
         let mut rows = vec![0.0; count * dimension];
         for (row, index) in rows.chunks_exact_mut(dimension).zip(order) {
-            row[..width].copy_from_slice(&inputs[index * width..][..width]);
+            row[..width].copy_from_slice(&solved.inputs[index * width..][..width]);
         }
+
         let mut problem = Self {
             nodes,
             dimension,
@@ -217,8 +231,9 @@ impl Hinge {
             radius: solved.radius,
             optimum: solved.optimum,
         };
-        let screen = |node| Screen::new(problem.rows(node), dimension);
-        problem.screens = (0..nodes).map(screen).collect();
+        problem.screens = (0..nodes)
+            .map(|node| Screen::new(problem.rows(node), dimension))
+            .collect();
         problem
     }
 
@@ -332,19 +347,19 @@ pub(crate) struct RealData {
 }
 
 impl RealData {
-    fn solved(&self, setup: &Setup<'_, '_>) -> Result<(Graph, Solved), CellError> {
-        let graph = Graph::new(
-            &self.graph,
-            self.nodes.size(),
-            &mut setup.stream("network")?,
-        )?;
+    fn graph(&self, setup: &Setup<'_, '_>) -> Result<Graph, CellError> {
+        let rng = &mut setup.stream("network")?;
+        Graph::new(&self.graph, self.nodes.size(), rng)
+    }
+
+    fn solve(&self, setup: &Setup<'_, '_>) -> Result<Solved, CellError> {
         let data = setup.dataset(self.table.dataset())?;
         let max_rows = self.rows.map_or(MAX_ROWS, BoundedInt::size);
-        Ok((graph, Solved::new(self.table, data, self.ball, max_rows)?))
+        Solved::new(self.table, data, self.ball, max_rows)
     }
 
     fn partition(&self, solved: &Solved, rng: &mut impl Rng) -> Hinge {
-        Hinge::partitioned(solved, self.nodes.size(), self.split, rng)
+        Hinge::partition(solved, self.nodes.size(), self.split, rng)
     }
 }
 
@@ -362,11 +377,9 @@ impl Shared for RealData {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let (graph, solved) = self.solved(setup)?;
-        Ok((
-            graph,
-            self.partition(&solved, &mut setup.stream("instance")?),
-        ))
+        let graph = self.graph(setup)?;
+        let problem = self.partition(&self.solve(setup)?, &mut setup.stream("instance")?);
+        Ok((graph, problem))
     }
 
     fn bytes((graph, problem): &Self::Made) -> usize {
@@ -393,8 +406,13 @@ impl Shared for TwoPartitions {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
-        let ((graph, solved), mut rng) = (self.0.solved(setup)?, setup.stream("instance")?);
-        Ok((graph, [(); 2].map(|()| self.0.partition(&solved, &mut rng))))
+        let graph = self.0.graph(setup)?;
+        let solved = self.0.solve(setup)?;
+
+        let rng = &mut setup.stream("instance")?;
+        let tuning = self.0.partition(&solved, rng);
+        let held_out = self.0.partition(&solved, rng);
+        Ok((graph, [tuning, held_out]))
     }
 
     fn bytes((graph, [problem, _]): &Self::Made) -> usize {
@@ -413,6 +431,7 @@ impl Experiment for DataCheck {
         if self.table != Some(Table::Digits) {
             return Ok(Outcome::Done);
         }
+
         let data = cell.dataset(Table::Digits.dataset())?;
         let has = |class: u32| (0..data.rows).any(|row| data.label(row) as u32 == class);
         if has(4) && has(9) {

@@ -13,6 +13,14 @@ const TARGET_GAP: f64 = 1e-10;
 pub const MAX_GAP: f64 = 1e-8;
 /// The limit on Newton steps; typical tables need 30 to 100.
 const MAX_STEPS: usize = 400;
+/// The factor on the barrier parameter, once an iterate is close to the central path.
+const BARRIER_GROWTH: f64 = 4.0;
+/// The factor by which the line search shortens a step.
+const BACKTRACKING: f64 = 0.8;
+/// After this many reductions, a step is below the rounding errors.
+const MAX_BACKTRACKS: usize = 200;
+/// A row is in the span of the earlier ones if at most this fraction of its norm lies outside it.
+const RANK_TOLERANCE: f64 = 1e-13;
 
 /// Returns the minimum of `(1/n) Σ max(0, 1 − aᵢᵀθ)` over `‖θ‖ ≤ radius`.
 ///
@@ -26,6 +34,7 @@ pub fn minimum(rows: &[f64], width: usize, radius: f64) -> Result<f64, String> {
     if count == 0 || !rows.iter().all(|entry| entry.is_finite()) {
         return Err("the hinge loss needs at least one row, and finite numbers only".to_owned());
     }
+
     let (lower, upper) = if width > count {
         Barrier::new(&in_row_space(rows, width), count, radius).bounds()
     } else {
@@ -47,7 +56,8 @@ pub fn minimum(rows: &[f64], width: usize, radius: f64) -> Result<f64, String> {
 /// # Errors
 /// As [`minimum`], on the first ball.
 pub(crate) fn enclosing_ball(rows: &[f64], width: usize, first: f64) -> Result<(f64, f64), String> {
-    let (mut radius, mut value) = (first, minimum(rows, width, first)?);
+    let mut radius = first;
+    let mut value = minimum(rows, width, first)?;
     while value > MAX_GAP {
         match minimum(rows, width, 4.0 * radius) {
             Ok(lower) if lower < value - MAX_GAP => (radius, value) = (4.0 * radius, lower),
@@ -77,8 +87,9 @@ fn in_row_space(rows: &[f64], width: usize) -> Vec<f64> {
                 *coordinate += projection;
             }
         }
+
         let length = norm(&residual);
-        if length > 1e-13 * norm(row) {
+        if length > RANK_TOLERANCE * norm(row) {
             out[basis.len()] = length;
             basis.push(residual.iter().map(|entry| entry / length).collect());
         }
@@ -93,6 +104,16 @@ fn multiplier(z: f64) -> (f64, f64) {
     let tail = 2.0 / (2.0 + z.abs() + root);
     let alpha = if z > 0.0 { 1.0 - tail } else { tail };
     (alpha, 2.0 / (root * (2.0 + root)))
+}
+
+/// Adds `weight` · v vᵀ to the lower triangle of a matrix, which is all that a Cholesky factorisation reads.
+fn add_outer_product(weight: f64, v: &[f64], matrix: &mut [f64]) {
+    for (index, row) in matrix.chunks_exact_mut(v.len()).enumerate() {
+        let scale = weight * v[index];
+        for (entry, x) in row.iter_mut().zip(&v[..=index]) {
+            *entry += scale * x;
+        }
+    }
 }
 
 /// The state of the barrier method, which minimises `Σ φ(aᵢᵀθ) − (n/t) log(R² − ‖θ‖²)`. Here φ is the
@@ -120,22 +141,28 @@ impl<'a> Barrier<'a> {
 
     /// Runs the method and returns the best lower and upper bounds on the minimum.
     fn bounds(mut self) -> (f64, f64) {
-        let (mut lower, mut upper) = (0.0_f64, 1.0_f64);
+        // The loss is non-negative, and 1 at the origin.
+        let mut lower = 0.0_f64;
+        let mut upper = 1.0_f64;
         let mut changes = self.margins.clone();
         for _ in 0..MAX_STEPS {
             let Some(step) = self.newton_step() else {
                 break;
             };
             matrix_vector(self.rows, &step, &mut changes);
-            let (dual, primal) = (self.dual_value(&changes), self.loss());
-            (lower, upper) = (lower.max(dual), upper.min(primal));
+
+            let dual = self.dual_value(&changes);
+            let primal = self.loss();
+            lower = lower.max(dual);
+            upper = upper.min(primal);
             if upper - lower <= TARGET_GAP {
                 break;
             }
+
             axpy(self.step_size(&step, &changes), &step, &mut self.point);
             matrix_vector(self.rows, &self.point, &mut self.margins);
             if (primal - dual) * self.t <= 3.0 {
-                self.t *= 4.0;
+                self.t *= BARRIER_GROWTH;
             }
         }
         (lower, upper)
@@ -169,30 +196,26 @@ impl<'a> Barrier<'a> {
         let width = self.point.len();
         let slack = self.radius * self.radius - squared_norm(&self.point);
         let factor = self.ball_factor(slack);
+
+        // `step` holds the negative gradient until the system is solved.
         let mut step: Vec<f64> = self.point.iter().map(|x| -factor * x).collect();
         let mut hessian = vec![0.0; width * width];
-        // The Cholesky factorisation reads only the lower triangle.
-        let mut add_outer = |weight: f64, vector: &[f64]| {
-            for (index, line) in hessian.chunks_exact_mut(width).enumerate() {
-                let scale = weight * vector[index];
-                for (entry, x) in line.iter_mut().zip(&vector[..=index]) {
-                    *entry += scale * x;
-                }
-            }
-        };
         for (row, margin) in self.rows.chunks_exact(width).zip(&self.margins) {
             let (alpha, derivative) = multiplier(self.t * (1.0 - margin));
             axpy(alpha, row, &mut step);
-            add_outer(self.t * derivative, row);
+            add_outer_product(self.t * derivative, row, &mut hessian);
         }
-        add_outer(2.0 * factor / slack, &self.point);
+        add_outer_product(2.0 * factor / slack, &self.point, &mut hessian);
+
         // Dependent columns make the Hessian singular to working precision as t grows.
         for ridge in [1e-15, 1e-13, 1e-11] {
             for entry in hessian.iter_mut().step_by(width + 1) {
                 *entry += ridge * *entry;
             }
             let mut matrix = hessian.clone();
-            (matrix.iter_mut().step_by(width + 1)).for_each(|entry| *entry += factor);
+            for entry in matrix.iter_mut().step_by(width + 1) {
+                *entry += factor;
+            }
             if solve_positive_definite(&matrix, &mut step) {
                 return Some(step);
             }
@@ -203,17 +226,21 @@ impl<'a> Barrier<'a> {
     /// Returns the largest step size 0.8ᵏ that stays inside the ball and before the minimum along the
     /// step. It tests derivatives, because differences of values drown in rounding errors for large t.
     fn step_size(&self, step: &[f64], changes: &[f64]) -> f64 {
-        let is_descending = |size: &f64| {
+        let mut size = 1.0;
+        for _ in 0..MAX_BACKTRACKS {
             let mut trial = self.point.clone();
-            axpy(*size, step, &mut trial);
+            axpy(size, step, &mut trial);
             let slack = self.radius * self.radius - squared_norm(&trial);
+
             let terms = self.margins.iter().zip(changes).map(|(margin, change)| {
                 multiplier(self.t * (1.0 - margin - size * change)).0 * change
             });
-            slack > 0.0 && self.ball_factor(slack) * dot(&trial, step) <= terms.sum()
-        };
-        let sizes = std::iter::successors(Some(1.0), |size| Some(0.8 * size));
-        sizes.take(200).find(is_descending).unwrap_or(0.0)
+            if slack > 0.0 && self.ball_factor(slack) * dot(&trial, step) <= terms.sum() {
+                return size;
+            }
+            size *= BACKTRACKING;
+        }
+        0.0
     }
 }
 

@@ -24,21 +24,10 @@ impl Median {
         let dimension = centres.len() / lipschitz.len();
         let root = (dimension as f64).sqrt();
         let weights: Vec<f64> = lipschitz.iter().map(|constant| constant / root).collect();
-        let half = 0.5 * weights.iter().sum::<f64>();
-        // A coordinate's weighted median is the first centre at which the cumulative weight reaches
-        // one half.
-        let median = |column: usize| {
-            let centres = centres.iter().skip(column).step_by(dimension);
-            let mut weighted: Vec<(&f64, &f64)> = centres.zip(&weights).collect();
-            weighted.sort_by(|a, b| a.0.total_cmp(b.0));
-            let mut sum = 0.0;
-            let found = weighted.iter().find(|(_, weight)| {
-                sum += *weight;
-                sum >= half
-            });
-            found.map_or(f64::NAN, |(centre, _)| **centre)
-        };
-        let best: Vec<f64> = (0..dimension).map(median).collect();
+        let best: Vec<f64> = (0..dimension)
+            .map(|column| weighted_median(centres.iter().skip(column).step_by(dimension), &weights))
+            .collect();
+
         let mut problem = Self {
             dimension,
             weights,
@@ -53,16 +42,19 @@ impl Median {
     /// about ±0.4 u for a random unit vector u. Draws n jitters, d signs and n × d normals, in that
     /// order.
     pub fn random(heavy: &[bool], dimension: usize, rng: &mut impl Rng) -> Self {
-        let side = |heavy: &bool| if *heavy { 1.0 } else { -1.0 };
-        let jittered = |heavy| (1.0 + 0.5 * side(heavy)) * uniform(rng, 0.8, 1.2);
-        let lipschitz: Vec<f64> = heavy.iter().map(jittered).collect();
+        let side = |is_positive: bool| if is_positive { 1.0 } else { -1.0 };
+        let lipschitz: Vec<f64> = heavy
+            .iter()
+            .map(|heavy| (1.0 + 0.5 * side(*heavy)) * uniform(rng, 0.8, 1.2))
+            .collect();
+
         let root = (dimension as f64).sqrt();
-        let signs: Vec<f64> = (0..dimension).map(|_| side(&(unit(rng) >= 0.5))).collect();
+        let signs: Vec<f64> = (0..dimension).map(|_| side(unit(rng) >= 0.5)).collect();
         let mut centres = vec![0.0; heavy.len() * dimension];
         fill_inverted(rng, &mut centres);
         for (row, heavy) in centres.chunks_exact_mut(dimension).zip(heavy) {
             for (entry, sign) in row.iter_mut().zip(&signs) {
-                *entry = (0.4 * side(heavy) * sign + 0.2 * *entry) / root;
+                *entry = (0.4 * side(*heavy) * sign + 0.2 * *entry) / root;
             }
         }
         Self::new(&lipschitz, centres)
@@ -72,6 +64,22 @@ impl Median {
     fn centre(&self, node: usize) -> &[f64] {
         &self.centres[node * self.dimension..][..self.dimension]
     }
+}
+
+/// Returns the smallest value at which the cumulative weight reaches half of the total.
+fn weighted_median<'a>(values: impl Iterator<Item = &'a f64>, weights: &[f64]) -> f64 {
+    let mut pairs: Vec<(&f64, &f64)> = values.zip(weights).collect();
+    pairs.sort_by(|a, b| a.0.total_cmp(b.0));
+
+    let half = 0.5 * weights.iter().sum::<f64>();
+    let mut cumulative = 0.0;
+    for (value, weight) in pairs {
+        cumulative += weight;
+        if cumulative >= half {
+            return *value;
+        }
+    }
+    f64::NAN
 }
 
 impl LocalFunctions for Median {

@@ -119,9 +119,10 @@ pub(crate) fn first_maximum(x: &[f64]) -> (usize, f64) {
     }
     let max = max.iter().chain(rest).copied();
     let max = max.fold(f64::NEG_INFINITY, larger);
+
     #[expect(
         clippy::needless_bitwise_bool,
-        reason = "stopping in a line would take longer"
+        reason = "a branch within a chunk would prevent vectorisation"
     )]
     let has_max = |chunk: &[f64; LANES]| chunk.iter().fold(false, |has, x| has | (*x >= max));
     let before = LANES * chunks.iter().position(has_max).unwrap_or(chunks.len());

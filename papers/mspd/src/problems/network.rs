@@ -66,30 +66,29 @@ impl Network {
     /// # Errors
     /// An error on the axis `nodes`, or on `graph` if the file is not a valid graph.
     pub fn check(&self, nodes: usize) -> Result<(), AxisError> {
-        let (fits, needs) = match self {
+        let requirement = match self {
             Self::File(path) => {
-                let invalid_graph =
-                    |problem| AxisError::invalid("graph", format!("{path}: {problem}"));
-                let (found, _) = read(path).map_err(invalid_graph)?;
-                (found == nodes, format!("the file's network has {found}"))
+                let (count, _) = read(path)
+                    .map_err(|problem| AxisError::invalid("graph", format!("{path}: {problem}")))?;
+                if count == nodes {
+                    return Ok(());
+                }
+                &format!("the file's network has {count}")
             }
-            Self::Of(Family::Cycle | Family::Expander) => {
-                (nodes >= 3, "this network has at least 3".to_owned())
+            Self::Of(Family::Cycle | Family::Expander) if nodes < 3 => {
+                "this network has at least 3"
             }
-            Self::Of(Family::Grid) => {
-                let side = nodes.isqrt();
-                let needs = "a grid has a square number of";
-                (side * side == nodes, needs.to_owned())
+            Self::Of(Family::Grid) if nodes.isqrt().pow(2) != nodes => {
+                "a grid has a square number of"
             }
-            Self::Of(Family::Barbell) => {
-                let needs = "a barbell has an even number of";
-                (nodes.is_multiple_of(2), needs.to_owned())
+            Self::Of(Family::Barbell) if !nodes.is_multiple_of(2) => {
+                "a barbell has an even number of"
             }
             Self::Of(_) => return Ok(()),
         };
-        let message = format!("{needs} nodes, not {nodes}");
-        fits.then_some(())
-            .ok_or_else(|| AxisError::invalid("nodes", message))
+
+        let message = format!("{requirement} nodes, not {nodes}");
+        Err(AxisError::invalid("nodes", message))
     }
 
     /// Returns whether the first half of the nodes forms one side of the graph's bottleneck, if it
@@ -106,49 +105,61 @@ impl Family {
     /// Returns the edges of the member with `nodes` nodes, which must be a valid size.
     fn edges(self, nodes: usize, rng: &mut impl Rng) -> Vec<(usize, usize)> {
         let line = (1..nodes).map(|node| (node - 1, node));
-        let pairs = |from, to| (from..to).flat_map(move |a| (a + 1..to).map(move |b| (a, b)));
         match self {
-            Self::Complete => pairs(0, nodes).collect(),
+            Self::Complete => clique(0, nodes).collect(),
             Self::Path => line.collect(),
             Self::Cycle => line.chain([(0, nodes - 1)]).collect(),
             Self::Star => (1..nodes).map(|node| (0, node)).collect(),
             Self::Grid => {
                 let side = nodes.isqrt();
                 let horizontal = line.filter(|(_, right)| !right.is_multiple_of(side));
-                horizontal
-                    .chain((side..nodes).map(|below| (below - side, below)))
-                    .collect()
+                let vertical = (side..nodes).map(|below| (below - side, below));
+                horizontal.chain(vertical).collect()
             }
             Self::Barbell => {
                 let half = nodes / 2;
-                let halves = pairs(0, half).chain(pairs(half, nodes));
+                let halves = clique(0, half).chain(clique(half, nodes));
                 halves.chain([(half - 1, half)]).collect()
             }
-            Self::ErdosRenyi => {
-                let probability = 2.0 * libm::log(nodes as f64) / nodes as f64;
-                loop {
-                    let drawn = pairs(0, nodes).filter(|_| unit(rng) < probability);
-                    let edges: Vec<_> = drawn.collect();
-                    if unreached(nodes, &edges).is_none() {
-                        return edges;
-                    }
-                }
-            }
-            Self::Expander => {
-                let mut edges = Vec::new();
-                let mut order: Vec<usize> = (0..nodes).collect();
-                for _ in 0..2 {
-                    shuffle(rng, &mut order);
-                    let next = order.iter().cycle().skip(1);
-                    let around = order.iter().zip(next);
-                    edges.extend(around.map(|(a, b)| (*a.min(b), *a.max(b))));
-                }
-                edges.sort_unstable();
-                edges.dedup();
-                edges
-            }
+            Self::ErdosRenyi => erdos_renyi(nodes, rng),
+            Self::Expander => expander(nodes, rng),
         }
     }
+}
+
+/// Returns all edges between the nodes `from..to`.
+fn clique(from: usize, to: usize) -> impl Iterator<Item = (usize, usize)> {
+    (from..to).flat_map(move |a| (a + 1..to).map(move |b| (a, b)))
+}
+
+fn erdos_renyi(nodes: usize, rng: &mut impl Rng) -> Vec<(usize, usize)> {
+    // This is twice the threshold for connectivity, so few graphs are redrawn.
+    let probability = 2.0 * libm::log(nodes as f64) / nodes as f64;
+    loop {
+        let mut edges = Vec::new();
+        for edge in clique(0, nodes) {
+            if unit(rng) < probability {
+                edges.push(edge);
+            }
+        }
+        if unreached(nodes, &edges).is_none() {
+            return edges;
+        }
+    }
+}
+
+fn expander(nodes: usize, rng: &mut impl Rng) -> Vec<(usize, usize)> {
+    let mut edges = Vec::new();
+    let mut order: Vec<usize> = (0..nodes).collect();
+    for _ in 0..2 {
+        shuffle(rng, &mut order);
+        let cycle = order.iter().zip(order.iter().cycle().skip(1));
+        edges.extend(cycle.map(|(a, b)| (*a.min(b), *a.max(b))));
+    }
+
+    edges.sort_unstable();
+    edges.dedup();
+    edges
 }
 
 /// Returns the first node that is not connected to node 0.
@@ -180,7 +191,8 @@ pub(crate) fn connected(list: EdgeList) -> Result<(usize, Vec<(usize, usize)>), 
     match unreachable {
         None => Ok((names.len(), edges)),
         Some(isolated) => {
-            let (isolated, first) = (excerpt(&names[isolated]), excerpt(&names[0]));
+            let isolated = excerpt(&names[isolated]);
+            let first = excerpt(&names[0]);
             Err(format!("no path joins node `{isolated}` to node `{first}`"))
         }
     }
@@ -255,6 +267,7 @@ impl Graph {
         if !(2..=MAX_NODES).contains(&nodes) {
             return Err(GraphError::Size(nodes));
         }
+
         let mut seen = BTreeSet::new();
         for &(a, b) in edges {
             if a.max(b) >= nodes {
@@ -270,6 +283,7 @@ impl Graph {
                 return Err(GraphError::DuplicateEdge(a, b));
             }
         }
+
         match unreached(nodes, edges) {
             Some(node) => Err(GraphError::Disconnected(node)),
             None => Self::with_spectrum(nodes, edges.to_vec()),
@@ -288,18 +302,9 @@ impl Graph {
         let laplacian = graph.laplacian_matrix();
         let values = symmetric_eigenvalues(&laplacian, nodes)
             .map_err(|error| GraphError::Spectrum(error.to_string()))?;
-        // Inverse iteration with a shift close to the known eigenvalue, from an asymmetric start.
-        let start = |node| libm::cos(1.7 * node as f64);
-        let mut vector: Vec<f64> = (0..nodes).map(start).collect();
-        for _ in 0..3 {
-            let mut shifted = laplacian.clone();
-            for node in 0..nodes {
-                shifted[node * (nodes + 1)] -= (1.0 - 1e-6) * values[1];
-            }
-            solve_square(&mut shifted, &mut vector);
-            let length = norm(&vector).copysign(-vector[0]);
-            scale(1.0 / length, &mut vector);
-        }
+
+        // The Rayleigh quotient of the Fiedler vector refines the smallest non-zero eigenvalue.
+        let vector = eigenvector(&laplacian, nodes, values[1]);
         let difference = |(a, b): &(usize, usize)| vector[*a] - vector[*b];
         let energy: f64 = graph.edges.iter().map(difference).map(|x| x * x).sum();
         graph.largest = values[nodes - 1];
@@ -334,6 +339,24 @@ impl Graph {
             }
         }
     }
+}
+
+/// Returns a unit eigenvector for a known eigenvalue, by inverse iteration. Its first entry is at most 0.
+fn eigenvector(matrix: &[f64], order: usize, eigenvalue: f64) -> Vec<f64> {
+    // The shift is close to the eigenvalue, so three steps suffice. The start has no symmetry.
+    let shift = (1.0 - 1e-6) * eigenvalue;
+    let mut vector: Vec<f64> = (0..order).map(|i| libm::cos(1.7 * i as f64)).collect();
+
+    for _ in 0..3 {
+        let mut shifted = matrix.to_vec();
+        for i in 0..order {
+            shifted[i * (order + 1)] -= shift;
+        }
+        solve_square(&mut shifted, &mut vector);
+        let length = norm(&vector).copysign(-vector[0]);
+        scale(1.0 / length, &mut vector);
+    }
+    vector
 }
 
 /// Returns the identity matrix of the given order.

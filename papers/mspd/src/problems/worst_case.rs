@@ -38,6 +38,7 @@ impl WorstCase {
     pub fn new(nodes: usize, group: usize, horizon: u64, delay: f64) -> Self {
         assert!(group > 0 && 2 * group <= nodes, "two disjoint groups");
         assert!(delay > 0.0, "the delay must be positive");
+
         let distance = (nodes - 2 * group + 1) as f64;
         let k = (horizon as f64 / (2.0 * distance * delay)).floor() + 1.0;
         let l = horizon as f64 + 1.0;
@@ -107,8 +108,8 @@ impl LocalFunctions for WorstCase {
     }
 
     fn value(&self, node: usize, x: &[f64]) -> f64 {
-        let own = self.part(node).map_or(0.0, |part| self.part_value(part, x));
-        self.weight() * own + 0.5 * self.alpha * dot(x, x)
+        let part = self.part(node).map_or(0.0, |part| self.part_value(part, x));
+        self.weight() * part + 0.5 * self.alpha * dot(x, x)
     }
 
     #[inline(always)]
@@ -116,8 +117,10 @@ impl LocalFunctions for WorstCase {
         for (out, x) in out.iter_mut().zip(x) {
             *out = self.alpha * x;
         }
+
         let Some(part) = self.part(node) else { return };
-        let (weight, end) = (self.weight(), 2 * self.pairs + 1);
+        let weight = self.weight();
+        let end = 2 * self.pairs + 1;
         let pairs = x[part as usize..end].chunks_exact(2);
         for (x, out) in pairs.zip(out[part as usize..end].chunks_exact_mut(2)) {
             let sign = f64::from(i8::from(x[0] > x[1]) - i8::from(x[0] < x[1]));
@@ -132,11 +135,12 @@ impl LocalFunctions for WorstCase {
 
     fn lipschitz(&self, node: usize) -> f64 {
         let pairs = self.chain * ((2 * self.pairs) as f64).sqrt();
-        let own = self.part(node).map_or(0.0, |part| match part {
-            Part::Maximum => libm::hypot(pairs, DELTA),
-            Part::Linear => libm::hypot(pairs, self.beta),
-        });
-        self.weight() * own + self.alpha
+        let of_part = match self.part(node) {
+            Some(Part::Maximum) => libm::hypot(pairs, DELTA),
+            Some(Part::Linear) => libm::hypot(pairs, self.beta),
+            None => 0.0,
+        };
+        self.weight() * of_part + self.alpha
     }
 
     fn average(&self, x: &[f64]) -> f64 {

@@ -64,8 +64,7 @@ const JOURNAL_FACTORS: [f64; 6] = [1.0, 3.0, 10.0, 30.0, 100.0, 300.0];
 
 impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S> {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let instance = cell.shared::<S>()?;
-        let (graph, problem) = &*instance;
+        let (graph, problem) = &*cell.shared::<S>()?;
         let budget = Budget::new(problem, *self.descent_steps, *self.delay, cell);
         self.method.measure(graph, &budget, self.with_settings)
     }
@@ -79,11 +78,12 @@ impl Method {
         budget: &Budget<'_, '_, P>,
         with_settings: bool,
     ) -> CellResult {
-        let (problem, cell) = (budget.problem, budget.cell);
+        let Budget { problem, cell, .. } = *budget;
         let gossip = Gossip::chebyshev(graph);
         let averaging = || gossip.clone().averaging();
         let equal = equal_counts(budget.time, gossip.rounds as f64 * budget.delay);
         let journal = Mspd::journal_within(&simulation(graph, problem), budget.time, budget.delay);
+
         let error = match self {
             Self::Mspd => budget.mspd(&gossip, equal, equal)?,
             Self::TunedMspd => budget.tuned_mspd(&gossip, equal.max(1), CONFERENCE_FACTORS)?,
@@ -104,6 +104,7 @@ impl Method {
             Self::RelaxedDescent => return budget.search_relaxed(graph)?.record(problem, cell),
             Self::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
         };
+
         if with_settings {
             return Trial::with_error(error).record(problem, cell);
         }
@@ -166,6 +167,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             };
             let inverse_root = [0.01, 0.03, 0.1, 0.3, 1.0, 3.0].map(decreasing);
             let linear = [0.03, 0.1, 0.3, 1.0, 3.0, 10.0].map(linear_decay);
+
             for sizes in inverse_root.into_iter().chain(linear) {
                 let factor = 1.0 / local as f64;
                 let mut method = Descent::new(self.problem, averaging, local, factor, sizes);

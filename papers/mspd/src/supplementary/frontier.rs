@@ -34,6 +34,27 @@ enum Version {
     Journal,
 }
 
+impl Version {
+    fn count_iterations(self, problem: &HardPath, gossip: &Gossip) -> Result<Counts, CellError> {
+        let lipschitz = problem.local_lipschitz();
+        let accuracy = problem.accuracy();
+        let x = lipschitz / accuracy;
+        let root_gamma = gossip.root_gap;
+        let (inner, limit) = match self {
+            Self::Mspd => (x.ceil(), 4.0 * x.ceil()),
+            Self::Journal => ((2.0 * x * root_gamma).ceil(), 4.0 * x / root_gamma),
+        };
+
+        let outer = outer_iterations(problem, gossip, inner as u64, accuracy, limit, || Ok(()))?;
+        Ok(Counts {
+            lipschitz,
+            accuracy,
+            outer,
+            inner,
+        })
+    }
+}
+
 /// The iteration counts for one instance.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Counts {
@@ -65,29 +86,13 @@ impl Shared for IterationCounts {
             Version::Mspd => Gossip::chebyshev(&graph),
             Version::Journal => Gossip::plain(&graph),
         };
-        let counts = |pairs| {
-            let mut rng = setup.stream("weights")?;
-            let problem = HardPath::random(nodes, pairs, false, &mut rng);
-            let (lipschitz, accuracy) = (problem.local_lipschitz(), problem.accuracy());
-            let (x, root) = (lipschitz / accuracy, gossip.root_gap);
-            let (inner, max_outer) = match self.method {
-                Version::Mspd => (x.ceil(), 4.0 * x.ceil()),
-                Version::Journal => ((2.0 * x * root).ceil(), 4.0 * x / root),
-            };
-            let steps = inner as u64;
-            Ok(Counts {
-                lipschitz,
-                accuracy,
-                outer: outer_iterations(&problem, &gossip, steps, accuracy, max_outer, || Ok(()))?,
-                inner,
-            })
-        };
-        let all_counts = (1..=self.pairs.size()).map(counts);
-        Ok((
-            graph.gap,
-            gossip.rounds,
-            all_counts.collect::<Result<_, CellError>>()?,
-        ))
+
+        let mut all_counts = Vec::new();
+        for pairs in 1..=self.pairs.size() {
+            let problem = HardPath::random(nodes, pairs, false, &mut setup.stream("weights")?);
+            all_counts.push(self.method.count_iterations(&problem, &gossip)?);
+        }
+        Ok((graph.gap, gossip.rounds, all_counts))
     }
 
     fn bytes((_, _, all_counts): &Self::Made) -> usize {
@@ -102,18 +107,21 @@ pub(crate) struct Frontier {
     delay: Within<0, 1_000_000>,
 }
 
+/// A in the model time = A X² + B Xτ/√γ, where X = RL/ε. A and B lie between the values that were fitted
+/// in pilot runs of the conference version.
+const COMPUTATION_CONSTANT: f64 = 0.95;
+/// B in the same model.
+const COMMUNICATION_CONSTANT: f64 = 0.85;
+
 impl Experiment for Frontier {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        // The constants of time = A X² + B Xτ/√γ for X = RL_ℓ/ε, chosen between the values fitted
-        // in pilot runs of the conference version.
-        let (a, b) = (0.95, 0.85);
-        let shared = cell.shared::<IterationCounts>()?;
-        let (gap, rounds, all_counts) = &*shared;
+        let (gap, rounds, all_counts) = &*cell.shared::<IterationCounts>()?;
         for (pairs, counts) in (1..).zip(all_counts) {
             let time = counts.outer * (*rounds as f64 * *self.delay + counts.inner);
+
             // Solve the fitted model for the ε that it predicts at this time.
-            let network = b * *self.delay / gap.sqrt();
-            let root = (0.25 * network * network + a * time).sqrt();
+            let network = COMMUNICATION_CONSTANT * *self.delay / gap.sqrt();
+            let root = (0.25 * network * network + COMPUTATION_CONSTANT * time).sqrt();
             let values = [
                 ("time", time),
                 ("accuracy", counts.accuracy),

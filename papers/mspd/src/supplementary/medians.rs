@@ -32,14 +32,17 @@ impl Shared for Medians {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {
         let nodes = self.nodes.size();
         let graph = Graph::new(&self.graph, nodes, &mut setup.stream("network")?)?;
+
+        // The heavy nodes lie on one side of the graph's bottleneck.
         let mut order: Vec<usize> = (0..nodes).collect();
         if !self.graph.is_ordered() {
             order.sort_by(|a, b| graph.fiedler[*a].total_cmp(&graph.fiedler[*b]));
         }
         let mut heavy = vec![false; nodes];
-        order[..nodes / 2]
-            .iter()
-            .for_each(|node| heavy[*node] = true);
+        for &node in &order[..nodes / 2] {
+            heavy[node] = true;
+        }
+
         let dimension = self.dimension.size();
         let median = Median::random(&heavy, dimension, &mut setup.stream("instance")?);
         Ok((graph, median))
@@ -73,14 +76,14 @@ enum Variant {
 
 impl Experiment for EqualWork {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let medians = cell.shared::<Medians>()?;
-        let (graph, problem) = &*medians;
+        let (graph, problem) = &*cell.shared::<Medians>()?;
         let (gossip, root) = match self.method {
             Variant::Mspd => (Gossip::chebyshev(graph), 1.0),
             Variant::MisprintedStep => (Gossip::chebyshev(graph).misjudged(), 1.0),
             Variant::SingleStep => (Gossip::plain(graph), 1.0),
             Variant::Balanced => (Gossip::plain(graph), graph.gap.sqrt()),
         };
+
         let count = *self.iterations as f64;
         let inner = (count * root).round().max(1.0);
         let mut method = PrimalDual::new(problem, &gossip, inner as u64);
@@ -88,6 +91,7 @@ impl Experiment for EqualWork {
             cell.check_stop()?;
             method.step();
         }
+
         cell.scalars(&[
             ("worst-error", method.iterates.errors(problem).worst),
             ("disagreement", method.iterates.disagreement()),

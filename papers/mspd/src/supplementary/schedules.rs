@@ -3,7 +3,7 @@
 //! X is the inverse accuracy `RL_ℓ/ε`.
 
 use harness_cell::ranges::{BoundedInt, Positive};
-use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
 use crate::experiments::reaching::{Hard, Method, Pairs, outer_iterations};
@@ -29,18 +29,22 @@ pub(crate) struct Scheduled {
 
 impl Experiment for Scheduled {
     fn validate(&self) -> Result<(), AxisError> {
-        let message = "a schedule has a factor of at most 100";
-        let too_large = || AxisError::invalid("factor", message);
-        (*self.factor <= 100.0).then_some(()).ok_or_else(too_large)
+        if *self.factor > 100.0 {
+            let message = "a schedule has a factor of at most 100";
+            return Err(AxisError::invalid("factor", message));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let hard = cell.shared::<Hard>()?;
-        let (graph, problem) = &*hard;
+        let (graph, problem) = &*cell.shared::<Hard>()?;
         let gossip = Gossip::chebyshev(graph);
         let count = (*self.factor * problem.local_lipschitz() / problem.accuracy()).ceil();
         let mut method = PrimalDual::new(problem, &gossip, count as u64);
-        let (mut defects, mut over_bound, mut over_certificate) = (0.0, 0.0_f64, 0.0_f64);
+
+        let mut defects = 0.0;
+        let mut over_bound = 0.0_f64;
+        let mut over_certificate = 0.0_f64;
         for t in 1..=count as u64 {
             cell.check_stop()?;
             if !self.at_rest {
@@ -52,6 +56,7 @@ impl Experiment for Scheduled {
             over_bound = over_bound.max(error / bound(problem, &gossip, t, count));
             over_certificate = over_certificate.max(error / certificate);
         }
+
         let errors = method.iterates.errors(problem);
         cell.scalars(&[
             ("relative-error", errors.worst / problem.accuracy()),
@@ -85,8 +90,10 @@ const TABLE: Table = Table::BreastCancer;
 
 impl Experiment for InnerNeeded {
     fn datasets(&self) -> Vec<&'static str> {
-        let needs_table = self.problem == Problem::Hinge;
-        needs_table.then_some(TABLE.dataset()).into_iter().collect()
+        match self.problem {
+            Problem::Hard => Vec::new(),
+            Problem::Hinge => vec![TABLE.dataset()],
+        }
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -95,15 +102,15 @@ impl Experiment for InnerNeeded {
             let accuracy = 0.08 / (1_u64 << *self.pairs) as f64;
             let data = cell.dataset(TABLE.dataset())?;
             let problem = Hinge::try_new(TABLE, data, 8, Split::InOrder, &mut rng)?;
-            return self.on(&problem, accuracy, cell);
+            return self.measure(&problem, accuracy, cell);
         }
         let problem = HardPath::random(9, self.pairs.size(), false, &mut rng);
-        self.on(&problem, problem.accuracy(), cell)
+        self.measure(&problem, problem.accuracy(), cell)
     }
 }
 
 impl InnerNeeded {
-    fn on(
+    fn measure(
         &self,
         problem: &impl LocalFunctions,
         accuracy: f64,
@@ -113,6 +120,7 @@ impl InnerNeeded {
         let graph = Graph::new(&path, problem.nodes(), &mut cell.stream("weights")?)?;
         let gossip = Gossip::chebyshev(&graph);
         let x = problem.radius() * problem.local_lipschitz() / accuracy;
+
         let outer = |inner: f64, limit| {
             let stop = || cell.check_stop();
             outer_iterations(problem, &gossip, inner as u64, accuracy, limit, stop)
@@ -121,6 +129,7 @@ impl InnerNeeded {
             let inner = *inner as f64;
             (inner, outer(inner, 4.0 * x)?)
         } else {
+            // Raise M by a tenth, and by at least 1, until it suffices or exceeds the theorem's 4X.
             let mut inner = 3.0_f64;
             loop {
                 let iterations = outer(inner.round(), 2.0 * x)?;
@@ -130,6 +139,7 @@ impl InnerNeeded {
                 inner = (1.1 * inner).max(inner.round() + 1.0);
             }
         };
+
         cell.scalars(&[
             ("inner", inner),
             ("iterations", iterations),
@@ -159,33 +169,67 @@ impl Experiment for ErrorAfterRounds {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let hard = cell.shared::<Hard>()?;
-        let (graph, problem) = &*hard;
+        let (graph, problem) = &*cell.shared::<Hard>()?;
         let gossip = self.method.gossip(graph);
         let steps = *self.walls * problem.wall() / gossip.rounds;
-        let (mut worst, mut lowest) = (f64::INFINITY, f64::INFINITY);
-        if self.method.is_primal_dual() {
-            let mut method = PrimalDual::new(problem, &gossip, *self.inner);
-            for _ in 0..steps {
-                cell.check_stop()?;
-                method.step();
-                let errors = method.iterates.errors(problem);
-                worst = errors.worst;
-                lowest = lowest.min(errors.best);
-                lowest = lowest.min(method.iterates.last_errors(problem).best);
-            }
+        let (worst, lowest) = if self.method.is_primal_dual() {
+            self.mspd_errors(problem, &gossip, steps, cell)?
         } else {
-            let locals: &[u64] = match self.method {
-                Method::ChebyshevDescent => &[1, 4, 30],
-                _ => &[1],
-            };
-            let initial_steps = [0.03, 0.1, 0.3, 1.0, 3.0];
-            let settings = locals
-                .iter()
-                .flat_map(|local| initial_steps.map(|first| (*local, first)));
-            for (local, first) in settings {
-                let (factor, sizes) = (1.0 / (local as f64).sqrt(), decreasing(first));
-                let mut method = Descent::new(problem, &gossip, local, factor, sizes);
+            self.descent_errors(problem, &gossip, steps, cell)?
+        };
+
+        let floor = -problem.optimum();
+        cell.scalars(&[
+            ("worst-over-floor", worst / floor),
+            ("lowest-over-floor", lowest / floor),
+        ])?;
+        Ok(Outcome::Done)
+    }
+}
+
+impl ErrorAfterRounds {
+    /// Returns the worst node's final error, and the lowest error of any node at any time.
+    fn mspd_errors(
+        &self,
+        problem: &HardPath,
+        gossip: &Gossip,
+        steps: u64,
+        cell: &CellContext<'_>,
+    ) -> Result<(f64, f64), CellError> {
+        let mut worst = f64::INFINITY;
+        let mut lowest = f64::INFINITY;
+        let mut method = PrimalDual::new(problem, gossip, *self.inner);
+        for _ in 0..steps {
+            cell.check_stop()?;
+            method.step();
+
+            let errors = method.iterates.errors(problem);
+            worst = errors.worst;
+            lowest = lowest.min(errors.best);
+            lowest = lowest.min(method.iterates.last_errors(problem).best);
+        }
+        Ok((worst, lowest))
+    }
+
+    /// Returns the errors of the worst and of the best node, each at its best setting and iteration.
+    fn descent_errors(
+        &self,
+        problem: &HardPath,
+        averaging: &Gossip,
+        steps: u64,
+        cell: &CellContext<'_>,
+    ) -> Result<(f64, f64), CellError> {
+        let locals: &[u64] = match self.method {
+            Method::ChebyshevDescent => &[1, 4, 30],
+            _ => &[1],
+        };
+
+        let mut worst = f64::INFINITY;
+        let mut lowest = f64::INFINITY;
+        for &local in locals {
+            let factor = 1.0 / (local as f64).sqrt();
+            for first in [0.03, 0.1, 0.3, 1.0, 3.0] {
+                let mut method = Descent::new(problem, averaging, local, factor, decreasing(first));
                 for _ in 0..steps {
                     cell.check_stop()?;
                     method.step();
@@ -195,11 +239,6 @@ impl Experiment for ErrorAfterRounds {
                 }
             }
         }
-        let floor = -problem.optimum();
-        cell.scalars(&[
-            ("worst-over-floor", worst / floor),
-            ("lowest-over-floor", lowest / floor),
-        ])?;
-        Ok(Outcome::Done)
+        Ok((worst, lowest))
     }
 }

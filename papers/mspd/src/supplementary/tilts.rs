@@ -2,6 +2,7 @@
 
 use harness_cell::ranges::NonNegative;
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::fast::fused::PrimalDual;
@@ -27,36 +28,47 @@ enum TiltMethod {
     Drs,
 }
 
+const NODES: usize = 16;
+const DIMENSION: usize = 10;
+
 impl Experiment for Tilts {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let mut instance = cell.stream("instance")?;
-        let problem = Tilted::cones(16, 10, *self.strength, &mut instance);
+        let rng = &mut cell.stream("instance")?;
+        let problem = Tilted::cones(NODES, DIMENSION, *self.strength, rng);
         let error = match self.method {
-            TiltMethod::Drs => {
-                let radius = 1.0 / 10.0_f64.sqrt().sqrt();
-                let mut rng = cell.stream("smoothing")?;
-                let mut method = RandomisedSmoothing::new(&problem, 20, radius);
-                for _ in 0..60 {
-                    method.step(&mut rng);
-                }
-                method.error()
-            }
+            TiltMethod::Drs => drs_error(&problem, &mut cell.stream("smoothing")?),
             TiltMethod::Mspd => {
-                let cycle = Network::Of(Family::Cycle);
-                let graph = Graph::new(&cycle, 16, &mut instance)?;
-                let gossip = Gossip::chebyshev(&graph);
-                let error = |factor| {
-                    let mut method = PrimalDual::with_steps(&problem, &gossip, 40, factor);
-                    for _ in 0..40 {
-                        method.step();
-                    }
-                    method.iterates.errors(&problem).mean
-                };
-                let errors = [0.1, 0.3, 1.0, 3.0, 10.0, 30.0].map(error);
-                errors.into_iter().fold(f64::INFINITY, f64::min)
+                let cycle = Graph::new(&Network::Of(Family::Cycle), NODES, rng)?;
+                mspd_error(&problem, &Gossip::chebyshev(&cycle))
             }
         };
         cell.scalar("error", error)?;
         Ok(Outcome::Done)
     }
+}
+
+fn drs_error(problem: &Tilted, rng: &mut impl Rng) -> f64 {
+    const ROUNDS: u64 = 60;
+    const SAMPLES: u64 = 20;
+
+    let radius = 1.0 / (DIMENSION as f64).sqrt().sqrt();
+    let mut method = RandomisedSmoothing::new(problem, SAMPLES, radius);
+    for _ in 0..ROUNDS {
+        method.step(rng);
+    }
+    method.error()
+}
+
+fn mspd_error(problem: &Tilted, gossip: &Gossip) -> f64 {
+    const ITERATIONS: u64 = 40;
+
+    let mut best = f64::INFINITY;
+    for factor in [0.1, 0.3, 1.0, 3.0, 10.0, 30.0] {
+        let mut method = PrimalDual::with_steps(problem, gossip, ITERATIONS, factor);
+        for _ in 0..ITERATIONS {
+            method.step();
+        }
+        best = best.min(method.iterates.errors(problem).mean);
+    }
+    best
 }

@@ -4,7 +4,7 @@
 use harness_cell::CellError;
 use libm::log2;
 
-use crate::experiments::trial::{Budget, Trial};
+use crate::experiments::trial::{Budget, Point, Trial};
 use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
 use crate::problems::network::Graph;
@@ -49,6 +49,7 @@ fn compass<const N: usize>(
             if point[index].to_bits() == value.to_bits() {
                 continue;
             }
+
             let trial = run(point)?;
             let is_better = trial.error < best.error;
             best = best.or_better(trial);
@@ -74,6 +75,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
         if start.error.is_infinite() {
             return Ok(start);
         }
+
         let damping = 1.0 - start.momentum;
         let total = start.step_size * start.local_steps / damping;
         let coordinates = [
@@ -83,9 +85,10 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             Coordinate::new(start.relaxation / (1.0 + start.momentum), 0.1, [0.1, 1.0]),
             Coordinate::new(log2(start.local_steps), 2.0, [0.0, 4.0]),
         ];
+
         let averaging = Gossip::plain(graph).averaging();
         compass(coordinates, start, |point| {
-            self.descent_at(&averaging, point)
+            self.descent_at(&averaging, Point::from_array(point))
         })
     }
 }

@@ -42,14 +42,13 @@ impl Trial {
     /// Returns the trial with the lower error, and `self` in a tie. The lowest error of an average
     /// is tracked separately, because another setting may reach it.
     fn or_better(self, other: Self) -> Self {
-        Self {
-            error_of_average: self.error_of_average.min(other.error_of_average),
-            ..if other.error < self.error {
-                other
-            } else {
-                self
-            }
-        }
+        let mut better = if other.error < self.error {
+            other
+        } else {
+            self
+        };
+        better.error_of_average = self.error_of_average.min(other.error_of_average);
+        better
     }
 }
 
@@ -61,27 +60,35 @@ fn search(
     largest: f64,
     mut run: impl FnMut(f64) -> Result<Trial, CellError>,
 ) -> Result<Trial, CellError> {
-    let (mut best, start) = (Trial::NONE, *centre);
+    let start = *centre;
+    let mut best = Trial::NONE;
     let mut improves = |step: f64, centre: &mut f64| -> Result<bool, CellError> {
         let trial = run(step)?;
         let is_better = trial.error < best.error;
         best = best.or_better(trial);
-        *centre = if is_better { step } else { *centre };
+        if is_better {
+            *centre = step;
+        }
         Ok(is_better)
     };
-    let mut direction = None;
+
+    let mut best_factor = 1.0_f64;
     for factor in [1.0, 0.5, 2.0, 0.25, 4.0] {
         if improves(factor * start, centre)? {
-            direction = (!(0.5..=2.0).contains(&factor)).then(|| f64::sqrt(factor));
+            best_factor = factor;
         }
     }
-    if let Some(factor) = direction {
+
+    // Keep halving after ¼, or doubling after 4.
+    if !(0.5..=2.0).contains(&best_factor) {
+        let factor = best_factor.sqrt();
         for _ in 0..MAX_EXTENSIONS {
             if !improves(factor * *centre, centre)? {
                 break;
             }
         }
     }
+
     let first_untried = f64::max(8.0 * start, 4.0 * *centre);
     let doublings = std::iter::successors(Some(first_untried), |step| Some(2.0 * step));
     for step in doublings
@@ -90,6 +97,7 @@ fn search(
     {
         improves(step, centre)?;
     }
+
     for step in [*centre / SQRT_2, *centre * SQRT_2] {
         improves(step, centre)?;
     }
@@ -103,14 +111,18 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
 
     /// Returns the best setting of the journal's MSPD.
     pub(super) fn search_mspd(&self, graph: &Graph) -> Result<Trial, CellError> {
-        let (problem, gossip) = (self.problem, Gossip::plain(graph));
+        let problem = self.problem;
+        let gossip = Gossip::plain(graph);
         let theoretical = problem.radius() / problem.local_lipschitz() * gossip.root_gap;
-        let (mut best, mut centre) = (Trial::NONE, FIRST_STEP / problem.local_lipschitz());
+
+        let mut best = Trial::NONE;
+        let mut centre = FIRST_STEP / problem.local_lipschitz();
         for inner in LOCAL_STEPS {
             let count = self.iterations(gossip.rounds, inner);
             if count == 0 {
                 continue;
             }
+
             best = best.or_better(search(&mut centre, self.largest_step(), |step_size| {
                 let factor = step_size / theoretical;
                 let mut method = PrimalDual::with_steps(problem, &gossip, inner, factor);
@@ -123,7 +135,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                     local_steps: inner as f64,
                     ..Trial::NONE
                 };
-                Ok(setting.measured(&method.iterates, problem))
+                Ok(setting.evaluate(&method.iterates, problem))
             })?);
         }
         Ok(best)
@@ -143,8 +155,9 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
         let averaging = Gossip::plain(graph).averaging();
         let (shorter, longest) = LOCAL_STEPS.split_at(2);
         let best = self.search_descent(&averaging, shorter, &MOMENTA, &DECAYS)?;
-        let (momenta, decays) = ([best.momentum], [best.decay as u8]);
-        Ok(best.or_better(self.search_descent(&averaging, longest, &momenta, &decays)?))
+        let long =
+            self.search_descent(&averaging, longest, &[best.momentum], &[best.decay as u8])?;
+        Ok(best.or_better(long))
     }
 
     /// Like [`Self::search_momentum`], with gossip that is over-relaxed nearly as far as each momentum allows.
@@ -156,6 +169,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
             let best = self.search_descent(&relaxed, locals, &[momentum], decays);
             best.map(|best| Trial { relaxation, ..best })
         };
+
         let (shorter, longest) = LOCAL_STEPS.split_at(2);
         let mut best = Trial::NONE;
         for momentum in MOMENTA {
@@ -172,12 +186,14 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
         decays: &[u8],
     ) -> Result<Trial, CellError> {
         let problem = self.problem;
-        let (mut best, mut centre) = (Trial::NONE, FIRST_STEP / problem.local_lipschitz());
+        let mut best = Trial::NONE;
+        let mut centre = FIRST_STEP / problem.local_lipschitz();
         for &local in locals {
             let count = self.iterations(averaging.rounds, local);
             if count == 0 {
                 continue;
             }
+
             let settings = momenta
                 .iter()
                 .flat_map(|m| decays.iter().map(move |decay| (*m, *decay)));
@@ -191,6 +207,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                         let remaining = 1.0 - iteration as f64 / count as f64;
                         method.step((0..decay).fold(step_size, |size, _| size * remaining));
                     }
+
                     let setting = Trial {
                         step_size,
                         local_steps: local as f64,
@@ -199,7 +216,7 @@ impl<P: LocalFunctions> Budget<'_, '_, P> {
                         relaxation: 1.0,
                         ..Trial::NONE
                     };
-                    Ok(setting.measured(&method.iterates, problem))
+                    Ok(setting.evaluate(&method.iterates, problem))
                 })?);
             }
         }

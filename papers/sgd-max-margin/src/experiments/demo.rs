@@ -92,6 +92,7 @@ impl Experiment for Demo {
             if !w.norm_l2().is_finite() {
                 return Ok(Outcome::Diverged { step: epoch });
             }
+
             if cell.checkpoints().contains(&epoch) {
                 let margins = y.as_diagonal() * (&x * &w);
                 let loss = margins.map(|margin| softplus(-margin)).sum() / SAMPLES as f64;

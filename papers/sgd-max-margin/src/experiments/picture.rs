@@ -31,7 +31,7 @@ pub(crate) struct Picture {
 
 impl Experiment for Picture {
     fn validate(&self) -> Result<(), AxisError> {
-        self.data.is_planar()
+        self.data.check_planar()
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -51,7 +51,8 @@ fn record(cell: &CellContext<'_>, step: u64, point: &[f64]) -> Result<(), CellEr
 
 /// Records the samples of one class. SGD sees only the products y·x, so the labels can alternate.
 fn record_class(cell: &CellContext<'_>, set: &Instance, label: f64) -> Result<(), CellError> {
-    for row in (usize::from(label < 0.0)..set.rows.count()).step_by(2) {
+    let first_row = usize::from(label < 0.0);
+    for row in (first_row..set.rows.count()).step_by(2) {
         let product = set.rows.row(row);
         record(cell, row as u64, &[label * product[0], label * product[1]])?;
         // A gap keeps the figure from joining the samples with a line.
@@ -61,11 +62,13 @@ fn record_class(cell: &CellContext<'_>, set: &Instance, label: f64) -> Result<()
 }
 
 fn record_path(cell: &CellContext<'_>, sets: &[Instance]) -> Result<(), CellError> {
-    let (loss, rows) = (Loss::Logistic, &sets[0].rows);
+    let loss = Loss::Logistic;
+    let rows = &sets[0].rows;
     let steps = std::array::from_fn(|set| practical_step(loss, sets[set].sigma));
     let rng = cell.stream("order")?;
     let mut sampler = Sampler::new(Order::WithReplacement, rows.count(), 1, rng);
     let mut descent = Descent::new(sets, vec![vec![0.0; 2]; sets.len()]);
+
     let mut epochs = 0;
     for &checkpoint in cell.checkpoints() {
         descent.advance(&mut sampler, loss, &steps, checkpoint - epochs);

@@ -4,12 +4,17 @@ use harness_numerics::statistics::median;
 
 use crate::problems::data::SETS;
 
-/// One measurement on one dataset: the metric, its aggregation rule and its value.
-pub(crate) type Measurement = (&'static str, Pool, f64);
+/// A metric's value on one dataset, and the rule for aggregating it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Measurement {
+    metric: &'static str,
+    pool: Pool,
+    value: f64,
+}
 
 /// The rule for aggregating eight values. NaN counts as the worst value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pool {
+enum Pool {
     /// The median.
     Median,
     /// The second largest value, for metrics that should be small.
@@ -20,41 +25,64 @@ pub(crate) enum Pool {
 
 /// Returns a measurement that is aggregated by the median.
 pub(crate) const fn typical(metric: &'static str, value: f64) -> Measurement {
-    (metric, Pool::Median, value)
+    Measurement {
+        metric,
+        pool: Pool::Median,
+        value,
+    }
 }
 
 /// Returns a measurement that should be small on all datasets but one.
-pub(crate) const fn error(metric: &'static str, value: f64) -> Measurement {
-    (metric, Pool::SecondLargest, value)
+pub(crate) const fn second_largest(metric: &'static str, value: f64) -> Measurement {
+    Measurement {
+        metric,
+        pool: Pool::SecondLargest,
+        value,
+    }
+}
+
+/// Returns a measurement that should be large on all datasets but one.
+pub(crate) const fn second_smallest(metric: &'static str, value: f64) -> Measurement {
+    Measurement {
+        metric,
+        pool: Pool::SecondSmallest,
+        value,
+    }
 }
 
 impl Pool {
     /// Aggregates the values.
-    pub(crate) fn of(self, mut values: Vec<f64>) -> f64 {
-        let worst = match self {
-            Self::Median => return median(&values),
-            Self::SecondLargest => f64::INFINITY,
-            Self::SecondSmallest => f64::NEG_INFINITY,
-        };
-        for value in &mut values {
-            *value = if value.is_nan() { worst } else { *value };
+    fn of(self, values: Vec<f64>) -> f64 {
+        match self {
+            Self::Median => median(&values),
+            Self::SecondLargest => sort_with_nan_as(f64::INFINITY, values)[SETS - 2],
+            Self::SecondSmallest => sort_with_nan_as(f64::NEG_INFINITY, values)[1],
         }
-        values.sort_by(|a, b| (b * worst.signum()).total_cmp(&(a * worst.signum())));
-        values[1]
     }
 }
 
-/// Measures each dataset and aggregates every metric.
-pub(crate) fn pooled(read: impl FnMut(usize) -> Vec<Measurement>) -> Vec<(&'static str, f64)> {
-    let sets: Vec<Vec<Measurement>> = (0..SETS).map(read).collect();
-    let pool = |index: usize| {
-        let (metric, pool, _) = sets[0][index];
-        (
-            metric,
-            pool.of(sets.iter().map(|set| set[index].2).collect()),
-        )
-    };
-    (0..sets[0].len()).map(pool).collect()
+fn sort_with_nan_as(replacement: f64, mut values: Vec<f64>) -> Vec<f64> {
+    for value in &mut values {
+        if value.is_nan() {
+            *value = replacement;
+        }
+    }
+    values.sort_by(f64::total_cmp);
+    values
+}
+
+/// Measures each dataset and aggregates every metric. All datasets must list the same metrics.
+pub(crate) fn aggregate(
+    measure: impl FnMut(usize) -> Vec<Measurement>,
+) -> Vec<(&'static str, f64)> {
+    let sets: Vec<Vec<Measurement>> = (0..SETS).map(measure).collect();
+
+    let mut metrics = Vec::new();
+    for (index, first) in sets[0].iter().enumerate() {
+        let values = sets.iter().map(|set| set[index].value).collect();
+        metrics.push((first.metric, first.pool.of(values)));
+    }
+    metrics
 }
 
 #[cfg(test)]

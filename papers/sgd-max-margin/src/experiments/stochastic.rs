@@ -1,6 +1,8 @@
 //! SGD on eight random datasets, compared with the theory's predictions for each.
 //!
-//! s is the step size per sample, E the number of epochs and γ the maximum margin.
+//! s = η/B is the step size per sample, E the number of epochs and a the rate of the loss's exponential
+//! tail. ŵ is the maximum-margin separator, and γ = 1/‖ŵ‖ its margin. The theory predicts the weights
+//! (ŵ/a) ln E plus a constant offset, and the loss 1/(a²T) at the rescaled time T = sEγ².
 
 use harness_cell::ranges::{AtLeastOne, BoundedInt, NonNegative, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
@@ -8,7 +10,7 @@ use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{dot, norm};
 use serde::{Deserialize, Serialize};
 
-use crate::experiments::pool::{Measurement, Pool, error, pooled, typical};
+use crate::experiments::pool::{Measurement, aggregate, second_largest, second_smallest, typical};
 use crate::fast::descent::Descent;
 use crate::problems::data::{Eight, Instance, SETS, Sets, normals};
 use crate::problems::losses::Loss;
@@ -69,10 +71,20 @@ pub(crate) struct Stochastic<const WITH_GD: bool> {
 #[derive(Serialize, Deserialize)]
 struct State {
     epochs: u64,
+    /// The last checkpoint that was recorded.
     recorded: u64,
-    run: (Descent, Sampler),
-    full_batch: Option<(Descent, Sampler)>,
+    sgd: Optimiser,
+    gradient_descent: Option<Optimiser>,
     history: Vec<Checkpoint>,
+}
+
+/// The state of one method on all datasets.
+#[derive(Serialize, Deserialize)]
+struct Optimiser {
+    descent: Descent,
+    sampler: Sampler,
+    /// Each dataset's step size s in the first epoch.
+    steps: Eight,
 }
 
 /// The losses and weights at a checkpoint.
@@ -84,107 +96,23 @@ struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// Returns the latest checkpoint that is at least about `factor` times earlier than the last.
-    fn before(history: &[Self], factor: u64) -> Option<&Self> {
-        let now = history.last()?.epochs;
+    fn new(state: &State, sets: &[Instance], loss: Loss) -> Self {
+        let descent = &state.sgd.descent;
+        Self {
+            epochs: state.epochs,
+            losses: std::array::from_fn(|set| descent.loss(set, loss)),
+            weights: (0..SETS)
+                .map(|set| descent.weights(set, &sets[set].rows))
+                .collect(),
+        }
+    }
+
+    /// Returns the latest checkpoint that is `factor` times earlier than this one. Checkpoints are
+    /// rounded to whole epochs, so nine tenths of the factor suffice.
+    fn earlier<'h>(&self, factor: u64, history: &'h [Self]) -> Option<&'h Self> {
         history
             .iter()
-            .rev()
-            .find(|earlier| earlier.epochs * factor / 10 * 9 <= now)
-    }
-}
-
-impl<const WITH_GD: bool> Stochastic<WITH_GD> {
-    fn batch(&self) -> usize {
-        self.batch.map_or(1, BoundedInt::size)
-    }
-
-    /// Returns the step size s per sample, for η proportional to B.
-    fn step(&self, set: &Instance) -> f64 {
-        let (loss, order, batch) = (self.loss, self.sampler, self.batch());
-        *self.step_factor * self.step_unit.step(set, loss, order, batch)
-    }
-
-    /// Returns each dataset's step size s for this batch size.
-    fn steps(&self, sets: &[Instance], batch: usize) -> Eight {
-        std::array::from_fn(|set| self.step(&sets[set]) / self.scaling.shrink(batch))
-    }
-
-    /// Returns each dataset's initial weights w₀.
-    fn starts(
-        &self,
-        cell: &CellContext<'_>,
-        sets: &[Instance],
-    ) -> Result<Vec<Vec<f64>>, CellError> {
-        let Some(length) = self.start else {
-            let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
-            return Ok(origin.collect());
-        };
-        let rng = &mut cell.stream("start")?;
-        let start = |set: &Instance| {
-            let direction = normals(set.rows.dimension, rng);
-            let scale = *length / (set.separator.margin * norm(&direction));
-            direction.iter().map(|x| scale * x).collect()
-        };
-        Ok(sets.iter().map(start).collect())
-    }
-
-    /// Returns the measurements on one dataset at the latest checkpoint.
-    fn read(&self, set: usize, instance: &Instance, state: &State) -> Vec<Measurement> {
-        let history = &state.history;
-        let now = &history[history.len() - 1];
-        let (step, tail) = (self.step(instance), self.loss.tail());
-        let (weights, loss, epochs) = (&now.weights[set], now.losses[set], now.epochs as f64);
-        let (separator, margin) = (&instance.separator.weights, instance.separator.margin);
-        let time = step * epochs * margin * margin;
-        let path = instance.path(step, tail, ln(epochs));
-        let [observed, expected] = [weights, &path].map(|weights| instance.place(weights));
-        let increment = Checkpoint::before(history, 10).map_or(1.0, |earlier| {
-            let log_ratio = ln(epochs / earlier.epochs as f64);
-            let pairs = weights.iter().zip(&earlier.weights[set]);
-            let gain = pairs.map(|(new, old)| tail * (new - old) / log_ratio);
-            margin * distance(&gain.collect::<Vec<_>>(), separator)
-        });
-        let loss_ratio =
-            Checkpoint::before(history, 100).map_or(1.0, |earlier| loss / earlier.losses[set]);
-        let log_time = tail * dot(weights, separator) * margin * margin;
-        let [gap, expected_gap] = [observed.direction_gap, expected.direction_gap];
-        let mut measurements = vec![
-            typical("time", time),
-            typical("loss", loss),
-            error("constant-error", (tail * tail * time * loss - 1.0).abs()),
-            error("increment-error", increment),
-            // The loss divided by the loss after about a hundredth as many epochs.
-            error("fall", loss_ratio),
-            ("smallest-margin", Pool::SecondSmallest, observed.smallest),
-            typical("log-time", log_time),
-            typical("direction-gap", gap),
-            typical("direction-gap-expected", expected_gap),
-            error("direction-error", apart(gap, expected_gap)),
-            error(
-                "margin-error",
-                apart(observed.margin_gap, expected.margin_gap),
-            ),
-            error(
-                "cosine-error",
-                apart(observed.cosine_gap, expected.cosine_gap),
-            ),
-            error("path-error", margin * distance(weights, &path)),
-        ];
-        if let Some((descent, _)) = &state.full_batch {
-            let other = descent.weights(set, &instance.rows);
-            let separation = distance(weights, &other);
-            let other_gap = instance.place(&other).direction_gap;
-            let other_loss = descent.loss(set, self.loss);
-            // `beside` marks a difference from gradient descent after as many epochs.
-            measurements.extend([
-                error("loss-beside", apart(loss, other_loss)),
-                error("distance-beside", margin * separation),
-                error("share-beside", separation / norm(&other)),
-                typical("direction-beside", apart(gap, other_gap)),
-            ]);
-        }
-        measurements
+            .rfind(|earlier| earlier.epochs * factor / 10 * 9 <= self.epochs)
     }
 }
 
@@ -204,72 +132,233 @@ impl<const WITH_GD: bool> Experiment for Stochastic<WITH_GD> {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
-        let count = sets[0].rows.count();
-        let [steps, full_batch_steps] = [self.batch(), count].map(|batch| self.steps(sets, batch));
-        let slowest = sets.iter().zip(steps);
-        let slowest = slowest.map(|(set, step)| step * set.separator.margin * set.separator.margin);
-        let slowest = slowest.fold(f64::INFINITY, f64::min);
-        let start = Descent::new(sets, self.starts(cell, sets)?);
-        let sampler = |order| -> Result<Sampler, CellError> {
-            let rng = cell.stream("order")?;
-            Ok(Sampler::new(order, count, self.batch(), rng))
+        let sets = &cell.shared::<Sets>()?[..];
+        let mut state = match cell.resume() {
+            Some(state) => state,
+            None => self.initial_state(cell, sets)?,
         };
-        let full_batch = WITH_GD.then(|| sampler(Order::FullBatch));
-        let fresh = State {
-            epochs: 0,
-            recorded: 0,
-            full_batch: full_batch
-                .transpose()?
-                .map(|sampler| (start.clone(), sampler)),
-            run: (start, sampler(self.sampler)?),
-            history: Vec::new(),
-        };
-        let mut state = cell.resume().unwrap_or(fresh);
+
         for &checkpoint in cell.checkpoints() {
             if checkpoint <= state.recorded {
                 continue;
             }
-            let end = match self.time {
-                None => checkpoint,
-                Some(_) => (checkpoint as f64 / slowest).ceil() as u64,
-            };
-            while state.epochs < end {
-                cell.check_stop()?;
-                let epochs = match self.schedule {
-                    Schedule::Constant => {
-                        (CHECK_INTERVAL / count as u64).clamp(1, end - state.epochs)
-                    }
-                    Schedule::Decaying => 1,
-                };
-                let now = |first: Eight| first.map(|step| self.schedule.step(step, state.epochs));
-                let (descent, sampler) = &mut state.run;
-                descent.advance(sampler, self.loss, &now(steps), epochs);
-                if let Some((descent, sampler)) = &mut state.full_batch {
-                    descent.advance(sampler, self.loss, &now(full_batch_steps), epochs);
-                }
-                state.epochs += epochs;
-                cell.snapshot(&state)?;
-            }
-            let descent = &state.run.0;
-            if descent.is_lost() {
+
+            let epochs = self.epochs_until(checkpoint, sets, &state.sgd.steps);
+            self.train_until(epochs, sets[0].rows.count(), &mut state, cell)?;
+            if state.sgd.descent.is_lost() {
                 return Ok(Outcome::Diverged { step: checkpoint });
             }
-            let weights = (0..SETS).map(|set| descent.weights(set, &sets[set].rows));
-            state.history.push(Checkpoint {
-                epochs: end,
-                losses: std::array::from_fn(|set| descent.loss(set, self.loss)),
-                weights: weights.collect(),
-            });
-            let measurements = pooled(|set| self.read(set, &sets[set], &state));
-            cell.at(checkpoint, &measurements)?;
+
+            state.history.push(Checkpoint::new(&state, sets, self.loss));
+            let metrics = aggregate(|index| self.measure(index, &sets[index], &state));
+            cell.at(checkpoint, &metrics)?;
             state.recorded = checkpoint;
         }
-        let limit = |set: usize| limit(&sets[set], self.loss, self.sampler, self.batch());
-        cell.scalars(&pooled(|set| {
-            vec![typical("over-limit", steps[set] / limit(set))]
+
+        cell.scalars(&aggregate(|index| {
+            let limit = limit(&sets[index], self.loss, self.sampler, self.batch());
+            vec![typical("over-limit", state.sgd.steps[index] / limit)]
         }))?;
         Ok(Outcome::Done)
+    }
+}
+
+impl<const WITH_GD: bool> Stochastic<WITH_GD> {
+    fn batch(&self) -> usize {
+        self.batch.map_or(1, BoundedInt::size)
+    }
+
+    /// Returns the step size s per sample, for η proportional to B.
+    fn step(&self, set: &Instance) -> f64 {
+        let unit = self
+            .step_unit
+            .step(set, self.loss, self.sampler, self.batch());
+        *self.step_factor * unit
+    }
+
+    fn initial_state(&self, cell: &CellContext<'_>, sets: &[Instance]) -> Result<State, CellError> {
+        let rows = sets[0].rows.count();
+        let start = Descent::new(sets, self.initial_weights(cell, sets)?);
+        let rng = cell.stream("order")?;
+        let optimiser = |order, batch| Optimiser {
+            descent: start.clone(),
+            sampler: Sampler::new(order, rows, batch, rng.clone()),
+            steps: std::array::from_fn(|set| self.step(&sets[set]) / self.scaling.shrink(batch)),
+        };
+
+        Ok(State {
+            epochs: 0,
+            recorded: 0,
+            sgd: optimiser(self.sampler, self.batch()),
+            gradient_descent: WITH_GD.then(|| optimiser(Order::FullBatch, rows)),
+            history: Vec::new(),
+        })
+    }
+
+    /// Returns each dataset's w₀.
+    fn initial_weights(
+        &self,
+        cell: &CellContext<'_>,
+        sets: &[Instance],
+    ) -> Result<Vec<Vec<f64>>, CellError> {
+        let Some(length) = self.start else {
+            let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
+            return Ok(origin.collect());
+        };
+
+        let rng = &mut cell.stream("start")?;
+        let mut weights = Vec::new();
+        for set in sets {
+            let direction = normals(set.rows.dimension, rng);
+            let scale = *length / (set.separator.margin * norm(&direction));
+            weights.push(direction.iter().map(|x| scale * x).collect());
+        }
+        Ok(weights)
+    }
+
+    /// Converts a checkpoint to a number of epochs.
+    fn epochs_until(&self, checkpoint: u64, sets: &[Instance], steps: &Eight) -> u64 {
+        if self.time.is_none() {
+            return checkpoint;
+        }
+
+        // An epoch adds sγ² to a dataset's rescaled time.
+        let slowest = sets
+            .iter()
+            .zip(steps)
+            .map(|(set, s)| s * set.separator.margin * set.separator.margin)
+            .fold(f64::INFINITY, f64::min);
+        (checkpoint as f64 / slowest).ceil() as u64
+    }
+
+    /// Trains until epoch `end`, in stretches that have a constant step size.
+    fn train_until(
+        &self,
+        end: u64,
+        rows: usize,
+        state: &mut State,
+        cell: &CellContext<'_>,
+    ) -> Result<(), CellError> {
+        while state.epochs < end {
+            cell.check_stop()?;
+            let epochs = match self.schedule {
+                Schedule::Constant => (CHECK_INTERVAL / rows as u64).clamp(1, end - state.epochs),
+                Schedule::Decaying => 1,
+            };
+
+            for method in std::iter::once(&mut state.sgd).chain(&mut state.gradient_descent) {
+                let steps = method.steps.map(|s| self.schedule.step(s, state.epochs));
+                method
+                    .descent
+                    .advance(&mut method.sampler, self.loss, &steps, epochs);
+            }
+            state.epochs += epochs;
+            cell.snapshot(state)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the measurements at the latest checkpoint on `set`, which is dataset number `index`.
+    fn measure(&self, index: usize, set: &Instance, state: &State) -> Vec<Measurement> {
+        let now = &state.history[state.history.len() - 1];
+        let mut measurements = self.compare_with_theory(index, set, now);
+        measurements.extend(self.compare_with_history(index, set, now, &state.history));
+        if let Some(baseline) = &state.gradient_descent {
+            measurements.extend(self.compare_with_descent(index, set, now, &baseline.descent));
+        }
+        measurements
+    }
+
+    fn compare_with_theory(
+        &self,
+        index: usize,
+        set: &Instance,
+        now: &Checkpoint,
+    ) -> Vec<Measurement> {
+        let w = &now.weights[index];
+        let loss = now.losses[index];
+        let w_hat = &set.separator.weights;
+        let gamma = set.separator.margin;
+        let s = self.step(set);
+        let a = self.loss.tail();
+        let epochs = now.epochs as f64;
+        let time = s * epochs * gamma * gamma;
+
+        let predicted_w = set.path(s, a, ln(epochs));
+        let predicted = set.place(&predicted_w);
+        let observed = set.place(w);
+        let direction_error = apart(observed.direction_gap, predicted.direction_gap);
+        let margin_error = apart(observed.margin_gap, predicted.margin_gap);
+        let cosine_error = apart(observed.cosine_gap, predicted.cosine_gap);
+
+        vec![
+            typical("time", time),
+            typical("loss", loss),
+            // The weights' growth along ŵ, which is ln E plus a constant on the predicted path.
+            typical("log-time", a * dot(w, w_hat) * gamma * gamma),
+            typical("direction-gap", observed.direction_gap),
+            typical("direction-gap-expected", predicted.direction_gap),
+            second_smallest("smallest-margin", observed.smallest),
+            second_largest("constant-error", (a * a * time * loss - 1.0).abs()),
+            second_largest("direction-error", direction_error),
+            second_largest("margin-error", margin_error),
+            second_largest("cosine-error", cosine_error),
+            second_largest("path-error", gamma * distance(w, &predicted_w)),
+        ]
+    }
+
+    /// Measures the progress over the last decades of epochs. A metric is 1 until the run is long enough.
+    fn compare_with_history(
+        &self,
+        index: usize,
+        set: &Instance,
+        now: &Checkpoint,
+        history: &[Checkpoint],
+    ) -> [Measurement; 2] {
+        // ‖a Δw/Δ ln E − ŵ‖/‖ŵ‖ over one decade.
+        let mut increment_error = 1.0;
+        if let Some(earlier) = now.earlier(10, history) {
+            let log_ratio = ln(now.epochs as f64 / earlier.epochs as f64);
+            let growth: Vec<f64> = now.weights[index]
+                .iter()
+                .zip(&earlier.weights[index])
+                .map(|(new, old)| self.loss.tail() * (new - old) / log_ratio)
+                .collect();
+            increment_error = set.separator.margin * distance(&growth, &set.separator.weights);
+        }
+
+        // The fraction of the loss that is left after two decades.
+        let mut fall = 1.0;
+        if let Some(earlier) = now.earlier(100, history) {
+            fall = now.losses[index] / earlier.losses[index];
+        }
+
+        [
+            second_largest("increment-error", increment_error),
+            second_largest("fall", fall),
+        ]
+    }
+
+    /// Measures the differences from gradient descent after equally many epochs.
+    fn compare_with_descent(
+        &self,
+        index: usize,
+        set: &Instance,
+        now: &Checkpoint,
+        descent: &Descent,
+    ) -> [Measurement; 4] {
+        let w = &now.weights[index];
+        let gap = set.place(w).direction_gap;
+        let descent_w = descent.weights(index, &set.rows);
+        let descent_gap = set.place(&descent_w).direction_gap;
+        let descent_loss = descent.loss(index, self.loss);
+        let separation = distance(w, &descent_w);
+
+        [
+            second_largest("loss-beside", apart(now.losses[index], descent_loss)),
+            second_largest("distance-beside", set.separator.margin * separation),
+            second_largest("share-beside", separation / norm(&descent_w)),
+            typical("direction-beside", apart(gap, descent_gap)),
+        ]
     }
 }

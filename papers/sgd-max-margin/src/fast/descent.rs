@@ -44,7 +44,8 @@ fn add_products(increment: Eight, products: &[Eight], margins: &mut [Eight]) {
 fn add_batch<const N: usize>(
     batch: &[u32],
     increments: &[Eight],
-    (products, count): (&[Eight], usize),
+    products: &[Eight],
+    count: usize,
     margins: &mut [Eight; N],
 ) {
     let mut sums = *margins;
@@ -138,15 +139,21 @@ impl Descent {
         let Some((&first, rest)) = epoch.split_first() else {
             return;
         };
-        let (count, steps, all_products) = (self.margins.len(), *steps, &self.products[..]);
-        let (margins, coefficients) = (&mut self.margins[..], &mut self.coefficients[..count]);
-        let (mut position, mut current) = (first as usize, margins[first as usize]);
+        let count = self.margins.len();
+        let steps = *steps;
+        let all_products = &self.products[..];
+        let margins = &mut self.margins[..];
+        let coefficients = &mut self.coefficients[..count];
+
+        let mut position = first as usize;
+        let mut current = margins[position];
         for index in 0..epoch.len() {
             let next = rest.get(index).map_or(position, |next| *next as usize);
             let increment: Eight = each(|set| steps[set] * pull(current[set]));
             let products = &all_products[position * count..][..count];
             let (old, product) = (margins[next], products[next]);
             current = each(|set| mul_add(increment[set], product[set], old[set]));
+
             let sum = coefficients[position];
             coefficients[position] = each(|set| sum[set] + increment[set]);
             let (blocks, last_margins) = margins.as_chunks_mut::<4>();
@@ -171,23 +178,16 @@ impl Descent {
         for (increment, position) in increments.iter_mut().zip(batch) {
             *increment = self.pull(*position as usize, steps, pull);
         }
+
         let count = self.margins.len();
         let (blocks, rest) = self.margins.as_chunks_mut::<4>();
         for (index, margins) in blocks.iter_mut().enumerate() {
-            add_batch(
-                batch,
-                increments,
-                (&self.products[4 * index..], count),
-                margins,
-            );
+            let products = &self.products[4 * index..];
+            add_batch(batch, increments, products, count, margins);
         }
         for (index, margin) in (4 * blocks.len()..).zip(rest) {
-            add_batch(
-                batch,
-                increments,
-                (&self.products[index..], count),
-                from_mut(margin),
-            );
+            let products = &self.products[index..];
+            add_batch(batch, increments, products, count, from_mut(margin));
         }
     }
 
@@ -216,6 +216,8 @@ impl Descent {
         swap(&mut self.coefficients, position, position - 1);
         let [before, here] = [self.rows[position - 1][set], self.rows[position][set]];
         (self.rows[position - 1][set], self.rows[position][set]) = (here, before);
+
+        // Swap two rows of the Gram matrix, and then two columns.
         let products = &mut self.products;
         for other in 0..count {
             let entry = position * count + other;
@@ -231,11 +233,8 @@ impl Descent {
     pub fn weights(&self, set: usize, rows: &Rows) -> Vec<f64> {
         let mut weights = self.starts[set].clone();
         for (coefficients, position) in self.coefficients.iter().zip(&self.rows) {
-            axpy(
-                coefficients[set],
-                rows.row(position[set] as usize),
-                &mut weights,
-            );
+            let row = rows.row(position[set] as usize);
+            axpy(coefficients[set], row, &mut weights);
         }
         weights
     }

@@ -24,6 +24,7 @@ pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], we
         ),
         _ => (order, &mut vec![0.0; batch]),
     };
+
     with_pull!(loss, pull => vectorised_call(
         #[inline(always)]
         // Constant lengths let the compiler keep a single increment, and the four weights of iris,
@@ -96,10 +97,12 @@ pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [
         #[inline(always)]
         || {
             inlined::matrix_vector(&rows.values, weights, softmax);
+            // The shift by the smallest margin keeps the exponentials from all underflowing.
             let smallest = softmax.iter().copied().fold(f64::INFINITY, f64::min);
             for term in &mut *softmax {
                 *term = exp(smallest - *term);
             }
+
             let sum: f64 = softmax.iter().sum();
             for (term, row) in softmax.iter().zip(rows.each()) {
                 inlined::axpy(step * term / sum, row, weights);

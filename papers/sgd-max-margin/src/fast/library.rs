@@ -43,6 +43,7 @@ impl Dataset {
         if !norm(inputs).is_normal() {
             return Err(DatasetError::Values);
         }
+
         let dimension = inputs.len() / labels.len();
         let rows = inputs.chunks_exact(dimension).zip(labels);
         let signed = rows.flat_map(|(row, label)| row.iter().map(|x| if *label { *x } else { -x }));
@@ -109,24 +110,21 @@ impl Sgd {
     /// # Panics
     /// If the batch size is 0 or exceeds the number of rows.
     pub fn fit(&self, data: &Dataset, epochs: u64) -> Vec<f64> {
-        let (rows, count) = (&data.rows, data.rows.count());
+        let rows = &data.rows;
+        let count = rows.count();
         assert!(
             (1..=count).contains(&self.batch),
             "expected a batch size from 1 to {count}"
         );
+
         let step = self.step_factor * practical_step(self.loss, data.sigma);
         let rng = ChaCha8Rng::seed_from_u64(self.seed);
         let mut sampler = Sampler::new(Order::Reshuffled, count, self.batch, rng);
+
         let mut weights = vec![0.0; rows.dimension];
         for _ in 0..epochs {
-            full_epoch(
-                rows,
-                self.loss,
-                step,
-                self.batch,
-                sampler.next_epoch(),
-                &mut weights,
-            );
+            let order = sampler.next_epoch();
+            full_epoch(rows, self.loss, step, self.batch, order, &mut weights);
         }
         weights
     }

@@ -25,8 +25,11 @@ pub(crate) fn take_steps(
     weights: &mut [f64],
 ) {
     let dimension = weights.len();
-    let mut rows = (order.iter()).map(|row| &rows[*row as usize * dimension..][..dimension]);
+    let mut rows = order
+        .iter()
+        .map(|row| &rows[*row as usize * dimension..][..dimension]);
     let Some(mut row) = rows.next() else { return };
+
     let mut margin = dot(row, weights);
     for next in rows {
         let pull = pull(margin);

@@ -52,7 +52,8 @@ fn take_blocks<const D: usize>(
     order: &[u32],
     weights: &mut [f64],
 ) -> usize {
-    let (rows, weights) = (rows.as_chunks::<D>().0, &mut weights.as_chunks_mut().0[0]);
+    let rows = rows.as_chunks::<D>().0;
+    let weights = &mut weights.as_chunks_mut().0[0];
     vectorised_call(
         #[inline(always)]
         || {
@@ -62,6 +63,7 @@ fn take_blocks<const D: usize>(
                 margins: [0.0; BLOCK],
                 increments: [0.0; BLOCK],
             };
+
             let mut done = 0;
             for indices in order.chunks(BLOCK) {
                 if indices.len() < BLOCK / 2 {
@@ -105,6 +107,7 @@ impl<const D: usize> Block<D> {
             multiply(row, &start, products);
         }
         self.update_margins();
+
         for _ in 0..MAX_PASSES {
             self.update_increments(loss, step);
             let mut weights = start;

@@ -14,6 +14,7 @@ use kit_linalg::{cholesky, qr};
 use rand::Rng;
 use serde::Deserialize;
 
+use crate::problems::losses::Loss;
 use crate::problems::separator::{NoSeparator, Rows, Separator, separate, transposed};
 
 /// The number of datasets that a cell processes in SIMD lanes.
@@ -21,6 +22,13 @@ pub const SETS: usize = 8;
 
 /// One value per dataset.
 pub type Eight = [f64; SETS];
+
+/// The range of the curvatures λᵢ of planted data, around the curvature 1 along ŵ.
+const CURVATURES: [f64; 2] = [0.5, 2.0];
+/// Larger curvatures spread the support vectors so far that their gradients conflict.
+const CONFLICTING_CURVATURES: [f64; 2] = [4.0, 9.0];
+/// The limit on |ln γ| for planted data, whose margins thus range from about ½ to 2.
+const MAX_LOG_MARGIN: f64 = 0.7;
 
 /// The kind of random dataset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -49,7 +57,7 @@ impl Kind {
     ///
     /// # Errors
     /// An error on the axis `data`.
-    pub(crate) fn is_planar(self) -> Result<(), AxisError> {
+    pub(crate) fn check_planar(self) -> Result<(), AxisError> {
         match self {
             Self::Planted | Self::PlantedPart | Self::Conflicting | Self::Gaussian => {
                 let message = "this experiment needs points of the plane";
@@ -113,10 +121,11 @@ impl Shared for Sets {
     type Made = Vec<Instance>;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let sized = self.data.is_planar().is_err();
+        let sized = self.data.check_planar().is_err();
         let planted = sized && self.data != Kind::Gaussian;
         let invalid = |axis: &str, reason: &str| Err(AxisError::invalid(axis, reason));
         let touches = matches!(self.change, Change::Touching | Change::TouchingDoubled);
+
         match (self.dimension, self.rows) {
             _ if touches && self.data != Kind::PlantedPart => invalid(
                 "change",
@@ -138,42 +147,64 @@ impl Shared for Sets {
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Vec<Instance>, CellError> {
-        let shape = &mut setup.substream("instance", "shape")?;
-        let largest = self.dimension.map_or(2, BoundedInt::size);
-        // For Gaussian datasets, d is log-uniform on 2..=largest and N is uniform on d + 2..=3d +
-        // 2.
-        let dimension = exp(uniform(shape, ln(2.0), ln(largest as f64 + 1.0))) as usize;
-        let count = dimension + 2 + uniform_below(shape, 2 * dimension as u32 + 1) as usize;
-        let set = |set: usize| {
+        let shape = self.draw_gaussian_shape(&mut setup.substream("instance", "shape")?);
+        let mut sets = Vec::new();
+        for set in 0..SETS {
             let rng = &mut setup.substream("instance", &format!("set={set}"))?;
-            let rows = self.rows.map_or(0, BoundedInt::size);
-            let rows = match self.data {
-                Kind::Planted => {
-                    let d = between(2, largest, rng);
-                    planted([d, d, rows], [0.5, 2.0], rng)
-                }
-                Kind::PlantedPart => {
-                    let d = between(2, largest, rng);
-                    planted([d, between(1, d - 1, rng), rows], [0.5, 2.0], rng)
-                }
-                Kind::Conflicting => {
-                    let d = between(2, largest, rng);
-                    planted([d, d, rows], [4.0, 9.0], rng)
-                }
-                Kind::Gaussian => gaussian(dimension, count, rng),
-                Kind::Asymmetric => asymmetric(rng),
-                Kind::Symmetric => symmetric(1.0, rng),
-                Kind::Stretched => symmetric(20.0, rng),
-                Kind::Pair => planar(&[[1.0, 4.0], [1.0, -2.0]]),
-            };
-            Instance::new(rows, self.change, rng).map_err(CellError::Bug)
-        };
-        (0..SETS).map(set).collect()
+            let rows = self.draw_rows(shape, rng);
+            sets.push(Instance::new(rows, self.change, rng).map_err(CellError::Bug)?);
+        }
+        Ok(sets)
     }
 
     fn bytes(sets: &Vec<Instance>) -> usize {
         let values = sets.iter().map(|set| &set.rows.values[..]);
         values.map(size_of_val).sum()
+    }
+}
+
+/// The size of a dataset.
+#[derive(Clone, Copy)]
+struct Shape {
+    dimension: usize,
+    rows: usize,
+}
+
+impl Sets {
+    fn max_dimension(&self) -> usize {
+        self.dimension.map_or(2, BoundedInt::size)
+    }
+
+    /// Draws d log-uniformly from 2 to its maximum, and N uniformly from d + 2 to 3d + 2.
+    fn draw_gaussian_shape(&self, rng: &mut impl Rng) -> Shape {
+        let d = exp(uniform(rng, ln(2.0), ln(self.max_dimension() as f64 + 1.0))) as usize;
+        Shape {
+            dimension: d,
+            rows: between(d + 2, 3 * d + 2, rng),
+        }
+    }
+
+    fn draw_rows(&self, gaussian_shape: Shape, rng: &mut impl Rng) -> Rows {
+        let rows = self.rows.map_or(0, BoundedInt::size);
+        match self.data {
+            Kind::Planted => {
+                let d = between(2, self.max_dimension(), rng);
+                planted([d, d, rows], CURVATURES, rng)
+            }
+            Kind::PlantedPart => {
+                let d = between(2, self.max_dimension(), rng);
+                planted([d, between(1, d - 1, rng), rows], CURVATURES, rng)
+            }
+            Kind::Conflicting => {
+                let d = between(2, self.max_dimension(), rng);
+                planted([d, d, rows], CONFLICTING_CURVATURES, rng)
+            }
+            Kind::Gaussian => gaussian(gaussian_shape.dimension, gaussian_shape.rows, rng),
+            Kind::Asymmetric => asymmetric(rng),
+            Kind::Symmetric => symmetric(1.0, rng),
+            Kind::Stretched => symmetric(20.0, rng),
+            Kind::Pair => planar(&[[1.0, 4.0], [1.0, -2.0]]),
+        }
     }
 }
 
@@ -189,39 +220,13 @@ impl Instance {
             },
             NoSeparator::Rounding => "rounding hides whether a plane separates the two classes",
         })?;
+
         let margins = rows.margins(&separator.weights);
         let replaced =
             (0..rows.count()).fold(0, |a, b| if margins[b] > margins[a] { b } else { a });
-        let support = separator.support.iter();
-        let heaviest = support
-            .clone()
-            .fold((0, 0.0), |a, b| if b.1 > a.1 { *b } else { a });
-        let negative = |row: usize| rows.row(row).iter().map(|x| -x).collect::<Vec<_>>();
-        let row = match change {
-            Change::None => rows.row(replaced).to_vec(),
-            Change::Contradicted => negative(heaviest.0),
-            Change::Opposed => {
-                let added: Vec<f64> = support.flat_map(|(row, _)| negative(*row)).collect();
-                rows.values.extend(added);
-                rows.row(replaced).to_vec()
-            }
-            Change::Touching | Change::TouchingDoubled => {
-                let factor = if change == Change::Touching { 1.0 } else { 2.0 };
-                let mut off: Vec<f64> = normals(rows.dimension, rng);
-                let within = separator.project(&rows, &off);
-                axpy(-1.0, &within, &mut off);
-                let length = uniform(rng, 0.5, 1.5) / norm(&off);
-                let margin = separator.margin;
-                let foot = separator.weights.iter().map(|w| w * margin * margin);
-                let pairs = foot.zip(&off);
-                pairs
-                    .map(|(foot, off)| factor * (foot + length * off))
-                    .collect()
-            }
-        };
-        let dimension = rows.dimension;
-        rows.values[replaced * dimension..][..dimension].copy_from_slice(&row);
-        let sigma = largest_singular_value(&rows.values, rows.count(), dimension);
+        change.apply(&mut rows, replaced, &separator, rng);
+
+        let sigma = largest_singular_value(&rows.values, rows.count(), rows.dimension);
         Ok(Self {
             sigma: sigma.map_err(|error| error.to_string())?,
             rows,
@@ -229,6 +234,58 @@ impl Instance {
             replaced,
         })
     }
+
+    /// Returns the loss L = Σ ℓ(w·xₙ).
+    pub(crate) fn loss(&self, loss: Loss, weights: &[f64]) -> f64 {
+        self.rows.each().map(|x| loss.value(dot(x, weights))).sum()
+    }
+}
+
+impl Change {
+    /// Modifies the rows. `replaced` is the index of the row with the largest margin.
+    fn apply(self, rows: &mut Rows, replaced: usize, separator: &Separator, rng: &mut impl Rng) {
+        let replacement = match self {
+            Self::None => return,
+            Self::Opposed => {
+                for &(row, _) in &separator.support {
+                    let opposite = negative(rows.row(row));
+                    rows.values.extend(opposite);
+                }
+                return;
+            }
+            Self::Contradicted => {
+                let (heaviest, _) = separator
+                    .support
+                    .iter()
+                    .fold((0, 0.0), |a, b| if b.1 > a.1 { *b } else { a });
+                negative(rows.row(heaviest))
+            }
+            Self::Touching => touching_row(1.0, rows, separator, rng),
+            Self::TouchingDoubled => touching_row(2.0, rows, separator, rng),
+        };
+
+        rows.values[replaced * rows.dimension..][..rows.dimension].copy_from_slice(&replacement);
+    }
+}
+
+fn negative(row: &[f64]) -> Vec<f64> {
+    row.iter().map(|x| -x).collect()
+}
+
+/// Draws `factor` · (γ²ŵ + z), where z is orthogonal to the support vectors and has a norm of ½ to 3/2.
+fn touching_row(factor: f64, rows: &Rows, separator: &Separator, rng: &mut impl Rng) -> Vec<f64> {
+    let mut z = normals(rows.dimension, rng);
+    let within_span = separator.project(rows, &z);
+    axpy(-1.0, &within_span, &mut z);
+    let scale = uniform(rng, 0.5, 1.5) / norm(&z);
+
+    let gamma = separator.margin;
+    separator
+        .weights
+        .iter()
+        .zip(&z)
+        .map(|(w, z)| factor * (w * gamma * gamma + scale * z))
+        .collect()
 }
 
 /// Draws an integer uniformly from `min..=max`.
@@ -255,16 +312,38 @@ fn planar(rows: &[[f64; 2]]) -> Rows {
 /// `curvatures`. All other rows lie at twice the margin or more.
 pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl Rng) -> Rows {
     let basis = orthonormal(d, rng);
-    let scale = exp(uniform(rng, -0.7, 0.7));
+    let margin = exp(uniform(rng, -MAX_LOG_MARGIN, MAX_LOG_MARGIN));
+
+    let mut values = Vec::with_capacity(count * d);
+    for offset in support_offsets(k, curvatures, rng) {
+        values.extend(row_in_basis(&basis, margin, 1.0, &offset));
+    }
+    for _ in k..count {
+        let along = uniform(rng, 2.0, 3.0);
+        let across: Vec<f64> = normals(d - 1, rng).iter().map(|x| 0.5 * x).collect();
+        values.extend(row_in_basis(&basis, margin, along, &across));
+    }
+    Rows {
+        dimension: d,
+        values,
+    }
+}
+
+/// Draws the offsets zₙ of [`planted`] for k support vectors.
+fn support_offsets(k: usize, curvatures: [f64; 2], rng: &mut impl Rng) -> Vec<Vec<f64>> {
     let weights: Vec<f64> = (0..k).map(|_| uniform(rng, 0.5, 1.5)).collect();
     let sum: f64 = weights.iter().sum();
     let multipliers: Vec<f64> = weights.iter().map(|weight| weight / sum).collect();
+
+    // The last offset balances the others, so that Σ αₙzₙ = 0.
     let mut offsets: Vec<Vec<f64>> = (1..k).map(|_| normals(k - 1, rng)).collect();
     let mut last = vec![0.0; k - 1];
     for (offset, multiplier) in offsets.iter().zip(&multipliers) {
         axpy(-multiplier / multipliers[k - 1], offset, &mut last);
     }
     offsets.push(last);
+
+    // Make Σ αₙzₙzₙᵀ the identity, and then stretch coordinate i by √λᵢ.
     whiten(&mut offsets, &multipliers);
     for index in 0..k - 1 {
         let [min, max] = curvatures.map(ln);
@@ -273,27 +352,17 @@ pub fn planted([d, k, count]: [usize; 3], curvatures: [f64; 2], rng: &mut impl R
             offset[index] *= length;
         }
     }
-    let mut values = Vec::with_capacity(count * d);
-    let mut append = |along: f64, across: &[f64]| {
-        let mut row = vec![0.0; d];
-        axpy(scale * along, &basis[0], &mut row);
-        for (height, direction) in across.iter().zip(&basis[1..]) {
-            axpy(scale * height, direction, &mut row);
-        }
-        values.extend(row);
-    };
-    for offset in &offsets {
-        append(1.0, offset);
+    offsets
+}
+
+/// Returns `scale` times the vector whose first coordinate is `along`, and whose next ones are `across`.
+fn row_in_basis(basis: &[Vec<f64>], scale: f64, along: f64, across: &[f64]) -> Vec<f64> {
+    let mut row = vec![0.0; basis.len()];
+    axpy(scale * along, &basis[0], &mut row);
+    for (coordinate, direction) in across.iter().zip(&basis[1..]) {
+        axpy(scale * coordinate, direction, &mut row);
     }
-    for _ in k..count {
-        let along = uniform(rng, 2.0, 3.0);
-        let across: Vec<f64> = normals(d - 1, rng).iter().map(|x| 0.5 * x).collect();
-        append(along, &across);
-    }
-    Rows {
-        dimension: d,
-        values,
-    }
+    row
 }
 
 /// Draws a uniformly random orthonormal basis.
@@ -316,6 +385,7 @@ fn whiten(offsets: &mut [Vec<f64>], multipliers: &[f64]) {
             axpy(multiplier * height, offset, row);
         }
     }
+
     if let Ok(factor) = cholesky(&covariance, width) {
         for offset in offsets {
             solve_lower(&factor, offset);
@@ -336,8 +406,9 @@ fn gaussian(dimension: usize, count: usize, rng: &mut impl Rng) -> Rows {
 
 /// Draws a point at a distance in the range u along the diagonal, with a random offset across it.
 fn diagonal(u: [f64; 2], rng: &mut impl Rng) -> [f64; 2] {
-    let (u, v) = (uniform(rng, u[0], u[1]), uniform(rng, -0.5, 0.5));
-    [u - v, u + v]
+    let along = uniform(rng, u[0], u[1]);
+    let across = uniform(rng, -0.5, 0.5);
+    [along - across, along + across]
 }
 
 /// Draws two support vectors at unequal distances from the separator's direction, and six points

@@ -38,12 +38,12 @@ impl Order {
     ///
     /// # Errors
     /// An error on the axis `sampler`.
-    pub(crate) fn is_not_adverse(self) -> Result<(), AxisError> {
-        let message = "the adverse order is for the random datasets";
-        let is_valid = self != Self::Adverse;
-        is_valid
-            .then_some(())
-            .ok_or_else(|| AxisError::invalid("sampler", message))
+    pub(crate) fn check_not_adverse(self) -> Result<(), AxisError> {
+        if self == Self::Adverse {
+            let message = "the adverse order is for the random datasets";
+            return Err(AxisError::invalid("sampler", message));
+        }
+        Ok(())
     }
 }
 
@@ -52,7 +52,9 @@ impl Order {
 pub struct Sampler {
     pub(crate) order: Order,
     pub(crate) batch: usize,
+    /// A permutation of the rows, from whose front batches with replacement are drawn.
     arrangement: Vec<u32>,
+    /// The rows of the latest epoch.
     epoch: Vec<u32>,
     rng: ChaCha8Rng,
 }
@@ -90,18 +92,27 @@ impl Sampler {
                 }
             }
             Order::Skewed => {
-                let last_row = f64::from(count.max(2) - 1);
                 for row in &mut self.epoch {
-                    *row = loop {
-                        let drawn = uniform_below(rng, count);
-                        if uniform(rng, 0.0, 3.0) < 1.0 + 2.0 * f64::from(drawn) / last_row {
-                            break drawn;
-                        }
-                    };
+                    *row = draw_skewed(count, rng);
                 }
             }
             Order::Reshuffled => shuffle(rng, &mut self.epoch),
         }
         &self.epoch
+    }
+}
+
+/// Draws row n of N with a weight of 1 + 2n/(N − 1), by rejection sampling.
+#[inline]
+fn draw_skewed(count: u32, rng: &mut ChaCha8Rng) -> u32 {
+    const MAX_WEIGHT: f64 = 3.0;
+
+    let last_row = f64::from(count.max(2) - 1);
+    loop {
+        let row = uniform_below(rng, count);
+        let weight = 1.0 + 2.0 * f64::from(row) / last_row;
+        if uniform(rng, 0.0, MAX_WEIGHT) < weight {
+            return row;
+        }
     }
 }

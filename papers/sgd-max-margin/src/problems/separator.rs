@@ -9,6 +9,9 @@ use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, matrix_vector, norm};
 use kit_linalg::{least_squares, qr};
 
+/// The relative violation of an optimality condition that is attributed to rounding errors.
+pub(crate) const TOLERANCE: f64 = 1e-9;
+
 /// The rows y·x of a labelled dataset. With the labels absorbed, a row's margin is w·row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rows {
@@ -106,10 +109,12 @@ fn separate_with(rows: &Rows, size: usize) -> Result<Separator, NoSeparator> {
     let columns: Vec<Vec<f64>> = rows.each().map(column).collect();
     let mut target = vec![0.0; rows.dimension];
     target.push(1.0);
+
     let solution = active_set(&columns, &target, size).ok_or(NoSeparator::Rounding)?;
-    if norm(&residual(&columns, &solution, &target)) < 1e-9 {
+    if norm(&residual(&columns, &solution, &target)) < TOLERANCE {
         return Err(NoSeparator::Combination(solution));
     }
+
     let support = (0..rows.count()).filter(|row| solution[*row] > 0.0);
     Separator::on_support(rows, support.collect())
         .filter(|separator| separator.is_optimal(rows))
@@ -120,7 +125,11 @@ impl Separator {
     /// Solves the optimality conditions for the given support vectors. Returns `None` if there are
     /// none, or if they are linearly dependent.
     fn on_support(rows: &Rows, support: Vec<usize>) -> Option<Self> {
-        let count = Some(support.len()).filter(|count| *count > 0)?;
+        let count = support.len();
+        if count == 0 {
+            return None;
+        }
+
         let vectors = support.iter().flat_map(|row| rows.row(*row)).copied();
         let columns = transposed(&vectors.collect::<Vec<_>>(), rows.dimension);
         let factors = qr(&columns, rows.dimension, count).ok()?;
@@ -128,6 +137,7 @@ impl Separator {
             r_transposed: transposed(&factors.r, count),
             q: factors.q,
         };
+
         let weights = support_basis.shortest_solution(&vec![1.0; count]);
         let multipliers = least_squares(&columns, count, &weights).ok()?;
         Some(Self {
@@ -144,27 +154,32 @@ impl Separator {
         for (row, multiplier) in &self.support {
             axpy(-multiplier, rows.row(*row), &mut remainder);
         }
+
         let margins = rows.margins(&self.weights);
-        let mut support = self.support.iter();
-        margins.iter().all(|margin| *margin >= 1.0 - 1e-9)
-            && support.all(|(_, multiplier)| *multiplier >= 0.0)
-            && norm(&remainder) * self.margin <= 1e-9
+        margins.iter().all(|margin| *margin >= 1.0 - TOLERANCE)
+            && self.support.iter().all(|(_, alpha)| *alpha >= 0.0)
+            && norm(&remainder) * self.margin <= TOLERANCE
     }
 
     /// Returns the offset w̃ of the path (ŵ/a) ln E + w̃, for the step size s per sample and the
     /// tail rate a. It lies in the span of the support vectors and solves a s e^(−a w̃·xₙ) = αₙ.
     pub fn offset(&self, step: f64, tail: f64) -> Vec<f64> {
-        let height = |(_, multiplier): &(usize, f64)| ln(tail * step / multiplier) / tail;
-        let heights: Vec<f64> = self.support.iter().map(height).collect();
-        self.support_basis.shortest_solution(&heights)
+        let margins: Vec<f64> = self
+            .support
+            .iter()
+            .map(|(_, alpha)| ln(tail * step / alpha) / tail)
+            .collect();
+        self.support_basis.shortest_solution(&margins)
     }
 
     /// Projects a vector onto the span of the support vectors.
     pub fn project(&self, rows: &Rows, vector: &[f64]) -> Vec<f64> {
-        let support = self.support.iter();
-        let heights = support.map(|(row, _)| dot(rows.row(*row), vector));
-        self.support_basis
-            .shortest_solution(&heights.collect::<Vec<_>>())
+        let margins: Vec<f64> = self
+            .support
+            .iter()
+            .map(|(row, _)| dot(rows.row(*row), vector))
+            .collect();
+        self.support_basis.shortest_solution(&margins)
     }
 }
 
@@ -182,53 +197,79 @@ pub fn nonnegative_least_squares(columns: &[Vec<f64>], target: &[f64]) -> Option
     active_set(columns, target, columns.len().max(target.len()))
 }
 
+/// Runs Lawson and Hanson's method, with the tolerance for the rounding errors of `size` terms. The
+/// *passive* columns are those whose entry of the solution is positive.
 fn active_set(columns: &[Vec<f64>], target: &[f64], size: usize) -> Option<Vec<f64>> {
     let entries = columns.iter().flatten();
     let largest = entries.fold(0.0_f64, |a, b| a.max(b.abs()));
     let size = size as f64;
     let tolerance = 10.0 * size * size * f64::EPSILON * largest;
+
     let mut solution = vec![0.0; columns.len()];
     let mut passive: Vec<usize> = Vec::new();
     for _ in 0..100 * columns.len() {
         let residual = residual(columns, &solution, target);
-        let mut entering: Vec<(usize, f64)> = (0..columns.len())
-            .filter(|j| !passive.contains(j))
-            .map(|j| (j, dot(&columns[j], &residual)))
-            .filter(|(_, gradient)| *gradient > tolerance)
-            .collect();
-        entering.sort_by(|a, b| b.1.total_cmp(&a.1).then(a.0.cmp(&b.0)));
-        // A column that is linearly dependent, or would leave the set at once, has a positive
-        // gradient only through rounding.
-        let next = entering.into_iter().find_map(|(j, _)| {
-            let candidate = [&passive[..], &[j]].concat();
-            let values = solve(columns, &candidate, target)?;
-            (values[passive.len()] > 0.0).then_some((candidate, values))
-        });
-        let Some((candidate, mut values)) = next else {
+        let Some((column, mut values)) =
+            entering_column(columns, &passive, target, &residual, tolerance)
+        else {
             return Some(solution);
         };
-        passive = candidate;
+        passive.push(column);
+
         while values.iter().any(|value| *value <= 0.0) {
-            // Move towards the unconstrained solution until an entry reaches 0, and drop that
-            // entry.
-            let pairs = passive.iter().zip(&values);
-            let blocked = pairs.filter(|(_, value)| **value <= 0.0);
-            let fractions = blocked.map(|(j, value)| (solution[*j] / (solution[*j] - value), *j));
-            let (fraction, first) =
-                fractions.fold((f64::INFINITY, 0), |a, b| if b.0 < a.0 { b } else { a });
-            for (j, value) in passive.iter().zip(&values) {
-                solution[*j] += fraction * (value - solution[*j]);
-            }
-            solution[first] = 0.0;
+            move_to_boundary(&passive, &values, &mut solution);
             passive.retain(|j| solution[*j] > 0.0);
             values = solve(columns, &passive, target)?;
         }
+
         solution.fill(0.0);
         for (j, value) in passive.iter().zip(&values) {
             solution[*j] = *value;
         }
     }
     None
+}
+
+/// Returns the column along which the residual falls fastest, and the least-squares solution on the
+/// passive columns followed by that one. Returns `None` if no column helps.
+fn entering_column(
+    columns: &[Vec<f64>],
+    passive: &[usize],
+    target: &[f64],
+    residual: &[f64],
+    tolerance: f64,
+) -> Option<(usize, Vec<f64>)> {
+    let mut candidates: Vec<(usize, f64)> = (0..columns.len())
+        .filter(|j| !passive.contains(j))
+        .map(|j| (j, dot(&columns[j], residual)))
+        .filter(|(_, gradient)| *gradient > tolerance)
+        .collect();
+    candidates.sort_by(|a, b| b.1.total_cmp(&a.1).then(a.0.cmp(&b.0)));
+
+    // A column that is linearly dependent, or would leave the set at once, has a positive
+    // gradient only through rounding.
+    candidates.into_iter().find_map(|(j, _)| {
+        let values = solve(columns, &[passive, &[j]].concat(), target)?;
+        (values[passive.len()] > 0.0).then_some((j, values))
+    })
+}
+
+/// Moves the passive entries of the solution towards `values`, until the first of them reaches 0.
+fn move_to_boundary(passive: &[usize], values: &[f64], solution: &mut [f64]) {
+    let mut fraction = f64::INFINITY;
+    let mut first = 0;
+    for (&j, &value) in passive.iter().zip(values) {
+        let until_zero = solution[j] / (solution[j] - value);
+        if value <= 0.0 && until_zero < fraction {
+            fraction = until_zero;
+            first = j;
+        }
+    }
+
+    for (&j, value) in passive.iter().zip(values) {
+        solution[j] += fraction * (value - solution[j]);
+    }
+    solution[first] = 0.0;
 }
 
 /// Solves least squares on a subset of the columns. Returns `None` if they are linearly dependent.

@@ -13,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::problems::data::{Change, Instance};
-use crate::problems::separator::Rows;
+use crate::problems::separator::{Rows, TOLERANCE};
 
 /// Linearly separable real datasets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -47,8 +47,8 @@ impl Table {
             values: classes.absorbed(),
         };
         match self {
-            Self::Iris | Self::WithIntercept => thinned(rows, max_rows),
-            Self::Digits | Self::Mnist => thinned(rows, usize::MAX),
+            Self::Iris | Self::WithIntercept => subsample(rows, max_rows),
+            Self::Digits | Self::Mnist => subsample(rows, usize::MAX),
         }
     }
 }
@@ -78,36 +78,41 @@ const MAX_ROWS: usize = 1000;
 /// Keeps the support vectors and `limit` evenly spaced rows, which have the same separator as all rows.
 ///
 /// Solving a long table directly is slow, so the solver sees only rows that violated an earlier separator.
-fn thinned(rows: Rows, limit: usize) -> Result<Instance, String> {
+fn subsample(rows: Rows, limit: usize) -> Result<Instance, String> {
     /// The number of violating rows that are added at a time.
     const ADDED: usize = 200;
     let count = rows.count();
     if count <= limit {
-        return solved(rows.dimension, rows.values);
+        return solve(rows.dimension, rows.values);
     }
-    let solve = |indices: &BTreeSet<usize>| {
-        let values = indices.iter().flat_map(|row| rows.row(*row)).copied();
-        solved(rows.dimension, values.collect())
-    };
+
     let mut working = BTreeSet::from([0]);
     loop {
-        let separator = solve(&working)?.separator;
+        let separator = solve_subset(&rows, &working)?.separator;
         let margins = rows.margins(&separator.weights);
-        let is_violating = |row: &usize| margins[*row] < 1.0 - 1e-9 && !working.contains(row);
-        let mut violating: Vec<usize> = (0..count).filter(is_violating).collect();
+        let mut violating: Vec<usize> = (0..count)
+            .filter(|row| margins[*row] < 1.0 - TOLERANCE && !working.contains(row))
+            .collect();
+
         if violating.is_empty() {
             let working = Vec::from_iter(working);
             let support = separator.support.iter().map(|(row, _)| working[*row]);
             let spaced = (1..=limit).map(|index| index * count / limit - 1);
-            return solve(&support.chain(spaced).collect());
+            return solve_subset(&rows, &support.chain(spaced).collect());
         }
+
         violating.sort_by(|a, b| margins[*a].total_cmp(&margins[*b]));
         working.extend(violating.into_iter().take(ADDED));
     }
 }
 
+fn solve_subset(rows: &Rows, indices: &BTreeSet<usize>) -> Result<Instance, String> {
+    let values = indices.iter().flat_map(|row| rows.row(*row)).copied();
+    solve(rows.dimension, values.collect())
+}
+
 /// Returns the rows y·x with their separator, or why there is none.
-fn solved(dimension: usize, values: Vec<f64>) -> Result<Instance, String> {
+fn solve(dimension: usize, values: Vec<f64>) -> Result<Instance, String> {
     // Nothing is changed, so nothing is drawn.
     let rng = &mut ChaCha8Rng::seed_from_u64(0);
     Instance::new(Rows { dimension, values }, Change::None, rng)
@@ -148,6 +153,7 @@ impl Experiment for DataCheck {
         let Err(problem) = table.instance(cell.dataset(name)?, MAX_ROWS) else {
             return Ok(Outcome::Done);
         };
+
         let reason = match table {
             // The intercept is a constant column, so the origin is no restriction.
             Table::WithIntercept => {
@@ -180,7 +186,7 @@ mod tests {
             ]
         };
         values.extend((0..50_000).flat_map(row));
-        let margin = solved(2, values).expect("separable").separator.margin;
+        let margin = solve(2, values).expect("separable").separator.margin;
         harness_testkit::near(&[margin], &[1e-3], 1e-12);
     }
 
@@ -192,9 +198,9 @@ mod tests {
                 libm::sin(f64::from(3 * index)),
             ]
         };
-        let all = solved(2, (0..500).flat_map(row).collect()).expect("separable");
+        let all = solve(2, (0..500).flat_map(row).collect()).expect("separable");
         let (weights, support) = (all.separator.weights, all.separator.support.len());
-        let few = thinned(all.rows, 20).expect("separable");
+        let few = subsample(all.rows, 20).expect("separable");
         assert!((20..=20 + support).contains(&few.rows.count()));
         harness_testkit::near(&few.separator.weights, &weights, 1e-12);
     }

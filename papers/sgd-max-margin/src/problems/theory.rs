@@ -69,17 +69,20 @@ impl Schedule {
 /// It is 2/(βσ²) for gradient descent, 2γ²/(βσ⁴) for sampling with replacement, and min{1/(2Kβσ²),
 /// γ/(2βσ³(K + σ/γ))} for any order without replacement and K steps per epoch.
 pub fn limit(set: &Instance, loss: Loss, order: Order, batch: usize) -> f64 {
-    let (sigma, margin) = (set.sigma, set.separator.margin);
+    let sigma = set.sigma;
+    let gamma = set.separator.margin;
+    // βσ² is the smoothness of the summed loss.
     let smoothness = loss.smoothness() * sigma * sigma;
+
     match order {
         Order::FullBatch => 2.0 / smoothness,
         Order::WithReplacement | Order::Skewed => {
-            2.0 * margin * margin / (smoothness * sigma * sigma)
+            2.0 * gamma * gamma / (smoothness * sigma * sigma)
         }
         Order::Reshuffled | Order::Cyclic | Order::Adverse => {
-            let steps = set.rows.count().div_ceil(batch) as f64;
-            let descends = margin / (2.0 * smoothness * sigma * (steps + sigma / margin));
-            descends.min(1.0 / (2.0 * steps * smoothness))
+            let k = set.rows.count().div_ceil(batch) as f64;
+            let descent_limit = gamma / (2.0 * smoothness * sigma * (k + sigma / gamma));
+            descent_limit.min(1.0 / (2.0 * k * smoothness))
         }
     }
 }
@@ -103,24 +106,29 @@ pub struct Place {
 impl Instance {
     /// Compares the weights with the separator.
     pub fn place(&self, weights: &[f64]) -> Place {
-        let (length, separator) = (norm(weights), &self.separator);
-        let unit = separator.weights.iter().map(|w| w * separator.margin);
-        let unit: Vec<f64> = unit.collect();
-        let gap = weights.iter().zip(&unit).map(|(w, u)| w / length - u);
-        let along = dot(weights, &unit);
+        let gamma = self.separator.margin;
+        let length = norm(weights);
+        let direction: Vec<f64> = weights.iter().map(|w| w / length).collect();
+        let optimal: Vec<f64> = self.separator.weights.iter().map(|w| w * gamma).collect();
+
+        let along = dot(weights, &optimal);
         let mut across = weights.to_vec();
-        axpy(-along, &unit, &mut across);
-        let margins = self.rows.margins(weights).into_iter();
-        let smallest = margins.fold(
-            f64::INFINITY,
-            |a, b| if b < a || b.is_nan() { b } else { a },
-        );
+        axpy(-along, &optimal, &mut across);
         let angle = libm::atan2(norm(&across), along);
         let half_sine = libm::sin(0.5 * angle);
+
+        // `f64::min` would hide the NaN of a run that diverged.
+        let mut smallest = f64::INFINITY;
+        for margin in self.rows.margins(weights) {
+            if margin < smallest || margin.is_nan() {
+                smallest = margin;
+            }
+        }
+
         Place {
             smallest,
-            direction_gap: norm(&gap.collect::<Vec<_>>()),
-            margin_gap: separator.margin - smallest / length,
+            direction_gap: distance(&direction, &optimal),
+            margin_gap: gamma - smallest / length,
             angle,
             cosine_gap: 2.0 * half_sine * half_sine,
         }

@@ -59,6 +59,7 @@ impl Training {
         let [training, validation] = Images::of(data)?.split();
         let mut subset = shuffled(training.rows(), rng);
         subset.truncate(self.images.size());
+
         let noise = self.label_noise.map_or(0.0, |noise| *noise);
         let mut values = Vec::new();
         for row in &subset {
@@ -69,6 +70,7 @@ impl Training {
                 data.label(*row as usize)
             });
         }
+
         values.extend_from_slice(&data.values[training.rows() * data.columns..]);
         let table = Dataset {
             name: data.name.clone(),
@@ -80,16 +82,20 @@ impl Training {
     }
 
     fn train(&self, images: &Images<'_>, rows: usize, cell: &CellContext<'_>) -> CellResult {
-        let (training, validation) = (images.slice(0..rows), images.slice(rows..images.rows()));
+        let training = images.slice(0..rows);
+        let validation = images.slice(rows..images.rows());
         let layers = layers(self.channels.size(), images.classes());
         // Without biases the network is homogeneous in its weights, as the theory's classifiers are.
         let network = Sequential::without_biases(images.shape(), &layers);
         let weights = network.initial(&mut cell.stream("start")?);
+
         let decay = self.weight_decay.map_or(0.0, |decay| *decay as f32);
         let mut optimiser = Momentum::new(weights.len(), *self.momentum as f32, decay);
         let size = self.batch.size().min(rows);
         let mut sampler = Sampler::new(Order::Reshuffled, rows, size, cell.stream("order")?);
-        let (mut batch, mut gradient) = (Batch::default(), vec![0.0; weights.len()]);
+        let mut batch = Batch::default();
+        let mut gradient = vec![0.0; weights.len()];
+
         let mut history = Vec::new();
         let outcome = cell.run_steps(
             &mut (network, weights),
@@ -107,8 +113,8 @@ impl Training {
                 None
             },
             |(network, weights), _| {
-                let [fit, held_out] =
-                    [&training, &validation].map(|images| network.evaluate(weights, images));
+                let fit = network.evaluate(weights, &training);
+                let held_out = network.evaluate(weights, &validation);
                 history.push(held_out);
                 let last_layer = &weights[network.weights(LAST_LAYER)];
                 [
@@ -120,6 +126,7 @@ impl Training {
                 ]
             },
         )?;
+
         if let (Outcome::Done, Some(scalars)) = (&outcome, beyond_early_stopping(&history)) {
             cell.scalars(&scalars)?;
         }
@@ -146,15 +153,14 @@ impl Experiment for Training {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let drawn = self.draw(cell.dataset(DATASET)?, &mut cell.stream("instance")?);
-        let reason = match drawn {
-            Ok((table, rows)) => match Images::of(&table) {
-                Ok(images) => return self.train(&images, rows, cell),
-                Err(reason) => reason,
-            },
-            Err(reason) => reason,
+        let (table, rows) = match self.draw(cell.dataset(DATASET)?, &mut cell.stream("instance")?) {
+            Ok(subset) => subset,
+            Err(reason) => return Ok(Outcome::Skipped { reason }),
         };
-        Ok(Outcome::Skipped { reason })
+        match Images::of(&table) {
+            Ok(images) => self.train(&images, rows, cell),
+            Err(reason) => Ok(Outcome::Skipped { reason }),
+        }
     }
 }
 

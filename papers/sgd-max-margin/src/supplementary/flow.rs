@@ -71,8 +71,8 @@ impl<'a> Proximal<'a> {
 
 impl Smooth for Proximal<'_> {
     fn value(&mut self, point: &[f64]) -> f64 {
-        let (from, log_weight) = (self.from, self.log_weight);
-        let gap = from.map_or(0.0, |from| distance(point, from));
+        let log_weight = self.log_weight;
+        let gap = self.from.map_or(0.0, |from| distance(point, from));
         let sum: f64 = vectorised_call(
             #[inline(always)]
             || {
@@ -92,7 +92,8 @@ impl Smooth for Proximal<'_> {
     }
 
     fn gradient(&mut self, point: &[f64], out: &mut [f64]) {
-        let (rows, log_weight) = (self.rows, self.log_weight);
+        let rows = self.rows;
+        let log_weight = self.log_weight;
         match self.from {
             Some(from) => {
                 for (out, (x, from)) in out.iter_mut().zip(point.iter().zip(from)) {
@@ -101,6 +102,7 @@ impl Smooth for Proximal<'_> {
             }
             None => out.fill(0.0),
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -110,6 +112,7 @@ impl Smooth for Proximal<'_> {
                 }
             },
         );
+
         // The two terms cancel at the minimum, up to rounding in exponents as large as
         // `log_weight`. Treat that remainder as zero, or Newton's method would run for a hundred
         // iterations.
@@ -120,13 +123,15 @@ impl Smooth for Proximal<'_> {
     }
 
     fn hessian(&mut self, point: &[f64], out: &mut [f64]) {
-        let (rows, log_weight) = (self.rows, self.log_weight);
+        let rows = self.rows;
+        let log_weight = self.log_weight;
         out.fill(0.0);
         if self.from.is_some() {
             for entry in out.iter_mut().step_by(point.len() + 1) {
                 *entry = 1.0;
             }
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -178,14 +183,16 @@ impl<'a> Flow<'a> {
             } else {
                 self.log_epochs + width
             };
+
             let log_weight = end + self.log_step + ln(width);
             let mut step = Proximal::new(self.rows, Some(&self.weights), log_weight);
             let mut guess = self.weights.clone();
             axpy(width, &self.velocity, &mut guess);
-            let failed = || {
-                CellError::Bug("Newton's method did not converge in a step of the flow".to_owned())
+            let Some(next) = converged_minimiser(&mut step, guess) else {
+                let message = "Newton's method did not converge in a step of the flow";
+                return Err(CellError::Bug(message.to_owned()));
             };
-            let next = converged_minimiser(&mut step, guess).ok_or_else(failed)?;
+
             let pairs = next.iter().zip(&self.weights);
             self.velocity = pairs.map(|(next, last)| (next - last) / width).collect();
             self.weights = next;

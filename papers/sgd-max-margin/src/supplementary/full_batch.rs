@@ -9,7 +9,7 @@ use harness_numerics::kernels::{dot, norm};
 use harness_numerics::statistics::median;
 use serde::Deserialize;
 
-use crate::experiments::pool::{Measurement, pooled, typical};
+use crate::experiments::pool::{Measurement, aggregate, typical};
 use crate::problems::data::{Instance, Kind, SETS, Sets};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::Order;
@@ -62,16 +62,21 @@ impl FullBatch {
     }
 
     /// Returns the measurements on one dataset.
-    fn read(&self, set: &Instance, limit: &[f64], weights: &[f64], steps: u64) -> Vec<Measurement> {
-        let separator = &set.separator;
-        let margin = separator.margin;
+    fn measure(
+        &self,
+        set: &Instance,
+        limit: &[f64],
+        weights: &[f64],
+        steps: u64,
+    ) -> Vec<Measurement> {
+        let margin = set.separator.margin;
         let effective = self.step(set) / (1.0 - self.method.momentum());
         let time = steps as f64 * margin * margin;
         let position = set.place(weights);
-        let margins = set.rows.margins(weights).into_iter();
-        let loss: f64 = margins.map(|u| self.loss.value(u)).sum();
+        let loss = set.loss(self.loss, weights);
         let path = set.path(effective, 1.0, ln(steps as f64));
         let validation = self.loss.value(dot(weights, &VALIDATION));
+
         vec![
             typical("loss", loss),
             typical("step-constant", self.step(set) * time * loss),
@@ -96,12 +101,11 @@ impl Experiment for FullBatch {
                 "Adam needs `step-unit = one`",
             ));
         }
-        self.data.is_planar()
+        self.data.check_planar()
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
+        let sets = &cell.shared::<Sets>()?[..];
         let steps = std::array::from_fn(|set| self.step(&sets[set]));
         let epsilon = (self.method == Optimiser::Adam).then(|| self.epsilon.map_or(0.0, |e| *e));
         let mut plane = Plane::new(sets, steps, self.method.momentum(), epsilon);
@@ -110,6 +114,7 @@ impl Experiment for FullBatch {
             Some(epsilon) if epsilon <= 0.0 => STEPS_WITHOUT_EPSILON,
             _ => u64::MAX,
         };
+
         let mut done = 0;
         for &checkpoint in cell.checkpoints().iter().filter(|step| **step <= last) {
             advance(cell, &mut plane, self.loss, checkpoint - done)?;
@@ -118,8 +123,10 @@ impl Experiment for FullBatch {
             if weights.any(|weight| !weight.is_finite()) {
                 return Ok(Outcome::Diverged { step: done });
             }
-            let read = |set: usize| self.read(&sets[set], &limits[set], &plane.of(set), done);
-            cell.at(done, &pooled(read))?;
+
+            let metrics =
+                aggregate(|set| self.measure(&sets[set], &limits[set], &plane.of(set), done));
+            cell.at(done, &metrics)?;
         }
         Ok(Outcome::Done)
     }
@@ -155,28 +162,32 @@ pub(crate) struct LateAdam {
 
 impl Experiment for LateAdam {
     fn validate(&self) -> Result<(), AxisError> {
-        self.data.is_planar()
+        self.data.check_planar()
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
+        let sets = &cell.shared::<Sets>()?[..];
         let steps = [*self.step_factor; SETS];
         let mut plane = Plane::new(sets, steps, 0.0, Some(*self.epsilon));
         advance(cell, &mut plane, Loss::Logistic, *self.steps_before)?;
+
         // This limit exists only for ε > 0.
-        let late = (*self.epsilon > 0.0).then(|| *self.step_factor / *self.epsilon);
-        let begin = *self.steps_before as f64;
-        let flow = |set: usize| {
-            let step = late.unwrap_or(1.0);
-            Flow::new(&sets[set].rows, step, begin, plane.of(set))
+        let has_limit = *self.epsilon > 0.0;
+        let step = if has_limit {
+            *self.step_factor / *self.epsilon
+        } else {
+            1.0
         };
-        let mut flows: Vec<Flow<'_>> = (0..SETS).map(flow).collect();
+        let begin = *self.steps_before as f64;
+        let mut flows: Vec<Flow<'_>> = (0..SETS)
+            .map(|set| Flow::new(&sets[set].rows, step, begin, plane.of(set)))
+            .collect();
+
         for &decade in cell.checkpoints() {
             let mut angles = Vec::new();
             for (flow, set) in flows.iter_mut().zip(sets) {
                 cell.check_stop()?;
-                if late.is_some() {
+                if has_limit {
                     flow.advance_to(LN_10 * decade as f64)?;
                 }
                 angles.push(set.place(&flow.weights).angle);

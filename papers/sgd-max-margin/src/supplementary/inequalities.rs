@@ -40,19 +40,18 @@ pub enum Inequality {
 impl Inequality {
     /// Returns the logistic loss before and after the update, and the claimed decrease.
     pub fn descent(self, set: &Instance, step: f64, order: &[u32], weights: &[f64]) -> [f64; 3] {
-        let (rows, loss) = (&set.rows, Loss::Logistic);
-        let (sigma, margin) = (set.sigma, set.separator.margin);
-        let total = |weights: &[f64]| -> f64 {
-            let margins = rows.margins(weights).into_iter();
-            margins.map(|u| loss.value(u)).sum()
-        };
+        let rows = &set.rows;
+        let loss = Loss::Logistic;
+        let sigma = set.sigma;
+        let margin = set.separator.margin;
         let after = |order: &[u32]| {
             let mut moved = weights.to_vec();
             epoch(rows, loss, step, 1, order, &mut moved);
-            total(&moved)
+            set.loss(loss, &moved)
         };
         let count = rows.count() as f64;
         let smoothness = loss.smoothness() * sigma * sigma;
+
         let (after, claimed) = match self {
             Self::WithReplacement => {
                 let pulls = rows.margins(weights).into_iter().map(|u| loss.pull(u));
@@ -70,20 +69,24 @@ impl Inequality {
                 (after(order), step * (1.0 - lost) * squared_norm(&gradient))
             }
         };
-        [total(weights), after, claimed]
+        [set.loss(loss, weights), after, claimed]
     }
 }
 
+/// The relative error of a loss that is attributed to rounding, and counts as no violation.
+const ROUNDING: f64 = 1e-13;
+
 impl Experiment for Inequalities {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
+        let sets = &cell.shared::<Sets>()?[..];
         let rng = &mut cell.stream("order")?;
         let sampler = match self.inequality {
             Inequality::WithReplacement => Order::WithReplacement,
             Inequality::WithoutReplacement => Order::Reshuffled,
         };
-        let (mut violations, mut tightest) = (0_u32, f64::INFINITY);
+
+        let mut violations = 0_u32;
+        let mut tightest = f64::INFINITY;
         for index in 0..self.points.size() {
             cell.check_stop()?;
             let set = &sets[index % sets.len()];
@@ -93,11 +96,13 @@ impl Experiment for Inequalities {
             let step = limit(set, Loss::Logistic, sampler, 1) * uniform(rng, 0.01, 0.999);
             let mut order: Vec<u32> = (0..set.rows.count() as u32).collect();
             shuffle(rng, &mut order);
+
             let [before, after, claimed] = self.inequality.descent(set, step, &order, &weights);
-            let allowed = before - *self.claim_factor * claimed + 1e-13 * before;
+            let allowed = before - *self.claim_factor * claimed + ROUNDING * before;
             violations += u32::from(after > allowed);
             tightest = tightest.min((before - after) / claimed);
         }
+
         cell.scalars(&[
             ("violations", f64::from(violations)),
             ("tightest-ratio", tightest),

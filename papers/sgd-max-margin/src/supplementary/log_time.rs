@@ -3,17 +3,17 @@
 use std::f64::consts::LN_10;
 
 use harness_cell::ranges::BoundedInt;
-use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
+use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome};
 use harness_numerics::elementary::ln;
 use harness_numerics::kernels::{axpy, dot, norm};
 use serde::Deserialize;
 
-use crate::experiments::pool::{error, pooled, typical};
+use crate::experiments::pool::{Measurement, aggregate, second_largest, typical};
 use crate::fast::descent::Descent;
-use crate::problems::data::{Change, Eight, SETS, Sets};
+use crate::problems::data::{Change, Eight, Instance, Sets};
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
-use crate::problems::theory::{StepUnit, distance};
+use crate::problems::theory::{distance, practical_step};
 use crate::supplementary::flow::Flow;
 
 /// Runs SGD on the logistic loss and then continues it as gradient flow. Checkpoints count powers
@@ -37,27 +37,17 @@ impl Experiment for LogTime {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
-        let count = sets[0].rows.count();
-        let step =
-            |set: usize| StepUnit::Practical.step(&sets[set], Loss::Logistic, self.sampler, 1);
-        let steps: Eight = std::array::from_fn(step);
-        let starts = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
-        let mut descent = Descent::new(sets, starts.collect());
-        let mut sampler = Sampler::new(self.sampler, count, 1, cell.stream("order")?);
-        descent.advance(&mut sampler, Loss::Logistic, &steps, *self.epochs_before);
-        let epochs = *self.epochs_before as f64;
-        let flow = |set: usize| {
-            let rows = &sets[set].rows;
-            Flow::new(rows, steps[set], epochs, descent.weights(set, rows))
-        };
-        let mut flows: Vec<Flow<'_>> = (0..SETS).map(flow).collect();
+        let sets = &cell.shared::<Sets>()?[..];
+        let steps = std::array::from_fn(|set| practical_step(Loss::Logistic, sets[set].sigma));
+        let mut flows = self.run_sgd(sets, &steps, cell)?;
+
         for &decade in cell.checkpoints() {
             let log_epochs = LN_10 * decade as f64;
-            if log_epochs - LN_10 < ln(epochs) {
+            // A measurement needs a whole decade of the flow.
+            if log_epochs - LN_10 < ln(*self.epochs_before as f64) {
                 continue;
             }
+
             cell.check_stop()?;
             for flow in &mut flows {
                 flow.advance_to(log_epochs - LN_10)?;
@@ -66,31 +56,73 @@ impl Experiment for LogTime {
             for flow in &mut flows {
                 flow.advance_to(log_epochs)?;
             }
-            let measurements = pooled(|index| {
-                let (set, weights) = (&sets[index], &flows[index].weights);
-                let separator = &set.separator;
-                let pairs = weights.iter().zip(&earlier[index]);
-                let gain: Vec<f64> = pairs.map(|(new, old)| (new - old) / LN_10).collect();
-                let mut remainder = weights.clone();
-                axpy(
-                    -1.0,
-                    &set.path(steps[index], 1.0, log_epochs),
-                    &mut remainder,
-                );
-                let remainder = separator.project(&set.rows, &remainder);
-                let replaced = set.rows.row(set.replaced);
-                let within = separator.project(&set.rows, replaced);
-                let gap = distance(&gain, &separator.weights);
-                let touching = dot(replaced, weights) - dot(&within, weights);
-                vec![
-                    error("increment-error", separator.margin * gap),
-                    error("residual", separator.margin * norm(&remainder)),
-                    // The part of the replaced row's margin from outside the support vectors' span.
-                    typical("touching-weight", touching),
-                ]
+
+            let metrics = aggregate(|set| {
+                measure(
+                    &sets[set],
+                    steps[set],
+                    log_epochs,
+                    &flows[set].weights,
+                    &earlier[set],
+                )
             });
-            cell.at(decade, &measurements)?;
+            cell.at(decade, &metrics)?;
         }
         Ok(Outcome::Done)
     }
+}
+
+impl LogTime {
+    /// Runs SGD from the origin, and returns the flows that continue it.
+    fn run_sgd<'a>(
+        &self,
+        sets: &'a [Instance],
+        steps: &Eight,
+        cell: &CellContext<'_>,
+    ) -> Result<Vec<Flow<'a>>, CellError> {
+        let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
+        let mut descent = Descent::new(sets, origin.collect());
+        let count = sets[0].rows.count();
+        let mut sampler = Sampler::new(self.sampler, count, 1, cell.stream("order")?);
+        descent.advance(&mut sampler, Loss::Logistic, steps, *self.epochs_before);
+
+        let flows = sets.iter().enumerate().map(|(index, set)| {
+            let weights = descent.weights(index, &set.rows);
+            Flow::new(&set.rows, steps[index], *self.epochs_before as f64, weights)
+        });
+        Ok(flows.collect())
+    }
+}
+
+/// Returns the measurements on one dataset. `earlier` holds the weights after a tenth of the epochs.
+fn measure(
+    set: &Instance,
+    step: f64,
+    log_epochs: f64,
+    weights: &[f64],
+    earlier: &[f64],
+) -> Vec<Measurement> {
+    let separator = &set.separator;
+    let growth: Vec<f64> = weights
+        .iter()
+        .zip(earlier)
+        .map(|(new, old)| (new - old) / LN_10)
+        .collect();
+    let growth_error = distance(&growth, &separator.weights);
+
+    // The theory predicts only the part of the weights in the support vectors' span.
+    let mut residual = weights.to_vec();
+    axpy(-1.0, &set.path(step, 1.0, log_epochs), &mut residual);
+    let residual = separator.project(&set.rows, &residual);
+
+    // This is the part of the replaced row's margin that comes from outside that span.
+    let replaced = set.rows.row(set.replaced);
+    let within = separator.project(&set.rows, replaced);
+    let touching = dot(replaced, weights) - dot(&within, weights);
+
+    vec![
+        second_largest("increment-error", separator.margin * growth_error),
+        second_largest("residual", separator.margin * norm(&residual)),
+        typical("touching-weight", touching),
+    ]
 }

@@ -34,7 +34,7 @@ impl Digits {
 
 impl Experiment for Digits {
     fn validate(&self) -> Result<(), AxisError> {
-        self.sampler.is_not_adverse()?;
+        self.sampler.check_not_adverse()?;
         let rows = ROWS + self.contradictions();
         if rows.is_multiple_of(self.batch.size()) {
             return Ok(());
@@ -50,6 +50,8 @@ impl Experiment for Digits {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let rng = &mut cell.stream("instance")?;
         let [mut digits, _] = digits(cell.dataset("digits")?, ROWS, rng);
+
+        // The rows beyond `ROWS` repeat the first ones, with the opposite label.
         let repeated = self.contradictions();
         digits.inputs.extend_from_within(..repeated * digits.width);
         digits.classes.extend_from_within(..repeated);
@@ -59,10 +61,12 @@ impl Experiment for Digits {
         };
         let labels: Vec<f64> = digits.classes.iter().enumerate().map(sign).collect();
         let images = images(digits.width, &digits.inputs);
+
         let batch = self.sampler.batch(self.batch.size(), images.len());
         let step = *self.step / self.scaling.shrink(batch);
         let network = Network::draw(digits.width, rng);
         let sampler = Sampler::new(self.sampler, images.len(), batch, cell.stream("order")?);
+
         // The losses at earlier checkpoints.
         let history: Vec<(u64, f64)> = Vec::new();
         let mut state = (network, sampler, history);
@@ -73,10 +77,7 @@ impl Experiment for Digits {
             },
             |(network, _, history), epoch| {
                 let loss = network.loss(&images, &labels);
-                let earlier = history
-                    .iter()
-                    .rev()
-                    .find(|(earlier, _)| earlier * 9 <= epoch);
+                let earlier = history.iter().rfind(|(earlier, _)| earlier * 9 <= epoch);
                 let loss_ratio = earlier.map_or(1.0, |(_, earlier)| loss / earlier);
                 history.push((epoch, loss));
                 // `fall` is the loss divided by the loss after about a tenth as many epochs.

@@ -26,11 +26,42 @@ pub(crate) struct NoiseFloor {
 /// The number of epochs between evaluations of the loss.
 const EPOCHS_BETWEEN: u64 = 50;
 
-/// Returns the minimiser of the logistic loss on non-separable rows.
-fn loss_minimiser(rows: &Rows) -> Result<Vec<f64>, CellError> {
-    let message = "Newton's method found no minimum of the loss on non-separable data";
-    let optimum = converged_minimiser(&mut Proximal::loss(rows), vec![0.0; rows.dimension]);
-    optimum.ok_or_else(|| CellError::Bug(message.to_owned()))
+/// The minimum of a dataset's loss, and the excess over it that the theory predicts for SGD.
+#[derive(Default)]
+struct Prediction {
+    minimum: f64,
+    /// (s/4) Σ ‖∇ℓₙ‖² at the minimiser, for the step size s.
+    floor: f64,
+}
+
+fn predict(rows: &Rows, step: f64) -> Result<Prediction, CellError> {
+    // Separable data have no minimum: the infimum is 0, and so is the predicted floor.
+    if separate(rows).is_ok() {
+        return Ok(Prediction::default());
+    }
+
+    let origin = vec![0.0; rows.dimension];
+    let Some(minimiser) = converged_minimiser(&mut Proximal::loss(rows), origin) else {
+        let message = "Newton's method found no minimum of the loss on non-separable data";
+        return Err(CellError::Bug(message.to_owned()));
+    };
+
+    let loss = Loss::Logistic;
+    let margins = rows.margins(&minimiser);
+    let squared_gradients: f64 = rows
+        .each()
+        .zip(&margins)
+        .map(|(row, u)| squared_norm(row) * loss.pull(*u) * loss.pull(*u))
+        .sum();
+    Ok(Prediction {
+        minimum: margins.iter().map(|u| loss.value(*u)).sum(),
+        floor: 0.25 * step * squared_gradients,
+    })
+}
+
+/// Returns the mean of a quantity over the datasets.
+fn mean(of_set: impl Fn(usize) -> f64) -> f64 {
+    (0..SETS).map(of_set).sum::<f64>() / SETS as f64
 }
 
 impl Experiment for NoiseFloor {
@@ -48,26 +79,18 @@ impl Experiment for NoiseFloor {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let sets = cell.shared::<Sets>()?;
-        let sets = &sets[..];
+        let sets = &cell.shared::<Sets>()?[..];
+        let predictions: Vec<Prediction> = sets
+            .iter()
+            .map(|set| predict(&set.rows, *self.step))
+            .collect::<Result<_, _>>()?;
+
         let loss = Loss::Logistic;
-        let minima = sets.iter().map(|set| {
-            // Separable data have no minimum: the infimum is 0, and so is the predicted floor.
-            if separate(&set.rows).is_ok() {
-                return Ok((0.0, 0.0));
-            }
-            let optimum = loss_minimiser(&set.rows)?;
-            let margins = set.rows.margins(&optimum);
-            let minimum: f64 = margins.iter().map(|u| loss.value(*u)).sum();
-            let pulls = set.rows.each().zip(&margins);
-            let squares = pulls.map(|(row, u)| squared_norm(row) * loss.pull(*u) * loss.pull(*u));
-            Ok::<_, CellError>((minimum, 0.25 * *self.step * squares.sum::<f64>()))
-        });
-        let minima: Vec<(f64, f64)> = minima.collect::<Result<_, _>>()?;
         let origin = sets.iter().map(|set| vec![0.0; set.rows.dimension]);
         let mut descent = Descent::new(sets, origin.collect());
         let count = sets[0].rows.count();
         let mut sampler = Sampler::new(Order::WithReplacement, count, 1, cell.stream("order")?);
+
         // Sums of L − min L over 20–60 % and 60–100 % of the run.
         let mut sums = [[0.0; SETS]; 2];
         let evaluations = (*self.epochs / EPOCHS_BETWEEN).max(5);
@@ -80,17 +103,19 @@ impl Experiment for NoiseFloor {
                 _ => 1,
             };
             for (set, sum) in sums[part].iter_mut().enumerate() {
-                *sum += descent.loss(set, loss) - minima[set].0;
+                *sum += descent.loss(set, loss) - predictions[set].minimum;
             }
         }
-        let mean = |values: &dyn Fn(usize) -> f64| (0..SETS).map(values).sum::<f64>() / SETS as f64;
+
         let floor = |set: usize| (sums[0][set] + sums[1][set]) / (0.8 * evaluations as f64);
         cell.scalars(&[
-            ("floor", mean(&floor)),
-            // The measured floor divided by the predicted one.
-            ("floor-constant", mean(&|set| floor(set) / minima[set].1)),
+            ("floor", mean(floor)),
+            (
+                "floor-constant",
+                mean(|set| floor(set) / predictions[set].floor),
+            ),
             // The excess loss in the later part divided by that in the earlier.
-            ("later-share", mean(&|set| sums[1][set] / sums[0][set])),
+            ("later-share", mean(|set| sums[1][set] / sums[0][set])),
         ])?;
         Ok(Outcome::Done)
     }

@@ -79,6 +79,7 @@ impl Plane {
                     each(|set| b[set] + coefficient[set] * y[set]),
                 ];
             }
+
             let weights = self.weights.as_flattened_mut();
             match &mut self.method {
                 Method::HeavyBall(method) => {

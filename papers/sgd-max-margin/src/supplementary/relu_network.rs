@@ -82,7 +82,8 @@ impl Network {
         vectorised_call(
             #[inline(always)]
             || {
-                let (hidden, mut outer) = (&mut self.hidden[..], self.outer);
+                let hidden = &mut self.hidden[..];
+                let mut outer = self.outer;
                 for batch in order.chunks_exact(batch) {
                     let before = outer;
                     for (deltas, row) in deltas.iter_mut().zip(batch) {
@@ -93,6 +94,7 @@ impl Network {
                         *deltas = each(|unit| pull * (active[unit] * before[unit]));
                         outer = each(|unit| mul_add(pull, units[unit], outer[unit]));
                     }
+
                     for (&deltas, row) in deltas.iter().zip(batch) {
                         for &(index, x) in &images[*row as usize] {
                             let old = hidden[index];

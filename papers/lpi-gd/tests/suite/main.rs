@@ -3,6 +3,7 @@
 mod axes;
 mod demo;
 mod kernels;
+mod measurements;
 mod method;
 mod oracles;
 mod plain;

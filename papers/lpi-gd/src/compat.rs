@@ -48,7 +48,8 @@ pub mod quadratic {
 
 /// The stochastic baselines SGD and SVRG.
 pub mod stochastic {
-    pub use crate::fast::stochastic::{ITERATES, Sgd, Svrg, Terms, UNTUNED, checkpoints};
+    pub use crate::fast::stochastic::svrg::Svrg;
+    pub use crate::fast::stochastic::{ITERATES, Sgd, Terms, UNTUNED, checkpoints};
 }
 
 /// Many small losses on the same data.

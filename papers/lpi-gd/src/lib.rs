@@ -18,7 +18,7 @@ pub use crate::compat::{
 };
 
 use crate::experiments::grids::Floors;
-use crate::experiments::instance::Setting;
+use crate::experiments::setting::Setting;
 use crate::experiments::{demo, race, weights};
 use crate::problems::data::DataCheck;
 use crate::problems::tasks::Family;

@@ -75,7 +75,7 @@ impl Acceleration {
             Self::SimilarTriangles => Box::new(similar_triangles_iterates(g, PARAMETERS, [l, mu])),
             Self::Catalyst => {
                 let kappa = (l - 2.0 * mu).max(mu);
-                Box::new(catalyst_iterates(g, PARAMETERS, [l, mu], (kappa, None)))
+                Box::new(catalyst_iterates(g, PARAMETERS, [l, mu], kappa, None))
             }
         }
     }
@@ -113,6 +113,7 @@ impl Experiment for Demo {
         let method_rng = cell.substream("points", "method")?;
         let (mut estimate, calls_per_step) = (self.method)(self, &samples, method_rng);
         let iterates = self.acceleration.iterates(|z| estimate(z) + mu * z, l, mu);
+
         let mut calls_to_accuracy = f64::INFINITY;
         for (step, theta) in (1..=cell.last_step()).zip(iterates) {
             cell.check_stop()?;
@@ -121,6 +122,7 @@ impl Experiment for Demo {
             if !error.is_finite() {
                 return Ok(Outcome::Diverged { step });
             }
+
             let calls = step as f64 * calls_per_step as f64;
             // Momentum can overshoot, so the accuracy counts only once the method stays there.
             if error > ACCURACY {
@@ -132,6 +134,7 @@ impl Experiment for Demo {
                 cell.at(step, &[("error", error), ("calls", calls)])?;
             }
         }
+
         cell.scalar("calls-to-accuracy", calls_to_accuracy)?;
         Ok(Outcome::Done)
     }
@@ -155,7 +158,8 @@ fn gradient(x: RowRef<'_, f64>, theta: &Col<f64>) -> Col<f64> {
 
 /// Returns H and b such that the mean gradient over the samples is Hθ − b.
 fn normal_equations(samples: &Mat<f64>) -> (Mat<f64>, Col<f64>) {
-    let (x, n) = (samples.col(0), samples.nrows());
+    let x = samples.col(0);
+    let n = samples.nrows();
     let features = Mat::from_fn(n, PARAMETERS, |i, j| feature(x[i], j));
     let targets = Col::from_fn(n, |i| target(x[i]));
     let h = features.transpose() * &features / n as f64;

@@ -7,12 +7,18 @@ use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome, Shar
 use harness_numerics::line::fit_line;
 use harness_numerics::random::uniform_below;
 use libm::{exp, log, pow};
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::bug;
 use crate::fast::interpolation::Grid;
 use crate::problems::Smoothed;
 use crate::problems::axes::{Degree, Dimension, PerAxis};
+
+/// The smallest ratio of successive grid sizes.
+const MIN_RATIO: f64 = 1.01;
+/// A limit on the number of grids. Even the smallest ratio covers the widest range in about a thousand.
+const MAX_GRIDS: i32 = 2000;
 
 /// Creates a grid with m nodes per axis.
 ///
@@ -24,8 +30,8 @@ pub(crate) fn grid(
     dimension: usize,
     degree: Degree,
 ) -> Result<Grid, AxisError> {
-    let grid = Grid::new(per_axis, dimension, degree.size());
-    grid.map_err(|error| AxisError::invalid(axis, error.to_string()))
+    Grid::new(per_axis, dimension, degree.size())
+        .map_err(|error| AxisError::invalid(axis, error.to_string()))
 }
 
 /// Creates the grids with m = round(`coarsest` · ratioᵏ) up to `finest`.
@@ -38,23 +44,26 @@ pub(crate) fn grids(
     dimension: usize,
     degree: Degree,
 ) -> Result<Vec<(u64, Grid)>, AxisError> {
-    if ratio.is_nan() || ratio < 1.01 {
-        let message = format!("expected at least 1.01, found {ratio}");
+    if ratio.is_nan() || ratio < MIN_RATIO {
+        let message = format!("expected at least {MIN_RATIO}, found {ratio}");
         return Err(AxisError::invalid("ratio", message));
     }
     if coarsest > finest {
         return Err(AxisError::invalid("finest", "it is below `coarsest`"));
     }
-    let size = |k: i32| (*coarsest as f64 * pow(ratio, f64::from(k))).round() as u64;
-    // Even the smallest ratio covers the widest range in about a thousand steps.
-    let sizes = (0..2000).map(size);
-    let mut sizes: Vec<u64> = sizes.take_while(|size| *size <= *finest).collect();
+
+    let mut sizes: Vec<u64> = (0..MAX_GRIDS)
+        .map(|k| (*coarsest as f64 * pow(ratio, f64::from(k))).round() as u64)
+        .take_while(|m| *m <= *finest)
+        .collect();
     sizes.dedup();
-    let create = |per_axis: u64| {
-        let axis = ["finest", "coarsest"][usize::from(per_axis == *coarsest)];
-        Ok((per_axis, grid(axis, per_axis as usize, dimension, degree)?))
-    };
-    sizes.into_iter().map(create).collect()
+
+    let mut grids = Vec::with_capacity(sizes.len());
+    for m in sizes {
+        let axis = if m == *coarsest { "coarsest" } else { "finest" };
+        grids.push((m, grid(axis, m as usize, dimension, degree)?));
+    }
+    Ok(grids)
 }
 
 /// Measures the error floor against m for one family of losses.
@@ -98,35 +107,33 @@ impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
         let family = &*cell.shared::<S>()?;
         let (points, weights) = family.data();
         let mut rng = cell.stream("draws")?;
-        let (mut floors, mut gains) = (Vec::new(), Vec::new());
+
+        // Both curves have logarithms on both axes.
+        let mut floors = Vec::new();
+        let mut gains = Vec::new();
         for (per_axis, grid) in self.grids(points.dimension()).map_err(bug)? {
             cell.check_stop()?;
             let nodes = grid.nodes();
             let floor = family.floor(&nodes, &grid.mean_weights(points, weights));
             floors.push((log(per_axis as f64), log(floor)));
             cell.at(per_axis, &[("floor", floor)])?;
-            let draws = self.subsets.map_or(0, BoundedInt::get);
-            let subset = |_| {
-                let weight = 1.0 / nodes.count() as f64;
-                let mut weights = vec![0.0; points.count()];
-                for _ in 0..nodes.count() {
-                    weights[uniform_below(&mut rng, points.count() as u32) as usize] += weight;
-                }
-                family.floor(points, &weights)
-            };
-            let mean = (0..draws).map(subset).sum::<f64>() / draws as f64;
-            gains.push((log(nodes.count() as f64), log(floor / mean)));
+
+            if let Some(subsets) = self.subsets {
+                let total: f64 = (0..*subsets)
+                    .map(|_| random_subset_floor(family, nodes.count(), &mut rng))
+                    .sum();
+                let subset_floor = total / *subsets as f64;
+                gains.push((log(nodes.count() as f64), log(floor / subset_floor)));
+            }
         }
-        // For rough losses the floor is not monotone in m, so use the maximum over all finer grids.
-        for index in (1..floors.len()).rev() {
-            floors[index - 1].1 = floors[index - 1].1.max(floors[index].1);
-        }
-        let slope = |points: &[(f64, f64)]| fit_line(points).map_or(f64::NAN, |line| line.slope);
+        raise_to_envelope(&mut floors);
+
         let dimension = points.dimension() as f64;
         let target = *self.target * if self.relative { family.first() } else { 1.0 };
         let needed = crossing(&floors, log(target));
         let power = if self.along_one_axis { 1.0 } else { dimension };
         let nodes = pow(needed, power);
+
         // The nodes needed grow as ε^(−`exponent`). `needed` is the m that reaches ε.
         cell.scalars(&[
             ("exponent", -dimension / slope(&floors)),
@@ -139,6 +146,29 @@ impl<S: Shared<Made: Smoothed>> Experiment for Floors<S> {
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the error floor of `count` data points that are sampled with replacement.
+fn random_subset_floor(family: &impl Smoothed, count: usize, rng: &mut impl Rng) -> f64 {
+    let (points, _) = family.data();
+    let weight = 1.0 / count as f64;
+    let mut weights = vec![0.0; points.count()];
+    for _ in 0..count {
+        weights[uniform_below(rng, points.count() as u32) as usize] += weight;
+    }
+    family.floor(points, &weights)
+}
+
+/// Raises each floor to the maximum over all finer grids, since that of a rough loss is not monotone in m.
+fn raise_to_envelope(floors: &mut [(f64, f64)]) {
+    for index in (1..floors.len()).rev() {
+        floors[index - 1].1 = floors[index - 1].1.max(floors[index].1);
+    }
+}
+
+/// Returns the least-squares slope, or NaN if there is none.
+fn slope(points: &[(f64, f64)]) -> f64 {
+    fit_line(points).map_or(f64::NAN, |line| line.slope)
 }
 
 /// Returns the m at which a decreasing curve of (ln m, ln floor) crosses a level. Returns infinity

@@ -1,18 +1,13 @@
 //! A logistic regression problem, with the runs that are shared between target accuracies.
 
-use std::f64::consts::TAU;
 use std::iter::repeat_n;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use harness_cell::ranges::AtLeastOne;
-use harness_cell::{AxisError, CellContext, CellError, Setup, Shared};
-use harness_numerics::elementary::sigmoid;
+use harness_cell::{CellContext, CellError, Setup};
 use harness_numerics::newton::minimise;
 use harness_numerics::order::nan_last;
-use harness_numerics::random::{shuffle, standard_normal, uniform, uniform_below, unit};
-use libm::sin;
+use harness_numerics::random::uniform_below;
 use rand::Rng;
-use serde::Deserialize;
 
 use crate::bug;
 use crate::experiments::pursuit::{Pursuit, until_next_test};
@@ -20,179 +15,20 @@ use crate::experiments::weights::Weights;
 use crate::fast::catalyst::Catalyst;
 use crate::fast::optimisers::{Method, Rule};
 use crate::fast::stochastic::sampling::{Compressed, Source};
-use crate::fast::stochastic::tuning::SvrgGrid;
-use crate::fast::stochastic::{ITERATES, Sgd, Svrg, Terms, checkpoints};
+use crate::fast::stochastic::svrg::Svrg;
+use crate::fast::stochastic::svrg::tuning::SvrgGrid;
+use crate::fast::stochastic::{ITERATES, Sgd, Terms, checkpoints};
 use crate::problems::Smoothed;
-use crate::problems::axes::{Condition, Samples};
-use crate::problems::data::{Data, colours, read};
-use crate::problems::field::Field;
-use crate::problems::logistic::{Label, Logistic, Mean, Sum};
-use crate::problems::points::{MARGIN, Points};
-use crate::problems::table;
+use crate::problems::logistic::{GroupedRows, Logistic, Mean, Sum};
+use crate::problems::points::Points;
 
-/// The choice of features and labels.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Loss {
-    /// Five features whose squared scales range from 1 to 10/σ, with labels from a model on them.
-    IllConditioned,
-    /// Ten features, and labels that they fit almost exactly.
-    Fitted,
-    /// Labels that the features cannot fit.
-    Varied,
-    /// Labels of Hölder order ½.
-    Rough,
-    /// Labels that are the last coordinate of the data.
-    Coordinate,
-}
+/// The number of SGD runs over which the suboptimality is averaged.
+const RUNS: usize = 5;
+/// The oracle budget of SVRG, in passes over the data.
+const SVRG_PASSES: u64 = 100;
 
-/// The axes that define an instance.
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) struct Setting {
-    loss: Loss,
-    data: Data,
-    samples: Samples,
-    condition: Condition,
-    /// The oracle budget of SGD; 100,000 by default.
-    budget: Option<AtLeastOne>,
-}
-
-/// Returns the dimension d of the data.
-///
-/// # Errors
-/// If the data do not match the axes or do not suit the loss.
-pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usize, AxisError> {
-    let synthetic = if loss == Loss::Coordinate { 2 } else { 1 };
-    let dimension = data.dimension(*samples)?.unwrap_or(synthetic);
-    let fits = match loss {
-        _ if *data == Data::Table => loss == Loss::Coordinate,
-        Loss::IllConditioned => dimension == 1,
-        Loss::Coordinate => dimension > 1 && *data != Data::Clusters,
-        Loss::Fitted | Loss::Varied | Loss::Rough => true,
-    };
-    let error = || AxisError::invalid("loss", "it does not go with these data");
-    fits.then_some(dimension).ok_or_else(error)
-}
-
-impl Setting {
-    fn draw_points(&self, rng: &mut impl Rng) -> Points {
-        let clusters = if self.data == Data::Clusters { 8 } else { 0 };
-        if self.loss != Loss::Coordinate {
-            return Points::draw(rng, self.samples.size(), 1, clusters);
-        }
-        let mut points = Points::draw(rng, self.samples.size(), 2, 0);
-        for x in points.coordinates.chunks_exact_mut(2) {
-            let mean = sigmoid(2.0 * sin(3.0 * x[0] + 0.5));
-            let label = (mean + 0.3 * standard_normal(rng)).clamp(0.0, 1.0);
-            x[1] = MARGIN + (1.0 - 2.0 * MARGIN) * label;
-        }
-        points
-    }
-
-    fn draw_loss(&self, rng: &mut impl Rng, dimension: usize) -> Logistic {
-        let condition = *self.condition;
-        let label = match self.loss {
-            Loss::IllConditioned => {
-                let mut waves = [1.0, 2.0, 3.0, 4.0, 5.0];
-                for wave in &mut waves {
-                    *wave = 0.8 * (*wave + uniform(rng, -0.25, 0.25));
-                }
-                shuffle(rng, &mut waves);
-                let phases = waves.map(|_| TAU * unit(rng));
-                let size = |_| uniform(rng, 0.5, 1.0) * [-1.0, 1.0][usize::from(unit(rng) < 0.5)];
-                return Logistic::spread(&waves, &phases, &waves.map(size), condition);
-            }
-            Loss::Fitted => Label::Fitted,
-            Loss::Varied => Label::Wave(uniform(rng, 9.0, 12.0), TAU * unit(rng)),
-            Loss::Rough => Label::Rough(Field::draw(rng, 0.5, 1, dimension)),
-            Loss::Coordinate => Label::Coordinate,
-        };
-        let inputs = dimension - usize::from(self.loss == Loss::Coordinate);
-        Logistic::even(Field::cosines(rng, 10, inputs), label, condition)
-    }
-}
-
-impl Shared for Setting {
-    const STREAMS: &'static [&'static str] = &["points", "loss", "draws"];
-
-    type Made = Instance;
-
-    fn validate(&self) -> Result<(), AxisError> {
-        dimension(self.loss, &self.data, self.samples).map(|_| ())
-    }
-
-    fn datasets(&self) -> Vec<&'static str> {
-        match self.data {
-            Data::Photograph(name) => vec![name],
-            Data::Table => vec![table::DATASET],
-            _ => Vec::new(),
-        }
-    }
-
-    fn make(&self, setup: &Setup<'_, '_>) -> Result<Instance, CellError> {
-        let once = |points: Points| (vec![1; points.count()], points);
-        let (copies, points) = match &self.data {
-            Data::Photograph(name) => {
-                let colours = colours(setup.dataset(name)?, self.samples.size());
-                colours.ok_or_else(|| bug("a photograph has pixels"))?
-            }
-            Data::File(path) => once(read(path, *self.samples).map_err(bug)?),
-            Data::Table => {
-                let points = table::points(setup.dataset(table::DATASET)?, *self.samples);
-                once(points.map_err(bug)?)
-            }
-            _ => once(self.draw_points(&mut setup.stream("points")?)),
-        };
-        let total: f64 = copies.iter().copied().map(f64::from).sum();
-        let weights = copies.iter().map(|copies| f64::from(*copies) / total);
-        let weights: Vec<f64> = weights.collect();
-        let loss = self.draw_loss(&mut setup.stream("loss")?, points.dimension());
-        let (width, terms) = (loss.scales.len(), OnceLock::new());
-        // If green is the label, the features depend on red alone.
-        let by_red = matches!(
-            (&self.data, self.loss),
-            (Data::Photograph(_), Loss::Coordinate)
-        );
-        let groups = by_red.then(|| loss.grouped_rows(&points)).flatten();
-        let rows = || &terms.get_or_init(|| terms_of(&loss, &points, &copies)).rows;
-        let sum = match &groups {
-            Some(groups) => loss.grouped_sum(groups, &weights),
-            None => loss.sum(rows(), &weights),
-        };
-        let mean = Mean::new(sum, width);
-        let mean = mean.ok_or_else(|| bug("Newton's method found no minimum of the mean loss"))?;
-        let method = |rule| Method::new(rule, loss.constants(), width);
-        let rules = [Rule::Gd, Rule::Agd, Rule::Stm];
-        let shape = [points.count(), width];
-        let svrg = Svrg::grid_for(&setup.substream("draws", "svrg")?, shape, loss.constants());
-        let sgd = (0..RUNS).map(|run| -> Result<_, CellError> {
-            let rng = setup.substream("draws", &format!("sgd={run}"))?;
-            Ok(Sgd::new(rng, loss.constants(), width))
-        });
-        Ok(Instance {
-            initial_gap: mean.excess(&vec![0.0; width]),
-            runs: rules.map(|rule| Mutex::new(Pursuit::new(method(rule)))),
-            svrg: Mutex::new(Pursuit::new(SvrgGrid::new(&svrg))),
-            sgd: Mutex::new(vec![sgd.collect::<Result<_, _>>()?]),
-            interpolated: Weights::default(),
-            budget: self.budget.map_or(100_000, |budget| *budget),
-            compressed: groups.and_then(|groups| Compressed::new(groups, &copies)),
-            terms,
-            copies,
-            points,
-            loss,
-            weights,
-            mean,
-        })
-    }
-
-    fn bytes(instance: &Instance) -> usize {
-        8 * instance.weights.len() * (2 * instance.loss.scales.len() + 8)
-            + 4 * instance.copies.iter().sum::<u32>() as usize
-            + instance.compressed.as_ref().map_or(0, Compressed::bytes)
-    }
-}
+/// A number of oracle calls, or `None` if the method did not reach the target.
+pub(crate) type Calls = Result<Option<u64>, CellError>;
 
 /// Returns the terms of data in which point k occurs `copies[k]` times.
 fn terms_of(loss: &Logistic, points: &Points, copies: &[u32]) -> Terms {
@@ -223,7 +59,8 @@ pub(crate) struct Instance {
     compressed: Option<Compressed>,
     /// The oracle budget of SGD.
     pub(crate) budget: u64,
-    runs: [Mutex<Pursuit<Method>>; 3],
+    /// The runs with exact gradients, in the order of [`Rule`].
+    exact_runs: [Mutex<Pursuit<Method>>; 3],
     svrg: Mutex<Pursuit<SvrgGrid>>,
     /// The SGD runs at the start and at each checkpoint so far.
     sgd: Mutex<Vec<Vec<Sgd>>>,
@@ -231,43 +68,106 @@ pub(crate) struct Instance {
     pub(crate) interpolated: Weights,
 }
 
-/// The number of SGD runs over which the suboptimality is averaged.
-const RUNS: usize = 5;
-
 /// Ignores poisoning: a cell is interrupted only between steps, so the state stays consistent.
 fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
     value.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Instance {
+    /// Minimises the mean loss, and starts the baselines at θ = 0. `groups` holds the rows of `points`
+    /// if many of them share their features.
+    pub(crate) fn new(
+        loss: Logistic,
+        points: Points,
+        copies: Vec<u32>,
+        groups: Option<GroupedRows>,
+        budget: u64,
+        setup: &Setup<'_, '_>,
+    ) -> Result<Self, CellError> {
+        let total: f64 = copies.iter().copied().map(f64::from).sum();
+        let weights: Vec<f64> = copies
+            .iter()
+            .map(|copies| f64::from(*copies) / total)
+            .collect();
+
+        let terms = OnceLock::new();
+        let sum = if let Some(groups) = &groups {
+            loss.grouped_sum(groups, &weights)
+        } else {
+            let terms = terms.get_or_init(|| terms_of(&loss, &points, &copies));
+            loss.sum(&terms.rows, &weights)
+        };
+        let parameters = loss.scales.len();
+        let mean = Mean::new(sum, parameters)
+            .ok_or_else(|| bug("Newton's method found no minimum of the mean loss"))?;
+
+        let constants = loss.constants();
+        let exact_runs = [Rule::Gd, Rule::Agd, Rule::Stm]
+            .map(|rule| Mutex::new(Pursuit::new(Method::new(rule, constants, parameters))));
+        let rng = setup.substream("draws", "svrg")?;
+        let svrg = Svrg::grid_for(&rng, [points.count(), parameters], constants);
+        let mut sgd = Vec::with_capacity(RUNS);
+        for run in 0..RUNS {
+            let rng = setup.substream("draws", &format!("sgd={run}"))?;
+            sgd.push(Sgd::new(rng, constants, parameters));
+        }
+
+        Ok(Self {
+            initial_gap: mean.excess(&vec![0.0; parameters]),
+            exact_runs,
+            svrg: Mutex::new(Pursuit::new(SvrgGrid::new(&svrg))),
+            sgd: Mutex::new(vec![sgd]),
+            interpolated: Weights::default(),
+            compressed: groups.and_then(|groups| Compressed::new(groups, &copies)),
+            budget,
+            terms,
+            copies,
+            points,
+            loss,
+            weights,
+            mean,
+        })
+    }
+
+    /// Returns the approximate size on the heap.
+    pub(crate) fn bytes(&self) -> usize {
+        8 * self.weights.len() * (2 * self.loss.scales.len() + 8)
+            + 4 * self.copies.iter().sum::<u32>() as usize
+            + self.compressed.as_ref().map_or(0, Compressed::bytes)
+    }
+
     fn terms(&self) -> &Terms {
-        let compute = || terms_of(&self.loss, &self.points, &self.copies);
-        self.terms.get_or_init(compute)
+        self.terms
+            .get_or_init(|| terms_of(&self.loss, &self.points, &self.copies))
+    }
+
+    /// Returns the oracle calls of an exact gradient: one for each distinct point.
+    pub(crate) const fn calls_per_pass(&self) -> u64 {
+        self.points.count() as u64
     }
 
     /// Returns the oracle calls that a method with exact gradients needs to reach `target`.
-    pub(crate) fn exact(&self, rule: Rule, target: f64, cell: &CellContext<'_>) -> Calls {
-        let count = self.weights.len() as u64;
-        let run = &mut *lock(&self.runs[rule as usize]);
-        self.descend(run, &self.mean.sum, count, target, cell)
+    pub(crate) fn exact_calls(&self, rule: Rule, target: f64, cell: &CellContext<'_>) -> Calls {
+        let run = &mut *lock(&self.exact_runs[rule as usize]);
+        self.descend(run, &self.mean.sum, self.calls_per_pass(), target, cell)
     }
 
-    /// Returns the oracle calls that a method needs to reach `target` with the gradients of `sum`,
-    /// each of which costs `terms` calls.
+    /// Returns the oracle calls that a method needs to reach `target` with the gradients of `sum`.
     pub(crate) fn descend(
         &self,
         run: &mut Pursuit<Method>,
         sum: &Sum,
-        terms: u64,
+        calls_per_step: u64,
         target: f64,
         cell: &CellContext<'_>,
     ) -> Calls {
-        run.calls_to((&self.mean, target), terms * self.max_steps(), |method| {
+        let max_calls = calls_per_step * self.max_steps();
+        run.calls_to((&self.mean, target), max_calls, |method| {
             cell.check_stop()?;
             for _ in 0..until_next_test(method.steps) {
                 method.step(|theta, out| sum.gradient(theta, out));
             }
-            Ok((terms * method.steps, method.iterate().to_vec()))
+            Ok((calls_per_step * method.steps, method.iterate().to_vec()))
         })
     }
 
@@ -276,33 +176,35 @@ impl Instance {
         &self,
         runs: impl Iterator<Item = Catalyst>,
         sum: &Sum,
-        terms: u64,
+        calls_per_step: u64,
         target: f64,
         cell: &CellContext<'_>,
     ) -> Calls {
         let mut best = None;
         for run in runs {
-            let max_calls = best.unwrap_or_else(|| terms * self.max_steps());
+            // The best count so far caps this run, so any result is at least as good.
+            let max_calls = best.unwrap_or_else(|| calls_per_step * self.max_steps());
             let calls = Pursuit::new(run).calls_to((&self.mean, target), max_calls, |run| {
                 cell.check_stop()?;
                 for _ in 0..until_next_test(run.steps) {
                     run.step(|theta, out| sum.gradient(theta, out));
                 }
-                Ok((terms * run.steps, run.iterate.clone()))
+                Ok((calls_per_step * run.steps, run.iterate.clone()))
             })?;
             best = calls.or(best);
         }
         Ok(best)
     }
 
-    /// Returns the number of gradients after which a deterministic method is stopped.
+    /// Returns the number of gradients after which a deterministic method is stopped. In 100σ steps,
+    /// even gradient descent divides its suboptimality by e¹⁰⁰.
     fn max_steps(&self) -> u64 {
         (100.0 * self.loss.condition + 1000.0) as u64
     }
 
-    /// Returns the oracle calls of the best SVRG setting, within a hundred passes over the data.
-    pub(crate) fn svrg(&self, target: f64, cell: &CellContext<'_>) -> Calls {
-        let max_calls = 100 * self.weights.len() as u64;
+    /// Returns the oracle calls of the best SVRG setting, within its budget.
+    pub(crate) fn svrg_calls(&self, target: f64, cell: &CellContext<'_>) -> Calls {
+        let max_calls = SVRG_PASSES * self.calls_per_pass();
         lock(&self.svrg).calls_to((&self.mean, target), max_calls, |grid| {
             cell.check_stop()?;
             Ok(grid.advance(self.terms(), &self.mean.sum))
@@ -311,7 +213,7 @@ impl Instance {
 
     /// Passes the SGD runs at each checkpoint to `is_last`, until it returns true or the budget is
     /// spent.
-    pub(crate) fn sgd(
+    pub(crate) fn run_sgd(
         &self,
         cell: &CellContext<'_>,
         mut is_last: impl FnMut(u64, &[Sgd]) -> Result<bool, CellError>,
@@ -320,6 +222,7 @@ impl Instance {
             Some(compressed) => Source::Compressed(compressed),
             None => Source::Plain(self.terms()),
         };
+
         let history = &mut *lock(&self.sgd);
         for (index, calls) in checkpoints(self.budget).enumerate() {
             if index + 1 == history.len() {
@@ -337,17 +240,21 @@ impl Instance {
 
     /// Returns the oracle calls until one of SGD's schedules reaches a mean suboptimality of
     /// `target`, within the budget.
-    pub(crate) fn sgd_to(&self, target: f64, cell: &CellContext<'_>) -> Calls {
-        let mut hit = None;
-        self.sgd(cell, |calls, runs| {
-            let is_within = |index| {
-                let [lower, upper] = self.mean_gap_range(runs, index);
-                upper <= target || (lower <= target && self.mean_gap(runs, index) <= target)
-            };
-            hit = (0..ITERATES).any(is_within).then_some(calls);
-            Ok(hit.is_some())
+    pub(crate) fn sgd_calls(&self, target: f64, cell: &CellContext<'_>) -> Calls {
+        let mut arrival = None;
+        self.run_sgd(cell, |calls, runs| {
+            if (0..ITERATES).any(|index| self.is_mean_gap_within(target, runs, index)) {
+                arrival = Some(calls);
+            }
+            Ok(arrival.is_some())
         })?;
-        Ok(hit)
+        Ok(arrival)
+    }
+
+    /// Returns whether [`Instance::mean_gap`] is at most `target`, from its bounds if they decide it.
+    fn is_mean_gap_within(&self, target: f64, runs: &[Sgd], index: usize) -> bool {
+        let [lower, upper] = self.mean_gap_range(runs, index);
+        upper <= target || (lower <= target && self.mean_gap(runs, index) <= target)
     }
 
     /// Returns the suboptimality of one of SGD's iterates, averaged over the runs.
@@ -370,19 +277,19 @@ impl Instance {
 
     /// Returns the lowest mean suboptimality of any schedule.
     pub(crate) fn best_gap(&self, runs: &[Sgd]) -> f64 {
-        let lower = |index| self.mean_gap_range(runs, index)[0];
-        let mut candidates: Vec<_> = (0..ITERATES).map(|index| (lower(index), index)).collect();
+        let mut candidates: Vec<_> = (0..ITERATES)
+            .map(|index| (self.mean_gap_range(runs, index)[0], index))
+            .collect();
         // Try the lowest bounds first, so that few candidates need a pass over the data.
         candidates.sort_by(|a, b| nan_last(&a.0, &b.0));
-        candidates
-            .iter()
-            .fold(f64::INFINITY, |best, (lower, index)| {
-                if *lower <= best {
-                    best.min(self.mean_gap(runs, *index))
-                } else {
-                    best
-                }
-            })
+
+        let mut best = f64::INFINITY;
+        for (lower_bound, index) in candidates {
+            if lower_bound <= best {
+                best = best.min(self.mean_gap(runs, index));
+            }
+        }
+        best
     }
 
     /// Returns the surrogate Σ_i w_i f(x_i; ·) over other points and its error floor, the
@@ -406,8 +313,9 @@ impl Instance {
     /// Samples `count` data points with replacement and returns them with uniform weights.
     pub(crate) fn subset(&self, count: usize, rng: &mut impl Rng) -> (Points, Vec<f64>) {
         let order = &self.terms().order;
-        let draw = |_| order[uniform_below(rng, order.len() as u32) as usize] as usize;
-        let points = self.points.select((0..count).map(draw));
+        let indices =
+            (0..count).map(|_| order[uniform_below(rng, order.len() as u32) as usize] as usize);
+        let points = self.points.select(indices);
         let weights = points.equal_weights();
         (points, weights)
     }
@@ -426,6 +334,3 @@ impl Smoothed for Instance {
         self.surrogate(points, weights).1
     }
 }
-
-/// A number of oracle calls, or `None` if the method did not reach the target.
-pub(crate) type Calls = Result<Option<u64>, CellError>;

@@ -5,4 +5,5 @@ pub(crate) mod grids;
 pub(crate) mod instance;
 pub(crate) mod pursuit;
 pub(crate) mod race;
+pub(crate) mod setting;
 pub(crate) mod weights;

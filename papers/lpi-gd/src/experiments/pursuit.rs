@@ -36,9 +36,13 @@ impl<M> Pursuit<M> {
             if index == self.history.len() {
                 self.history.push(advance(&mut self.method)?);
             }
+
             let (calls, theta) = &self.history[index];
-            if *calls > max_calls || mean.is_within(gap, theta) {
-                return Ok((*calls <= max_calls).then_some(*calls));
+            if *calls > max_calls {
+                return Ok(None);
+            }
+            if mean.is_within(gap, theta) {
+                return Ok(Some(*calls));
             }
             index += 1;
         }

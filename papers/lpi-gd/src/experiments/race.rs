@@ -9,8 +9,9 @@ use serde::Deserialize;
 
 use crate::bug;
 use crate::experiments::grids::grid;
-use crate::experiments::instance::{Instance, Loss, Setting, dimension};
+use crate::experiments::instance::{Calls, Instance};
 use crate::experiments::pursuit::Pursuit;
+use crate::experiments::setting::{Loss, Setting, dimension};
 use crate::experiments::weights::FixedData;
 use crate::fast::catalyst::{self, Catalyst};
 use crate::fast::interpolation::Grid;
@@ -18,7 +19,14 @@ use crate::fast::optimisers::{Method, Rule};
 use crate::fast::stochastic::{UNTUNED, checkpoints};
 use crate::problems::axes::{Condition, Degree, Samples};
 use crate::problems::data::Data;
+use crate::problems::logistic::Sum;
 use crate::problems::points::Points;
+
+/// The exponent −1/(2η) of ε in the standard grid's m, for the smoothness η = 4 that degree 3 uses.
+const GRID_EXPONENT: f64 = -0.125;
+/// The largest error floor with which a target counts as reached, as a fraction of ε. A run can dip
+/// below ε before it settles at a higher floor.
+const MAX_FLOOR: f64 = 0.5;
 
 /// The methods. The prefix `lpi-` means interpolated gradients, `subset-` a random subset of the
 /// same size as the grid, and `coreset-` the means of the data around the nodes.
@@ -45,7 +53,7 @@ enum Name {
 
 /// The smaller set of points that replaces the data.
 #[derive(Clone, Copy)]
-enum Terms {
+enum Replacement {
     Nodes,
     /// The nodes of a grid over the features alone, each with an interpolated label.
     FeatureNodes,
@@ -62,21 +70,35 @@ enum Optimiser {
     Catalyst(&'static [catalyst::Parameters]),
 }
 
+/// The way in which a method is run.
+#[derive(Clone, Copy)]
+enum Plan {
+    Exact(Rule),
+    Sgd,
+    Svrg,
+    Surrogate(Optimiser, Replacement),
+}
+
 impl Name {
-    /// Returns the optimiser and the replacement points, if the method does not use all data.
-    const fn on_surrogate(self) -> Option<(Optimiser, Terms)> {
+    const fn plan(self) -> Plan {
+        use Replacement::{Coreset, FeatureCoreset, Nodes, Subset};
+
         match self {
-            Self::LpiGd => Some((Optimiser::Rule(Rule::Gd), Terms::Nodes)),
-            Self::LpiAgd => Some((Optimiser::Rule(Rule::Agd), Terms::Nodes)),
-            Self::LpiStm => Some((Optimiser::Rule(Rule::Stm), Terms::Nodes)),
-            Self::LpiRagd => Some((Optimiser::Rule(Rule::Ragd), Terms::Nodes)),
-            Self::LpiCatalyst => Some((Optimiser::Catalyst(&[catalyst::THEORY]), Terms::Nodes)),
-            Self::LpiTunedCatalyst => Some((Optimiser::Catalyst(&catalyst::GRID), Terms::Nodes)),
-            Self::SubsetGd => Some((Optimiser::Rule(Rule::Gd), Terms::Subset)),
-            Self::SubsetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::Subset)),
-            Self::CoresetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::Coreset)),
-            Self::FeatureCoresetAgd => Some((Optimiser::Rule(Rule::Agd), Terms::FeatureCoreset)),
-            Self::Gd | Self::Agd | Self::Stm | Self::Sgd | Self::Svrg => None,
+            Self::Gd => Plan::Exact(Rule::Gd),
+            Self::Agd => Plan::Exact(Rule::Agd),
+            Self::Stm => Plan::Exact(Rule::Stm),
+            Self::Sgd => Plan::Sgd,
+            Self::Svrg => Plan::Svrg,
+            Self::LpiGd => Plan::Surrogate(Optimiser::Rule(Rule::Gd), Nodes),
+            Self::LpiAgd => Plan::Surrogate(Optimiser::Rule(Rule::Agd), Nodes),
+            Self::LpiStm => Plan::Surrogate(Optimiser::Rule(Rule::Stm), Nodes),
+            Self::LpiRagd => Plan::Surrogate(Optimiser::Rule(Rule::Ragd), Nodes),
+            Self::LpiCatalyst => Plan::Surrogate(Optimiser::Catalyst(&[catalyst::THEORY]), Nodes),
+            Self::LpiTunedCatalyst => Plan::Surrogate(Optimiser::Catalyst(&catalyst::GRID), Nodes),
+            Self::SubsetGd => Plan::Surrogate(Optimiser::Rule(Rule::Gd), Subset),
+            Self::SubsetAgd => Plan::Surrogate(Optimiser::Rule(Rule::Agd), Subset),
+            Self::CoresetAgd => Plan::Surrogate(Optimiser::Rule(Rule::Agd), Coreset),
+            Self::FeatureCoresetAgd => Plan::Surrogate(Optimiser::Rule(Rule::Agd), FeatureCoreset),
         }
     }
 }
@@ -93,6 +115,45 @@ enum Choice {
     Tuned,
     /// The same over every m.
     Exhaustive,
+}
+
+impl Choice {
+    /// Returns the candidate for m that follows `m`, if this choice searches at all.
+    fn next_size(self, m: usize) -> Option<usize> {
+        match self {
+            Self::Rule => None,
+            Self::Tuned => Some(m + (m / 7).max(1)),
+            Self::Exhaustive => Some(m + 1),
+        }
+    }
+}
+
+/// The weighted points that replace the data, for a grid with m nodes per axis.
+struct WeightedPoints {
+    per_axis: usize,
+    points: Points,
+    weights: Vec<f64>,
+}
+
+/// What a method needs to reach the target.
+struct Cost {
+    /// The oracle calls, or `None` if it does not reach the target.
+    calls: Option<u64>,
+    /// The number of points in one step.
+    points: u64,
+    /// The suboptimality of the method's limit.
+    floor: f64,
+}
+
+impl Cost {
+    /// Returns the cost of a method that uses the data themselves, and so has no error floor.
+    const fn on_data(calls: Option<u64>, points: u64) -> Self {
+        Self {
+            calls,
+            points,
+            floor: 0.0,
+        }
+    }
 }
 
 /// Measures the oracle calls that one method needs to reach one accuracy.
@@ -121,126 +182,162 @@ pub(crate) struct Race {
 }
 
 impl Race {
-    fn grid(&self) -> Result<Grid, AxisError> {
-        let per_axis = ceil(*self.grid_factor * pow(*self.target, -0.125)) as usize;
+    /// Returns the grid of [`Choice::Rule`].
+    fn standard_grid(&self) -> Result<Grid, AxisError> {
+        let per_axis = ceil(*self.grid_factor * pow(*self.target, GRID_EXPONENT)) as usize;
         let dimension = dimension(self.loss, &self.data, self.samples)?;
         grid("grid-factor", per_axis, dimension, self.degree)
     }
 
     /// Returns the weighted nodes of the grid with m nodes per axis, or at most as many other
     /// weighted points.
-    fn terms(
+    fn replace_data(
         &self,
-        (terms, per_axis): (Terms, usize),
+        replacement: Replacement,
+        per_axis: usize,
         instance: &Instance,
         cell: &CellContext<'_>,
-    ) -> Result<(Points, Vec<f64>), CellError> {
-        let (points, weights) = (&instance.points, &instance.weights);
-        let (all, features) = (points.dimension(), points.dimension() - 1);
+    ) -> Result<WeightedPoints, CellError> {
+        let Instance {
+            points, weights, ..
+        } = instance;
+        let columns = points.dimension();
+        let features = columns - 1;
         let grid = |dimension| Grid::new(per_axis, dimension, self.degree.size()).map_err(bug);
+
         let fixed = cell.shared::<FixedData>()?;
         let cache = match self.data {
             Data::Uniform | Data::Clusters => &instance.interpolated,
             Data::Photograph(_) | Data::File(_) | Data::Table => &*fixed,
         };
-        Ok(match terms {
-            Terms::Nodes if self.data == Data::Table => {
-                let nodes = cache.table_nodes(&grid(features)?, points);
-                nodes.ok_or_else(|| bug("a class is empty"))?
-            }
-            Terms::Nodes => {
-                let grid = grid(all)?;
+
+        let (points, weights) = match replacement {
+            Replacement::Nodes if self.data == Data::Table => cache
+                .table_nodes(&grid(features)?, points)
+                .ok_or_else(|| bug("a class is empty"))?,
+            Replacement::Nodes => {
+                let grid = grid(columns)?;
                 (grid.nodes(), cache.of(&grid, points, weights))
             }
-            Terms::FeatureNodes => cache.with_mean_labels(&grid(features)?, points, weights),
-            Terms::Subset => {
+            Replacement::FeatureNodes => cache.with_mean_labels(&grid(features)?, points, weights),
+            Replacement::Subset => {
                 let mut rng = cell.substream("draws", "subset")?;
-                instance.subset(grid(all)?.nodes().count(), &mut rng)
+                instance.subset(grid(columns)?.nodes().count(), &mut rng)
             }
-            Terms::Coreset => points.merged(weights, per_axis),
-            Terms::FeatureCoreset => points.merged_along(features, weights, per_axis),
+            Replacement::Coreset => points.merged(weights, per_axis),
+            Replacement::FeatureCoreset => points.merged_along(features, weights, per_axis),
+        };
+        Ok(WeightedPoints {
+            per_axis,
+            points,
+            weights,
         })
     }
 
-    /// Returns the m that the axis `grid` selects, and its weighted points.
-    fn chosen(
+    /// Returns the points for the m that the axis `grid` selects.
+    fn choose_points(
         &self,
-        terms: Terms,
-        (instance, target): (&Instance, f64),
+        replacement: Replacement,
+        instance: &Instance,
+        target: f64,
         cell: &CellContext<'_>,
-    ) -> Result<(usize, (Points, Vec<f64>)), CellError> {
-        let finest = self.grid().map_err(bug)?.per_axis;
-        let coarsest = match terms {
-            Terms::Coreset | Terms::FeatureCoreset => 1,
-            Terms::Nodes | Terms::FeatureNodes | Terms::Subset => self.degree.size() + 2,
+    ) -> Result<WeightedPoints, CellError> {
+        let finest = self.standard_grid().map_err(bug)?.per_axis;
+        let coarsest = match replacement {
+            Replacement::Coreset | Replacement::FeatureCoreset => 1,
+            Replacement::Nodes | Replacement::FeatureNodes | Replacement::Subset => {
+                self.degree.size() + 2
+            }
         };
-        let next = |m: &usize| match self.grid {
-            Choice::Rule => None,
-            Choice::Tuned => Some(m + (m / 7).max(1)),
-            Choice::Exhaustive => Some(m + 1),
-        };
-        let sizes = successors(next(&0), next).skip_while(|size| *size < coarsest);
-        for size in sizes.take_while(|size| *size < finest) {
+        let sizes = successors(self.grid.next_size(0), |m| self.grid.next_size(*m))
+            .skip_while(|m| *m < coarsest)
+            .take_while(|m| *m < finest);
+
+        for m in sizes {
             cell.check_stop()?;
-            let (points, weights) = self.terms((terms, size), instance, cell)?;
-            if instance.is_floor_within(0.5 * target, &points, &weights) {
-                return Ok((size, (points, weights)));
+            let candidate = self.replace_data(replacement, m, instance, cell)?;
+            if instance.is_floor_within(MAX_FLOOR * target, &candidate.points, &candidate.weights) {
+                return Ok(candidate);
             }
         }
-        Ok((finest, self.terms((terms, finest), instance, cell)?))
+        self.replace_data(replacement, finest, instance, cell)
     }
 
-    /// Runs a method on replacement points. Returns its oracle calls, the number of points and
-    /// their error floor.
-    fn on_surrogate(
+    /// Replaces the data, and runs the optimiser if the error floor is low enough.
+    fn run_on_surrogate(
         &self,
-        (optimiser, terms): (Optimiser, Terms),
-        (instance, target): (&Instance, f64),
+        optimiser: Optimiser,
+        replacement: Replacement,
+        instance: &Instance,
+        target: f64,
         cell: &CellContext<'_>,
-    ) -> Result<(Option<u64>, u64, f64), CellError> {
-        let terms = match terms {
-            Terms::Nodes if self.mean_labels => Terms::FeatureNodes,
-            Terms::Coreset if self.mean_labels => Terms::FeatureCoreset,
+    ) -> Result<Cost, CellError> {
+        let replacement = match replacement {
+            Replacement::Nodes if self.mean_labels => Replacement::FeatureNodes,
+            Replacement::Coreset if self.mean_labels => Replacement::FeatureCoreset,
             other => other,
         };
-        let (per_axis, (points, weights)) = self.chosen(terms, (instance, target), cell)?;
-        if self.data == Data::Table && matches!(terms, Terms::Nodes | Terms::FeatureNodes) {
+        let chosen = self.choose_points(replacement, instance, target, cell)?;
+
+        if self.data == Data::Table && self.interpolates() {
             let features = instance.points.dimension() - 1;
-            let grid = Grid::new(per_axis, features, self.degree.size()).map_err(bug)?;
+            let grid = Grid::new(chosen.per_axis, features, self.degree.size()).map_err(bug)?;
             let count = cell
                 .shared::<FixedData>()?
                 .table_count(&grid, &instance.points);
             cell.scalar("weights", count as f64)?;
         }
-        let (sum, floor) = instance.surrogate(&points, &weights);
-        let terms = points.count() as u64;
-        // A run can dip below ε before it settles at a higher floor, which must not count as
-        // success.
-        if floor > 0.5 * target {
-            return Ok((None, terms, floor));
-        }
-        let [smoothness, true_convexity] = instance.loss.constants();
-        let convexity = self
-            .momentum_for
-            .map_or(true_convexity, |sigma| smoothness / *sigma);
-        let (constants, dimension) = ([smoothness, convexity], instance.mean.minimiser.len());
-        let calls = match optimiser {
+
+        let (sum, floor) = instance.surrogate(&chosen.points, &chosen.weights);
+        let points = chosen.points.count() as u64;
+        let calls = if floor > MAX_FLOOR * target {
+            None
+        } else {
+            self.optimise(optimiser, &sum, points, instance, target, cell)?
+        };
+        Ok(Cost {
+            calls,
+            points,
+            floor,
+        })
+    }
+
+    /// Returns the oracle calls until descent on `sum` brings the true loss within `target`.
+    fn optimise(
+        &self,
+        optimiser: Optimiser,
+        sum: &Sum,
+        calls_per_step: u64,
+        instance: &Instance,
+        target: f64,
+        cell: &CellContext<'_>,
+    ) -> Calls {
+        let [l, true_mu] = instance.loss.constants();
+        let mu = self.momentum_for.map_or(true_mu, |sigma| l / *sigma);
+        let parameters = instance.mean.minimiser.len();
+
+        match optimiser {
             Optimiser::Rule(rule) => {
-                let mut run = Pursuit::new(Method::new(rule, constants, dimension));
-                instance.descend(&mut run, &sum, terms, target, cell)?
+                let mut run = Pursuit::new(Method::new(rule, [l, mu], parameters));
+                instance.descend(&mut run, sum, calls_per_step, target, cell)
             }
             Optimiser::Catalyst(settings) => {
-                let new = |setting: &_| Catalyst::new(*setting, constants, dimension);
-                instance.best_catalyst(settings.iter().map(new), &sum, terms, target, cell)?
+                let runs = settings
+                    .iter()
+                    .map(|setting| Catalyst::new(*setting, [l, mu], parameters));
+                instance.best_catalyst(runs, sum, calls_per_step, target, cell)
             }
-        };
-        Ok((calls, terms, floor))
+        }
+    }
+
+    const fn interpolates(&self) -> bool {
+        matches!(self.method.plan(), Plan::Surrogate(_, Replacement::Nodes))
     }
 }
 
 impl Experiment for Race {
     fn validate(&self) -> Result<(), AxisError> {
-        if self.momentum_for.is_some() && self.method.on_surrogate().is_none() {
+        if self.momentum_for.is_some() && !matches!(self.method.plan(), Plan::Surrogate(..)) {
             let message = "only for methods on a grid or on random points";
             return Err(AxisError::invalid("momentum-for", message));
         }
@@ -252,41 +349,46 @@ impl Experiment for Race {
             let message = "it needs the loss `coordinate`";
             return Err(AxisError::invalid("mean-labels", message));
         }
-        self.grid().map(|_| ())
+        self.standard_grid().map(|_| ())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
-        let target = *self.target
-            * if self.relative {
-                instance.initial_gap
-            } else {
-                1.0
-            };
-        let all = instance.weights.len() as u64;
-        let (calls, terms, floor) = match (self.method.on_surrogate(), self.method) {
-            (Some(method), _) => self.on_surrogate(method, (instance, target), cell)?,
-            (_, Name::Sgd) => (instance.sgd_to(target, cell)?, 1, 0.0),
-            (_, Name::Svrg) => (instance.svrg(target, cell)?, 1, 0.0),
-            (_, Name::Agd) => (instance.exact(Rule::Agd, target, cell)?, all, 0.0),
-            (_, Name::Stm) => (instance.exact(Rule::Stm, target, cell)?, all, 0.0),
-            _ => (instance.exact(Rule::Gd, target, cell)?, all, 0.0),
+        let target = if self.relative {
+            *self.target * instance.initial_gap
+        } else {
+            *self.target
         };
-        let interpolates = matches!(self.method.on_surrogate(), Some((_, Terms::Nodes)));
-        if self.data == Data::Table && !interpolates {
+
+        let cost = match self.method.plan() {
+            Plan::Exact(rule) => Cost::on_data(
+                instance.exact_calls(rule, target, cell)?,
+                instance.calls_per_pass(),
+            ),
+            Plan::Sgd => Cost::on_data(instance.sgd_calls(target, cell)?, 1),
+            Plan::Svrg => Cost::on_data(instance.svrg_calls(target, cell)?, 1),
+            Plan::Surrogate(optimiser, replacement) => {
+                self.run_on_surrogate(optimiser, replacement, instance, target, cell)?
+            }
+        };
+
+        let calls = cost.calls.map_or(f64::INFINITY, |calls| calls as f64);
+        // If SGD did not converge, its budget is a lower bound on the calls that it needs.
+        let spent = if self.method == Name::Sgd && cost.calls.is_none() {
+            checkpoints(instance.budget).last().unwrap_or(0) as f64
+        } else {
+            calls
+        };
+
+        if self.data == Data::Table && !self.interpolates() {
             cell.scalar("weights", 0.0)?;
         }
-        // If SGD did not converge, its budget is a lower bound on the calls that it needs.
-        let budget = checkpoints(instance.budget).last().unwrap_or(0);
-        let spent = calls.or((self.method == Name::Sgd).then_some(budget));
-        let [calls, spent] =
-            [calls, spent].map(|calls| calls.map_or(f64::INFINITY, |calls| calls as f64));
         cell.scalars(&[
             ("calls", calls),
             ("spent", spent),
-            ("points", terms as f64),
-            ("iterations", calls / terms as f64),
-            ("floor", floor / target),
+            ("points", cost.points as f64),
+            ("iterations", calls / cost.points as f64),
+            ("floor", cost.floor / target),
         ])?;
         Ok(Outcome::Done)
     }
@@ -304,7 +406,7 @@ pub(crate) struct Stochastic {
 impl Experiment for Stochastic {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
-        instance.sgd(cell, |calls, runs| {
+        instance.run_sgd(cell, |calls, runs| {
             let gap = if self.untuned {
                 instance.mean_gap(runs, UNTUNED)
             } else {

@@ -24,12 +24,13 @@ impl<T> Default for PerGrid<T> {
 impl<T: Clone> PerGrid<T> {
     fn get(&self, grid: &Grid, compute: impl FnOnce() -> T) -> T {
         let cache = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let index = cache.iter().position(|(other, _)| other == grid);
-        let index = index.unwrap_or_else(|| {
-            cache.push((*grid, compute()));
-            cache.len() - 1
-        });
-        cache[index].1.clone()
+        if let Some((_, value)) = cache.iter().find(|(other, _)| other == grid) {
+            return value.clone();
+        }
+
+        let value = compute();
+        cache.push((*grid, value.clone()));
+        value
     }
 }
 

@@ -77,9 +77,11 @@ impl Catalyst {
         for ((g, z), y) in self.gradient.iter_mut().zip(&self.point).zip(&self.centre) {
             *g += self.kappa * (z - y);
         }
+
         if matches!(self.inner, Inner::Relative) && self.is_accurate() {
             return self.extrapolate();
         }
+
         for (z, g) in self.point.iter_mut().zip(&self.gradient) {
             *z -= g / (self.smoothness + self.kappa);
         }
@@ -119,7 +121,7 @@ impl Catalyst {
 
 #[cfg(test)]
 mod tests {
-    use super::{Catalyst, Inner, THEORY};
+    use super::{Catalyst, GRID, Inner, THEORY};
     use crate::fast::optimisers::{Method, Rule};
 
     /// The curvatures of `F(θ) = Σ λ_i (θ_i − 1)²/2`.
@@ -135,6 +137,19 @@ mod tests {
     fn loss(theta: &[f64]) -> f64 {
         let term = |(x, curvature): (&f64, f64)| 0.5 * curvature * (x - 1.0) * (x - 1.0);
         theta.iter().zip(CURVATURES).map(term).sum()
+    }
+
+    #[test]
+    fn the_tuning_grid_has_each_kappa_with_each_stopping_rule() {
+        let settings = GRID.map(|(factor, inner)| match inner {
+            Inner::Steps(count) => (factor, Some(count)),
+            Inner::Relative => (factor, None),
+        });
+        for factor in [1.0, 0.25] {
+            for steps in [Some(1), Some(2), Some(4), None] {
+                assert!(settings.contains(&(factor, steps)), "{factor}, {steps:?}");
+            }
+        }
     }
 
     #[test]

@@ -65,14 +65,15 @@ impl Grid {
             return Err(GridError::TooCoarse(per_axis));
         }
         let nodes = per_axis.checked_pow(dimension as u32);
-        match nodes.filter(|nodes| *nodes <= MOST_NODES) {
-            None => Err(GridError::TooManyNodes(per_axis)),
-            Some(_) => Ok(Self {
-                per_axis,
-                dimension,
-                degree,
-            }),
+        if nodes.is_none_or(|nodes| nodes > MOST_NODES) {
+            return Err(GridError::TooManyNodes(per_axis));
         }
+
+        Ok(Self {
+            per_axis,
+            dimension,
+            degree,
+        })
     }
 
     /// Returns all mᵈ nodes, with the last axis varying fastest.
@@ -129,7 +130,9 @@ impl Grid {
                 *labels += point_weights[index] * weight * label;
             }
         });
-        let (mut labelled, mut weights) = (points.select(0..0), Vec::new());
+
+        let mut labelled = points.select(0..0);
+        let mut weights = Vec::new();
         for (node, [total, labels]) in nodes.iter().zip(sums) {
             if total.abs() > 0.0 {
                 labelled
@@ -181,6 +184,7 @@ impl Grid {
             factors: start.map(|factor| [factor; LANES]),
         }; MOST_DIMENSION];
         let mut centres = [None; MOST_DIMENSION];
+
         for (index, x) in points.enumerate() {
             let used = axes[MOST_DIMENSION - x.len()..].iter_mut();
             for ((axis, centre), x) in used.zip(&mut centres).zip(x) {
@@ -189,6 +193,7 @@ impl Grid {
                     axis.centre_at(self, *x);
                 }
             }
+
             let [a, b, c, last] = &axes;
             for i in 0..a.count {
                 let one = a.times(&start, i);
@@ -212,34 +217,46 @@ impl<const DEGREES: usize, const LANES: usize> Axis<DEGREES, LANES> {
     #[inline(always)]
     fn centre_at(&mut self, grid: &Grid, x: f64) {
         const { assert!(LANES.is_multiple_of(4)) };
-        let (nodes, half_width) = (grid.per_axis as f64, (grid.degree + 2) as f64);
+        let nodes = grid.per_axis as f64;
+        let half_width = (grid.degree + 2) as f64;
         let position = nodes * x;
         let first = ((position - half_width).floor() + 1.0).max(1.0);
         let last = ((position + half_width).ceil() - 1.0).min(nodes);
-        (self.first, self.count) = (first as usize - 1, (last - first) as usize + 1);
-        let (mut offset, mut kernel) = ([0.0; LANES], [0.0; LANES]);
+        self.first = first as usize - 1;
+        self.count = (last - first) as usize + 1;
+
+        let mut offset = [0.0; LANES];
+        let mut kernel = [0.0; LANES];
         for lane in 0..LANES {
             let node = first + lane as f64;
             let v = (node - position) / half_width;
             // Rounding can push a node on the window's edge just outside it.
             let height = (0.75 * (1.0 - v * v)).max(0.0);
-            (offset[lane], kernel[lane]) = (v, if node <= last { height } else { 0.0 });
+            offset[lane] = v;
+            kernel[lane] = if node <= last { height } else { 0.0 };
         }
+
+        // The recurrence is pₛ₊₁(v) = (v − α) pₛ(v) − β pₛ₋₁(v), at the nodes and at 0.
         let (mut previous, mut current) = ([0.0; LANES], [1.0; LANES]);
-        let (mut previous_at_zero, mut at_zero, mut previous_norm) = (0.0, 1.0, f64::INFINITY);
+        let (mut previous_at_zero, mut at_zero) = (0.0, 1.0);
+        let mut previous_norm = f64::INFINITY;
         for factors in &mut self.factors {
             let weighted: [f64; LANES] = from_fn(|lane| kernel[lane] * current[lane]);
             let squares: [f64; LANES] = from_fn(|lane| weighted[lane] * current[lane]);
             let moments: [f64; LANES] = from_fn(|lane| squares[lane] * offset[lane]);
-            let (norm, moment) = (total(&squares), total(&moments));
-            let (alpha, beta, scale) = (moment / norm, norm / previous_norm, at_zero / norm);
+            let norm = total(&squares);
+            let alpha = total(&moments) / norm;
+            let beta = norm / previous_norm;
+            let scale = at_zero / norm;
+
             for lane in 0..LANES {
                 factors[lane] = weighted[lane] * scale;
                 let next = (offset[lane] - alpha) * current[lane] - beta * previous[lane];
                 (previous[lane], current[lane]) = (current[lane], next);
             }
             let next = -alpha * at_zero - beta * previous_at_zero;
-            (previous_at_zero, at_zero, previous_norm) = (at_zero, next, norm);
+            (previous_at_zero, at_zero) = (at_zero, next);
+            previous_norm = norm;
         }
     }
 

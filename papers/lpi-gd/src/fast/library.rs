@@ -97,19 +97,20 @@ impl LpiGd {
         replace: impl FnOnce(&Points, &[f64]) -> (Points, Vec<f64>),
     ) -> Result<Self, LpiError> {
         const WIDTH: f64 = 1.0 - 2.0 * MARGIN;
-        let range = |column: usize| {
-            let values = data.iter().copied().skip(column).step_by(columns);
-            let low = values.clone().fold(f64::INFINITY, f64::min);
-            (low, values.fold(low, f64::max) - low)
-        };
-        let ranges: Vec<(f64, f64)> = (0..columns).map(range).collect();
+        let ranges: Vec<_> = (0..columns)
+            .map(|column| minimum_and_span(data, column, columns))
+            .collect();
+
         // Non-finite data become NaN here, which `Points::new` rejects.
-        let scaled = data.iter().zip(ranges.iter().cycle());
-        let scaled = scaled
+        let scaled = data
+            .iter()
+            .zip(ranges.iter().cycle())
             .map(|(x, (low, span))| MARGIN + WIDTH * ((x - low) / span.max(f64::MIN_POSITIVE)));
         let points = Points::new(columns, scaled.collect()).ok_or(LpiError::Data)?;
+
         let (all_nodes, all_weights) = replace(&points, &points.equal_weights());
-        let (mut nodes, mut weights) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut weights = Vec::new();
         for (node, weight) in all_nodes.iter().zip(all_weights) {
             if weight != 0.0 {
                 let coordinates = node.iter().zip(&ranges);
@@ -117,6 +118,7 @@ impl LpiGd {
                 weights.push(weight);
             }
         }
+
         Ok(Self {
             columns,
             nodes,
@@ -181,6 +183,7 @@ impl LpiGd {
             factor > 0.0 && factor.is_finite(),
             "expected a positive, finite `kappa_factor`"
         );
+
         let inner = settings
             .inner_steps
             .map_or(Inner::Relative, |count| Inner::Steps(count.get()));
@@ -206,6 +209,13 @@ impl LpiGd {
             axpy(weight, term, out);
         }
     }
+}
+
+/// Returns the minimum of one column of row-major data, and its distance from the maximum.
+fn minimum_and_span(data: &[f64], column: usize, columns: usize) -> (f64, f64) {
+    let values = data.iter().copied().skip(column).step_by(columns);
+    let low = values.clone().fold(f64::INFINITY, f64::min);
+    (low, values.fold(low, f64::max) - low)
 }
 
 fn check_constants([smoothness, convexity]: [f64; 2]) {

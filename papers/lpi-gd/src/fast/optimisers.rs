@@ -71,10 +71,12 @@ impl Method {
         if self.rule == Rule::Stm {
             return self.similar_triangles_step(oracle);
         }
+
         oracle(&self.query, &mut self.gradient);
         let momentum = self.momentum();
-        let (step_size, nesterov) = (1.0 / self.smoothness, &mut self.nesterov);
-        nesterov.step(step_size, momentum, &mut self.query, &self.gradient);
+        let step_size = 1.0 / self.smoothness;
+        self.nesterov
+            .step(step_size, momentum, &mut self.query, &self.gradient);
     }
 
     /// Returns the momentum β in θ⁺ = y − g(y)/L, y⁺ = θ⁺ + β (θ⁺ − θ).
@@ -99,22 +101,26 @@ impl Method {
     /// Takes a step of the similar-triangles method for a strongly convex objective with an inexact
     /// oracle.
     fn similar_triangles_step(&mut self, mut oracle: impl FnMut(&[f64], &mut [f64])) {
-        let (mu, [old, sum]) = (self.convexity, self.weights);
+        let mu = self.convexity;
+        let [old, sum] = self.weights;
         let c = 1.0 + mu * old;
         // √c · √(c + 4LA) equals √(c² + 4LAc) but does not overflow.
         let root = c.sqrt() * (c + 4.0 * self.smoothness * old).sqrt();
         let added = (c + root) / (2.0 * self.smoothness);
         let new = old + added;
+
         let theta = &mut self.nesterov.point;
         for (query, (u, x)) in self.query.iter_mut().zip(self.centre.iter().zip(&*theta)) {
             *query = (added * u + old * x) / new;
         }
         oracle(&self.query, &mut self.gradient);
+
         let queries = self.query.iter().zip(&self.gradient);
         for ((u, x), (y, g)) in self.centre.iter_mut().zip(theta).zip(queries) {
             *u = (c * *u + mu * added * y - added * g) / (c + mu * added);
             *x = (added * *u + old * *x) / new;
         }
+
         let weight = if old <= LARGEST_WEIGHT { new } else { old };
         self.weights = [weight, sum * (old / new) + 1.0];
     }

@@ -17,9 +17,11 @@ pub(crate) fn similar_triangles_iterates(
     let (mut theta, mut u) = (zero.clone(), zero);
     // The step's weight a and the sum A of earlier weights are divided by 1 + μA, to stay bounded.
     let mut sum = 0.0_f64;
+
     repeat_with(move || {
         let a = (1.0 + (1.0 + 4.0 * l * sum).sqrt()) / (2.0 * l);
-        let (tau, scale) = (a / (sum + a), 1.0 + mu * a);
+        let tau = a / (sum + a);
+        let scale = 1.0 + mu * a;
         let y = tau * &u + (1.0 - tau) * &theta;
         u = (&u + a * (mu * &y - g(&y))) / scale;
         theta = tau * &u + (1.0 - tau) * &theta;
@@ -33,12 +35,15 @@ pub(crate) fn catalyst_iterates(
     mut g: impl FnMut(&Col<f64>) -> Col<f64>,
     p: usize,
     [l, mu]: [f64; 2],
-    (kappa, inner_steps): (f64, Option<u64>),
+    kappa: f64,
+    inner_steps: Option<u64>,
 ) -> impl Iterator<Item = Col<f64>> {
     let root_q = (mu / (mu + kappa)).sqrt();
-    let (beta, delta) = ((1.0 - root_q) / (1.0 + root_q), root_q / (2.0 - root_q));
+    let beta = (1.0 - root_q) / (1.0 + root_q);
+    let delta = root_q / (2.0 - root_q);
     let zero = Col::<f64>::zeros(p);
     let (mut theta, mut y, mut z) = (zero.clone(), zero.clone(), zero);
+
     (1_u64..).map(move |step| {
         // The inner loop is gradient descent on h(z) = F(z) + (κ/2)‖z − y‖².
         let offset = &z - &y;
@@ -49,6 +54,7 @@ pub(crate) fn catalyst_iterates(
         if !is_accurate {
             z -= gradient / (l + kappa);
         }
+
         // The outer loop accepts z and extrapolates the centre y.
         if is_accurate || inner_steps.is_some_and(|count| step.is_multiple_of(count)) {
             y = &z + beta * (&z - &theta);
@@ -79,7 +85,7 @@ pub fn catalyst(
     (kappa, inner_steps): (f64, Option<u64>),
     steps: u64,
 ) -> Vec<f64> {
-    let iterates = catalyst_iterates(on_columns(g), p, [l, mu], (kappa, inner_steps));
+    let iterates = catalyst_iterates(on_columns(g), p, [l, mu], kappa, inner_steps);
     to_vec(&after_steps(iterates, p, steps))
 }
 

@@ -14,9 +14,11 @@ use faer::{Col, Mat, RowRef};
 /// The samples must lie in [0.1, 0.9]ᵈ, and m must be at least q + 2.
 #[inline] // Only programs that call this function compile faer's solver.
 pub fn grid_weights(samples: &Mat<f64>, m: usize, q: usize) -> (Mat<f64>, Col<f64>) {
-    let (n, h) = (samples.nrows() as f64, (q + 2) as f64 / m as f64);
+    let n = samples.nrows() as f64;
+    let h = (q + 2) as f64 / m as f64;
     let y = grid(m, samples.ncols());
     let ones = Col::<f64>::ones(y.nrows());
+
     // 1: ω, θ, z ← 0
     // (θ and z are in `iterates`.)
     let mut omega = Col::<f64>::zeros(y.nrows());
@@ -109,7 +111,9 @@ fn monomials(u: RowRef<'_, f64>, q: usize) -> Vec<f64> {
     if u.ncols() == 0 {
         return vec![1.0];
     }
-    let (mut all, mut power) = (Vec::new(), 1.0);
+
+    let mut all = Vec::new();
+    let mut power = 1.0;
     for degree in 0..=q {
         for other in monomials(u.get(1..), q - degree) {
             all.push(power * other);

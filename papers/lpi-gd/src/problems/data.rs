@@ -5,7 +5,7 @@ use harness_cell::{AxisError, CellContext, CellResult, Dataset, Experiment, Outc
 use kit_files::axis::{Numbers, numbers};
 use serde::Deserialize;
 
-use crate::problems::points::{MARGIN, MOST_DIMENSION, Points};
+use crate::problems::points::{MARGIN, MOST_DIMENSION, Points, into_margins};
 use crate::problems::table;
 
 /// The valid values, for error messages.
@@ -89,13 +89,16 @@ impl Experiment for DataCheck {
             let refusal = table::points(cell.dataset(table::DATASET)?, self.samples).err();
             return Ok(refusal.map_or(Outcome::Done, |reason| Outcome::Skipped { reason }));
         }
+
         let Data::Photograph(name) = self.data else {
             return Ok(Outcome::Done);
         };
-        let (pixels, samples) = (cell.dataset(name)?.rows as u64, self.samples);
+        let pixels = cell.dataset(name)?.rows as u64;
+        let samples = self.samples;
         if pixels == samples {
             return Ok(Outcome::Done);
         }
+
         let remedy = if pixels <= PIXELS {
             format!("add --set samples={pixels}")
         } else {
@@ -106,19 +109,22 @@ impl Experiment for DataCheck {
     }
 }
 
-/// Red and green of the first pixels, from 0…255 to [0.1, 0.9], in the order of the colours, with
-/// how often each occurs. `None` without pixels.
+/// Returns how often each pair of red and green occurs in the first pixels, and those pairs in sorted
+/// order, scaled from 0…255 to [0.1, 0.9]. Returns `None` without pixels.
 pub(crate) fn colours(photograph: &Dataset, pixels: usize) -> Option<(Vec<u32>, Points)> {
     let mut counts = vec![0_u32; 1 << 16];
     let rows = photograph.values.chunks_exact(photograph.columns);
     for row in rows.take(pixels) {
         counts[usize::from(u16::from_be_bytes([row[0] as u8, row[1] as u8]))] += 1;
     }
-    let seen = (0..=u16::MAX).filter(|colour| counts[usize::from(*colour)] > 0);
-    let scaled = |level: u8| MARGIN + (1.0 - 2.0 * MARGIN) * (f64::from(level) / 255.0);
-    let points = Points::new(2, seen.flat_map(u16::to_be_bytes).map(scaled).collect());
+
+    let coordinates = (0..=u16::MAX)
+        .filter(|colour| counts[usize::from(*colour)] > 0)
+        .flat_map(u16::to_be_bytes)
+        .map(|level| into_margins(f64::from(level) / 255.0))
+        .collect();
     counts.retain(|count| *count > 0);
-    points.map(|points| (counts, points))
+    Some((counts, Points::new(2, coordinates)?))
 }
 
 /// Reads a numeric table of `samples` rows. Columns outside [0.1, 0.9] are rescaled to that range,
@@ -144,11 +150,13 @@ fn points(Numbers { width, mut values }: Numbers) -> Result<(Points, bool), Stri
             "expected 1 to {MOST_DIMENSION} columns, found {width}"
         ));
     }
+
     let mut scaled = false;
     for column in 0..width {
-        let span = scale(&mut values, column, width);
-        scaled |= span.map_err(|span| format!("column {} spans {span}", column + 1))?;
+        scaled |= scale(&mut values, column, width)
+            .map_err(|span| format!("column {} spans {span}", column + 1))?;
     }
+
     let points = Points::new(width, values).ok_or("has no rows")?;
     Ok((points, scaled))
 }
@@ -161,12 +169,13 @@ fn scale(values: &mut [f64], first: usize, width: usize) -> Result<bool, String>
     if low >= MARGIN && high <= 1.0 - MARGIN {
         return Ok(false);
     }
+
     let span = if high > low { high - low } else { 1.0 };
     if !span.is_finite() {
         return Err(format!("{low:e} to {high:e}, a range that overflows"));
     }
     for value in values.iter_mut().skip(first).step_by(width) {
-        *value = MARGIN + (1.0 - 2.0 * MARGIN) * ((*value - low) / span);
+        *value = into_margins((*value - low) / span);
     }
     Ok(true)
 }

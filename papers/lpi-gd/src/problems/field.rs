@@ -12,6 +12,10 @@ use crate::problems::points::Points;
 
 /// The number of terms in a Weierstrass sum.
 const TERMS: usize = 24;
+/// The order η from which a field consists of cosines, which are infinitely smooth.
+const SMOOTH_ORDER: f64 = 4.0;
+/// The standard deviation of those cosines' frequencies.
+const FREQUENCY_DEVIATION: f64 = 3.0;
 
 /// A field W: [0, 1]ᵈ → ℝᵀ. The formulas describe one component.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,7 +38,7 @@ impl Field {
     /// Draws a field of order η with random phases; for η ≥ 4, cosines with w ~ N(0, 9I). A field
     /// with fewer components is a prefix of one with more.
     pub fn draw(rng: &mut impl Rng, order: f64, components: usize, dimension: usize) -> Self {
-        if order >= 4.0 {
+        if order >= SMOOTH_ORDER {
             return Self::cosines(rng, components, dimension);
         }
         let phases = (0..components * dimension * TERMS).map(|_| TAU * unit(rng));
@@ -43,9 +47,10 @@ impl Field {
 
     /// Draws cosines with w ~ N(0, 9I) and uniform b.
     pub fn cosines(rng: &mut impl Rng, components: usize, dimension: usize) -> Self {
-        let (mut frequencies, mut phases) = (Vec::new(), Vec::new());
+        let mut frequencies = Vec::new();
+        let mut phases = Vec::new();
         for _ in 0..components {
-            frequencies.extend((0..dimension).map(|_| 3.0 * standard_normal(rng)));
+            frequencies.extend((0..dimension).map(|_| FREQUENCY_DEVIATION * standard_normal(rng)));
             phases.push(TAU * unit(rng));
         }
         Self::Cosines(frequencies, phases)
@@ -55,18 +60,22 @@ impl Field {
     pub fn weierstrass(order: f64, dimension: usize, phases: &[f64]) -> Self {
         let rows = dimension * TERMS;
         let components = phases.len() / rows;
-        let factors = |function: fn(f64) -> f64| {
-            let indices = (0..rows).flat_map(|row| (0..components).map(move |t| (row, t)));
-            let factor = |(row, t): (usize, usize)| {
-                let scale = exp2(-((row % TERMS) as f64) * order) / (dimension as f64).sqrt();
-                scale * function(phases[t * rows + row])
-            };
-            indices.map(factor).collect()
-        };
+
+        let mut cosines = Vec::with_capacity(phases.len());
+        let mut sines = Vec::with_capacity(phases.len());
+        for row in 0..rows {
+            let j = (row % TERMS) as f64;
+            let amplitude = exp2(-j * order) / (dimension as f64).sqrt();
+            for component in 0..components {
+                let phase = phases[component * rows + row];
+                cosines.push(amplitude * cos(phase));
+                sines.push(amplitude * sin(phase));
+            }
+        }
         Self::Weierstrass {
             components,
-            cosines: factors(cos),
-            sines: factors(sin),
+            cosines,
+            sines,
         }
     }
 
@@ -126,12 +135,11 @@ impl Field {
 /// Returns cos(⟨w, x⟩ + b) for each point and component. Consecutive points share one evaluation if
 /// they differ only in coordinates that the field ignores.
 fn cosine_table(points: &Points, frequencies: &[f64], phases: &[f64]) -> Vec<f64> {
-    let (width, inputs) = (phases.len(), frequencies.len() / phases.len());
-    let is_new = |index: usize| {
-        let differ = |(a, b): (&f64, &f64)| a.to_bits() != b.to_bits();
-        let pairs = || points.get(index - 1).iter().zip(points.get(index));
-        index == 0 || pairs().take(inputs).any(differ)
-    };
+    let width = phases.len();
+    let inputs = frequencies.len() / width;
+    let is_new =
+        |index: usize| index == 0 || differ(points.get(index - 1), points.get(index), inputs);
+
     let mut table = vec![0.0; points.count() * width];
     let mut distinct = 0;
     for index in (0..points.count()).filter(|index| is_new(*index)) {
@@ -140,6 +148,7 @@ fn cosine_table(points: &Points, frequencies: &[f64], phases: &[f64]) -> Vec<f64
         distinct += 1;
     }
     cos_in_place(&mut table[..distinct * width]);
+
     // Spread the distinct rows from the back, until the remaining ones are in place.
     let mut index = points.count();
     while index > distinct {
@@ -148,6 +157,14 @@ fn cosine_table(points: &Points, frequencies: &[f64], phases: &[f64]) -> Vec<f64
         distinct -= usize::from(is_new(index));
     }
     table
+}
+
+/// Returns whether two points differ in any of their first `count` coordinates.
+fn differ(x: &[f64], y: &[f64], count: usize) -> bool {
+    x.iter()
+        .zip(y)
+        .take(count)
+        .any(|(x, y)| x.to_bits() != y.to_bits())
 }
 
 /// Writes the angle ⟨w, x⟩ + b of each component to `out`.

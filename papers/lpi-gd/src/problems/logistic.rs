@@ -86,16 +86,16 @@ impl Logistic {
         let last = (waves.len() - 1) as f64;
         let size = |j: usize| pow(10.0 / condition, 0.5 * j as f64 / last);
         let frequency = |k: &f64| PI * k / (1.0 - 2.0 * MARGIN);
-        let phase = |(b, k): (&f64, &f64)| b - MARGIN * frequency(k);
-        let coefficient = |(j, a): (usize, &f64)| a / size(j);
-        let coefficients = coefficients.iter().enumerate();
+        let phases = phases
+            .iter()
+            .zip(waves)
+            .map(|(b, k)| b - MARGIN * frequency(k));
+        let coefficients = coefficients.iter().enumerate().map(|(j, a)| a / size(j));
+
         Self {
-            features: Field::Cosines(
-                waves.iter().map(frequency).collect(),
-                phases.iter().zip(waves).map(phase).collect(),
-            ),
+            features: Field::Cosines(waves.iter().map(frequency).collect(), phases.collect()),
             scales: (0..waves.len()).map(|j| SQRT_2 * size(j)).collect(),
-            label: Label::Model(coefficients.map(coefficient).collect()),
+            label: Label::Model(coefficients.collect()),
             condition,
         }
     }
@@ -131,33 +131,41 @@ impl Logistic {
     /// That saves time, and does not change how oracle calls are counted.
     pub fn sum(&self, rows: &Rows, weights: &[f64]) -> Sum {
         if let Some((features, lengths)) = run_length_encoded(&rows.features, rows.width) {
-            let (width, labels) = (rows.width, rows.labels.clone());
             let groups = GroupedRows {
-                width,
+                width: rows.width,
                 features,
                 lengths,
-                labels,
+                labels: rows.labels.clone(),
             };
             return self.grouped_sum(&groups, weights);
         }
-        let terms = [&rows.features, &products(&rows.labels, weights), weights];
-        self.sum_of(terms, rows.width, weights.iter().sum())
+
+        let labels = products(&rows.labels, weights);
+        let total = weights.iter().sum();
+        self.sum_of(&rows.features, &labels, weights, rows.width, total)
     }
 
     /// Returns the objective for row-major features, weighted labels, and weights that add up to `total`.
-    fn sum_of(&self, [features, labels, weights]: [&[f64]; 3], width: usize, total: f64) -> Sum {
+    fn sum_of(
+        &self,
+        features: &[f64],
+        labels: &[f64],
+        weights: &[f64],
+        width: usize,
+        total: f64,
+    ) -> Sum {
         let [smoothness, convexity] = self.constants();
-        let labels = labels.chunks(BLOCK).zip(weights.chunks(BLOCK));
-        let blocks = features.chunks(BLOCK * width).zip(labels);
-        let blocks = blocks.map(|(features, (labels, weights))| {
-            let is_first = |weight: &f64| weight.to_bits() == weights[0].to_bits();
-            Block {
+        let blocks = features
+            .chunks(BLOCK * width)
+            .zip(labels.chunks(BLOCK))
+            .zip(weights.chunks(BLOCK))
+            .map(|((features, labels), weights)| Block {
                 columns: transposed(features, width),
                 labels: labels.to_vec(),
-                is_uniform: weights.iter().all(is_first),
+                is_uniform: weights.iter().all(|w| w.to_bits() == weights[0].to_bits()),
                 weights: weights.to_vec(),
-            }
-        });
+            });
+
         Sum {
             blocks: blocks.collect(),
             regulariser: total * convexity,
@@ -225,7 +233,8 @@ impl Block {
         out: &mut [f64; BLOCK],
         term: impl Fn(f64, f64, f64) -> f64,
     ) -> usize {
-        let (count, data) = (self.labels.len(), self.weights.iter().zip(&self.labels));
+        let count = self.labels.len();
+        let data = self.weights.iter().zip(&self.labels);
         transposed_vector(&self.columns, theta, &mut out[..count]);
         for (z, (weight, label)) in out.iter_mut().zip(data) {
             *z = term(fused::sigmoid(*z), *weight, *label);
@@ -242,7 +251,9 @@ impl Sum {
             #[inline(always)]
             || {
                 for block in &self.blocks {
-                    let (mut linear, mut powers) = ([0.0; BLOCK], [1.0; BLOCK]);
+                    // The loss ln(1 + eᶻ) is max(z, 0) + ln(1 + e^(−|z|)), which cannot overflow.
+                    let mut linear = [0.0; BLOCK];
+                    let mut powers = [1.0; BLOCK];
                     let count = block.labels.len();
                     transposed_vector(&block.columns, theta, &mut linear[..count]);
                     sum -= dot(&block.labels, &linear);
@@ -250,6 +261,7 @@ impl Sum {
                         *power = 1.0 + exp_of_nonpositive(-z.abs());
                         *z = if *z > 0.0 { *z } else { 0.0 };
                     }
+
                     // With equal weights, take logarithms of partial products, which stay below
                     // 2³².
                     if block.is_uniform {
@@ -308,7 +320,8 @@ impl Smooth for Sum {
             #[inline(always)]
             || {
                 out.fill(0.0);
-                let (mut curvatures, mut scaled) = ([0.0; BLOCK], [0.0; BLOCK]);
+                let mut curvatures = [0.0; BLOCK];
+                let mut scaled = [0.0; BLOCK];
                 for block in &self.blocks {
                     let count = block.map(point, &mut curvatures, |p, weight, _| {
                         weight * p * (1.0 - p)
@@ -325,6 +338,7 @@ impl Smooth for Sum {
                 }
             },
         );
+
         for row in 0..width {
             out[row * width + row] += self.regulariser;
             for column in 0..row {
@@ -350,14 +364,24 @@ pub struct Mean {
 impl Mean {
     /// Returns `None` if the sum is not convex or Newton's method does not converge.
     pub fn new(mut sum: Sum, parameters: usize) -> Option<Self> {
-        let solve = |hessian: &[f64], step: &mut [f64]| {
-            let solution = solve_positive_definite(hessian, step);
-            solution.map(|x| step.copy_from_slice(&x)).is_ok()
-        };
-        let minimiser = minimise_with(&mut sum, vec![0.0; parameters], solve)?;
+        /// The largest ‖∇F‖ at which a minimiser is accepted as the reference.
+        const MAX_GRADIENT_NORM: f64 = 1e-7;
+
+        let minimiser = minimise_with(&mut sum, vec![0.0; parameters], |hessian, step| {
+            let Ok(solution) = solve_positive_definite(hessian, step) else {
+                return false;
+            };
+            step.copy_from_slice(&solution);
+            true
+        })?;
+
         let mut gradient = vec![0.0; parameters];
         Smooth::gradient(&mut sum, &minimiser, &mut gradient);
-        (norm(&gradient) <= 1e-7).then_some(())?;
+        let has_converged = norm(&gradient) <= MAX_GRADIENT_NORM;
+        if !has_converged {
+            return None;
+        }
+
         let mut curvature = vec![0.0; parameters * parameters];
         sum.hessian(&minimiser, &mut curvature);
         Some(Self {
@@ -379,18 +403,23 @@ impl Mean {
     /// Let d = θ − θ*, q = ⟨d, ∇²F(θ*) d⟩ and ‖φ‖ ≤ R. The third derivative along d is at most r =
     /// R‖d‖ times the second. So F(θ) − F* is at least q/(2 + r), and for r ≤ 1 at most q(½ + r/4).
     pub fn excess_range(&self, theta: &[f64]) -> [f64; 2] {
-        let offset = theta.iter().zip(&self.minimiser).map(|(x, y)| x - y);
-        let offset: Vec<f64> = offset.collect();
-        let mut product = offset.clone();
-        matrix_vector(&self.curvature, &offset, &mut product);
-        let (square, radius) = (dot(&offset, &product), self.sum.max_norm * norm(&offset));
-        let upper = if radius <= 1.0 {
-            square * (0.5 + 0.25 * radius)
+        let d: Vec<f64> = theta
+            .iter()
+            .zip(&self.minimiser)
+            .map(|(x, y)| x - y)
+            .collect();
+        let mut product = d.clone();
+        matrix_vector(&self.curvature, &d, &mut product);
+        let q = dot(&d, &product);
+        let r = self.sum.max_norm * norm(&d);
+
+        let upper = if r <= 1.0 {
+            q * (0.5 + 0.25 * r)
         } else {
             f64::INFINITY
         };
         // Allow for rounding, both here and in the values of F.
-        [0.99 * square / (2.0 + radius) - 1e-11, 1.01 * upper + 1e-11]
+        [0.99 * q / (2.0 + r) - 1e-11, 1.01 * upper + 1e-11]
     }
 
     /// Returns whether F(θ) − F* is at most `gap`.

@@ -13,6 +13,11 @@ pub const MARGIN: f64 = 0.1;
 /// The half-width of a cluster, much smaller than the spacing of any grid in use.
 const CLUSTER: f64 = 2e-5;
 
+/// Maps [0, 1] linearly to [0.1, 0.9].
+pub(crate) fn into_margins(fraction: f64) -> f64 {
+    MARGIN + (1.0 - 2.0 * MARGIN) * fraction
+}
+
 /// A non-empty set of points in [0, 1]ᵈ.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Points {
@@ -37,15 +42,18 @@ impl Points {
     /// Draws `count` points uniformly from [0.1, 0.9]ᵈ. With clusters, the points cycle through
     /// centres drawn uniformly from [0.2, 0.8]ᵈ. A smaller sample is a prefix of a larger one.
     pub fn draw(rng: &mut impl Rng, count: usize, dimension: usize, clusters: usize) -> Self {
-        let draws = (0..clusters * dimension).map(|_| uniform(rng, 0.2, 0.8));
-        let centres: Vec<f64> = draws.collect();
-        let mut coordinate = |index: usize| match centres.len() {
-            0 => uniform(rng, MARGIN, 1.0 - MARGIN),
-            length => centres[index % length] + uniform(rng, -CLUSTER, CLUSTER),
-        };
+        let centres: Vec<f64> = (0..clusters * dimension)
+            .map(|_| uniform(rng, 0.2, 0.8))
+            .collect();
+        let coordinates = (0..count * dimension)
+            .map(|index| match centres.len() {
+                0 => uniform(rng, MARGIN, 1.0 - MARGIN),
+                length => centres[index % length] + uniform(rng, -CLUSTER, CLUSTER),
+            })
+            .collect();
         Self {
             dimension,
-            coordinates: (0..count * dimension).map(&mut coordinate).collect(),
+            coordinates,
         }
     }
 
@@ -53,14 +61,17 @@ impl Points {
     /// 1 but not 0.
     pub(crate) fn nodes(per_axis: usize, dimension: usize) -> Self {
         let count = per_axis.pow(dimension as u32);
-        let coordinate = |index: usize| {
-            let (node, axis) = (index / dimension, index % dimension);
-            let stride = per_axis.pow((dimension - 1 - axis) as u32);
-            (node / stride % per_axis + 1) as f64 / per_axis as f64
-        };
+        let mut coordinates = Vec::with_capacity(count * dimension);
+        for node in 0..count {
+            for axis in 0..dimension {
+                let stride = per_axis.pow((dimension - 1 - axis) as u32);
+                let u = node / stride % per_axis + 1;
+                coordinates.push(u as f64 / per_axis as f64);
+            }
+        }
         Self {
             dimension,
-            coordinates: (0..count * dimension).map(coordinate).collect(),
+            coordinates,
         }
     }
 
@@ -97,13 +108,21 @@ impl Points {
             cell[0] += weight;
             axpy(*weight, x, &mut cell[1..]);
         }
-        let filled = || cells.chunks_exact(width + 1).filter(|cell| cell[0] > 0.0);
-        let means = filled().flat_map(|cell| cell[1..].iter().map(|sum| sum / cell[0]));
-        let merged = Self {
+
+        let mut coordinates = Vec::new();
+        let mut totals = Vec::new();
+        for cell in cells.chunks_exact(width + 1) {
+            let total = cell[0];
+            if total > 0.0 {
+                coordinates.extend(cell[1..].iter().map(|sum| sum / total));
+                totals.push(total);
+            }
+        }
+        let means = Self {
             dimension: width,
-            coordinates: means.collect(),
+            coordinates,
         };
-        (merged, filled().map(|cell| cell[0]).collect())
+        (means, totals)
     }
 
     /// Returns the number of points.

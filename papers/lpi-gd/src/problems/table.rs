@@ -3,7 +3,7 @@
 use harness_cell::Dataset;
 
 use crate::fast::interpolation::Grid;
-use crate::problems::points::{MARGIN, MOST_DIMENSION, Points};
+use crate::problems::points::{MARGIN, MOST_DIMENSION, Points, into_margins};
 
 /// The dataset that a user's table replaces.
 pub(crate) const DATASET: &str = "breast-cancer";
@@ -16,7 +16,9 @@ const LABELS: [f64; 2] = [MARGIN, 1.0 - MARGIN];
 /// # Errors
 /// The reason why the method does not apply to this table.
 pub(crate) fn points(table: &Dataset, max_rows: u64) -> Result<Points, String> {
-    let (rows, features, limit) = (table.rows, table.columns - 1, MOST_DIMENSION - 1);
+    let rows = table.rows;
+    let features = table.columns - 1;
+    let limit = MOST_DIMENSION - 1;
     if features > limit {
         return Err(format!(
             "the table has {features} features, and a grid with m nodes per feature would have \
@@ -29,6 +31,7 @@ pub(crate) fn points(table: &Dataset, max_rows: u64) -> Result<Points, String> {
             "the table has {rows} rows, and the axis `samples` allows {max_rows}"
         ));
     }
+
     let mut values = table.values.clone();
     for column in 0..table.columns {
         let entries = table.values[column..].iter().step_by(table.columns);
@@ -40,7 +43,7 @@ pub(crate) fn points(table: &Dataset, max_rows: u64) -> Result<Points, String> {
             } else {
                 0.0
             };
-            *value = MARGIN + (1.0 - 2.0 * MARGIN) * fraction;
+            *value = into_margins(fraction);
         }
     }
     Points::new(table.columns, values).ok_or_else(|| "the table has no rows".to_owned())
@@ -49,16 +52,20 @@ pub(crate) fn points(table: &Dataset, max_rows: u64) -> Result<Points, String> {
 /// Returns the weighted nodes of a grid over the features, once for each class. The label needs no
 /// interpolation, and a node without weight needs no gradient.
 pub(crate) fn nodes(grid: &Grid, points: &Points) -> Option<(Points, Vec<f64>)> {
-    let (features, all) = (points.dimension() - 1, grid.nodes());
-    let (mut coordinates, mut weights) = (Vec::new(), Vec::new());
+    let features = points.dimension() - 1;
+    let nodes = grid.nodes();
+
+    let mut coordinates = Vec::new();
+    let mut weights = Vec::new();
     for label in LABELS {
         let rows = points
             .iter()
             .filter(|x| (x[features] - label).abs() < MARGIN);
         let class = rows.flat_map(|x| &x[..features]).copied().collect();
         let class = Points::new(features, class)?;
+
         let row_weights = vec![1.0 / points.count() as f64; class.count()];
-        for (node, weight) in all.iter().zip(grid.mean_weights(&class, &row_weights)) {
+        for (node, weight) in nodes.iter().zip(grid.mean_weights(&class, &row_weights)) {
             if weight.abs() > 0.0 {
                 coordinates.extend(node.iter().chain([&label]));
                 weights.push(weight);

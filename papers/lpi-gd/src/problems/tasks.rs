@@ -43,18 +43,21 @@ impl Shared for Family {
     type Made = Tasks;
 
     fn validate(&self) -> Result<(), AxisError> {
-        let error = || AxisError::invalid("parameters", "it is not even");
-        let is_even = self.parameters.is_multiple_of(2);
-        is_even.then_some(()).ok_or_else(error)
+        if !self.parameters.is_multiple_of(2) {
+            return Err(AxisError::invalid("parameters", "it is not even"));
+        }
+        Ok(())
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Tasks, CellError> {
-        let (samples, dimension) = (self.samples.size(), self.dimension.size());
-        let clusters = self.clusters.size();
-        let points = Points::draw(&mut setup.stream("points")?, samples, dimension, clusters);
+        let dimension = self.dimension.size();
+        let rng = &mut setup.stream("points")?;
+        let points = Points::draw(rng, self.samples.size(), dimension, self.clusters.size());
+
         let mut rng = setup.stream("loss")?;
         let mut field = |components| Field::draw(&mut rng, *self.smoothness, components, dimension);
-        let (condition, parameters) = (*self.condition, self.parameters.size());
+        let condition = *self.condition;
+        let parameters = self.parameters.size();
         let tasks = match self.loss {
             Kind::Classifiers => Tasks::classifiers(field(parameters / 2), condition, points),
             Kind::Quadratics => Some(Tasks::quadratics(field(parameters), condition, points)),
@@ -87,7 +90,8 @@ impl Tasks {
     /// Creates the losses f_j = ½ λ_j θ² − (1 + ½W_j(x)) θ, where λ_j is 1/σ for the first half and
     /// 1 for the second.
     pub fn quadratics(field: Field, condition: f64, points: Points) -> Self {
-        let (count, weights) = (field.components(), points.equal_weights());
+        let count = field.components();
+        let weights = points.equal_weights();
         let curvature = |j| if 2 * j < count { 1.0 / condition } else { 1.0 };
         let curvatures = (0..count).map(curvature).collect();
         Self {
@@ -191,7 +195,10 @@ fn series(z: f64, s: f64) -> [f64; TERMS] {
     let p = sigmoid(z);
     let (second, odd) = (p * (1.0 - p), 1.0 - 2.0 * p);
     let derivatives = [second, second * odd, second * (1.0 - 6.0 * second)];
-    let (mut terms, mut index, mut factorial) = ([0.0; TERMS], 0, 1.0);
+
+    let mut terms = [0.0; TERMS];
+    let mut index = 0;
+    let mut factorial = 1.0;
     for (order, derivative) in (2..=ORDER).zip(derivatives) {
         factorial *= order as f64;
         let mut term = derivative / factorial;
@@ -202,6 +209,23 @@ fn series(z: f64, s: f64) -> [f64; TERMS] {
         }
     }
     terms
+}
+
+/// Returns the sum of a [`series`] at the offsets Δa and Δb.
+fn evaluate_series(coefficients: &[f64; TERMS], a: f64, b: f64) -> f64 {
+    let [powers_a, powers_b] = [a, b].map(|x| {
+        let mut powers = [1.0; ORDER + 1];
+        for order in 1..=ORDER {
+            powers[order] = x * powers[order - 1];
+        }
+        powers
+    });
+
+    (2..=ORDER)
+        .flat_map(|order| (0..=order).map(move |j| (order - j, j)))
+        .zip(coefficients)
+        .map(|((i, j), coefficient)| coefficient * powers_a[i] * powers_b[j])
+        .sum()
 }
 
 const LANES: usize = 8;
@@ -216,13 +240,14 @@ impl Sums {
                 field.evaluate(x, &mut values);
                 sigmoid_in_place(&mut values);
                 let s = 2.0 * x.iter().sum::<f64>() / x.len() as f64 - 1.0;
-                for ([plain, first], q) in labels.iter_mut().zip(&values) {
-                    *plain += weight * q;
-                    *first += weight * q * s;
+                for ([sum_q, sum_qs], q) in labels.iter_mut().zip(&values) {
+                    *sum_q += weight * q;
+                    *sum_qs += weight * q * s;
                 }
                 kept.push([s, *weight]);
             }
         }
+
         Self {
             convexity,
             points: kept,
@@ -240,9 +265,10 @@ impl Sums {
         let tasks = at.chunks(LANES).zip(sums.chunks_mut(LANES));
         for (at, sums) in tasks {
             let (mut a, mut b) = ([0.0; LANES], [0.0; LANES]);
-            for (lane, [own_a, own_b]) in at.iter().enumerate() {
-                (a[lane], b[lane]) = (*own_a, *own_b);
+            for (lane, parameters) in at.iter().enumerate() {
+                [a[lane], b[lane]] = *parameters;
             }
+
             let total = vectorised_call(
                 #[inline(always)]
                 || {
@@ -258,6 +284,7 @@ impl Sums {
                     total
                 },
             );
+
             for (lane, sums) in sums.iter_mut().enumerate() {
                 *sums = total.map(|total| total[lane]);
             }
@@ -267,14 +294,19 @@ impl Sums {
 
     /// Minimises all tasks by Newton's method. Returns `None` if a task is not convex.
     fn minimiser(&self, mut at: Vec<[f64; 2]>) -> Option<Vec<[f64; 2]>> {
+        /// A generous limit, since two iterations suffice from a nearby start.
+        const MAX_ITERATIONS: usize = 50;
+        /// The step at which to stop. The remaining error is of the order of its square.
+        const TOLERANCE: f64 = 1e-8;
+
         let convexity = self.convexity;
-        // Two iterations suffice from a nearby start.
-        for _ in 0..50 {
+        for _ in 0..MAX_ITERATIONS {
             let moments = self.fold(&at, |z, s| {
                 let p = sigmoid(z);
                 let curvature = p * (1.0 - p);
                 [p, p * s, curvature, curvature * s, curvature * s * s]
             });
+
             let mut longest = 0.0_f64;
             let tasks = at.iter_mut().zip(moments.iter().zip(&self.labels));
             for ([a, b], ([p, ps, aa, ab, bb], [q, qs])) in tasks {
@@ -284,13 +316,15 @@ impl Sums {
                 if aa.is_nan() || aa <= 0.0 || determinant <= 0.0 {
                     return None;
                 }
+
                 let step_a = (bb * gradient[0] - ab * gradient[1]) / determinant;
                 let step_b = (aa * gradient[1] - ab * gradient[0]) / determinant;
-                (*a, *b) = (*a - step_a, *b - step_b);
+                *a -= step_a;
+                *b -= step_b;
                 longest = longest.max(step_a.abs() + step_b.abs());
             }
-            // The remaining error is of the order of the squared step.
-            if longest < 1e-8 {
+
+            if longest < TOLERANCE {
                 return Some(at);
             }
         }
@@ -301,31 +335,31 @@ impl Sums {
     /// a difference of values otherwise.
     fn excess(&self, optimum: &Optimum, at: &[[f64; 2]]) -> f64 {
         let convexity = self.convexity;
-        let offsets = optimum.point.iter().zip(at);
-        let offsets: Vec<[f64; 2]> = offsets.map(|([a, b], [c, d])| [c - a, d - b]).collect();
+        let offsets: Vec<[f64; 2]> = optimum
+            .point
+            .iter()
+            .zip(at)
+            .map(|([a0, b0], [a, b])| [a - a0, b - b0])
+            .collect();
+
         if offsets
             .iter()
             .all(|[a, b]| a.abs() + b.abs() <= TAYLOR_RADIUS)
         {
-            let excess = |([a, b], series): (&[f64; 2], &[f64; TERMS])| {
-                let [powers_a, powers_b] = [a, b].map(|x| {
-                    let mut powers = [1.0; ORDER + 1];
-                    for order in 1..=ORDER {
-                        powers[order] = x * powers[order - 1];
-                    }
-                    powers
-                });
-                let orders = (2..=ORDER).flat_map(|order| (0..=order).map(move |j| (order - j, j)));
-                let terms = orders.zip(series);
-                let terms = terms.map(|((i, j), term)| term * powers_a[i] * powers_b[j]);
-                0.5 * convexity * (a * a + b * b) + terms.sum::<f64>()
-            };
-            return offsets.iter().zip(&optimum.series).map(excess).sum();
+            return offsets
+                .iter()
+                .zip(&optimum.series)
+                .map(|(&[a, b], series)| {
+                    0.5 * convexity * (a * a + b * b) + evaluate_series(series, a, b)
+                })
+                .sum();
         }
+
         let values = self.fold(at, |z, _| [softplus(z)]);
         let mut sum = 0.0;
         for (task, [a, b]) in offsets.iter().enumerate() {
-            let ([a0, b0], [q, qs]) = (optimum.point[task], self.labels[task]);
+            let [a0, b0] = optimum.point[task];
+            let [q, qs] = self.labels[task];
             let regulariser = a * (a + 2.0 * a0) + b * (b + 2.0 * b0);
             let linear = 0.5 * convexity * regulariser - q * a - qs * b;
             sum += values[task][0] - optimum.values[task][0] + linear;

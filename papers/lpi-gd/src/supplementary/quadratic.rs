@@ -5,6 +5,7 @@ use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Ou
 use harness_numerics::kernels::norm;
 use harness_numerics::normal::Paired;
 use libm::{ceil, log, log1p, pow};
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::bug;
@@ -18,6 +19,10 @@ use crate::supplementary::quadratic_loss::{Quadratic, amplification, curvatures}
 
 /// The number of parameters p.
 const PARAMETERS: usize = 20;
+/// The standard deviation of [`GradientError::Noise`].
+const NOISE: f64 = 1e-3;
+/// The fraction of the initial suboptimality at which steps are counted.
+const ACCURACY: f64 = 1e-6;
 
 /// A random problem instance.
 struct Problem {
@@ -42,7 +47,7 @@ impl Problem {
         })
     }
 
-    fn on(&self, grid: &Grid, condition: Condition) -> Quadratic {
+    fn surrogate(&self, grid: &Grid, condition: Condition) -> Quadratic {
         let weights = grid.mean_weights(&self.points, &self.points.equal_weights());
         Quadratic::new(&self.field, *condition, &grid.nodes(), &weights)
     }
@@ -56,6 +61,57 @@ enum GradientError {
     Interpolation,
     /// Independent N(0, 10⁻⁶) noise in every coordinate and step.
     Noise,
+}
+
+/// Runs of descent with inexact gradients. They draw their noise from one stream, in turn.
+struct InexactRuns<'a, 'cell> {
+    mean: &'a Quadratic,
+    surrogate: &'a Quadratic,
+    fault: GradientError,
+    normal: Paired,
+    rng: ChaCha8Rng,
+    cell: &'a CellContext<'cell>,
+}
+
+impl InexactRuns<'_, '_> {
+    /// Takes one step, and returns the suboptimality.
+    fn advance(&mut self, method: &mut Method) -> Result<f64, CellError> {
+        self.cell.check_stop()?;
+        method.step(|theta, out| match self.fault {
+            GradientError::Interpolation => self.surrogate.gradient(theta, out),
+            GradientError::Noise => {
+                self.mean.gradient(theta, out);
+                for entry in out {
+                    *entry += NOISE * self.normal.draw(&mut self.rng);
+                }
+            }
+        });
+        Ok(self.mean.excess(method.iterate()))
+    }
+
+    /// Returns the steps until the suboptimality reaches `target`, and at most `max_steps`.
+    fn steps_to(&mut self, rule: Rule, target: f64, max_steps: u64) -> Result<f64, CellError> {
+        let mut method = self.mean.method(rule);
+        let mut gap = f64::INFINITY;
+        while method.steps < max_steps && gap > target {
+            gap = self.advance(&mut method)?;
+        }
+        Ok(method.steps as f64)
+    }
+
+    /// Returns the final iterate, and the summed suboptimality over the second half of the run.
+    fn run(&mut self, rule: Rule, steps: f64) -> Result<(Vec<f64>, f64), CellError> {
+        let mut method = self.mean.method(rule);
+        let mut sum = 0.0;
+        while (method.steps as f64) < steps {
+            let is_late = 2.0 * method.steps as f64 >= steps;
+            let gap = self.advance(&mut method)?;
+            if is_late {
+                sum += gap;
+            }
+        }
+        Ok((method.iterate().to_vec(), sum))
+    }
 }
 
 /// Checks closed-form properties of descent on a quadratic with inexact gradients.
@@ -78,52 +134,40 @@ impl Experiment for Descent {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = Problem::new(self.samples, self.condition, cell)?;
-        let (mean, sigma) = (&problem.mean, *self.condition);
+        let mean = &problem.mean;
+        let sigma = *self.condition;
         let grid = grid("per-axis", self.per_axis.size(), 1, self.degree).map_err(bug)?;
-        let surrogate = problem.on(&grid, self.condition);
-        let (mut normal, mut rng) = (Paired::default(), cell.stream("draws")?);
-        let mut advance = |method: &mut Method| -> Result<f64, CellError> {
-            cell.check_stop()?;
-            method.step(|theta, out| match self.fault {
-                GradientError::Interpolation => surrogate.gradient(theta, out),
-                GradientError::Noise => {
-                    mean.gradient(theta, out);
-                    for entry in out {
-                        *entry += 1e-3 * normal.draw(&mut rng);
-                    }
-                }
-            });
-            Ok(mean.excess(method.iterate()))
+        let surrogate = &problem.surrogate(&grid, self.condition);
+        let mut runs = InexactRuns {
+            mean,
+            surrogate,
+            fault: self.fault,
+            normal: Paired::default(),
+            rng: cell.stream("draws")?,
+            cell,
         };
-        let first = mean.excess(&[0.0; PARAMETERS]);
-        let mut steps = [0.0; 3];
-        for (steps, rule) in steps.iter_mut().zip([Rule::Gd, Rule::Agd, Rule::Stm]) {
-            let mut method = mean.method(rule);
-            let max_steps = (20.0 * sigma) as u64;
-            while method.steps < max_steps && advance(&mut method)? > 1e-6 * first {}
-            *steps = method.steps as f64;
-        }
-        // Returns the final iterate and the summed suboptimality over the second half of a run.
-        let mut run = |rule, steps: f64| -> Result<(Vec<f64>, f64), CellError> {
-            let (mut method, mut sum) = (mean.method(rule), 0.0);
-            while (method.steps as f64) < steps {
-                let is_late = 2.0 * method.steps as f64 >= steps;
-                let excess = advance(&mut method)?;
-                sum += if is_late { excess } else { 0.0 };
-            }
-            Ok((method.iterate().to_vec(), sum))
-        };
-        let (plain, _) = run(Rule::Gd, 30.0 * sigma)?;
-        let (fast, _) = run(Rule::Agd, 60.0 * sigma.sqrt())?;
-        let difference: Vec<f64> = plain.iter().zip(&fast).map(|(x, y)| x - y).collect();
+
+        let initial_gap = mean.excess(&[0.0; PARAMETERS]);
+        let max_steps = (20.0 * sigma) as u64;
+        let gd = runs.steps_to(Rule::Gd, ACCURACY * initial_gap, max_steps)?;
+        let agd = runs.steps_to(Rule::Agd, ACCURACY * initial_gap, max_steps)?;
+        let stm = runs.steps_to(Rule::Stm, ACCURACY * initial_gap, max_steps)?;
+
+        // Both lengths shrink the distance from the limit by about e³⁰ or more.
+        let (gd_end, _) = runs.run(Rule::Gd, 30.0 * sigma)?;
+        let (agd_end, _) = runs.run(Rule::Agd, 60.0 * sigma.sqrt())?;
+        let difference: Vec<f64> = gd_end.iter().zip(&agd_end).map(|(x, y)| x - y).collect();
+
         let limit = surrogate.minimiser();
         let mut gradient = vec![0.0; PARAMETERS];
         mean.gradient(&limit, &mut gradient);
         let bound = 0.5 * sigma * norm(&gradient) * norm(&gradient);
-        let last = *self.steps as f64;
-        let amplified = run(Rule::Agd, last)?.1 / run(Rule::Gd, last)?.1;
+
+        let (_, agd_floor) = runs.run(Rule::Agd, *self.steps as f64)?;
+        let (_, gd_floor) = runs.run(Rule::Gd, *self.steps as f64)?;
+        let amplified = agd_floor / gd_floor;
         let exact = amplification(&curvatures(sigma, PARAMETERS));
-        let [gd, agd, stm] = steps;
+
         // `apart` is the relative distance between the limits of GD and AGD, `fold` the e-folding
         // time over its prediction, and `amplified` the error floor of AGD over that of GD.
         cell.scalars(&[
@@ -135,7 +179,7 @@ impl Experiment for Descent {
             ("floor-over-bound", mean.excess(&limit) / bound),
             (
                 "fold",
-                e_folding_steps(mean, first) * -2.0 * log1p(-1.0 / sigma),
+                e_folding_steps(mean, initial_gap) * -2.0 * log1p(-1.0 / sigma),
             ),
             ("amplified", amplified),
             ("relative-amplified", amplified / exact),
@@ -147,10 +191,10 @@ impl Experiment for Descent {
 /// Returns the steps that gradient descent needs to reduce the suboptimality by a factor of e,
 /// measured between 1e-6 and 1e-10 of its initial value. One step multiplies the slowest
 /// coordinate's contribution by (1 − 1/σ)².
-fn e_folding_steps(mean: &Quadratic, first: f64) -> f64 {
+fn e_folding_steps(mean: &Quadratic, initial_gap: f64) -> f64 {
     let mut method = mean.method(Rule::Gd);
     let mut steps_to = |fraction: f64| {
-        while mean.excess(method.iterate()) > fraction * first {
+        while mean.excess(method.iterate()) > fraction * initial_gap {
             method.step(|theta, out| mean.gradient(theta, out));
         }
         method.steps as f64
@@ -172,8 +216,10 @@ pub(crate) struct Priori {
 
 impl Experiment for Priori {
     fn validate(&self) -> Result<(), AxisError> {
-        let too_small = || AxisError::invalid("target", "it is below 1e-12");
-        (*self.target >= 1e-12).then_some(()).ok_or_else(too_small)
+        if *self.target < 1e-12 {
+            return Err(AxisError::invalid("target", "it is below 1e-12"));
+        }
+        Ok(())
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -182,6 +228,7 @@ impl Experiment for Priori {
         let Field::Cosines(frequencies, _) = &problem.field else {
             return Err(bug("the field is smooth"));
         };
+
         // ‖e‖² ≤ C (Λ h^(l+1)/l!)² for the error e of a gradient and the Lebesgue constant Λ.
         let order = *self.degree as f64 + 1.0;
         let curvatures = problem.mean.0.iter().zip(frequencies);
@@ -192,21 +239,29 @@ impl Experiment for Priori {
             let per_axis = ceil((order + 1.0) * pow(lebesgue * error, 1.0 / order));
             Grid::new(per_axis as usize, 1, self.degree.size()).map_err(bug)
         };
+
+        // Λ depends on the grid, so a first guess is refined twice.
         let mut fine = grid(1.5)?;
         for _ in 0..2 {
-            let mut lebesgue = 0.0_f64;
-            for x in problem.points.iter() {
-                let mut absolute = 0.0;
-                fine.weights(x, |_, weight| absolute += weight.abs());
-                lebesgue = lebesgue.max(absolute);
-            }
-            fine = grid(lebesgue)?;
+            fine = grid(lebesgue_constant(&fine, &problem.points))?;
         }
-        let limit = problem.on(&fine, self.condition).minimiser();
+
+        let limit = problem.surrogate(&fine, self.condition).minimiser();
         cell.scalars(&[
             ("nodes", fine.nodes().count() as f64),
             ("floor", 2.0 * problem.mean.excess(&limit) / target),
         ])?;
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the largest sum of absolute weights at any of the points.
+fn lebesgue_constant(grid: &Grid, points: &Points) -> f64 {
+    let mut largest = 0.0_f64;
+    for x in points.iter() {
+        let mut sum = 0.0;
+        grid.weights(x, |_, weight| sum += weight.abs());
+        largest = largest.max(sum);
+    }
+    largest
 }

@@ -20,10 +20,11 @@ pub fn curvatures(condition: f64, count: usize) -> Vec<f64> {
 impl Quadratic {
     /// Creates the weighted mean over the given points.
     pub fn new(field: &Field, condition: f64, points: &Points, weights: &[f64]) -> Self {
-        let curvatures = curvatures(condition, field.components()).into_iter();
-        let term = |(lambda, w): (f64, f64)| (lambda, lambda.sqrt() * (1.0 + 0.5 * w));
-        let terms = curvatures.zip(field.sum(points, weights));
-        Self(terms.map(term).collect())
+        let terms = curvatures(condition, field.components())
+            .into_iter()
+            .zip(field.sum(points, weights))
+            .map(|(lambda, w)| (lambda, lambda.sqrt() * (1.0 + 0.5 * w)));
+        Self(terms.collect())
     }
 
     /// Writes the gradient at θ to `out`.
@@ -58,7 +59,8 @@ pub fn amplification(curvatures: &[f64]) -> f64 {
     let beta = (root - 1.0) / (root + 1.0);
     let plain = |lambda: &f64| 0.5 / (2.0 - lambda);
     let fast = |lambda: &f64| {
-        let (first, second) = ((1.0 + beta) * (1.0 - lambda), -beta * (1.0 - lambda));
+        let first = (1.0 + beta) * (1.0 - lambda);
+        let second = -beta * (1.0 - lambda);
         let rest = (1.0 - second) * (1.0 - second) - first * first;
         0.5 * lambda * (1.0 - second) / ((1.0 + second) * rest)
     };

@@ -1,18 +1,18 @@
 //! The stochastic baselines SGD and SVRG, with tuned step sizes.
 
 pub(crate) mod sampling;
-pub(crate) mod tuning;
+pub(crate) mod svrg;
 
 use std::hint::black_box;
 
 use harness_numerics::fused::{mul_add, sigmoid};
-use harness_numerics::kernels::inlined::{axpy, dot};
+use harness_numerics::kernels::inlined::axpy;
 use harness_numerics::kernels::vectorised_call;
 use libm::pow;
 use rand_chacha::ChaCha8Rng;
 
 use self::sampling::{DRAWS, Draws, Source};
-use crate::problems::logistic::{Rows, Sum};
+use crate::problems::logistic::Rows;
 
 /// The terms of the mean loss, for sampling.
 #[derive(Clone, Debug)]
@@ -67,7 +67,8 @@ impl Schedule {
     #[inline(always)]
     fn new([smoothness, convexity]: [f64; 2], calls: u64) -> Self {
         let t = calls as f64;
-        let (mut rates, mut decay) = (SIZES, [1.0; LANES]);
+        let mut rates = SIZES;
+        let mut decay = [1.0; LANES];
         for lane in 0..LANES {
             rates[lane] /= OFFSETS[lane] * smoothness + DECAY_RATES[lane] * convexity * t;
             decay[lane] -= rates[lane] * convexity;
@@ -115,7 +116,9 @@ impl Sgd {
     pub(crate) fn run_all_to(runs: &mut [Self], terms: Source<'_>, calls: u64) {
         let mut samples = vec![Draws::default(); runs.len()];
         let mut margins = vec![[0.0; LANES]; runs.len()];
-        let (mut predictions, features) = (margins.clone(), terms.features());
+        let mut predictions = margins.clone();
+        let features = terms.features();
+
         while runs[0].calls < calls {
             let count = (calls - runs[0].calls).min(DRAWS as u64) as usize;
             vectorised_call(
@@ -126,6 +129,7 @@ impl Sgd {
                     }
                 },
             );
+
             with_width(
                 runs[0].states.len(),
                 #[inline(always)]
@@ -151,11 +155,13 @@ impl Sgd {
         for ((run, draws), margins) in runs.iter().zip(samples).zip(&mut *margins) {
             *margins = run.margins(row(draws.rows[0]));
         }
+
         let mut schedules = [Schedule::default(); DRAWS];
         for (schedule, calls) in schedules[..count].iter_mut().zip(runs[0].calls..) {
             // Without the barrier, the compiler vectorises across the steps instead of the lanes.
             *schedule = Schedule::new(runs[0].constants, black_box(calls));
         }
+
         for (step, schedule) in schedules[..count].iter().enumerate() {
             sigmoids(margins.as_flattened(), predictions.as_flattened_mut());
             // The last step has no next sample, and its margins are not used.
@@ -164,12 +170,13 @@ impl Sgd {
             let buffers = margins.iter_mut().zip(&*predictions);
             for ((run, draws), (margins, predictions)) in runs.iter_mut().zip(samples).zip(buffers)
             {
-                let term = (row(draws.rows[step]), draws.labels[step]);
+                let current = row(draws.rows[step]);
+                let label = draws.labels[step];
                 let next = row(draws.rows[next]);
                 *margins = if step_number % 2 == 1 {
-                    run.step::<1>(term, predictions, schedule, next)
+                    run.step::<1>(current, label, predictions, schedule, next)
                 } else {
-                    run.step::<0>(term, predictions, schedule, next)
+                    run.step::<0>(current, label, predictions, schedule, next)
                 };
             }
         }
@@ -192,14 +199,18 @@ impl Sgd {
     #[inline(always)]
     fn step<const PARITY: usize>(
         &mut self,
-        (row, label): (&[f64], f64),
+        row: &[f64],
+        label: f64,
         predictions: &[f64; LANES],
         schedule: &Schedule,
         next_row: &[f64],
     ) -> [f64; LANES] {
-        let (width, [smoothness, convexity]) = (next_row.len(), self.constants);
-        let (states, batch) = (&mut self.states[..width], &mut self.batch[..width]);
+        let [smoothness, convexity] = self.constants;
+        let width = next_row.len();
+        let states = &mut self.states[..width];
+        let batch = &mut self.batch[..width];
         self.calls += 1;
+
         let Schedule {
             rates,
             decay,
@@ -209,6 +220,8 @@ impl Sgd {
         for lane in 0..LANES {
             increment[lane] *= predictions[lane] - label;
         }
+
+        // The last schedule moves only at the end of a batch.
         short_axpy(predictions[LANES - 1] - label, row, batch);
         if PARITY == 0 && self.calls.is_multiple_of(BATCH) {
             for (State { theta, .. }, batch) in states.iter_mut().zip(batch) {
@@ -217,6 +230,7 @@ impl Sgd {
                 *batch = 0.0;
             }
         }
+
         let mut margins = [0.0; LANES];
         for (state, (&feature, &next)) in states.iter_mut().zip(row.iter().zip(next_row)) {
             let State { mut theta, mut sum } = *state;
@@ -238,19 +252,22 @@ impl Sgd {
 
     /// Returns one iterate. The last iterates of all schedules come first, then their averages.
     pub fn iterate(&self, index: usize) -> Vec<f64> {
+        let states = self.states.iter();
+        match index.checked_sub(LANES) {
+            None => states.map(|state| state.theta[index]).collect(),
+            Some(lane) => states.map(|state| self.average(state, lane)).collect(),
+        }
+    }
+
+    /// Returns the average of one parameter under one schedule, in which step t has the weight t.
+    fn average(&self, state: &State, lane: usize) -> f64 {
         let t = self.calls.max(1) as f64;
-        let value = |state: &State| match index.checked_sub(LANES) {
-            None => state.theta[index],
-            Some(lane) => {
-                let mut sum = state.sum[lane];
-                let has_pending_term = lane / HALF != (self.calls % 2) as usize;
-                if has_pending_term {
-                    sum = mul_add(t, state.theta[lane], sum);
-                }
-                sum / (0.5 * t * (t + 1.0))
-            }
-        };
-        self.states.iter().map(value).collect()
+        let mut sum = state.sum[lane];
+        let has_pending_term = lane / HALF != (self.calls % 2) as usize;
+        if has_pending_term {
+            sum = mul_add(t, state.theta[lane], sum);
+        }
+        sum / (0.5 * t * (t + 1.0))
     }
 }
 
@@ -272,8 +289,8 @@ fn with_width(width: usize, mut code: impl FnMut(usize)) {
 #[inline(always)]
 fn sigmoids(margins: &[f64], out: &mut [f64]) {
     let half = margins.len() / 2;
-    let ((first, second), (first_out, second_out)) =
-        (margins.split_at(half), out.split_at_mut(half));
+    let (first, second) = margins.split_at(half);
+    let (first_out, second_out) = out.split_at_mut(half);
     for ((x, y), (p, q)) in first
         .iter()
         .zip(second)
@@ -286,7 +303,8 @@ fn sigmoids(margins: &[f64], out: &mut [f64]) {
 /// Like [`axpy`], but reads each pair before writing it, so that it vectorises when unrolled.
 #[inline(always)]
 fn short_axpy(a: f64, x: &[f64], y: &mut [f64]) {
-    let ((x_pairs, x_rest), (y_pairs, y_rest)) = (x.as_chunks::<2>(), y.as_chunks_mut::<2>());
+    let (x_pairs, x_rest) = x.as_chunks::<2>();
+    let (y_pairs, y_rest) = y.as_chunks_mut::<2>();
     for (y, x) in y_pairs.iter_mut().zip(x_pairs) {
         *y = [y[0] + a * x[0], y[1] + a * x[1]];
     }
@@ -295,120 +313,9 @@ fn short_axpy(a: f64, x: &[f64], y: &mut [f64]) {
 
 /// Returns the call counts at which SGD is evaluated: round(10^(k/8)) from k = 16 up to the budget.
 pub fn checkpoints(budget: u64) -> impl Iterator<Item = u64> {
-    let calls = (16..100).map(|k| pow(10.0, f64::from(k) / 8.0).round() as u64);
-    calls.take_while(move |calls| *calls <= budget)
-}
-
-/// The step sizes of SVRG's tuning grid, in units of 1/L.
-const STEP_SIZES: [f64; 4] = [1.0, 0.5, 0.25, 0.1];
-
-/// The position of an SVRG run, which advances in chunks of steps.
-#[derive(Clone, Copy, Debug)]
-struct Progress {
-    /// The number of steps between snapshots.
-    length: u64,
-    /// The number of steps since the last snapshot.
-    since: u64,
-    calls: u64,
-}
-
-impl Progress {
-    /// Returns the number of steps in the next chunk: n/50, or fewer at the end of an epoch.
-    fn chunk(self, terms: &Terms) -> u64 {
-        let steps = (terms.rows.labels.len() as u64 / 50).max(1);
-        steps.min(self.length - self.since)
-    }
-
-    /// Returns the position after the next chunk, including its snapshot if one is due.
-    fn after_chunk(self, terms: &Terms) -> Self {
-        let steps = self.chunk(terms);
-        let snapshot = u64::from(self.since == 0) * terms.rows.labels.len() as u64;
-        Self {
-            length: self.length,
-            since: (self.since + steps) % self.length,
-            calls: self.calls + snapshot + 2 * steps,
-        }
-    }
-}
-
-/// SVRG from θ = 0, with the last iterate as the next snapshot. A snapshot costs n oracle calls and
-/// a step costs two.
-#[derive(Clone, Debug)]
-pub struct Svrg {
-    rng: ChaCha8Rng,
-    step_size: f64,
-    /// The strong convexity μ.
-    convexity: f64,
-    progress: Progress,
-    theta: Vec<f64>,
-    snapshot: Vec<f64>,
-    gradient: Vec<f64>,
-}
-
-impl Svrg {
-    /// Creates the tuning grid: epochs of 2σ, 8σ, n/2 and 2n steps, with the step sizes 1/L, 0.5/L,
-    /// 0.25/L and 0.1/L.
-    pub fn grid(rng: &ChaCha8Rng, rows: &Rows, constants: [f64; 2]) -> Vec<Self> {
-        Self::grid_for(rng, [rows.labels.len(), rows.width], constants)
-    }
-
-    /// Like [`Svrg::grid`], given the numbers of rows and features.
-    pub(crate) fn grid_for(
-        rng: &ChaCha8Rng,
-        [count, width]: [usize; 2],
-        [smoothness, convexity]: [f64; 2],
-    ) -> Vec<Self> {
-        let (condition, count) = (smoothness / convexity, count as f64);
-        let lengths = [2.0 * condition, 8.0 * condition, 0.5 * count, 2.0 * count];
-        let zero = vec![0.0; width];
-        let one = |length: f64, step: f64| Self {
-            rng: rng.clone(),
-            step_size: step / smoothness,
-            convexity,
-            progress: Progress {
-                length: length.round() as u64,
-                since: 0,
-                calls: 0,
-            },
-            theta: zero.clone(),
-            snapshot: zero.clone(),
-            gradient: zero.clone(),
-        };
-        let all = lengths.map(|length| STEP_SIZES.map(|step| one(length, step)));
-        all.concat()
-    }
-
-    /// Takes n/50 steps, or fewer at the end of an epoch, and returns the oracle calls and θ.
-    /// `mean` must be the mean of `terms`.
-    pub fn advance(&mut self, terms: &Terms, mean: &Sum) -> (u64, Vec<f64>) {
-        if self.progress.since == 0 {
-            self.snapshot.copy_from_slice(&self.theta);
-            mean.gradient(&self.snapshot, &mut self.gradient);
-        }
-        let mut samples = Vec::new();
-        terms.draw(&mut self.rng, self.progress.chunk(terms), &mut samples);
-        vectorised_call(
-            #[inline(always)]
-            || {
-                for row in samples.chunks_exact(self.theta.len() + 1) {
-                    self.step(row);
-                }
-            },
-        );
-        self.progress = self.progress.after_chunk(terms);
-        (self.progress.calls, self.theta.clone())
-    }
-
-    #[inline(always)]
-    fn step(&mut self, row: &[f64]) {
-        let here = sigmoid(dot(row, &self.theta));
-        let difference = here - sigmoid(dot(row, &self.snapshot));
-        let states = self.theta.iter_mut().zip(&self.snapshot);
-        for ((theta, before), (full, feature)) in states.zip(self.gradient.iter().zip(row)) {
-            let change = difference * feature + self.convexity * (*theta - before);
-            *theta -= self.step_size * (change + full);
-        }
-    }
+    (16..100)
+        .map(|k| pow(10.0, f64::from(k) / 8.0).round() as u64)
+        .take_while(move |calls| *calls <= budget)
 }
 
 #[cfg(test)]

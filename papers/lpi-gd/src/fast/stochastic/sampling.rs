@@ -34,11 +34,14 @@ impl Compressed {
             for (label, copies) in terms.by_ref().take(*length as usize) {
                 let level = (255.0 * label + 0.5) as u8;
                 let stored = &mut labels[usize::from(level)];
-                (stored.is_nan() || stored.to_bits() == label.to_bits()).then_some(())?;
+                if !stored.is_nan() && stored.to_bits() != label.to_bits() {
+                    return None;
+                }
                 *stored = *label;
                 points.extend(repeat_n([row, level], *copies as usize));
             }
         }
+
         Some(Self {
             points,
             features: rows.features,
@@ -91,7 +94,8 @@ impl<'a> Source<'a> {
         let indices = &mut draws.rows[..count];
         match self {
             Self::Plain(terms) => {
-                let (order, labels) = (&terms.order[..], &terms.rows.labels[..]);
+                let order = &terms.order[..];
+                let labels = &terms.rows.labels[..];
                 fill_uniform_below(rng, order.len() as u32, indices);
                 for index in &mut *indices {
                     *index = order[*index as usize];
@@ -101,14 +105,16 @@ impl<'a> Source<'a> {
                 }
             }
             Self::Compressed(terms) => {
-                let (points, labels) = (&terms.points[..], &*terms.labels);
+                let points = &terms.points[..];
+                let labels = &*terms.labels;
                 fill_uniform_below(rng, points.len() as u32, indices);
                 for index in &mut *indices {
                     *index = u32::from(u16::from_le_bytes(points[*index as usize]));
                 }
                 for (label, index) in draws.labels.iter_mut().zip(indices) {
                     let [row, level, ..] = index.to_le_bytes();
-                    (*index, *label) = (u32::from(row), labels[usize::from(level)]);
+                    *index = u32::from(row);
+                    *label = labels[usize::from(level)];
                 }
             }
         }
@@ -122,11 +128,15 @@ fn fill_uniform_below(rng: &mut ChaCha8Rng, bound: u32, out: &mut [u32]) {
     let words = &mut [[0; 4]; DRAWS][..out.len()];
     rng.fill_bytes(words.as_flattened_mut());
     let product = |word: &[u8; 4]| u64::from(u32::from_le_bytes(*word)) * u64::from(bound);
-    let (biased, mut lowest) = (bound.wrapping_neg() % bound, u32::MAX);
+    // A product whose lower half is below this limit must be rejected.
+    let biased = bound.wrapping_neg() % bound;
+
+    let mut lowest = u32::MAX;
     for (out, word) in out.iter_mut().zip(&*words) {
         *out = (product(word) >> 32) as u32;
         lowest = lowest.min(product(word) as u32);
     }
+
     if lowest < biased {
         let mut accepted = words.iter().map(product).filter(|x| *x as u32 >= biased);
         out.fill_with(|| match accepted.next() {
@@ -140,7 +150,9 @@ impl Terms {
     /// Samples `count` terms and writes the features and label of each to `samples`.
     pub(super) fn draw(&self, rng: &mut ChaCha8Rng, count: u64, samples: &mut Vec<f64>) {
         samples.resize(count as usize * (self.rows.width + 1), 0.0);
-        let (features, mut draws) = (&self.rows.features[..], Draws::default());
+        let features = &self.rows.features[..];
+        let mut draws = Draws::default();
+
         with_width(
             self.rows.width,
             #[inline(always)]

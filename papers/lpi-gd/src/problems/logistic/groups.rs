@@ -19,19 +19,27 @@ impl Logistic {
     /// Like [`Logistic::rows`], for features that depend on the first coordinate alone. Returns
     /// `None` unless at least half of the points repeat that of their predecessor.
     pub(crate) fn grouped_rows(&self, points: &Points) -> Option<GroupedRows> {
-        let (mut starts, mut lengths, mut previous) = (Vec::new(), Vec::new(), None);
+        let mut starts = Vec::new();
+        let mut lengths = Vec::new();
+        let mut previous = None;
         for (index, x) in points.iter().enumerate() {
-            if previous.replace(x[0].to_bits()) != Some(x[0].to_bits()) {
+            let first = Some(x[0].to_bits());
+            if first != previous {
+                previous = first;
                 starts.push(index);
                 lengths.push(0);
             }
             *lengths.last_mut()? += 1;
         }
-        (2 * starts.len() <= points.count()).then_some(())?;
+        if 2 * starts.len() > points.count() {
+            return None;
+        }
+
         let Rows {
             width, features, ..
         } = self.rows(&points.select(starts.into_iter()));
-        let (mut labels, mut points) = (Vec::with_capacity(points.count()), points.iter());
+        let mut labels = Vec::with_capacity(points.count());
+        let mut points = points.iter();
         for (row, length) in features.chunks_exact(width).zip(&lengths) {
             let group = points.by_ref().take(*length as usize);
             labels.extend(group.map(|x| self.label.at(x, row)));
@@ -49,7 +57,9 @@ impl Logistic {
         let labels = run_sums(&products(&rows.labels, weights), &rows.lengths);
         let group_weights = run_sums(weights, &rows.lengths);
         self.sum_of(
-            [&rows.features, &labels, &group_weights],
+            &rows.features,
+            &labels,
+            &group_weights,
             rows.width,
             weights.iter().sum(),
         )
@@ -59,21 +69,20 @@ impl Logistic {
 /// Returns the sums of consecutive runs of `values` with the given lengths.
 fn run_sums(values: &[f64], lengths: &[u32]) -> Vec<f64> {
     let mut values = values.iter();
-    let sum = |length: &u32| values.by_ref().take(*length as usize).sum();
-    lengths.iter().map(sum).collect()
+    lengths
+        .iter()
+        .map(|length| values.by_ref().take(*length as usize).sum())
+        .collect()
 }
 
 /// Returns the rows of a matrix without consecutive repeats, and how often each occurs. Returns
 /// `None` if more than half of the rows remain.
 pub(super) fn run_length_encoded(matrix: &[f64], width: usize) -> Option<(Vec<f64>, Vec<u32>)> {
-    let rows = || matrix.chunks_exact(width);
-    let is_repeat = |(a, b): (&[f64], &[f64])| {
-        let differences = a.iter().zip(b).map(|(a, b)| a.to_bits() ^ b.to_bits());
-        a[0].to_bits() == b[0].to_bits() && differences.fold(0, |all, bits| all | bits) == 0
-    };
-    let (mut lengths, mut length) = (Vec::new(), 1);
-    for pair in rows().zip(rows().skip(1)) {
-        if !is_repeat(pair) {
+    let rows = matrix.chunks_exact(width);
+    let mut lengths = Vec::new();
+    let mut length = 1;
+    for (row, next) in rows.clone().zip(rows.skip(1)) {
+        if !have_same_bits(row, next) {
             lengths.push(std::mem::take(&mut length));
             if 2 * (lengths.len() + 1) * width > matrix.len() {
                 return None;
@@ -82,10 +91,18 @@ pub(super) fn run_length_encoded(matrix: &[f64], width: usize) -> Option<(Vec<f6
         length += 1;
     }
     lengths.push(length);
-    let (mut distinct, mut start) = (Vec::new(), 0);
+
+    let mut distinct = Vec::new();
+    let mut start = 0;
     for length in &lengths {
         distinct.extend_from_slice(matrix.get(start..start + width)?);
         start += *length as usize * width;
     }
     (2 * distinct.len() <= matrix.len()).then_some((distinct, lengths))
+}
+
+/// Compares the first entries, which usually decide, and then the rest without branches.
+fn have_same_bits(a: &[f64], b: &[f64]) -> bool {
+    let differences = a.iter().zip(b).map(|(a, b)| a.to_bits() ^ b.to_bits());
+    a[0].to_bits() == b[0].to_bits() && differences.fold(0, |all, bits| all | bits) == 0
 }

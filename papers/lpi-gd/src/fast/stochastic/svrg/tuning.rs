@@ -47,18 +47,23 @@ impl SvrgGrid {
             if let Some(iterate) = self.pending.pop() {
                 return iterate;
             }
-            let groups = self.groups.iter_mut();
-            let next = groups.min_by_key(|group| group.progress.after_chunk(terms).calls);
-            let group = next.expect("the grid has runs");
+
+            let group = self
+                .groups
+                .iter_mut()
+                .min_by_key(|group| group.progress.after_chunk(terms).calls)
+                .expect("the grid has runs");
             if group.progress.calls == 0 {
-                let at_zero = || gradient(mean, &vec![0.0; terms.rows.width]);
-                let shared = self.gradient_at_zero.get_or_insert_with(at_zero);
+                let shared = self
+                    .gradient_at_zero
+                    .get_or_insert_with(|| gradient(mean, &vec![0.0; terms.rows.width]));
                 for (parameter, full) in group.parameters.iter_mut().zip(shared) {
                     parameter.gradient = [*full; LANES];
                 }
             } else if group.progress.since == 0 {
                 group.take_snapshot(mean);
             }
+
             group.take_steps(terms, &mut self.samples);
             let iterates = (0..LANES).map(|lane| (group.progress.calls, group.theta(lane)));
             self.pending.extend(iterates);
@@ -105,8 +110,10 @@ impl Group {
 
     /// Returns θ for one step size.
     fn theta(&self, lane: usize) -> Vec<f64> {
-        let parameters = self.parameters.iter();
-        parameters.map(|parameter| parameter.theta[lane]).collect()
+        self.parameters
+            .iter()
+            .map(|parameter| parameter.theta[lane])
+            .collect()
     }
 
     fn take_snapshot(&mut self, mean: &Sum) {
@@ -123,7 +130,9 @@ impl Group {
     fn take_steps(&mut self, terms: &Terms, samples: &mut Vec<f64>) {
         terms.draw(&mut self.rng, self.progress.chunk(terms), samples);
         self.progress = self.progress.after_chunk(terms);
-        let (step_sizes, convexity) = (self.step_sizes, self.convexity);
+
+        let step_sizes = self.step_sizes;
+        let convexity = self.convexity;
         let parameters = &mut self.parameters[..];
         vectorised_call(
             #[inline(always)]
@@ -146,6 +155,7 @@ fn step(row: &[f64], step_sizes: Lanes, convexity: f64, parameters: &mut [Parame
     for lane in 0..LANES {
         difference[lane] = sigmoid(here[lane]) - sigmoid(there[lane]);
     }
+
     // Blocks of fixed size keep the compiler from vectorising across the parameters instead.
     for (row, parameters) in row
         .chunks(PARTIAL_SUMS)
@@ -186,6 +196,7 @@ fn dot(row: &[f64], parameters: &[Parameter], field: impl Fn(&Parameter) -> Lane
             }
         }
     }
+
     let [a, b, c, d, e, f, g, h] = sums;
     let mut total = [0.0; LANES];
     for i in 0..LANES {

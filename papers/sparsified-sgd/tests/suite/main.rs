@@ -2,6 +2,7 @@
 
 mod demo;
 mod kernels;
+mod measurements;
 mod method;
 mod oracles;
 mod plain;

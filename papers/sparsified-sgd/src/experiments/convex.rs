@@ -11,11 +11,13 @@ use harness_cell::{
 use harness_numerics::kernels::{axpy, dot, matrix_vector, norm};
 use harness_numerics::{random, spectrum};
 use kit_optimisers::StepSizes;
+use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::{Method, kept};
+use crate::problems::gaussian_vector;
 use crate::problems::partition::partition_randomly;
 use crate::problems::regression::Regression;
 
@@ -26,14 +28,48 @@ type Nodes = BoundedInt<1, 256>;
 /// The ratio n/K. At least one entry is sent.
 type Sparsity = BoundedInt<1, 2048>;
 
-/// Checks that each node gets at least one of the `rows` · n rows.
-fn check_node_count(dimension: Dimension, rows: u64, nodes: Nodes) -> Result<(), AxisError> {
-    if *nodes <= rows * *dimension {
-        return Ok(());
+/// A distribution of regression problems.
+struct Design {
+    /// The ratio m/n of rows to parameters.
+    rows_per_parameter: usize,
+    /// The standard deviation of the targets' noise.
+    noise: f64,
+    /// The ridge coefficient λ.
+    ridge: f64,
+}
+
+const LOW_NOISE: Design = Design {
+    rows_per_parameter: 8,
+    noise: 0.1,
+    ridge: 1e-3,
+};
+const BALL: Design = Design {
+    rows_per_parameter: 16,
+    noise: 0.3,
+    ridge: 0.05,
+};
+const NOISY: Design = Design {
+    rows_per_parameter: 16,
+    noise: 0.5,
+    ridge: 0.05,
+};
+
+impl Design {
+    fn draw(&self, dimension: usize, rng: &mut ChaCha8Rng) -> Regression {
+        let rows = self.rows_per_parameter * dimension;
+        Regression::drawn(dimension, rows, self.noise, self.ridge, rng)
     }
-    let rows = format!("{rows} × {}", *dimension);
-    let message = format!("{} nodes exceed the number of rows ({rows})", *nodes);
-    Err(AxisError::invalid("nodes", message))
+
+    /// Checks that each node gets at least one row.
+    fn check_node_count(&self, dimension: Dimension, nodes: Nodes) -> Result<(), AxisError> {
+        if nodes.size() <= self.rows_per_parameter * dimension.size() {
+            return Ok(());
+        }
+
+        let rows = format!("{} × {}", self.rows_per_parameter, *dimension);
+        let message = format!("{} nodes exceed the number of rows ({rows})", *nodes);
+        Err(AxisError::invalid("nodes", message))
+    }
 }
 
 /// A problem with m = 8n rows, little noise and weak regularisation.
@@ -49,8 +85,7 @@ impl Shared for LowNoiseSetup {
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Regression, CellError> {
         let mut rng = setup.stream("instance")?;
-        let n = self.dimension.size();
-        Ok(Regression::drawn(n, 8 * n, 0.1, 1e-3, &mut rng))
+        Ok(LOW_NOISE.draw(self.dimension.size(), &mut rng))
     }
 
     fn bytes(problem: &Regression) -> usize {
@@ -71,7 +106,7 @@ pub(crate) struct Residuals {
 
 impl Experiment for Residuals {
     fn validate(&self) -> Result<(), AxisError> {
-        check_node_count(self.dimension, 8, self.nodes)
+        LOW_NOISE.check_node_count(self.dimension, self.nodes)
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
@@ -82,6 +117,7 @@ impl Experiment for Residuals {
         let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
         let start = &problem.minimiser;
         let cluster = Cluster::new(start.clone(), &partitions, self.method, kept, streams)?;
+
         let watched = Watched {
             cluster,
             watch: Watch::new(self.method, kept, start, streams("compressor", "watch")?),
@@ -106,7 +142,7 @@ pub(crate) struct BallSetup {
 pub(crate) struct BallProblem {
     problem: Regression,
     partitions: Vec<Vec<u32>>,
-    point: Vec<f64>,
+    start: Vec<f64>,
     /// The strong convexity c: the smallest eigenvalue of the Hessian.
     convexity: f64,
     /// The second moment M² of the gradient at the starting point.
@@ -120,8 +156,9 @@ impl Shared for BallSetup {
 
     fn validate(&self) -> Result<(), AxisError> {
         if self.smallest <= self.largest {
-            return check_node_count(self.smallest, 16, self.nodes);
+            return BALL.check_node_count(self.smallest, self.nodes);
         }
+
         let message = format!("{} exceeds `largest` ({})", *self.smallest, *self.largest);
         Err(AxisError::invalid("smallest", message))
     }
@@ -130,32 +167,45 @@ impl Shared for BallSetup {
         let mut rng = setup.stream("instance")?;
         let choices = (*self.largest - *self.smallest + 1) as u32;
         let dimension = self.smallest.size() + random::uniform_below(&mut rng, choices) as usize;
-        let problem = Regression::drawn(dimension, 16 * dimension, 0.3, 0.05, &mut rng);
+        let problem = BALL.draw(dimension, &mut rng);
+
         let mut rng = setup.stream("split")?;
         let partitions = partition_randomly(problem.rows(), self.nodes.size(), &mut rng);
         let eigenvalues = spectrum::symmetric_eigenvalues(&problem.hessian(), dimension)
             .map_err(|error| CellError::Bug(error.to_string()))?;
-        let mut rng = setup.stream("start")?;
-        let normals = (0..dimension).map(|_| random::standard_normal(&mut rng));
-        let direction: Vec<f64> = normals.collect();
-        let mut point = problem.minimiser.clone();
-        axpy(INITIAL_DISTANCE / norm(&direction), &direction, &mut point);
+
+        let direction = gaussian_vector(dimension, &mut setup.stream("start")?);
+        let mut start = problem.minimiser.clone();
+        axpy(INITIAL_DISTANCE / norm(&direction), &direction, &mut start);
+
         Ok(BallProblem {
-            second_moment: problem.second_moment(&point, &partitions),
+            second_moment: problem.second_moment(&start, &partitions),
             convexity: eigenvalues[0],
             problem,
             partitions,
-            point,
+            start,
         })
     }
 
-    fn bytes(start: &BallProblem) -> usize {
-        8 * start.problem.rows() * start.point.len()
+    fn bytes(ball: &BallProblem) -> usize {
+        8 * ball.problem.rows() * ball.start.len()
     }
 }
 
 /// The initial distance ‖x₀ − x*‖.
 const INITIAL_DISTANCE: f64 = 3.0;
+/// The smoothness constant L = 1 + λ, since the rows have unit length.
+const SMOOTHNESS: f64 = 1.0 + BALL.ridge;
+/// A factor on the initial second moment, which a run can exceed.
+const MOMENT_HEADROOM: f64 = 1.5;
+
+/// Returns M² + κ, where κ = 2√ε L M γ/(1 − γ).
+fn moment_with_compression(initial_moment: f64, epsilon: f64, density: f64) -> f64 {
+    let m_squared = MOMENT_HEADROOM * initial_moment;
+    let gamma = (1.0 - density).sqrt();
+    let kappa = 2.0 * (epsilon * m_squared).sqrt() * SMOOTHNESS * gamma / (1.0 - gamma);
+    m_squared + kappa
+}
 
 /// The number of entries K that a node sends.
 #[derive(Clone, Copy, Debug, Deserialize)]
@@ -190,43 +240,50 @@ pub(crate) struct Ball {
 
 impl Experiment for Ball {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let start = &*cell.shared::<BallSetup>()?;
-        let dimension = start.point.len();
+        let ball = &*cell.shared::<BallSetup>()?;
+        let dimension = ball.start.len();
         let kept = match self.kept {
             Kept::Quarter => kept(25.0, dimension),
             Kept::One => 1,
         };
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let point = start.point.clone();
-        let mut cluster = Cluster::new(point, &start.partitions, self.method, kept, streams)?;
+        let start = ball.start.clone();
+        let mut cluster = Cluster::new(start, &ball.partitions, self.method, kept, streams)?;
+
         let epsilon = 1.0 / *self.precision as f64;
-        let moment = if self.rule == Rule::Dense {
-            start.second_moment
-        } else {
-            // The second moment can exceed its initial value during the run.
-            let moment = 1.5 * start.second_moment;
-            let contraction = (1.0 - kept as f64 / dimension as f64).sqrt();
-            moment + 2.0 * (epsilon * moment).sqrt() * 1.05 * contraction / (1.0 - contraction)
+        let density = kept as f64 / dimension as f64;
+        let moment = match self.rule {
+            Rule::Dense => ball.second_moment,
+            Rule::Bound => moment_with_compression(ball.second_moment, epsilon, density),
         };
-        let step_size = start.convexity * epsilon / moment;
+        let alpha = ball.convexity * epsilon / moment;
         let logarithm = 1.0 + libm::log(INITIAL_DISTANCE * INITIAL_DISTANCE / epsilon);
-        let max_steps = 2.0 * logarithm / (step_size * start.convexity);
-        let (mut steps, mut residual) = (f64::INFINITY, vec![0.0; dimension]);
+        let max_steps = 2.0 * logarithm / (alpha * ball.convexity);
+
+        let mut steps = f64::INFINITY;
+        // This stays zero if the distance is measured at v, and is v − x otherwise.
+        let mut residual = vec![0.0; dimension];
         while (cluster.steps as f64) < max_steps {
             cell.check_stop()?;
-            cluster.step(&mut &start.problem, step_size);
+            cluster.step(&mut &ball.problem, alpha);
             if self.rule == Rule::Bound {
                 cluster.mean_residual(&mut residual);
             }
-            let points = cluster.parameters.iter().zip(&start.problem.minimiser);
-            let squares = points
+
+            let squared_distance: f64 = cluster
+                .parameters
+                .iter()
                 .zip(&residual)
-                .map(|((v, x), e)| (v - e - x) * (v - e - x));
-            if squares.sum::<f64>() <= epsilon {
+                .zip(&ball.problem.minimiser)
+                .map(|((v, e), optimum)| v - e - optimum)
+                .map(|offset| offset * offset)
+                .sum();
+            if squared_distance <= epsilon {
                 steps = cluster.steps as f64;
                 break;
             }
         }
+
         cell.scalar("steps", steps)?;
         Ok(Outcome::Done)
     }
@@ -260,13 +317,22 @@ impl NoisyProblem {
         kept: usize,
         streams: Streams<'_>,
     ) -> Result<f64, CellError> {
-        let (start, horizon) = (self.problem.minimiser.clone(), *self.setting.horizon);
-        let (mut difference, mut hessian_product) = (start.clone(), start.clone());
-        let mut cluster = Cluster::new(start, &self.partitions, method, kept, streams)?;
-        let (mut sum, mut count) = (0.0, 0.0);
+        /// The number of steps between measurements, each of which costs a product with the Hessian.
+        const INTERVAL: u64 = 5;
+        let horizon = *self.setting.horizon;
+        let burn_in = horizon / 4;
+        let start = &self.problem.minimiser;
+        let mut cluster = Cluster::new(start.clone(), &self.partitions, method, kept, streams)?;
+
+        let mut difference = vec![0.0; start.len()];
+        let mut hessian_product = vec![0.0; start.len()];
+        let mut sum = 0.0;
+        let mut count = 0.0;
         while cluster.steps < horizon {
             cluster.step(&mut &self.problem, *self.setting.step_size);
-            if cluster.steps >= horizon / 4 && cluster.steps.is_multiple_of(5) {
+
+            if cluster.steps >= burn_in && cluster.steps.is_multiple_of(INTERVAL) {
+                // For a quadratic, f(v) − f* = ½ (v − x*)ᵀ ∇²f (v − x*).
                 difference.copy_from_slice(&cluster.parameters);
                 axpy(-1.0, &self.problem.minimiser, &mut difference);
                 matrix_vector(&self.hessian, &difference, &mut hessian_product);
@@ -284,13 +350,12 @@ impl Shared for NoisySetup {
     type Made = NoisyProblem;
 
     fn validate(&self) -> Result<(), AxisError> {
-        check_node_count(self.dimension, 16, self.nodes)
+        NOISY.check_node_count(self.dimension, self.nodes)
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<NoisyProblem, CellError> {
-        let mut rng = setup.stream("instance")?;
-        let n = self.dimension.size();
-        let problem = Regression::drawn(n, 16 * n, 0.5, 0.05, &mut rng);
+        let problem = NOISY.draw(self.dimension.size(), &mut setup.stream("instance")?);
+
         let mut rng = setup.stream("split")?;
         let mut noisy = NoisyProblem {
             setting: *self,
@@ -299,6 +364,7 @@ impl Shared for NoisySetup {
             problem,
             dense_loss: f64::NAN,
         };
+
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
         noisy.dense_loss = noisy.stationary_loss(Method::Dense, 1, streams)?;
         Ok(noisy)
@@ -324,6 +390,7 @@ impl Experiment for StationaryLoss {
         let kept = (noisy.problem.minimiser.len() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let stationary_loss = noisy.stationary_loss(self.method, kept, streams)?;
+
         cell.scalars(&[
             // `price` is the relative increase of the stationary loss (`level`) over dense SGD.
             ("level", stationary_loss),

@@ -43,12 +43,14 @@ impl Experiment for Training {
                 Err(reason) => return Ok(Outcome::Skipped { reason }),
             };
         // The loss on all training images would cost a third of an epoch at every checkpoint.
-        let sample = training.slice(0..test.rows());
+        let training_sample = training.slice(0..test.rows());
+
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let partitions = partition_randomly(training.rows(), NODES, &mut streams("split", "")?);
         let channels = [1, 2, 4, 8].map(|factor| factor * self.channels.size());
         let model = ConvNetModel::new(training, &channels);
         let start = model.initial(&mut streams("start", "")?);
+
         let kept = kept(*self.percent, start.len());
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
         cluster.batch = BATCH;
@@ -57,18 +59,21 @@ impl Experiment for Training {
             floor: 0.0,
             steps: cell.last_step() as f64,
         };
+
         let mut state = (cluster, model);
         cell.run_steps(
             &mut state,
             |(cluster, model)| cluster.step(model, schedule.at(cluster.steps)),
             |(cluster, model), _| {
+                let v = &cluster.parameters;
                 [
-                    ("loss", model.score(&cluster.parameters, &sample).loss),
-                    ("accuracy", model.score(&cluster.parameters, &test).accuracy),
+                    ("loss", model.score(v, &training_sample).loss),
+                    ("accuracy", model.score(v, &test).accuracy),
                     ("megabits", 1e-6 * cluster.bits_up()),
                 ]
             },
         )?;
+
         let (cluster, _) = state;
         cell.scalar("bits-per-step", cluster.bits_up() / cluster.steps as f64)?;
         Ok(cluster.outcome())
@@ -77,7 +82,8 @@ impl Experiment for Training {
 
 /// Returns the training and test images, or the reason why they do not suit the network.
 fn split<'a>(images: &Images<'a>) -> Result<[Images<'a>; 2], String> {
-    let ([training, test], [_, side, _]) = (images.split(), images.shape());
+    let [training, test] = images.split();
+    let [_, side, _] = images.shape();
     let rows = training.rows();
     if side < MIN_SIDE || rows < NODES {
         return Err(format!(

@@ -158,6 +158,7 @@ fn loss_and_gradient(rows: &[&[f64]], v: &Col<f64>) -> (f64, Col<f64>) {
         errors.row_mut(i).copy_from(&odds / odds.sum());
         errors[(i, label)] -= 1.0;
     }
+
     let gradient = x.transpose() * errors / count;
     let flattened = Col::from_fn(PARAMETERS, |i| gradient[(i % INPUTS, i / INPUTS)]);
     (loss, flattened)

@@ -8,8 +8,20 @@ use serde::Deserialize;
 
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::Method;
+use crate::problems::gaussian_vector;
 use crate::problems::gradients::{Clipped, scale};
 use crate::problems::quadratics::Quadratic;
+
+/// The value of ‖v‖/‖x₀‖ at which a run has converged. Here v is the iterate and x₀ its start.
+const CONVERGED: f64 = 1e-3;
+/// The value of ‖v‖/‖x₀‖ at which a run has diverged.
+const DIVERGED: f64 = 1e4;
+/// The length of a run, in units of n/K steps.
+const BUDGET: f64 = 400.0;
+/// A factor on that length. Near the stability limit, divergence takes longer to show than convergence.
+const DIVERGENCE_PATIENCE: f64 = 10.0;
+/// The smallest curvature that is drawn, which keeps the quadratic well conditioned.
+const MIN_CURVATURE: f64 = 0.3;
 
 /// Measures the stable step sizes and the iteration count for one density, on a quadratic with a
 /// single node.
@@ -28,77 +40,109 @@ pub(crate) struct Exact {
     clipping: Positive,
 }
 
+/// The result of one run.
+struct Descent {
+    /// The steps until convergence, or infinity.
+    steps: f64,
+    /// The largest ‖v‖/‖x₀‖ in the second half of the budget, or infinity after divergence.
+    late_norm: f64,
+}
+
 impl Exact {
-    /// Returns the steps until ‖v‖ ≤ 1e-3‖x₀‖ (infinite if never), and the largest ‖v‖/‖x₀‖ in the
-    /// second half of `max_steps` steps (infinite once it exceeds 1e4). Clipped runs do not stop at
-    /// convergence. Here v is the iterate and x₀ its initial value.
-    fn run_descent(
-        &self,
-        step_size: f64,
-        clipping: f64,
-        max_steps: f64,
-        cell: &CellContext<'_>,
-    ) -> Result<(f64, f64), CellError> {
-        cell.check_stop()?;
+    /// Draws a quadratic whose largest curvature is 1, and the start x₀. Every call gives the same.
+    fn draw_problem(&self, cell: &CellContext<'_>) -> Result<(Quadratic, Vec<f64>), CellError> {
         let mut rng = cell.stream("start")?;
-        let curvatures = (0..*self.dimension).map(|_| random::uniform(&mut rng, 0.3, 1.0));
-        let mut curvatures: Vec<f64> = curvatures.collect();
+        let mut curvatures: Vec<f64> = (0..*self.dimension)
+            .map(|_| random::uniform(&mut rng, MIN_CURVATURE, 1.0))
+            .collect();
         let largest = curvatures.iter().copied().fold(0.0, f64::max);
         scale(1.0 / largest, &mut curvatures);
-        let normals = (0..*self.dimension).map(|_| random::standard_normal(&mut rng));
-        let start: Vec<f64> = normals.collect();
+
+        let start = gaussian_vector(self.dimension.size(), &mut rng);
+        Ok((Quadratic(curvatures), start))
+    }
+
+    /// Runs with the step size α. Clipped runs do not stop at convergence.
+    fn descend(
+        &self,
+        alpha: f64,
+        clipping: Option<f64>,
+        max_steps: f64,
+        cell: &CellContext<'_>,
+    ) -> Result<Descent, CellError> {
+        cell.check_stop()?;
+        let (quadratic, start) = self.draw_problem(cell)?;
         let initial_norm = norm(&start);
-        let mut model = Clipped::new(Quadratic(curvatures), clipping * initial_norm);
+        let mut model = Clipped::new(quadratic, clipping.unwrap_or(f64::INFINITY) * initial_norm);
+
         let kept = (self.dimension.size() / self.sparsity.size()).max(1);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let mut cluster = Cluster::new(start, &[Vec::new()], self.method, kept, streams)?;
         cluster.batch = 0; // full batch
-        let mut late_max_ratio = 0.0_f64;
+
+        let mut steps = f64::INFINITY;
+        let mut late_norm = 0.0_f64;
         while (cluster.steps as f64) < max_steps {
-            cluster.step(&mut model, step_size);
+            cluster.step(&mut model, alpha);
+
             let ratio = norm(&cluster.parameters) / initial_norm;
-            if ratio <= 1e-3 && clipping.is_infinite() {
-                return Ok((cluster.steps as f64, late_max_ratio));
+            if ratio <= CONVERGED && clipping.is_none() {
+                steps = cluster.steps as f64;
+                break;
             }
-            if ratio >= 1e4 || ratio.is_nan() {
-                return Ok((f64::INFINITY, f64::INFINITY));
+            if ratio >= DIVERGED || ratio.is_nan() {
+                late_norm = f64::INFINITY;
+                break;
             }
             if cluster.steps as f64 > 0.5 * max_steps {
-                late_max_ratio = late_max_ratio.max(ratio);
+                late_norm = late_norm.max(ratio);
             }
         }
-        Ok((f64::INFINITY, late_max_ratio))
+        Ok(Descent { steps, late_norm })
+    }
+
+    /// Returns the first α = 2^(j/4) K/(2n), for j = 0, 1, …, that fails to converge.
+    fn stability_limit(&self, max_steps: f64, cell: &CellContext<'_>) -> Result<f64, CellError> {
+        let mut alpha = 0.5 / *self.sparsity as f64;
+        while self
+            .descend(alpha, None, max_steps, cell)?
+            .steps
+            .is_finite()
+        {
+            alpha *= libm::pow(2.0, 0.25);
+        }
+        Ok(alpha)
+    }
+
+    /// Returns the steps at the best α = 2^(j/2) from 1/128 to √2, and at most `max_steps`.
+    fn fewest_steps(&self, max_steps: f64, cell: &CellContext<'_>) -> Result<f64, CellError> {
+        // The best count so far caps the later runs.
+        let mut fewest = max_steps;
+        for j in -14..=1 {
+            let alpha = libm::pow(2.0, 0.5 * f64::from(j));
+            fewest = fewest.min(self.descend(alpha, None, fewest, cell)?.steps);
+        }
+        Ok(fewest)
     }
 }
 
 impl Experiment for Exact {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let sparsity = *self.sparsity as f64;
-        let max_steps = 400.0 * sparsity;
-        let unclipped =
-            |step_size, max_steps| self.run_descent(step_size, f64::INFINITY, max_steps, cell);
-        let (reached, _) = unclipped(*self.reaching / sparsity, max_steps)?;
-        // Near the stability limit, divergence takes longer to show than convergence.
-        let (_, grown) = unclipped(*self.growing / sparsity, 10.0 * max_steps)?;
-        let (_, clipped) =
-            self.run_descent(*self.growing / sparsity, *self.clipping, max_steps, cell)?;
-        let mut limit = 0.5 / sparsity;
-        while unclipped(limit, max_steps)?.0.is_finite() {
-            limit *= libm::pow(2.0, 0.25);
-        }
-        // Try the smallest step size first; the best count so far caps the later runs.
-        let mut min_steps = max_steps;
-        for half_power in (-1..=14).rev() {
-            let step_size = libm::pow(2.0, -0.5 * f64::from(half_power));
-            min_steps = min_steps.min(unclipped(step_size, min_steps)?.0);
-        }
+        let max_steps = BUDGET * sparsity;
+        let small_alpha = *self.reaching / sparsity;
+        let large_alpha = *self.growing / sparsity;
+
+        let stable = self.descend(small_alpha, None, max_steps, cell)?;
+        let unstable = self.descend(large_alpha, None, DIVERGENCE_PATIENCE * max_steps, cell)?;
+        let clipped = self.descend(large_alpha, Some(*self.clipping), max_steps, cell)?;
+
         cell.scalars(&[
-            ("reached", f64::from(u8::from(reached.is_finite()))),
-            ("grown", f64::from(u8::from(grown.is_infinite()))),
-            // The first step size on a geometric grid that fails to converge.
-            ("limit", limit),
-            ("fewest-steps", min_steps),
-            ("clipped-norm", clipped),
+            ("reached", f64::from(stable.steps.is_finite())),
+            ("grown", f64::from(unstable.late_norm.is_infinite())),
+            ("limit", self.stability_limit(max_steps, cell)?),
+            ("fewest-steps", self.fewest_steps(max_steps, cell)?),
+            ("clipped-norm", clipped.late_norm),
         ])?;
         Ok(Outcome::Done)
     }

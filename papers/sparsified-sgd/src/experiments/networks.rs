@@ -2,7 +2,7 @@
 
 use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Setup, Shared};
-use harness_numerics::elementary;
+use harness_numerics::elementary::ln;
 use kit_optimisers::StepSizes;
 use kit_tables::{Labelled, every_nth};
 use serde::Deserialize;
@@ -34,11 +34,25 @@ enum Images {
 }
 
 impl Images {
-    /// Returns the dataset's name, its largest pixel value and the batch size B per node.
-    const fn properties(self) -> (&'static str, f64, usize) {
+    const fn dataset(self) -> &'static str {
         match self {
-            Self::Digits => ("digits", 16.0, 8),
-            Self::Mnist => ("mnist-10k", 1.0, 16),
+            Self::Digits => "digits",
+            Self::Mnist => "mnist-10k",
+        }
+    }
+
+    const fn max_pixel(self) -> f64 {
+        match self {
+            Self::Digits => 16.0,
+            Self::Mnist => 1.0,
+        }
+    }
+
+    /// Returns the base batch size B per node.
+    const fn batch(self) -> usize {
+        match self {
+            Self::Digits => 8,
+            Self::Mnist => 16,
         }
     }
 }
@@ -87,6 +101,16 @@ pub(crate) struct Training {
 
 /// The number of nodes P.
 const NODES: usize = 8;
+/// One image in this many is held out for testing.
+const TEST_STRIDE: usize = 5;
+/// The step size at the end of the cosine schedule.
+const FINAL_STEP_SIZE: f64 = 0.003;
+/// The step size grows in proportion to the batch size, up to this factor.
+const MAX_STEP_SCALING: u64 = 4;
+/// The norm to which [`Heuristic::Clipping`] clips.
+const CLIPPING_NORM: f64 = 0.5;
+/// The default target loss, as a multiple of dense SGD's final loss.
+const DEFAULT_TARGET: f64 = 2.0;
 
 /// The state of a training run.
 struct Run {
@@ -101,27 +125,38 @@ struct Run {
 }
 
 impl Training {
-    fn images(&self) -> (&'static str, f64, usize) {
-        self.images.unwrap_or_default().properties()
+    fn images(&self) -> Images {
+        self.images.unwrap_or_default()
+    }
+
+    fn batch_factor(&self) -> u64 {
+        self.larger.map_or(1, BoundedInt::get)
     }
 
     fn target_loss(&self, cell: &CellContext<'_>) -> Result<f64, CellError> {
-        Ok(self.target.map_or(2.0, Positive::get) * *cell.shared::<DenseLoss>()?)
+        Ok(self.target.map_or(DEFAULT_TARGET, Positive::get) * *cell.shared::<DenseLoss>()?)
     }
 
-    fn start(&self, data: &Dataset, streams: Streams<'_>) -> Result<Run, CellError> {
-        let (_, max_pixel, batch) = self.images();
-        let images = Labelled::of(data, max_pixel);
-        let (training, test_rows) = every_nth(images.rows(), 5);
-        let model = FusedClassifier::new(&images.select(&training), self.hidden.size());
-        let start = model.initial(&mut streams("start", "")?);
-        let partitions = partition_randomly(training.len(), NODES, &mut streams("split", "")?);
-        let kept = kept(self.percent.map_or(100.0, Percent::get), start.len());
-        let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
-        let batch_factor = self.larger.map_or(1, BoundedInt::get);
-        cluster.batch = batch * batch_factor as usize;
+    fn step_sizes(&self, steps_per_epoch: u64) -> StepSizes {
+        let batch_scaling = self.batch_factor().min(MAX_STEP_SCALING) as f64;
+        let factor = batch_scaling * self.step_factor.map_or(1.0, Positive::get);
+        let alpha = factor * *self.step_size;
+
+        match self.schedule {
+            Schedule::Constant => StepSizes::Constant(alpha),
+            Schedule::Cosine => StepSizes::Cosine {
+                amplitude: alpha,
+                floor: FINAL_STEP_SIZE * factor,
+                steps: (*self.epochs * steps_per_epoch / self.batch_factor()) as f64,
+            },
+        }
+    }
+
+    /// Applies the options for batches, momentum and compression.
+    fn configure(&self, cluster: &mut Cluster, kept: usize, steps_per_epoch: u64) {
+        cluster.batch = self.images().batch() * self.batch_factor() as usize;
         cluster.momentum = self.momentum.map_or(0.0, OpenFraction::get);
-        let steps_per_epoch = (training.len() / (NODES * batch)) as u64;
+
         if self.heuristic == Some(Heuristic::DensityWarmUp) {
             for node in &mut cluster.nodes {
                 node.compressor = Box::new(TopK::warming_up(kept, steps_per_epoch));
@@ -130,94 +165,151 @@ impl Training {
         if self.compact == Some(true) {
             cluster.encode_compactly(kept);
         }
-        let step_scale =
-            batch_factor.min(4) as f64 * self.step_factor.map_or(1.0, |factor| *factor);
-        let step_size = step_scale * *self.step_size;
-        let step_sizes = match self.schedule {
-            Schedule::Constant => StepSizes::Constant(step_size),
-            Schedule::Cosine => StepSizes::Cosine {
-                amplitude: step_size,
-                floor: 0.003 * step_scale,
-                steps: (*self.epochs * steps_per_epoch / batch_factor) as f64,
-            },
+    }
+
+    fn start(&self, cell: &CellContext<'_>) -> Result<Run, CellError> {
+        let data = cell.dataset(self.images().dataset())?;
+        self.start_on(data, &|label, name| cell.substream(label, name))
+    }
+
+    fn start_on(&self, data: &Dataset, streams: Streams<'_>) -> Result<Run, CellError> {
+        let images = Labelled::of(data, self.images().max_pixel());
+        let (training_rows, test_rows) = every_nth(images.rows(), TEST_STRIDE);
+        let model = FusedClassifier::new(&images.select(&training_rows), self.hidden.size());
+        let test_model = FusedClassifier::new(&images.select(&test_rows), self.hidden.size());
+        let steps_per_epoch = (training_rows.len() / (NODES * self.images().batch())) as u64;
+
+        let start = model.initial(&mut streams("start", "")?);
+        let partitions = partition_randomly(training_rows.len(), NODES, &mut streams("split", "")?);
+        let kept = kept(self.percent.map_or(100.0, Percent::get), start.len());
+        let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
+        self.configure(&mut cluster, kept, steps_per_epoch);
+
+        let max_norm = match self.heuristic {
+            Some(Heuristic::Clipping) => CLIPPING_NORM,
+            _ => f64::INFINITY,
         };
-        let is_clipped = self.heuristic == Some(Heuristic::Clipping);
         Ok(Run {
-            model: Clipped::new(model, if is_clipped { 0.5 } else { f64::INFINITY }),
-            test_model: FusedClassifier::new(&images.select(&test_rows), self.hidden.size()),
+            model: Clipped::new(model, max_norm),
+            test_model,
             cluster,
             kept,
-            step_sizes,
+            step_sizes: self.step_sizes(steps_per_epoch),
             steps_per_epoch,
-            batch_factor,
+            batch_factor: self.batch_factor(),
         })
     }
 
     /// Trains, records the metrics, and counts the bits needed to reach the loss `target`.
     fn train(&self, target: f64, cell: &CellContext<'_>) -> CellResult {
-        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let mut run = self.start(cell.dataset(self.images().0)?, streams)?;
+        let mut run = self.start(cell)?;
         let mut crossing = Crossing::new(target);
+
         for &epoch in cell.checkpoints() {
             run.train_until(epoch, || cell.check_stop())?;
-            let parameters = &run.cluster.parameters;
-            let (loss, _) = run.model.model.measure(parameters);
-            let (_, accuracy) = run.test_model.measure(parameters);
-            crossing.update(loss, &run.cluster);
-            let megabits_up = 1e-6 * run.cluster.bits_up();
-            let values = [
-                ("loss", loss),
-                ("accuracy", accuracy),
-                ("megabits", megabits_up),
-            ];
-            cell.at(epoch, &values)?;
+
+            let loss = run.training_loss();
+            let megabits = Megabits::of(&run.cluster);
+            crossing.update(loss, megabits);
+            cell.at(
+                epoch,
+                &[
+                    ("loss", loss),
+                    ("accuracy", run.test_accuracy()),
+                    ("megabits", megabits.up),
+                ],
+            )?;
         }
         crossing.record(&run.cluster, cell)
     }
 }
 
-/// The megabits sent, and sent plus received, when the loss first reaches a target. Between two
-/// checkpoints, the logarithm of the loss is interpolated linearly in the bits.
+/// The communication of one node.
+#[derive(Clone, Copy, Default)]
+struct Megabits {
+    /// The megabits sent.
+    up: f64,
+    /// The megabits sent and received.
+    both: f64,
+}
+
+impl Megabits {
+    const INFINITE: Self = Self {
+        up: f64::INFINITY,
+        both: f64::INFINITY,
+    };
+
+    fn of(cluster: &Cluster) -> Self {
+        let up = 1e-6 * cluster.bits_up();
+        let down = 1e-6 * cluster.bits_down as f64;
+        Self {
+            up,
+            both: up + down,
+        }
+    }
+
+    /// Returns the counts at a fraction of the way to `next`.
+    fn interpolate(self, next: Self, fraction: f64) -> Self {
+        Self {
+            up: self.up + fraction * (next.up - self.up),
+            both: self.both + fraction * (next.both - self.both),
+        }
+    }
+}
+
+/// The communication until the loss first reaches a target. Between two checkpoints, the logarithm
+/// of the loss is interpolated linearly in the bits.
 struct Crossing {
     target: f64,
-    previous: (f64, [f64; 2]),
-    /// Infinite until the target is reached.
-    bits: [f64; 2],
+    previous_loss: f64,
+    previous_megabits: Megabits,
+    at_target: Option<Megabits>,
 }
 
 impl Crossing {
-    const fn new(target: f64) -> Self {
+    fn new(target: f64) -> Self {
         Self {
             target,
-            previous: (f64::NAN, [0.0; 2]),
-            bits: [f64::INFINITY; 2],
+            previous_loss: f64::NAN,
+            previous_megabits: Megabits::default(),
+            at_target: None,
         }
     }
 
-    fn update(&mut self, loss: f64, cluster: &Cluster) {
-        let megabits_up = 1e-6 * cluster.bits_up();
-        let bits = [megabits_up, megabits_up + 1e-6 * cluster.bits_down as f64];
-        if loss <= self.target && self.bits[0].is_infinite() {
-            let (last, sent) = self.previous;
-            let fraction = elementary::ln(last / self.target) / elementary::ln(last / loss);
+    fn update(&mut self, loss: f64, megabits: Megabits) {
+        if loss <= self.target && self.at_target.is_none() {
+            let fraction = ln(self.previous_loss / self.target) / ln(self.previous_loss / loss);
             // The first checkpoint has no predecessor to interpolate from.
             let fraction = if fraction.is_nan() { 1.0 } else { fraction };
-            self.bits = [0, 1].map(|index| sent[index] + fraction * (bits[index] - sent[index]));
+            self.at_target = Some(self.previous_megabits.interpolate(megabits, fraction));
         }
-        self.previous = (loss, bits);
+
+        self.previous_loss = loss;
+        self.previous_megabits = megabits;
     }
 
     fn record(&self, cluster: &Cluster, cell: &CellContext<'_>) -> CellResult {
+        let megabits = self.at_target.unwrap_or(Megabits::INFINITE);
         cell.scalars(&[
             ("bits-per-step", cluster.bits_up() / cluster.steps as f64),
-            ("megabits-up", self.bits[0]),
-            ("megabits-both", self.bits[1]),
+            ("megabits-up", megabits.up),
+            ("megabits-both", megabits.both),
         ])?;
         Ok(cluster.outcome())
     }
 }
 
 impl Run {
+    fn training_loss(&mut self) -> f64 {
+        let (loss, _) = self.model.model.measure(&self.cluster.parameters);
+        loss
+    }
+
+    fn test_accuracy(&mut self) -> f64 {
+        let (_, accuracy) = self.test_model.measure(&self.cluster.parameters);
+        accuracy
+    }
+
     /// Trains until the end of the given epoch.
     fn train_until(
         &mut self,
@@ -235,10 +327,11 @@ impl Run {
 
 impl Experiment for Training {
     fn datasets(&self) -> Vec<&'static str> {
-        vec![self.images().0]
+        vec![self.images().dataset()]
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        // No loss reaches this target.
         self.train(f64::NAN, cell)
     }
 }
@@ -270,14 +363,16 @@ impl Experiment for BitsToTarget {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
-        let mut crossing = Crossing::new(self.0.target_loss(cell)?);
+        let Self(training) = self;
+        let mut run = training.start(cell)?;
+        let mut crossing = Crossing::new(training.target_loss(cell)?);
+
         for tenths in 0..=10 {
-            run.train_until((tenths * *self.0.epochs).div_ceil(10), || cell.check_stop())?;
-            let (loss, _) = run.model.model.measure(&run.cluster.parameters);
-            crossing.update(loss, &run.cluster);
-            if tenths > 0 && crossing.bits[0].is_finite() {
+            let epoch = (tenths * *training.epochs).div_ceil(10);
+            run.train_until(epoch, || cell.check_stop())?;
+            crossing.update(run.training_loss(), Megabits::of(&run.cluster));
+            // The bits per step are undefined before the first step.
+            if tenths > 0 && crossing.at_target.is_some() {
                 break;
             }
         }
@@ -316,10 +411,11 @@ impl Shared for DenseLoss {
             compact: None,
             target: None,
         };
+
         let streams: Streams<'_> = &|label, name| setup.substream(label, name);
-        let mut run = training.start(setup.dataset(training.images().0)?, streams)?;
+        let mut run = training.start_on(setup.dataset(training.images().dataset())?, streams)?;
         run.train_until(*self.epochs, || Ok(()))?;
-        Ok(run.model.model.measure(&run.cluster.parameters).0)
+        Ok(run.training_loss())
     }
 
     fn bytes(_loss: &f64) -> usize {
@@ -340,11 +436,12 @@ impl Experiment for Residuals {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         /// The number of steps between measurements.
         const INTERVAL: u64 = 4;
-        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let mut run = self.0.start(cell.dataset(self.0.images().0)?, streams)?;
-        let (start, rng) = (&run.cluster.parameters, streams("compressor", "watch")?);
+        let Self(training) = self;
+        let mut run = training.start(cell)?;
+        let rng = cell.substream("compressor", "watch")?;
+
         let watched = Watched {
-            watch: Watch::new(self.0.method, run.kept, start, rng),
+            watch: Watch::new(training.method, run.kept, &run.cluster.parameters, rng),
             cluster: run.cluster,
             step_sizes: run.step_sizes,
             every: INTERVAL,

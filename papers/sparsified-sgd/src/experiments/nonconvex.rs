@@ -19,6 +19,12 @@ enum Data {
 pub(crate) const CANCER: &str = "breast-cancer";
 /// The number of nodes P.
 pub(crate) const NODES: usize = 8;
+/// The smallest and the largest dimension of a random problem.
+const DIMENSIONS: [u32; 2] = [32, 96];
+/// The ratio n/K, at which a node sends one entry on the cancer data.
+const SPARSITY: f64 = 30.0;
+/// The number of steps between evaluations of the full gradient.
+const INTERVAL: u64 = 8;
 
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -27,6 +33,19 @@ enum StepSchedule {
     Diminishing,
     /// α = 8.
     Constant,
+}
+
+impl StepSchedule {
+    const fn step_sizes(self) -> StepSizes {
+        const FIRST: f64 = 8.0;
+        match self {
+            Self::Diminishing => StepSizes::InverseRoot {
+                first: FIRST,
+                decay: 10.0,
+            },
+            Self::Constant => StepSizes::Constant(FIRST),
+        }
+    }
 }
 
 /// Measures ‖∇f(v)‖² during a run.
@@ -40,27 +59,27 @@ pub(crate) struct Stationary {
 
 impl Experiment for Stationary {
     fn datasets(&self) -> Vec<&'static str> {
-        Vec::from_iter((self.data == Data::Cancer).then_some(CANCER))
+        match self.data {
+            Data::Cancer => vec![CANCER],
+            Data::Random => Vec::new(),
+        }
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        /// The number of steps between evaluations of the full gradient.
-        const INTERVAL: u64 = 8;
         let mut model = match self.data {
             Data::Cancer => Nonconvex::cancer(cell.dataset(CANCER)?),
-            Data::Random => Nonconvex::drawn([32, 96], &mut cell.stream("instance")?),
+            Data::Random => Nonconvex::drawn(DIMENSIONS, &mut cell.stream("instance")?),
         };
-        let (first, dimension) = (8.0, model.dimension);
-        let step_sizes = match self.step_sizes {
-            StepSchedule::Diminishing => StepSizes::InverseRoot { first, decay: 10.0 },
-            StepSchedule::Constant => StepSizes::Constant(first),
-        };
-        let kept = kept(100.0 / 30.0, dimension);
+
+        let kept = kept(100.0 / SPARSITY, model.dimension);
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let partitions = partition_randomly(model.rows(), NODES, &mut cell.stream("split")?);
-        let start = vec![0.0; dimension];
+        let start = vec![0.0; model.dimension];
         let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
-        let (mut squares, mut gradient) = (Vec::new(), Vec::new());
+        let step_sizes = self.step_sizes.step_sizes();
+
+        let mut squares = Vec::new();
+        let mut gradient = Vec::new();
         for &checkpoint in cell.checkpoints() {
             while cluster.steps < checkpoint {
                 cell.check_stop()?;
@@ -69,6 +88,7 @@ impl Experiment for Stationary {
                 }
                 cluster.step(&mut model, step_sizes.at(cluster.steps));
             }
+
             // Earlier checkpoints would all repeat the gradient at step 0.
             if checkpoint <= INTERVAL && checkpoint < cell.last_step() {
                 continue;

@@ -39,6 +39,7 @@ impl Shared for Table {
             features.push(&entries).map_err(CellError::Bug)?;
         }
         features.normalise_rows();
+
         let labels = classes.signs;
         let model = SparseLogistic { features, labels };
         let minimum = model.value(&model.minimiser());
@@ -76,41 +77,71 @@ fn message_bits(compressor: &mut dyn Compressor, dimension: usize, rng: &mut Cha
     message.bits as f64
 }
 
+/// What each node may send and read.
+struct Budget {
+    bits: f64,
+    rows: usize,
+}
+
+impl EqualBits {
+    /// Creates the nodes at the origin.
+    fn start(
+        &self,
+        model: &SparseLogistic,
+        kept: usize,
+        streams: Streams<'_>,
+    ) -> Result<Cluster, CellError> {
+        let partitions = partition_randomly(model.labels.len(), NODES, &mut streams("split", "")?);
+        let start = vec![0.0; model.features.columns];
+        let mut cluster = Cluster::new(start, &partitions, self.method, kept, streams)?;
+
+        cluster.momentum = self.momentum.map_or(0.0, Fraction::get);
+        if self.compact {
+            cluster.encode_compactly(kept);
+        }
+        Ok(cluster)
+    }
+
+    /// Returns the budget, which is the same for all methods.
+    fn budget(&self, dimension: usize, kept: usize, rng: &mut ChaCha8Rng) -> Budget {
+        let bits = (*self.budget * VALUE_BITS * dimension as u64) as f64;
+        let top_k_steps = (bits / message_bits(&mut TopK::new(kept), dimension, rng)).ceil();
+        let rows = self.batch.map_or(1, BoundedInt::size) * top_k_steps as usize;
+        Budget { bits, rows }
+    }
+}
+
 impl Experiment for EqualBits {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (model, minimum) = &*cell.shared::<Table>()?;
         let dimension = model.features.columns;
-        let streams: Streams<'_> = &|label, name| cell.substream(label, name);
-        let partitions = partition_randomly(model.labels.len(), NODES, &mut streams("split", "")?);
-        let (start, kept) = (vec![0.0; dimension], kept(*self.percent, dimension));
-        let mut run = Cluster::new(start, &partitions, self.method, kept, streams)?;
-        run.momentum = self.momentum.map_or(0.0, Fraction::get);
-        if self.compact {
-            run.encode_compactly(kept);
-        }
-        let step_size = *self.step_size * (1.0 - run.momentum);
+        let kept = kept(*self.percent, dimension);
+        let mut cluster = self.start(model, kept, &|label, name| cell.substream(label, name))?;
+        let step_size = *self.step_size * (1.0 - cluster.momentum);
 
-        let rng = &mut streams("compressor", "probe")?;
-        let bits = (*self.budget * VALUE_BITS * dimension as u64) as f64;
-        let top_k_steps = (bits / message_bits(&mut TopK::new(kept), dimension, rng)).ceil();
-        let max_rows = self.batch.map_or(1, BoundedInt::size) * top_k_steps as usize;
-        let mut next_bits = message_bits(&mut run.nodes[0].compressor, dimension, rng);
+        let rng = &mut cell.substream("compressor", "probe")?;
+        let budget = self.budget(dimension, kept, rng);
+        let mut bits_per_step = message_bits(&mut cluster.nodes[0].compressor, dimension, rng);
+
         let mut rows = 0;
-        while run.bits_up() < bits && rows < max_rows {
+        while cluster.bits_up() < budget.bits && rows < budget.rows {
             cell.check_stop()?;
             // The remaining rows are spread evenly over the steps that the remaining bits allow.
-            let remaining_steps = ((bits - run.bits_up()) / next_bits).ceil() as usize;
-            run.batch = ((max_rows - rows) / remaining_steps).max(1);
-            let spent = (run.bits_up() / bits).max(rows as f64 / max_rows as f64);
-            run.step(&mut &*model, step_size * (1.0 - spent));
-            rows += run.batch;
-            next_bits = run.bits_up() / run.steps as f64;
+            let bits = cluster.bits_up();
+            let remaining_steps = ((budget.bits - bits) / bits_per_step).ceil() as usize;
+            cluster.batch = ((budget.rows - rows) / remaining_steps).max(1);
+
+            let progress = (bits / budget.bits).max(rows as f64 / budget.rows as f64);
+            cluster.step(&mut &*model, step_size * (1.0 - progress));
+            rows += cluster.batch;
+            bits_per_step = cluster.bits_up() / cluster.steps as f64;
         }
+
         cell.scalars(&[
-            ("excess-loss", model.value(&run.parameters) - minimum),
-            ("rounds", run.steps as f64),
+            ("excess-loss", model.value(&cluster.parameters) - minimum),
+            ("rounds", cluster.steps as f64),
             ("rows-read", rows as f64),
         ])?;
-        Ok(run.outcome())
+        Ok(cluster.outcome())
     }
 }

@@ -22,6 +22,12 @@ use crate::problems::rcv1;
 const NODES: usize = 8;
 /// The number of intervals at which the dense run's loss is stored.
 const LOSS_INTERVALS: u64 = 100;
+/// The default initial step size α₀.
+const FIRST_STEP_SIZE: f64 = 4.0;
+/// The constant step size at which residuals are measured.
+const RESIDUAL_STEP_SIZE: f64 = 2.0;
+/// The largest ‖∇f‖ at which a minimiser is accepted as the reference.
+const MAX_GRADIENT_NORM: f64 = 1e-6;
 /// The names of the real corpora and of their datasets.
 const NEWS: &str = "bbc-news";
 const RCV1: &str = "rcv1-sample";
@@ -46,31 +52,50 @@ pub(crate) struct Text {
 }
 
 impl Text {
-    fn rows(&self) -> Option<Result<SparseLogistic, String>> {
-        let path = self.corpus.strip_prefix("file:")?;
-        let rows = read(path, self.terms.size());
-        let rows = rows.map(|(features, labels)| SparseLogistic { features, labels });
-        Some(rows.map_err(|problem| format!("{path}: {problem}")))
+    fn path(&self) -> Option<&str> {
+        self.corpus.strip_prefix("file:")
     }
 
-    fn draw(&self, setup: &Setup<'_, '_>) -> Result<SparseLogistic, CellError> {
-        if let Some(rows) = self.rows() {
-            return rows.map_err(CellError::Bug);
+    fn read_file(&self, path: &str) -> Result<SparseLogistic, String> {
+        let (features, labels) =
+            read(path, self.terms.size()).map_err(|problem| format!("{path}: {problem}"))?;
+        Ok(SparseLogistic { features, labels })
+    }
+
+    fn load(&self, setup: &Setup<'_, '_>) -> Result<SparseLogistic, CellError> {
+        if let Some(path) = self.path() {
+            return self.read_file(path).map_err(CellError::Bug);
         }
-        let (features, labels) = if self.corpus == NEWS {
-            corpus(setup.dataset(NEWS)?)
-        } else if self.corpus == RCV1 {
-            rcv1::rows(setup.dataset(RCV1)?).map_err(CellError::Bug)?
-        } else {
-            let (terms, documents) = (self.terms.size(), self.documents.size());
-            text_like(
-                terms,
-                documents,
-                *self.length,
-                &mut setup.stream("instance")?,
-            )
+
+        let (features, labels) = match self.corpus.as_str() {
+            NEWS => corpus(setup.dataset(NEWS)?),
+            RCV1 => rcv1::rows(setup.dataset(RCV1)?).map_err(CellError::Bug)?,
+            _ => {
+                let rng = &mut setup.stream("instance")?;
+                text_like(self.terms.size(), self.documents.size(), *self.length, rng)
+            }
         };
         Ok(SparseLogistic { features, labels })
+    }
+
+    /// Checks that the axis `corpus` is a known name, or a file with a row for each node.
+    fn check_corpus(&self) -> Result<(), String> {
+        if let Some(path) = self.path() {
+            let count = self.read_file(path)?.labels.len();
+            if count < NODES {
+                return Err(format!(
+                    "{path}: {count} rows are not enough for {NODES} nodes"
+                ));
+            }
+            return Ok(());
+        }
+
+        match self.corpus.as_str() {
+            "generated" | NEWS | RCV1 => Ok(()),
+            corpus => Err(format!(
+                "expected `generated`, `{NEWS}`, `{RCV1}` or `file:PATH`, found `{corpus}`"
+            )),
+        }
     }
 }
 
@@ -90,37 +115,26 @@ impl Shared for Text {
                 return Err(AxisError::invalid(axis, message));
             }
         }
-        let invalid_corpus = |message| Err(AxisError::invalid("corpus", message));
-        match self.rows() {
-            Some(Err(message)) => invalid_corpus(message),
-            Some(Ok(rows)) if rows.labels.len() < NODES => {
-                let (file, count) = (&self.corpus["file:".len()..], rows.labels.len());
-                invalid_corpus(format!(
-                    "{file}: {count} rows are not enough for {NODES} nodes"
-                ))
-            }
-            None if !["generated", NEWS, RCV1].contains(&&*self.corpus) => {
-                let corpus = &self.corpus;
-                invalid_corpus(format!(
-                    "expected `generated`, `{NEWS}`, `{RCV1}` or `file:PATH`, found `{corpus}`"
-                ))
-            }
-            _ => Ok(()),
-        }
+
+        self.check_corpus()
+            .map_err(|message| AxisError::invalid("corpus", message))
     }
 
     fn datasets(&self) -> Vec<&'static str> {
-        let names = [NEWS, RCV1].into_iter();
-        names.filter(|name| self.corpus == *name).collect()
+        [NEWS, RCV1]
+            .into_iter()
+            .filter(|name| self.corpus == *name)
+            .collect()
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Documents, CellError> {
-        let model = self.draw(setup)?;
+        let model = self.load(setup)?;
         let minimiser = model.minimiser();
-        let residual = model.gradient_norm(&minimiser);
-        if residual.is_nan() || residual > 1e-6 {
+
+        let norm = model.gradient_norm(&minimiser);
+        if norm.is_nan() || norm > MAX_GRADIENT_NORM {
             let message =
-                format!("Newton's method did not converge: the gradient's norm is {residual:e}");
+                format!("Newton's method did not converge: the gradient's norm is {norm:e}");
             return Err(CellError::Bug(message));
         }
         Ok(Documents { model, minimiser })
@@ -137,15 +151,15 @@ pub(crate) struct Documents {
     minimiser: Vec<f64>,
 }
 
-/// Returns the step sizes α₀/√(1 + t/t₀) with t₀ = T/10, for a run of T steps. By default α₀ = 4.
+/// Returns the step sizes α₀/√(1 + t/t₀) with t₀ = T/10, for a run of T steps.
 fn step_sizes(first: Option<Positive>, steps: u64) -> StepSizes {
     StepSizes::InverseRoot {
-        first: first.map_or(4.0, |first| *first),
+        first: first.map_or(FIRST_STEP_SIZE, Positive::get),
         decay: steps as f64 / 10.0,
     }
 }
 
-fn cluster(
+fn create_cluster(
     model: &SparseLogistic,
     start: Vec<f64>,
     split: Split,
@@ -210,12 +224,13 @@ impl TextMethods {
     fn start<'m>(
         &self,
         model: &'m SparseLogistic,
-        (method, kept): (Method, usize),
+        method: Method,
+        kept: usize,
         cell: &CellContext<'_>,
     ) -> Result<TextCluster<'m>, CellError> {
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let start = vec![0.0; model.features.columns];
-        let mut cluster = cluster(model, start, self.split, method, kept, streams)?;
+        let mut cluster = create_cluster(model, start, self.split, method, kept, streams)?;
         cluster.draws = self.draws;
         Ok(TextCluster::new(cluster, model, kept))
     }
@@ -230,7 +245,8 @@ impl TextMethods {
         if let Some(losses) = slot.get() {
             return Ok(losses.clone());
         }
-        let mut run = self.start(model, (Method::Dense, 1), cell)?;
+
+        let mut run = self.start(model, Method::Dense, 1, cell)?;
         let schedule = step_sizes(self.step_size, *steps);
         let losses = slot.get_or_init(|| {
             let mut curve = LossCurve::new(model);
@@ -249,12 +265,16 @@ impl TextMethods {
 impl Experiment for TextMethods {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let Documents { model, minimiser } = &*cell.shared::<Text>()?;
-        let (minimum, dense) = (model.value(minimiser), self.dense_losses(model, cell)?);
+        let minimum = model.value(minimiser);
+        let dense_losses = self.dense_losses(model, cell)?;
+
         let steps = cell.last_step();
         let kept = kept(*self.percent, model.features.columns);
-        let mut run = self.start(model, (self.method, kept), cell)?;
+        let mut run = self.start(model, self.method, kept, cell)?;
         let schedule = step_sizes(self.step_size, steps);
-        let (mut curve, mut megabits) = (LossCurve::new(model), Vec::new());
+
+        let mut curve = LossCurve::new(model);
+        let mut megabits = Vec::new();
         for &checkpoint in cell.checkpoints() {
             while run.steps() < checkpoint {
                 cell.check_stop()?;
@@ -263,36 +283,57 @@ impl Experiment for TextMethods {
             curve.push(run.parameters());
             megabits.push(1e-6 * run.bits_up());
         }
-        let (mut late_sum, mut dense_late_sum, mut records) = (0.0, 0.0, 0.0);
-        for ((&step, loss), megabits) in cell.checkpoints().iter().zip(curve.finish()).zip(megabits)
-        {
-            let gap = loss - minimum;
-            let dense_gap = dense[(step * LOSS_INTERVALS / steps) as usize] - minimum;
+        let losses = curve.finish();
+
+        let mut late = LateGaps::default();
+        for (index, &step) in cell.checkpoints().iter().enumerate() {
+            let gap = losses[index] - minimum;
+            let dense_gap = dense_losses[(step * LOSS_INTERVALS / steps) as usize] - minimum;
             if step > steps / 5 * 4 {
-                late_sum += gap;
-                dense_late_sum += dense_gap;
-                records += 1.0;
+                late.add(gap, dense_gap);
             }
-            let values = [
-                ("suboptimality", gap),
-                ("dense", dense_gap),
-                ("megabits", megabits),
-            ];
-            cell.at(step, &values)?;
+            cell.at(
+                step,
+                &[
+                    ("suboptimality", gap),
+                    ("dense", dense_gap),
+                    ("megabits", megabits[index]),
+                ],
+            )?;
         }
-        let entries_per_row = model.features.entries() as f64 / model.labels.len() as f64;
-        let entry_bits = VALUE_BITS + index_bits(model.features.columns);
+
         cell.scalars(&[
-            // `late` is the mean suboptimality over the last fifth of the run.
-            ("over-dense", late_sum / dense_late_sum),
-            ("late", late_sum / records),
-            ("dense-late", dense_late_sum / records),
+            ("over-dense", late.sum / late.dense_sum),
+            ("late", late.sum / late.count),
+            ("dense-late", late.dense_sum / late.count),
             ("bits-per-step", run.bits_up() / steps as f64),
-            // The bits per step if dense SGD sent only the non-zeros of its sampled row.
-            ("row-bits", entries_per_row * entry_bits as f64),
+            ("row-bits", row_bits(model)),
         ])?;
         Ok(run.outcome())
     }
+}
+
+/// The suboptimalities of a method and of dense SGD, summed over the last fifth of a run.
+#[derive(Default)]
+struct LateGaps {
+    sum: f64,
+    dense_sum: f64,
+    count: f64,
+}
+
+impl LateGaps {
+    fn add(&mut self, gap: f64, dense_gap: f64) {
+        self.sum += gap;
+        self.dense_sum += dense_gap;
+        self.count += 1.0;
+    }
+}
+
+/// Returns the bits per step if dense SGD sent only the non-zeros of its sampled row.
+fn row_bits(model: &SparseLogistic) -> f64 {
+    let entries_per_row = model.features.entries() as f64 / model.labels.len() as f64;
+    let entry_bits = VALUE_BITS + index_bits(model.features.columns);
+    entries_per_row * entry_bits as f64
 }
 
 /// The starting point of a run.
@@ -323,14 +364,16 @@ impl Experiment for TextResiduals {
             Start::Minimiser => minimiser.clone(),
             Start::Zero => vec![0.0; minimiser.len()],
         };
+
         let streams: Streams<'_> = &|label, name| cell.substream(label, name);
         let kept = kept(*self.percent, model.features.columns);
-        let cluster = cluster(model, start, Split::Uniform, self.method, kept, streams)?;
+        let cluster = create_cluster(model, start, Split::Uniform, self.method, kept, streams)?;
+
         let rng = streams("compressor", "watch")?;
         let watched = Watched {
             watch: Watch::new(self.method, kept, &cluster.parameters, rng),
             cluster,
-            step_sizes: StepSizes::Constant(2.0),
+            step_sizes: StepSizes::Constant(RESIDUAL_STEP_SIZE),
             every: *self.every,
             stride: 1,
         };

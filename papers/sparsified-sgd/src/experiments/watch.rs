@@ -4,7 +4,7 @@
 //! v is the iterate, x is dense SGD with gradients evaluated at v, and α G̃ is the step size times
 //! the nodes' mean stochastic gradient.
 
-use harness_cell::{CellContext, CellError, CellResult};
+use harness_cell::{CellContext, CellResult};
 use harness_numerics::kernels::{axpy, norm};
 use harness_numerics::statistics::quantile;
 use kit_optimisers::StepSizes;
@@ -55,7 +55,7 @@ pub struct Watch {
 pub struct Lemma {
     /// The auxiliary iterate xₜ: dense SGD with gradients evaluated at vₜ.
     auxiliary: Vec<f64>,
-    contraction: f64,
+    gamma: f64,
     bound: f64,
     /// The largest entry of |(v − x) − mean residual| at any step.
     pub identity_gap: f64,
@@ -69,7 +69,7 @@ impl Lemma {
     fn new(start: &[f64], kept: usize) -> Self {
         Self {
             auxiliary: start.to_vec(),
-            contraction: (1.0 - kept as f64 / start.len() as f64).sqrt(),
+            gamma: (1.0 - kept as f64 / start.len() as f64).sqrt(),
             bound: 0.0,
             identity_gap: 0.0,
             tightness: 0.0,
@@ -79,24 +79,24 @@ impl Lemma {
 
     fn update(&mut self, cluster: &Cluster, gradient: &[f64], residual: &[f64], reading: &Reading) {
         axpy(-1.0, gradient, &mut self.auxiliary);
-        self.bound *= self.contraction;
-        self.bound += (self.contraction + reading.disagreement) * reading.length;
         let pairs = cluster.parameters.iter().zip(&self.auxiliary);
         for ((v, x), residual) in pairs.zip(residual) {
             self.identity_gap = self.identity_gap.max(((v - x) - residual).abs());
         }
+
+        self.bound = self.gamma * self.bound + (self.gamma + reading.disagreement) * reading.length;
         self.tightness = self.tightness.max(reading.distance / self.bound);
-        let extreme_magnitude = |values: &[f64], pick: fn(f64, f64) -> f64, from: f64| {
-            values
-                .iter()
-                .fold(from, |extreme, x| pick(extreme, x.abs()))
-        };
+
         for node in &cluster.nodes {
-            let residual = extreme_magnitude(&node.residual, f64::max, 0.0);
-            let sent = extreme_magnitude(&node.message.values, f64::min, f64::INFINITY);
-            self.disorder = self.disorder.max(residual / sent);
+            let largest_withheld = magnitudes(&node.residual).fold(0.0, f64::max);
+            let smallest_sent = magnitudes(&node.message.values).fold(f64::INFINITY, f64::min);
+            self.disorder = self.disorder.max(largest_withheld / smallest_sent);
         }
     }
+}
+
+fn magnitudes(values: &[f64]) -> impl Iterator<Item = f64> {
+    values.iter().map(|value| value.abs())
 }
 
 impl Watch {
@@ -121,84 +121,88 @@ impl Watch {
 
     /// Advances the cluster by one step and records a [`Reading`].
     pub fn step(&mut self, cluster: &mut Cluster, model: &mut impl Gradients, step_size: f64) {
-        let means = &mut self.means;
         cluster.mark_zero_residuals();
-        cluster.step_with_means(model, step_size, means);
-        self.gradient.clone_from(&means.wanted);
-        axpy(-1.0, &means.residual, &mut self.gradient);
-        let length = norm(&self.gradient);
-        self.selector
-            .select(&means.wanted, self.kept, &mut self.selected);
-        for index in &self.selected {
-            means.sent[*index as usize] -= means.wanted[*index as usize];
-        }
-        let (rng, message) = (&mut self.rng, &mut self.message);
-        self.compressor.compress(&self.gradient, rng, message);
-        self.difference.clone_from(&self.gradient);
-        message.subtract_from(&mut self.difference);
+        cluster.step_with_means(model, step_size, &mut self.means);
         cluster.mean_residual(&mut self.residual);
+
+        // The compressors' input is α G̃ plus the previous residual.
+        self.gradient.clone_from(&self.means.wanted);
+        axpy(-1.0, &self.means.residual, &mut self.gradient);
+        let length = norm(&self.gradient);
+
         let dropped_fraction = 1.0 - self.kept as f64 / self.gradient.len() as f64;
-        let worst_case_error = dropped_fraction.max(f64::MIN_POSITIVE).sqrt();
+        let gamma = dropped_fraction.max(f64::MIN_POSITIVE).sqrt();
         let reading = Reading {
             step: cluster.steps,
             length,
             distance: norm(&self.residual),
-            disagreement: norm(&means.sent) / length,
-            error: norm(&self.difference) / length / worst_case_error,
+            disagreement: self.measure_disagreement() / length,
+            error: self.measure_compression_error() / length / gamma,
         };
+
         if let Some(lemma) = &mut self.lemma {
             lemma.update(cluster, &self.gradient, &self.residual, &reading);
         }
         self.readings.push(reading);
     }
 
+    /// Returns ‖top-k(mean of the compressor inputs) − mean of the messages‖. The difference overwrites
+    /// the mean of the messages.
+    fn measure_disagreement(&mut self) -> f64 {
+        let StepMeans { wanted, sent, .. } = &mut self.means;
+        self.selector.select(wanted, self.kept, &mut self.selected);
+        for &index in &self.selected {
+            sent[index as usize] -= wanted[index as usize];
+        }
+        norm(sent)
+    }
+
+    /// Returns ‖α G̃ − Q(α G̃)‖.
+    fn measure_compression_error(&mut self) -> f64 {
+        self.compressor
+            .compress(&self.gradient, &mut self.rng, &mut self.message);
+        self.difference.clone_from(&self.gradient);
+        self.message.subtract_from(&mut self.difference);
+        norm(&self.difference)
+    }
+
     /// Returns the readings in the interval (`from`, `to`], given as fractions of the run.
-    fn within(&self, from: f64, to: f64) -> impl Iterator<Item = &Reading> {
+    fn within(&self, from: f64, to: f64) -> &[Reading] {
         let last = self.readings.last().map_or(0.0, |last| last.step as f64);
-        let inside = move |reading: &&Reading| {
-            let step = reading.step as f64;
-            step > from * last && step <= to * last
-        };
-        self.readings.iter().filter(inside)
-    }
-
-    fn rms(&self, from: f64, to: f64, field: fn(&Reading) -> f64) -> f64 {
-        let squares: Vec<f64> = self.within(from, to).map(|r| field(r) * field(r)).collect();
-        (squares.iter().sum::<f64>() / squares.len() as f64).sqrt()
-    }
-
-    fn disagreement(&self, from: f64, to: f64, level: f64) -> f64 {
-        let values = self.within(from, to).map(|reading| reading.disagreement);
-        quantile(&values.collect::<Vec<_>>(), level)
+        let [start, end] = [from, to].map(|fraction| {
+            self.readings
+                .partition_point(|reading| reading.step as f64 <= fraction * last)
+        });
+        &self.readings[start..end]
     }
 
     /// Returns the summary metrics of a run.
     fn summary(&self, cluster: &Cluster) -> Vec<(&'static str, f64)> {
-        let distance = |from, to| self.rms(from, to, |reading| reading.distance);
-        let errors = || self.readings.iter().map(|reading| reading.error);
+        let first_quarter = self.within(0.0, 0.25);
+        let second_quarter = self.within(0.25, 0.5);
+        let last_quarter = self.within(0.75, 1.0);
+        let second_half = self.within(0.5, 1.0);
+        let after_first_quarter = self.within(0.25, 1.0);
+
+        let growth = rms_distance(last_quarter) / rms_distance(second_quarter);
+        let impact = rms_distance(second_half) / rms(second_half, |reading| reading.length);
+        let xi_drift = xi_quantile(last_quarter, 0.5) / xi_quantile(first_quarter, 0.5);
+        let errors = self.readings.iter().map(|reading| reading.error);
+        let mean_error = errors.clone().sum::<f64>() / self.readings.len() as f64;
         let sparsity = cluster.parameters.len() as f64 / self.kept as f64;
+
         let mut scalars = vec![
-            // ‖v − x‖ in the last quarter of the run, relative to the second.
-            ("growth", distance(0.75, 1.0) / distance(0.25, 0.5)),
-            // ‖v − x‖ relative to the uncompressed step, in the second half.
-            (
-                "impact",
-                distance(0.5, 1.0) / self.rms(0.5, 1.0, |reading| reading.length),
-            ),
+            ("growth", growth),
+            ("impact", impact),
             // The longest delay of any coordinate, in units of n/K steps.
             ("oldest", cluster.longest_wait() as f64 / sparsity),
-            ("xi-95", self.disagreement(0.25, 1.0, 0.95)),
-            ("xi-median", self.disagreement(0.25, 1.0, 0.5)),
-            (
-                "xi-drift",
-                self.disagreement(0.75, 1.0, 0.5) / self.disagreement(0.0, 0.25, 0.5),
-            ),
-            (
-                "error-mean",
-                errors().sum::<f64>() / errors().count() as f64,
-            ),
-            ("error-max", errors().fold(0.0, f64::max)),
+            ("xi-95", xi_quantile(after_first_quarter, 0.95)),
+            ("xi-median", xi_quantile(after_first_quarter, 0.5)),
+            ("xi-drift", xi_drift),
+            ("error-mean", mean_error),
+            ("error-max", errors.fold(0.0, f64::max)),
         ];
+
         if let Some(lemma) = &self.lemma {
             scalars.extend([
                 ("identity-gap", lemma.identity_gap),
@@ -231,6 +235,7 @@ impl Watched {
         if self.every > 1 {
             self.watch.lemma = None;
         }
+
         let mut first_new = 0;
         for &checkpoint in cell.checkpoints() {
             while self.cluster.steps < checkpoint * self.stride {
@@ -242,21 +247,35 @@ impl Watched {
                     self.cluster.step(model, step_size);
                 }
             }
+
             let recent = &self.watch.readings[first_new..];
             first_new = self.watch.readings.len();
-            record(checkpoint, recent, cell)?;
+            let xi = xi_quantile(recent, 0.5);
+            cell.at(
+                checkpoint,
+                &[("xi", xi), ("distance", rms_distance(recent))],
+            )?;
         }
+
         cell.scalars(&self.watch.summary(&self.cluster))?;
         Ok(self.cluster.outcome())
     }
 }
 
-fn record(checkpoint: u64, recent: &[Reading], cell: &CellContext<'_>) -> Result<(), CellError> {
-    let xi: Vec<f64> = recent.iter().map(|reading| reading.disagreement).collect();
-    let squares = recent.iter().map(|r| r.distance * r.distance).sum::<f64>();
-    let distance = (squares / recent.len() as f64).sqrt();
-    cell.at(
-        checkpoint,
-        &[("xi", quantile(&xi, 0.5)), ("distance", distance)],
-    )
+/// Returns the root mean square of one field.
+fn rms(readings: &[Reading], field: fn(&Reading) -> f64) -> f64 {
+    let sum: f64 = readings.iter().map(field).map(|x| x * x).sum();
+    (sum / readings.len() as f64).sqrt()
+}
+
+fn rms_distance(readings: &[Reading]) -> f64 {
+    rms(readings, |reading| reading.distance)
+}
+
+fn xi_quantile(readings: &[Reading], level: f64) -> f64 {
+    let xi: Vec<f64> = readings
+        .iter()
+        .map(|reading| reading.disagreement)
+        .collect();
+    quantile(&xi, level)
 }

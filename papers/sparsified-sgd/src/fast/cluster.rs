@@ -126,9 +126,10 @@ impl Cluster {
         streams: Streams<'_>,
     ) -> Result<Self, CellError> {
         let dimension = start.len();
-        let node = |(node_index, partition): (usize, &Vec<u32>)| {
+        let mut nodes = Vec::with_capacity(partitions.len());
+        for (node_index, partition) in partitions.iter().enumerate() {
             let name = format!("node={node_index}");
-            Ok(Node {
+            nodes.push(Node {
                 partition: partition.clone(),
                 remaining: 0,
                 batch_rng: streams("batch", &name)?,
@@ -138,11 +139,11 @@ impl Cluster {
                 message: Message::default(),
                 velocity: vec![0.0; dimension],
                 last_zero_step: vec![0; dimension],
-            })
-        };
-        let nodes = partitions.iter().enumerate().map(node);
+            });
+        }
+
         Ok(Self {
-            nodes: nodes.collect::<Result<_, CellError>>()?,
+            nodes,
             parameters: start,
             steps: 0,
             batch: 1,
@@ -185,10 +186,10 @@ impl Cluster {
         for node in &mut self.nodes {
             node.sample_rows(self.batch, self.draws, &mut self.rows);
         }
+
         self.gradient.resize(self.parameters.len(), 0.0);
-        let (point, gradient) = (&self.parameters, &mut self.gradient);
-        model.add_gradient(point, &self.rows, step_size, gradient);
-        model.add_regulariser(point, step_size, gradient);
+        model.add_gradient(&self.parameters, &self.rows, step_size, &mut self.gradient);
+        model.add_regulariser(&self.parameters, step_size, &mut self.gradient);
         kernels::vectorised_call(
             #[inline(always)]
             || {
@@ -197,6 +198,7 @@ impl Cluster {
                 }
             },
         );
+
         self.steps += 1;
         let dense_bits = VALUE_BITS * self.parameters.len() as u64;
         self.bits_sent += dense_bits * self.nodes.len() as u64;
@@ -238,6 +240,8 @@ impl Cluster {
             if let Some(means) = &mut means {
                 kernels::axpy(weight, &node.residual, &mut means.residual);
             }
+
+            // Without momentum, the gradient goes straight into the residual.
             let (target, factor) = if self.momentum > 0.0 {
                 scale(self.momentum, &mut node.velocity);
                 (&mut node.velocity, 1.0)
@@ -249,17 +253,20 @@ impl Cluster {
             } else {
                 model.add_another(&self.parameters, rows, factor, target);
             }
+
+            // The nodes take turns to add the regulariser for all of them.
             if node_index as u64 == self.steps % count as u64 {
                 model.add_regulariser(&self.parameters, factor * count as f64, target);
             }
             if self.momentum > 0.0 {
                 kernels::axpy(step_size, &node.velocity, &mut node.residual);
             }
-            let (rng, message) = (&mut node.compressor_rng, &mut node.message);
-            node.compressor.compress(&node.residual, rng, message);
+
+            node.compressor
+                .compress(&node.residual, &mut node.compressor_rng, &mut node.message);
             if let Some(means) = &mut means {
                 kernels::axpy(weight, &node.residual, &mut means.wanted);
-                message.add_to(weight, &node.residual, &mut means.sent);
+                node.message.add_to(weight, &node.residual, &mut means.sent);
             }
         }
     }
@@ -284,12 +291,16 @@ impl Cluster {
     /// Applies the messages, and counts the delays and the received bits.
     fn apply(&mut self) {
         self.apply_messages();
-        let (now, mut longest) = (self.steps, self.longest_wait);
-        let (mut support, mut is_sparse) = (0, true);
+
+        let now = self.steps;
+        let mut longest = self.longest_wait;
+        // The number of coordinates that at least one node sent.
+        let mut support = 0;
+        let mut is_sparse = true;
         for node in &mut self.nodes {
             let message = &node.message;
-            let (last_zero_step, last_sent_step) =
-                (&mut node.last_zero_step[..], &mut self.last_sent_step[..]);
+            let last_zero_step = &mut node.last_zero_step[..];
+            let last_sent_step = &mut self.last_sent_step[..];
             for index in &message.indices {
                 let index = *index as usize;
                 longest = longest.max(now - replace(&mut last_zero_step[index], now));
@@ -298,6 +309,7 @@ impl Cluster {
             is_sparse &= message.is_sparse();
         }
         self.longest_wait = longest;
+
         let dense_bits = VALUE_BITS * self.parameters.len() as u64;
         let sparse_bits = support * (VALUE_BITS + index_bits(self.parameters.len()));
         self.bits_down += if is_sparse {
@@ -369,6 +381,7 @@ fn drop_residual(weight: f64, residual: &mut [f64], dropped: &mut [f64]) {
                     *dropped += weight * take(residual);
                 }
             };
+
             let (dropped, dropped_rest) = dropped.as_chunks_mut::<BLOCK>();
             let (residual, residual_rest) = residual.as_chunks_mut::<BLOCK>();
             for (dropped, residual) in dropped.iter_mut().zip(residual) {

@@ -13,6 +13,8 @@ use crate::fast::selection::Selector;
 
 /// The number of bits per transmitted value.
 pub const VALUE_BITS: u64 = 32;
+/// The number of bits of a seed that replaces the indices.
+const SEED_BITS: u64 = 64;
 
 /// Returns the number of bits in an index into n entries, ⌈log₂ n⌉.
 pub const fn index_bits(dimension: usize) -> u64 {
@@ -235,18 +237,26 @@ impl TopK {
             ..Self::new(kept)
         }
     }
+
+    /// Returns the number of entries that the warm-up keeps in this step, or 0 after its end.
+    fn warm_up_count(&self, dimension: usize) -> usize {
+        const EPOCHS: u64 = 4;
+        match self
+            .warm_up
+            .map(|steps_per_epoch| self.steps / steps_per_epoch)
+        {
+            Some(epoch) if epoch < EPOCHS => dimension / 4_usize.pow(epoch as u32 + 1),
+            _ => 0,
+        }
+    }
 }
 
 impl Compressor for TopK {
     fn compress(&mut self, input: &[f64], _rng: &mut ChaCha8Rng, message: &mut Message) {
-        let epoch = self.warm_up.map_or(4, |epoch| self.steps / epoch);
-        let warm_up_count = if epoch < 4 {
-            input.len() >> (2 * (epoch + 1))
-        } else {
-            0
-        };
-        self.steps += 1;
+        let warm_up_count = self.warm_up_count(input.len());
         let kept = self.kept.max(warm_up_count).min(input.len());
+        self.steps += 1;
+
         message.start_sparse(kept as u64 * (VALUE_BITS + index_bits(input.len())));
         self.selector.select(input, kept, &mut message.indices);
         let values = message.indices.iter().map(|index| input[*index as usize]);
@@ -272,11 +282,13 @@ impl TopKSigns {
 impl Compressor for TopKSigns {
     fn compress(&mut self, input: &[f64], rng: &mut ChaCha8Rng, message: &mut Message) {
         self.0.compress(input, rng, message);
+
         let count = message.values.len();
         let mean = message.values.iter().map(|value| value.abs()).sum::<f64>() / count as f64;
         for value in message.values.iter_mut().filter(|value| value.abs() > 0.0) {
             *value = mean.copysign(*value);
         }
+
         let entry_bits = gap_bits(input.len(), count) + 1.0;
         message.bits = VALUE_BITS + (count as f64 * entry_bits).ceil() as u64;
     }
@@ -313,7 +325,8 @@ impl Compressor for RandomK {
             self.coordinates = (0..input.len() as u32).collect();
         }
         let kept = self.kept.min(input.len());
-        message.start_sparse(VALUE_BITS * kept as u64 + 64);
+        message.start_sparse(VALUE_BITS * kept as u64 + SEED_BITS);
+
         // This is `random::select_front` with all draws first, so that the cache misses of the swaps overlap.
         let length = input.len() as u32;
         message
@@ -329,6 +342,7 @@ impl Compressor for RandomK {
             self.coordinates.swap(index, *other as usize);
             *other = self.coordinates[index];
         }
+
         let inverse_density = input.len() as f64 / kept as f64;
         let scale = if self.is_unbiased {
             inverse_density
@@ -365,8 +379,9 @@ impl Compressor for RoundRobin {
             self.order = (0..input.len() as u32).collect();
             random::shuffle(rng, &mut self.order);
         }
+
         let kept = self.kept.min(input.len());
-        message.start_sparse(VALUE_BITS * kept as u64 + 64);
+        message.start_sparse(VALUE_BITS * kept as u64 + SEED_BITS);
         for _ in 0..kept {
             let index = self.order[self.position];
             message.indices.push(index);
@@ -398,6 +413,14 @@ impl Quantised {
             draws: Vec::new(),
         }
     }
+
+    /// Returns the size of a message with `count` non-zero entries, in the shorter encoding.
+    fn message_bits(&self, dimension: usize, count: usize) -> u64 {
+        let dense_bits = dimension as u64 * (1 + index_bits(self.levels as usize + 1));
+        let entry_bits = gap_bits(dimension, count) + 1.0 + index_bits(self.levels as usize) as f64;
+        let sparse_bits = (count as f64 * entry_bits).ceil() as u64;
+        VALUE_BITS + dense_bits.min(sparse_bits)
+    }
 }
 
 /// Returns an entry's magnitude in levels plus a uniform number from [0, 1). The floor of the
@@ -416,6 +439,7 @@ impl Compressor for Quantised {
         self.draws.resize(4 * input.len(), 0);
         rng.fill_bytes(&mut self.draws);
         let draws = self.draws.as_chunks::<4>().0;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -438,10 +462,8 @@ impl Compressor for Quantised {
                 }
             },
         );
-        let (dimension, count) = (input.len(), message.indices.len());
-        let dense_bits = dimension as u64 * (1 + index_bits(self.levels as usize + 1));
-        let entry_bits = gap_bits(dimension, count) + 1.0 + index_bits(self.levels as usize) as f64;
-        message.bits = VALUE_BITS + dense_bits.min((count as f64 * entry_bits).ceil() as u64);
+
+        message.bits = self.message_bits(input.len(), message.indices.len());
     }
 }
 
@@ -464,6 +486,7 @@ impl Compressor for OneBit {
                     negative_mean += f64::from_bits(value.to_bits() & is_negative);
                     positive_mean += f64::from_bits(value.to_bits() & !is_negative);
                 }
+
                 let negatives = input.iter().filter(|value| **value < 0.0).count();
                 negative_mean /= negatives.max(1) as f64;
                 positive_mean /= (input.len() - negatives).max(1) as f64;

@@ -18,9 +18,8 @@ use kit_nets::{Activation, Network, gather};
 use kit_tables::Labelled;
 use rand::Rng;
 
+use crate::problems::classifier::CLASSES;
 use crate::problems::gradients::Gradients;
-
-const CLASSES: usize = 10;
 
 /// The parameters or their gradient, padded with zeros to whole panels.
 #[derive(Clone, Debug)]
@@ -58,12 +57,14 @@ pub struct FusedClassifier {
 impl FusedClassifier {
     /// Creates a network with `hidden` units and a softmax over 10 classes.
     pub fn new(rows: &Labelled, hidden: usize) -> Self {
-        let (width, panels) = (rows.width + 1, hidden.div_ceil(LANES));
+        let width = rows.width + 1;
+        let panels = hidden.div_ceil(LANES);
         let mut inputs = Vec::with_capacity(rows.rows() * width);
         for row in rows.inputs.chunks_exact(rows.width) {
             inputs.extend(row.iter().map(|input| *input as f32));
             inputs.push(1.0);
         }
+
         let weights = Layers {
             first: Buffer::new(panels * width),
             second: Buffer::new(panels * LANES),
@@ -102,7 +103,9 @@ impl FusedClassifier {
         const CHUNK: usize = 48;
         self.load(point);
         let rows: Vec<u32> = (0..self.classes.len() as u32).collect();
-        let (mut total, mut correct) = (0.0, 0_u32);
+
+        let mut total = 0.0;
+        let mut correct = 0_u32;
         for rows in rows.chunks(CHUNK) {
             self.forward(rows);
             for (logits, label) in self.logits.iter().zip(&self.labels) {
@@ -110,16 +113,19 @@ impl FusedClassifier {
             }
             total += self.cross_entropy();
         }
+
         let count = rows.len() as f64;
         (total / count, f64::from(correct) / count)
     }
 
     /// Rounds the parameters and arranges them in panels.
     fn load(&mut self, point: &[f64]) {
-        let (width, hidden) = (self.width, self.hidden);
+        let Self { width, hidden, .. } = *self;
         let (first, second) = point.split_at(width * hidden);
         let (second, biases) = second.as_chunks::<CLASSES>().0.split_at(hidden);
-        let (panels, transposed) = (&mut *self.weights.first, &mut *self.transposed);
+        let panels = &mut *self.weights.first;
+        let transposed = &mut *self.transposed;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -134,6 +140,7 @@ impl FusedClassifier {
                 }
             },
         );
+
         for (unit, (lanes, row)) in self.weights.second.iter_mut().zip(second).enumerate() {
             round_into(row, lanes);
             for (column, weight) in transposed[unit / LANES * CLASSES..][..CLASSES]
@@ -152,9 +159,11 @@ impl FusedClassifier {
         self.labels.clear();
         self.labels
             .extend(rows.iter().map(|row| self.classes[*row as usize]));
+
         let [units, _] = &mut self.units;
         units.reuse(self.hidden.div_ceil(LANES) * rows.len());
         linear::relu_forward(&self.batch, self.width, &self.weights.first, units);
+
         self.logits.reuse(rows.len());
         self.logits.fill(self.weights.biases);
         for (units, weights) in units
@@ -187,17 +196,22 @@ impl FusedClassifier {
 
     /// Computes the parameters' gradient from that of the logits.
     fn backward(&mut self) {
-        let ([units, upstream], gradient) = (&mut self.units, &mut self.gradient);
-        let (logits, count) = (&*self.logits, self.labels.len());
+        let [units, upstream] = &mut self.units;
+        let gradient = &mut self.gradient;
+        let logits = &*self.logits;
+        let count = self.labels.len();
+
         let add = |sum: Lanes, row: &Lanes| std::array::from_fn(|class| sum[class] + row[class]);
         gradient.biases = logits.iter().fold(ZERO, add);
         for (units, out) in units.chunks(count).zip(gradient.second.chunks_mut(LANES)) {
             linear::backward(units.as_flattened(), LANES, logits, out);
         }
+
         self.errors.clear();
         for class in 0..CLASSES {
             self.errors.extend(logits.iter().map(|row| row[class]));
         }
+
         upstream.reuse(units.len());
         linear::relu_backward(&self.errors, count, units, &self.transposed, upstream);
         linear::backward(&self.batch, self.width, upstream, &mut gradient.first);
@@ -214,12 +228,16 @@ impl Gradients for FusedClassifier {
         self.forward(rows);
         self.cross_entropy();
         self.backward();
+
         vectorised_call(
             #[inline(always)]
             || {
-                let (factor, gradient) = (factor / rows.len() as f64, &self.gradient);
+                let factor = factor / rows.len() as f64;
+                let gradient = &self.gradient;
                 let (first, second) = out.split_at_mut(self.width * self.hidden);
-                let (panels, width, hidden) = (&*gradient.first, self.width, self.hidden);
+                let panels = &*gradient.first;
+                let Self { width, hidden, .. } = *self;
+
                 for (input, row) in first.chunks_exact_mut(hidden).enumerate() {
                     let (full, rest) = row.as_chunks_mut::<LANES>();
                     for (panel, out) in full.iter_mut().enumerate() {
@@ -229,6 +247,7 @@ impl Gradients for FusedClassifier {
                         add_scaled(factor, &panels[full.len() * width + input], rest);
                     }
                 }
+
                 let (second, biases) = second.as_chunks_mut::<CLASSES>().0.split_at_mut(hidden);
                 for (lanes, row) in gradient.second.iter().zip(second) {
                     add_scaled(factor, lanes, row);

@@ -53,6 +53,7 @@ impl<C: Compressor> ErrorFeedback<C> {
             residual.len(),
             "the gradient has the wrong length"
         );
+
         axpy(step_size, gradient, residual);
         compressor.compress(residual, rng, message);
         message.detach(residual);

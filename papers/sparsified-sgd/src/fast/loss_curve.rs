@@ -61,7 +61,9 @@ impl<'a> LossCurve<'a> {
         for (index, lanes) in self.points.iter_mut().enumerate() {
             lanes.0 = from_fn(|lane| self.pending[lane][index]);
         }
-        let (model, points) = (self.model, &self.points[..]);
+
+        let model = self.model;
+        let points = &self.points[..];
         let mut losses = vec![[0.0; LANES]; model.labels.len()];
         vectorised_call(
             #[inline(always)]
@@ -72,13 +74,15 @@ impl<'a> LossCurve<'a> {
                             prefetch(&points[*column as usize..][..1]);
                         }
                     }
-                    let (products, label) = (dots(model.features.row(row), points), *label);
+                    let products = dots(model.features.row(row), points);
+                    let label = *label;
                     for lane in 0..LANES {
                         losses[lane] = -(label * products[lane]);
                     }
                 }
             },
         );
+
         softplus_in_place(losses.as_flattened_mut());
         for (lane, squared_norm) in take(&mut self.squared_norms).into_iter().enumerate() {
             let sum: f64 = losses.iter().map(|losses| losses[lane]).sum();
@@ -101,6 +105,7 @@ fn dots((columns, values): (&[u32], &[f64]), points: &[Lanes]) -> [f64; LANES] {
             sum[lane] += value * point[lane];
         }
     };
+
     let (column_blocks, columns) = columns.as_chunks::<4>();
     let (value_blocks, values) = values.as_chunks::<4>();
     let mut sums = [[0.0; LANES]; 4];
@@ -109,12 +114,14 @@ fn dots((columns, values): (&[u32], &[f64]), points: &[Lanes]) -> [f64; LANES] {
             add(&mut sums[index], columns[index], values[index]);
         }
     }
+
     let [mut a, mut b, mut c, d] = sums;
     for (index, sum) in [&mut a, &mut b, &mut c].into_iter().enumerate() {
         if let (Some(column), Some(value)) = (columns.get(index), values.get(index)) {
             add(sum, *column, *value);
         }
     }
+
     for lane in 0..LANES {
         a[lane] = (a[lane] + b[lane]) + (c[lane] + d[lane]);
     }

@@ -20,6 +20,12 @@ const BLOCK_MAXIMA_LIMIT: usize = 24;
 const FEW_ENTRIES: usize = 8;
 /// The largest relative gap between the previous cutoff and the next threshold.
 const MAX_GAP: f64 = 0.3;
+/// The factor by which the gap narrows after a call with surplus candidates.
+const NARROWING: f64 = 1.08;
+/// The tightness at which the gap is about 0.5 %.
+const MAX_TIGHTNESS: f64 = 60.0;
+/// The number of thresholds below the previous cutoff that are tried before sampling.
+const MAX_ATTEMPTS: usize = 12;
 
 /// A selector of the K entries of largest magnitude. Ties go to the lowest index.
 ///
@@ -64,6 +70,7 @@ impl Selector {
         if k == 0 {
             return;
         }
+
         if k * values.len() <= LINEAR_SCAN_LIMIT && self.select_one_by_one(values, k, selected) {
             return;
         }
@@ -103,10 +110,11 @@ impl Selector {
         let (below, &mut smallest, _) = self.ranked.select_nth_unstable(position);
         let losing_ties = below.iter().filter(|key| **key == smallest).count();
         self.keep_candidates(smallest, losing_ties, selected);
+
         self.cutoff = f64::from_bits(smallest);
         // This many surplus candidates cost a fraction of another pass over the values.
         if self.candidates.len() > k + 4 + values.len() / 256 {
-            self.tightness = (1.08 * (self.tightness + 1.0) - 1.0).min(60.0);
+            self.tightness = (NARROWING * (self.tightness + 1.0) - 1.0).min(MAX_TIGHTNESS);
         }
     }
 
@@ -115,8 +123,10 @@ impl Selector {
         let length = self.keys.len();
         let ties = (0..length).rev().filter(|at| self.keys[*at] == smallest);
         let first_loser = ties.take(losing_ties).last().unwrap_or(length);
+
         selected.resize(length, 0);
-        let (slots, mut count) = (&mut selected[..], 0);
+        let slots = &mut selected[..];
+        let mut count = 0;
         for (part, threshold) in [
             (0..first_loser, smallest),
             (first_loser..length, smallest + 1),
@@ -139,6 +149,7 @@ impl Selector {
         let keys = &mut self.short_keys;
         keys.resize(values.len().next_multiple_of(LANES), 0.0);
         keys[values.len()..].fill(0.0);
+
         let is_decided = vectorised_call(
             #[inline(always)]
             || {
@@ -147,6 +158,7 @@ impl Selector {
                     *key =
                         f64::from_bits(magnitude(*value) >> (INDEX_BITS + 1) << INDEX_BITS | index);
                 }
+
                 let mut previous = f64::INFINITY;
                 loop {
                     let mut lanes = [0.0; LANES];
@@ -160,6 +172,7 @@ impl Selector {
                             lanes[lane] = larger(lanes[lane], key);
                         }
                     }
+
                     let [a, b, c, d] = from_fn(|lane| larger(lanes[lane], lanes[lane + 4]));
                     let largest = larger(larger(a, c), larger(b, d));
                     if selected.len() == k {
@@ -170,6 +183,7 @@ impl Selector {
                 }
             },
         );
+
         selected.sort_unstable();
         is_decided
     }
@@ -181,6 +195,7 @@ impl Selector {
             return self.mark_candidates(values, k);
         }
         let bound = u64::from(self.lower_bound(k)) << 32;
+
         // If the largest entries share few blocks, the previous cutoff is the tighter threshold.
         let threshold = magnitude(self.cutoff * self.gap_factor());
         if k > FEW_ENTRIES && threshold > bound {
@@ -189,6 +204,7 @@ impl Selector {
             }
             self.widen_gap();
         }
+
         if bound == 0 {
             return mark_non_zeros(values, k, &mut self.mask);
         }
@@ -219,13 +235,16 @@ impl Selector {
         self.mask.clear();
         self.mask.resize(blocks.len() + 1, 0);
         self.reached.resize(blocks.len(), 0);
-        let (mask, reached) = (&mut self.mask[..], &mut self.reached[..]);
+        let mask = &mut self.mask[..];
+        let reached = &mut self.reached[..];
+
         // Listing the blocks first avoids an unpredictable branch.
         let mut length = 0;
         for (index, maximum) in self.maxima.iter().enumerate() {
             reached[length] = index as u32;
             length += usize::from(*maximum >= (threshold >> 32) as u32);
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -244,13 +263,14 @@ impl Selector {
     /// Marks at least `k` entries, including the `k` largest, in one pass per threshold.
     fn mark_candidates(&mut self, values: &[f64], k: usize) {
         let mut threshold = self.cutoff;
-        for _ in 0..12 {
+        for _ in 0..MAX_ATTEMPTS {
             threshold *= self.gap_factor();
             if threshold > 0.0 && mark(values, magnitude(threshold), &mut self.mask) >= k {
                 return;
             }
             self.widen_gap();
         }
+
         if values.len() >= MIN_SAMPLING_LENGTH
             && let Some(threshold @ 1..) = self.sampled_threshold(values, k)
             && mark(values, threshold, &mut self.mask) >= k
@@ -273,9 +293,11 @@ impl Selector {
     fn collect_candidates(&mut self, values: &[f64]) {
         set_bits(&self.mask, &mut self.reached, &mut self.candidates);
         self.keys.clear();
-        let keys = self.candidates.iter();
-        self.keys
-            .extend(keys.map(|index| magnitude(values[*index as usize])));
+        self.keys.extend(
+            self.candidates
+                .iter()
+                .map(|index| magnitude(values[*index as usize])),
+        );
     }
 
     /// Estimates from a sample a threshold that slightly more than `k` entries reach.
@@ -284,6 +306,7 @@ impl Selector {
         self.sample.clear();
         let sampled = values.iter().step_by(stride);
         self.sample.extend(sampled.map(|value| magnitude(*value)));
+
         let count = self.sample.len();
         let expected = k * count / values.len();
         let rank = expected + expected / 4 + 8;
@@ -309,16 +332,21 @@ fn set_bits(mask: &[u64], occupied: &mut Vec<u32>, positions: &mut Vec<u32>) {
     vectorised_call(
         #[inline(always)]
         || {
-            let (occupied, mut words, mut total) = (&mut occupied[..], 0, 0);
+            let occupied = &mut occupied[..];
+            let mut words = 0;
+            let mut total = 0;
             for (index, word) in mask.iter().enumerate() {
                 occupied[words] = index as u32;
                 words += usize::from(*word != 0);
                 total += word.count_ones() as usize;
             }
+
             positions.resize(total + GROUP, 0);
-            let (slots, mut end) = (&mut positions[..], 0);
+            let slots = &mut positions[..];
+            let mut end = 0;
             for index in &occupied[..words] {
-                let (mut word, mut next) = (mask[*index as usize], end);
+                let mut word = mask[*index as usize];
+                let mut next = end;
                 end += word.count_ones() as usize;
                 while next < end {
                     for slot in &mut slots[next..next + GROUP] {
@@ -340,6 +368,7 @@ fn block_maxima(values: &[f64], maxima: &mut Vec<u32>) -> bool {
     let blocks = values.as_chunks::<WORD_BITS>().0;
     maxima.resize(blocks.len(), 0);
     let larger = |a: f64, b: f64| if a > b { a } else { b };
+
     vectorised_call(
         #[inline(always)]
         || {
@@ -395,6 +424,7 @@ fn add_and_mark(
     mask.resize(blocks.len() + 1, 0);
     axpy(factor, x_rest, rest);
     mask[blocks.len()] = mask_word(rest, threshold as i64);
+
     vectorised_call(
         #[inline(always)]
         || {

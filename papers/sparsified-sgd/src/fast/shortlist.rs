@@ -66,7 +66,8 @@ impl Shortlist {
     #[inline]
     pub(crate) fn insert(&mut self, index: u32, value: f64) {
         // Pushing every entry avoids an unpredictable branch.
-        let (rank, length) = (rank(index, value), self.ranks.len());
+        let rank = rank(index, value);
+        let length = self.ranks.len();
         self.ranks.push(rank);
         self.ranks
             .truncate(length + usize::from(rank >= self.threshold));
@@ -86,7 +87,8 @@ impl Shortlist {
         &mut self,
         factor: f64,
         x: &[f64],
-        (columns, values): (&[u32], &mut [f64]),
+        columns: &[u32],
+        values: &mut [f64],
         changed: &mut Vec<u32>,
     ) {
         self.selector.select(x, 2 * self.kept, &mut self.indices);
@@ -97,14 +99,18 @@ impl Shortlist {
             .map(|i| magnitude(factor * x[*i as usize]));
         let bound = products.min().unwrap_or_default();
         self.threshold = u128::from(bound + 1) << 64;
+
         self.ranks.clear();
         self.indices
             .retain(|index| columns.binary_search(index).is_err());
         self.indices.extend_from_slice(columns);
-        let sum = |i: &u32| rank(*i, values[*i as usize] + factor * x[*i as usize]);
-        let ranks = self.indices.iter().map(sum);
+        let ranks = self
+            .indices
+            .iter()
+            .map(|&i| rank(i, values[i as usize] + factor * x[i as usize]));
         self.ranks
             .extend(ranks.filter(|rank| *rank >= self.threshold));
+
         if self.ranks.len() < self.kept {
             // Too many products tie with the bound.
             axpy(factor, x, values);
@@ -112,6 +118,7 @@ impl Shortlist {
             changed.extend(0..values.len() as u32);
             return self.relist(values);
         }
+
         for &index in &self.indices {
             values[index as usize] += factor * x[index as usize];
         }
@@ -136,12 +143,14 @@ impl Shortlist {
                 .select(values, self.capacity, &mut self.indices);
             self.relist(values);
         }
+
         // Long rows could otherwise fill the list, which `update` searches.
         let excess = self.ranks.len().saturating_sub(MAX_LENGTH * self.kept);
         if excess > 0 {
             self.threshold = *self.ranks.select_nth_unstable(excess).1;
             self.ranks.drain(..excess);
         }
+
         let surplus = self.ranks.len().saturating_sub(self.kept);
         if surplus > 0 {
             self.ranks.select_nth_unstable(surplus - 1);

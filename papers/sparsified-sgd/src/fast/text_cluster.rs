@@ -47,6 +47,7 @@ impl<'a> TextCluster<'a> {
         } else {
             0
         };
+
         Self {
             cluster,
             model,
@@ -83,10 +84,12 @@ impl<'a> TextCluster<'a> {
             self.cluster.send(&mut self.model, step_size, None);
             return self.cluster.apply_messages();
         }
+
         if self.next_rows.is_empty() {
             self.sample_ahead();
         }
         self.sample_ahead();
+
         self.entries.clear();
         let dimension = self.buffer.len();
         let bits = if is_dense {
@@ -96,6 +99,7 @@ impl<'a> TextCluster<'a> {
             self.top_k_step(step_size);
             self.kept as u64 * (VALUE_BITS + index_bits(dimension))
         };
+
         self.cluster.bits_sent += bits * self.rows.len() as u64;
         self.cluster.steps += 1;
     }
@@ -113,9 +117,11 @@ impl<'a> TextCluster<'a> {
 
     /// Shrinks all parameters in place, and then overwrites those of the documents' terms.
     fn dense_step(&mut self, step_size: f64) {
-        let (parameters, gradient) = (&mut self.cluster.parameters[..], &mut self.buffer[..]);
+        let parameters = &mut self.cluster.parameters[..];
+        let gradient = &mut self.buffer[..];
         self.model
             .add_gradient(parameters, &self.rows, step_size, gradient);
+
         let decay = step_size * self.model.row_weight();
         let updated =
             move |parameter: f64, gradient: f64| parameter - (gradient + decay * parameter);
@@ -124,6 +130,7 @@ impl<'a> TextCluster<'a> {
             let entry = |i: &u32| (*i, updated(parameters[*i as usize], gradient[*i as usize]));
             self.entries.extend(columns.map(entry));
         }
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -133,15 +140,18 @@ impl<'a> TextCluster<'a> {
             },
         );
         for &(index, value) in &self.entries {
-            (parameters[index as usize], gradient[index as usize]) = (value, 0.0);
+            parameters[index as usize] = value;
+            gradient[index as usize] = 0.0;
         }
     }
 
     fn top_k_step(&mut self, step_size: f64) {
-        let (count, parameters) = (self.rows.len(), &mut self.cluster.parameters[..]);
+        let count = self.rows.len();
+        let parameters = &mut self.cluster.parameters[..];
         let has_feedback = self.cluster.method.corrects_errors();
         let turn = (self.cluster.steps % count as u64) as usize;
         let decay = step_size * count as f64 * self.model.row_weight();
+
         let nodes = self.cluster.nodes.iter_mut().zip(&mut self.shortlists);
         for (node_index, ((node, shortlist), row)) in nodes.zip(&self.rows).enumerate() {
             let input = if has_feedback {
@@ -150,6 +160,8 @@ impl<'a> TextCluster<'a> {
                 shortlist.clear();
                 &mut self.buffer[..]
             };
+
+            // Add the document's gradient.
             let (columns, values) = self.model.features.row(*row as usize);
             for column in columns {
                 prefetch(&input[*column as usize..][..1]);
@@ -160,16 +172,15 @@ impl<'a> TextCluster<'a> {
                 shortlist.update(*column, *entry, *entry + factor * value);
                 *entry += factor * value;
             }
+
+            // One node adds the regulariser's gradient for all.
             if node_index == turn && has_feedback {
                 shortlist.add_dense(decay, parameters, input);
             } else if node_index == turn {
-                shortlist.add_dense_to_sparse(
-                    decay,
-                    parameters,
-                    (columns, &mut *input),
-                    &mut self.changed,
-                );
+                shortlist.add_dense_to_sparse(decay, parameters, columns, input, &mut self.changed);
             }
+
+            // Send the largest entries.
             shortlist.take_largest(input, &mut self.selected);
             for &index in &self.selected {
                 let value = input[index as usize];
@@ -184,6 +195,7 @@ impl<'a> TextCluster<'a> {
                 }
             }
         }
+
         let weight = 1.0 / count as f64;
         for &(index, value) in &self.entries {
             parameters[index as usize] += -weight * value;

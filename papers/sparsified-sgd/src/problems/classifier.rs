@@ -7,6 +7,8 @@ use kit_tables::Labelled;
 
 use crate::problems::gradients::Gradients;
 
+pub(crate) const CLASSES: usize = 10;
+
 /// The mean cross-entropy of a classifier, computed in the precision `T`.
 #[derive(Clone, Debug)]
 pub struct NetworkModel<T> {
@@ -29,7 +31,7 @@ impl<T: Real> NetworkModel<T> {
         };
         let inputs = rows.inputs.iter().map(|input| T::from_f64(*input));
         Self {
-            network: Network::dense(&[rows.width, hidden, 10], relu),
+            network: Network::dense(&[rows.width, hidden, CLASSES], relu),
             inputs: inputs.collect(),
             classes: rows.classes.clone(),
             workspace: Workspace::default(),
@@ -44,16 +46,21 @@ impl<T: Real> NetworkModel<T> {
     pub fn measure(&mut self, point: &[f64]) -> (f64, f64) {
         /// The number of rows per forward pass.
         const CHUNK: usize = 64;
-        let (mut total, mut correct) = (0.0, 0);
         convert_precision(point, &mut self.parameters);
+
+        let mut total = 0.0;
+        let mut correct = 0;
         let rows = self.inputs.chunks(CHUNK * self.network.inputs());
         for (inputs, classes) in rows.zip(self.classes.chunks(CHUNK)) {
             self.network
                 .forward(&self.parameters, inputs, &mut self.workspace);
-            correct += loss::count_correct(self.workspace.outputs(), 10, classes);
-            let loss = self.workspace.total_loss(Targets::Classes(classes), 10);
+            correct += loss::count_correct(self.workspace.outputs(), CLASSES, classes);
+            let loss = self
+                .workspace
+                .total_loss(Targets::Classes(classes), CLASSES);
             total += loss.to_f64();
         }
+
         let count = self.classes.len() as f64;
         (total / count, correct as f64 / count)
     }
@@ -69,6 +76,7 @@ impl<T: Real> Gradients for NetworkModel<T> {
         let width = self.network.inputs();
         gather(&self.inputs, width, rows, &mut self.batch);
         gather(&self.classes, 1, rows, &mut self.batch_classes);
+
         self.gradient.resize(point.len(), T::ZERO);
         self.network.add_gradient(
             &self.parameters,
@@ -78,6 +86,7 @@ impl<T: Real> Gradients for NetworkModel<T> {
             &mut self.workspace,
             &mut self.gradient,
         );
+
         vectorised_call(
             #[inline(always)]
             || {

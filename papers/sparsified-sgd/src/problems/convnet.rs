@@ -48,19 +48,24 @@ impl<'a> ConvNetModel<'a> {
     /// [`ConvNet`] does not expose its logits, so this repeats its forward pass.
     pub(crate) fn score(&mut self, point: &[f64], images: &Images<'_>) -> Score {
         convert_precision(point, &mut self.parameters);
-        let tensors = self.network.tensors().iter();
-        let tensors: Vec<&[f32]> = tensors
+        let tensors: Vec<&[f32]> = self
+            .network
+            .tensors()
+            .iter()
             .map(|tensor| &self.parameters[tensor.range.clone()])
             .collect();
         // Each block has three tensors, and the head has the last two.
         let (block_tensors, head) = tensors.as_chunks::<3>();
-        let (weights, biases) = (head[0], head[1]);
+        let weights = head[0];
+        let biases = head[1];
+
         let mut blocks = Block::stack(images.shape(), &self.channels);
         Score::of(images, |batch: &Batch, logits| {
             let mut x = &*batch.inputs;
             for (block, tensors) in blocks.iter_mut().zip(block_tensors) {
                 x = block.forward(*tensors, batch.labels.len(), x);
             }
+
             for (logit, bias) in logits.iter_mut().zip(biases.iter().cycle()) {
                 *logit = [*bias; LANES];
             }
@@ -82,9 +87,13 @@ impl Gradients for ConvNetModel<'_> {
             self.pixels.extend(self.images.image(*row as usize));
             self.labels.push(self.images.label(*row as usize));
         }
-        let (pixels, labels) = (&self.pixels, &self.labels);
-        self.network
-            .gradient(&self.parameters, pixels, labels, &mut self.gradient);
+
+        self.network.gradient(
+            &self.parameters,
+            &self.pixels,
+            &self.labels,
+            &mut self.gradient,
+        );
         for (out, derivative) in out.iter_mut().zip(&self.gradient) {
             *out += factor * f64::from(*derivative);
         }
@@ -110,12 +119,14 @@ struct Block {
 impl Block {
     /// Returns the blocks of [`ConvNet::new`].
     fn stack([mut inputs, height, width]: [usize; 3], channels: &[usize]) -> Vec<Self> {
-        let (mut size, mut blocks) = ([height, width], Vec::new());
+        let mut size = [height, width];
+        let mut blocks = Vec::new();
         for (index, &outputs) in channels.iter().enumerate() {
             let is_last = index + 1 == channels.len();
             let kernel = if is_last { size } else { [2, 2] };
             let window = Window::new(size, kernel, kernel, [0, 0]);
             let padded = Window::new(size, [3, 3], [1, 1], [1, 1]);
+
             blocks.push(Self {
                 convolution: Convolution::new(padded, inputs, outputs),
                 norm: BatchNorm::new(size[0] * size[1], outputs),
@@ -124,17 +135,20 @@ impl Block {
                 is_last,
                 buffers: Default::default(),
             });
-            (inputs, size) = (outputs, window.output());
+            inputs = outputs;
+            size = window.output();
         }
         blocks
     }
 
     fn forward(&mut self, tensors: [&[f32]; 3], examples: usize, x: &[Lanes]) -> &[Lanes] {
-        let ([weights, gains, biases], [convolved, activations, y]) = (tensors, &mut self.buffers);
+        let [weights, gains, biases] = tensors;
+        let [convolved, activations, y] = &mut self.buffers;
         let planes = examples.div_ceil(LANES) * gains.len();
         convolved.reuse(planes * self.pixels[0]);
         activations.reuse(convolved.len());
         y.reuse(planes * self.pixels[1]);
+
         self.convolution.forward(weights, x, convolved);
         self.norm
             .forward(gains, biases, examples, convolved, activations);

@@ -10,6 +10,7 @@ use kit_files::axis::sparse_rows;
 use kit_files::sparse::SparseRows;
 use rand_chacha::ChaCha8Rng;
 
+use crate::problems::gaussian_vector;
 use crate::problems::gradients::scale;
 
 /// A matrix in compressed sparse row (CSR) format. Column indices increase within a row.
@@ -48,11 +49,13 @@ impl Csr {
         if let Some((column, _)) = row.last()
             && *column as usize >= self.columns
         {
-            let (index, columns) = (column + 1, self.columns);
             return Err(format!(
-                "index {index} is too large; allowed: 1 to {columns}"
+                "index {} is too large; allowed: 1 to {}",
+                column + 1,
+                self.columns
             ));
         }
+
         self.indices.extend(row.iter().map(|(column, _)| *column));
         self.values.extend(row.iter().map(|(_, value)| *value));
         self.starts.push(self.indices.len());
@@ -127,23 +130,27 @@ impl Csr {
 pub fn read(path: &str, columns: usize) -> Result<(Csr, Vec<f64>), String> {
     let rows = sparse_rows(path)?;
     let features = features(&rows, columns)?;
+
     let [low, high] = classes(&rows.labels)?;
     if [low, high].map(f64::to_bits) != [-1.0, 1.0].map(f64::to_bits) {
         user_file::remark(path, &format!("label {low} is class −1 and {high} is +1"));
     }
-    let labels = rows.labels.iter();
-    let labels = labels.map(|label| if *label < high { -1.0 } else { 1.0 });
+    let labels = rows
+        .labels
+        .iter()
+        .map(|label| if *label < high { -1.0 } else { 1.0 });
     Ok((features, labels.collect()))
 }
 
 /// Converts parsed rows to a matrix with the given number of columns.
 pub(crate) fn features(rows: &SparseRows, columns: usize) -> Result<Csr, String> {
     if rows.width > columns {
-        let (line, width) = (rows.widest_line, rows.width);
         return Err(format!(
-            "line {line}: index {width} is too large; allowed: 1 to {columns}, which is `terms`"
+            "line {}: index {} is too large; allowed: 1 to {columns}, which is `terms`",
+            rows.widest_line, rows.width
         ));
     }
+
     let mut features = Csr::new(columns);
     rows.rows().try_for_each(|row| features.push(row))?;
     Ok(features)
@@ -157,10 +164,14 @@ pub fn classes(labels: &[f64]) -> Result<[f64; 2], String> {
     let mut classes = labels.to_vec();
     classes.sort_by(f64::total_cmp);
     classes.dedup_by(|a, b| a.partial_cmp(&b).is_some_and(std::cmp::Ordering::is_eq));
+
     <[f64; 2]>::try_from(classes).map_err(|classes| {
         let shown: Vec<String> = classes.iter().take(4).map(f64::to_string).collect();
-        let (count, shown) = (classes.len(), shown.join(", "));
-        format!("expected 2 classes, found {count} ({shown})")
+        format!(
+            "expected 2 classes, found {} ({})",
+            classes.len(),
+            shown.join(", ")
+        )
     })
 }
 
@@ -178,21 +189,20 @@ pub fn text_like(
     rng: &mut ChaCha8Rng,
 ) -> (Csr, Vec<f64>) {
     let vocabulary = Vocabulary::new(terms);
+    let mut rows: Vec<_> = (0..documents)
+        .map(|_| vocabulary.draw_document(length, rng))
+        .collect();
+
     let mut document_frequency = vec![0_u32; terms];
-    let mut rows: Vec<Vec<(u32, f64)>> = Vec::with_capacity(documents);
-    for _ in 0..documents {
-        let words = (0..=poisson(length - 1.0, rng)).map(|_| vocabulary.term(random::unit(rng)));
-        let mut words: Vec<u32> = words.collect();
-        words.sort_unstable();
-        let runs = words.chunk_by(|a, b| a == b);
-        rows.push(runs.map(|run| (run[0], run.len() as f64)).collect());
-        for (term, _) in &rows[rows.len() - 1] {
-            document_frequency[*term as usize] += 1;
-        }
+    for (term, _) in rows.iter().flatten() {
+        document_frequency[*term as usize] += 1;
     }
+    let idf: Vec<f64> = document_frequency
+        .iter()
+        .map(|df| libm::log((1.0 + documents as f64) / (1.0 + f64::from(*df))))
+        .collect();
+
     let mut features = Csr::new(terms);
-    let idf = |frequency: &u32| libm::log((1.0 + documents as f64) / (1.0 + f64::from(*frequency)));
-    let idf: Vec<f64> = document_frequency.iter().map(idf).collect();
     for row in &mut rows {
         for (term, weight) in &mut *row {
             *weight = (1.0 + libm::log(*weight)) * idf[*term as usize];
@@ -202,9 +212,14 @@ pub fn text_like(
         debug_assert!(pushed.is_ok());
     }
     features.normalise_rows();
-    let labels = labels(&features, rng);
+
+    let labels = draw_labels(&features, rng);
     (features, labels)
 }
+
+/// Term j has a probability ∝ (j + offset)^−exponent, the Zipf–Mandelbrot model of word frequencies.
+const ZIPF_OFFSET: f64 = 10.0;
+const ZIPF_EXPONENT: f64 = 1.1;
 
 /// The distribution of the generated terms.
 struct Vocabulary {
@@ -217,18 +232,20 @@ struct Vocabulary {
 impl Vocabulary {
     fn new(terms: usize) -> Self {
         let mut total = 0.0;
-        let cumulative = (0..terms).map(|term| {
-            total += libm::pow(term as f64 + 10.0, -1.1);
-            total
-        });
-        let cumulative: Vec<f64> = cumulative.collect();
+        let mut cumulative = Vec::with_capacity(terms);
+        for term in 0..terms {
+            total += libm::pow(term as f64 + ZIPF_OFFSET, -ZIPF_EXPONENT);
+            cumulative.push(total);
+        }
+
         // With a power of two, quantiles and interval numbers are exact.
         let intervals = terms.next_power_of_two();
-        let bound = |index: usize| {
-            let target = index as f64 / intervals as f64 * total;
-            cumulative.partition_point(|weight| *weight <= target)
-        };
-        let bounds = (0..=intervals).map(bound).collect();
+        let bounds = (0..=intervals)
+            .map(|index| {
+                let target = index as f64 / intervals as f64 * total;
+                cumulative.partition_point(|weight| *weight <= target)
+            })
+            .collect();
         Self {
             cumulative,
             total,
@@ -236,35 +253,48 @@ impl Vocabulary {
         }
     }
 
+    /// Draws a document of `length` words on average, as sorted pairs of a term and its count.
+    fn draw_document(&self, length: f64, rng: &mut ChaCha8Rng) -> Vec<(u32, f64)> {
+        let count = 1 + poisson(length - 1.0, rng);
+        let mut words: Vec<u32> = (0..count).map(|_| self.term(random::unit(rng))).collect();
+        words.sort_unstable();
+        words
+            .chunk_by(|a, b| a == b)
+            .map(|run| (run[0], run.len() as f64))
+            .collect()
+    }
+
     /// Returns the term at a quantile in [0, 1).
     fn term(&self, quantile: f64) -> u32 {
         let interval = (quantile * (self.bounds.len() - 1) as f64) as usize;
-        let (first, target) = (self.bounds[interval], quantile * self.total);
+        let first = self.bounds[interval];
+        let target = quantile * self.total;
         let weights = &self.cumulative[first..self.bounds[interval + 1]];
         let term = first + weights.partition_point(|weight| *weight <= target);
         term.min(self.cumulative.len() - 1) as u32
     }
 }
 
-fn labels(features: &Csr, rng: &mut ChaCha8Rng) -> Vec<f64> {
-    let normals = (0..features.columns).map(|_| random::standard_normal(rng));
-    let model: Vec<f64> = normals.collect();
+/// Draws the labels that [`text_like`] describes.
+fn draw_labels(features: &Csr, rng: &mut ChaCha8Rng) -> Vec<f64> {
+    let w = gaussian_vector(features.columns, rng);
     let scores: Vec<f64> = (0..features.rows())
-        .map(|row| features.dot(row, &model))
+        .map(|row| features.dot(row, &w))
         .collect();
-    let (count, median_score) = (scores.len() as f64, median(&scores));
+
+    let count = scores.len() as f64;
+    let median_score = median(&scores);
     let mean = scores.iter().sum::<f64>() / count;
     let squares = scores.iter().map(|score| (score - mean) * (score - mean));
     let deviation = (squares.sum::<f64>() / count).sqrt();
-    let label = |score: &f64| {
+
+    let mut labels = Vec::with_capacity(scores.len());
+    for score in scores {
         let probability = elementary::sigmoid(4.0 * (score - median_score) / deviation);
-        if random::unit(rng) < probability {
-            1.0
-        } else {
-            -1.0
-        }
-    };
-    scores.iter().map(label).collect()
+        let is_positive = random::unit(rng) < probability;
+        labels.push(if is_positive { 1.0 } else { -1.0 });
+    }
+    labels
 }
 
 /// Draws a Poisson number by Knuth's algorithm, which suits means up to a few hundred.
@@ -296,35 +326,47 @@ pub(crate) fn corpus(dataset: &Dataset) -> (Csr, Vec<f64>) {
     tf_idf(dataset, dataset.rows == SHIPPED_WORD_COUNTS)
 }
 
+/// A news document, with the count of each of its terms.
+#[derive(Default)]
+struct Document {
+    terms: Vec<(u32, f64)>,
+    class: f64,
+}
+
 fn tf_idf(dataset: &Dataset, holds_out: bool) -> (Csr, Vec<f64>) {
-    let mut documents: BTreeMap<usize, (Vec<(u32, f64)>, f64)> = BTreeMap::new();
+    let mut documents: BTreeMap<usize, Document> = BTreeMap::new();
     let mut frequency: BTreeMap<u32, f64> = BTreeMap::new();
     for row in 0..dataset.rows {
         if let [document, term, count, class] = dataset.row(row) {
             let entry = documents.entry(*document as usize).or_default();
-            entry.0.push((*term as u32, *count));
-            entry.1 = *class;
+            entry.terms.push((*term as u32, *count));
+            entry.class = *class;
             *frequency.entry(*term as u32).or_default() += 1.0;
         }
     }
+
     let columns = frequency.keys().last().map_or(0, |term| *term as usize + 1);
     let count = documents.len() as f64;
-    let (mut features, mut labels) = (Csr::new(columns), Vec::new());
-    for (index, (mut terms, class)) in documents.into_values().enumerate() {
+    let mut features = Csr::new(columns);
+    let mut labels = Vec::new();
+    for (index, Document { mut terms, class }) in documents.into_values().enumerate() {
         if holds_out && index % 5 == 4 {
             continue;
         }
+
         terms.sort_by_key(|(term, _)| *term);
         for (term, weight) in &mut terms {
             let idf = libm::log((1.0 + count) / (1.0 + frequency[term])) + 1.0;
             *weight = (1.0 + libm::log(*weight)) * idf;
         }
+
         // Skip a document that lists a term twice.
         if features.push(&terms).is_ok() {
             let is_positive = !(0.5..=3.5).contains(&class);
             labels.push(if is_positive { 1.0 } else { -1.0 });
         }
     }
+
     features.normalise_rows();
     (features, labels)
 }

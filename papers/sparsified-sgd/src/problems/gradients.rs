@@ -50,10 +50,12 @@ impl<M: Gradients> Gradients for Clipped<M> {
         if self.limit.is_infinite() {
             return self.model.add_gradient(point, rows, factor, out);
         }
+
         self.gradient.clear();
         self.gradient.resize(point.len(), 0.0);
         self.model
             .add_gradient(point, rows, 1.0, &mut self.gradient);
+
         let shrink = (self.limit / kernels::norm(&self.gradient)).min(1.0);
         kernels::axpy(factor * shrink, &self.gradient, out);
     }

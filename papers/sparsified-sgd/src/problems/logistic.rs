@@ -24,8 +24,10 @@ impl SparseLogistic {
 
     /// Returns the margin y aᵀx of every row.
     fn margins(&self, point: &[f64]) -> Vec<f64> {
-        let rows = self.labels.iter().enumerate();
-        rows.map(|(row, label)| label * self.features.dot(row, point))
+        self.labels
+            .iter()
+            .enumerate()
+            .map(|(row, label)| label * self.features.dot(row, point))
             .collect()
     }
 
@@ -56,53 +58,75 @@ impl SparseLogistic {
     /// Returns the minimiser, computed by Newton-CG. Stops when ‖∇f‖ ≤ 1e-8, so that f is accurate
     /// to m/2 · 1e-16, or when rounding prevents further progress.
     pub fn minimiser(&self) -> Vec<f64> {
-        let row_weight = self.row_weight();
+        const MAX_ITERATIONS: usize = 60;
+        const GRADIENT_TOLERANCE: f64 = 1e-8;
+
         let mut point = vec![0.0; self.features.columns];
         let mut value = self.value(&point);
-        for _ in 0..60 {
-            let mut gradient = point.clone();
-            scale(row_weight, &mut gradient);
-            let mut curvature = Vec::new();
-            for (row, margin) in self.margins(&point).into_iter().enumerate() {
-                let error_probability = elementary::sigmoid(-margin);
-                let factor = -row_weight * self.labels[row] * error_probability;
-                self.features.add_row(row, factor, &mut gradient);
-                curvature.push(row_weight * error_probability * (1.0 - error_probability));
-            }
+        for _ in 0..MAX_ITERATIONS {
+            let (gradient, curvatures) = self.gradient_and_curvatures(&point);
             let gradient_norm = norm(&gradient);
-            if gradient_norm <= 1e-8 {
+            if gradient_norm <= GRADIENT_TOLERANCE {
                 break;
             }
-            let operator = |direction: &[f64], out: &mut [f64]| {
-                out.fill(0.0);
-                axpy(row_weight, direction, out);
-                for (row, weight) in curvature.iter().enumerate() {
-                    let product = self.features.dot(row, direction);
-                    self.features.add_row(row, weight * product, out);
-                }
-            };
+
             // Superlinear convergence needs a tolerance that shrinks faster than the gradient.
+            let tolerance = gradient_norm * gradient_norm.sqrt().min(0.1);
             let step = solve(
-                operator,
+                |direction, out| self.hessian_product(&curvatures, direction, out),
                 &gradient,
-                gradient_norm * gradient_norm.sqrt().min(0.1),
+                tolerance,
             );
-            let mut damping = 1.0;
-            loop {
-                let mut next = point.clone();
-                axpy(-damping, &step, &mut next);
-                let next_value = self.value(&next);
-                if next_value < value {
-                    (point, value) = (next, next_value);
-                    break;
-                }
-                damping *= 0.5;
-                if damping < 1e-6 {
-                    return point;
-                }
-            }
+
+            let Some(next) = self.backtrack(&point, value, &step) else {
+                break;
+            };
+            (point, value) = next;
         }
         point
+    }
+
+    /// Returns ∇f(point), and each row's weight c in the Hessian I/m + Σ c aaᵀ.
+    fn gradient_and_curvatures(&self, point: &[f64]) -> (Vec<f64>, Vec<f64>) {
+        let row_weight = self.row_weight();
+        let mut gradient = point.to_vec();
+        scale(row_weight, &mut gradient);
+
+        let mut curvatures = Vec::new();
+        for (row, margin) in self.margins(point).into_iter().enumerate() {
+            let error_probability = elementary::sigmoid(-margin);
+            let factor = -row_weight * self.labels[row] * error_probability;
+            self.features.add_row(row, factor, &mut gradient);
+            curvatures.push(row_weight * error_probability * (1.0 - error_probability));
+        }
+        (gradient, curvatures)
+    }
+
+    /// Writes ∇²f · direction to `out`.
+    fn hessian_product(&self, curvatures: &[f64], direction: &[f64], out: &mut [f64]) {
+        out.fill(0.0);
+        axpy(self.row_weight(), direction, out);
+        for (row, curvature) in curvatures.iter().enumerate() {
+            let product = self.features.dot(row, direction);
+            self.features.add_row(row, curvature * product, out);
+        }
+    }
+
+    /// Halves the step until the loss falls below `value`, and returns that point with its loss.
+    fn backtrack(&self, point: &[f64], value: f64, step: &[f64]) -> Option<(Vec<f64>, f64)> {
+        const MIN_DAMPING: f64 = 1e-6;
+
+        let mut damping = 1.0;
+        while damping >= MIN_DAMPING {
+            let mut next = point.to_vec();
+            axpy(-damping, step, &mut next);
+            let next_value = self.value(&next);
+            if next_value < value {
+                return Some((next, next_value));
+            }
+            damping *= 0.5;
+        }
+        None
     }
 }
 

@@ -10,3 +10,11 @@ pub(crate) mod partition;
 pub(crate) mod quadratics;
 pub(crate) mod rcv1;
 pub(crate) mod regression;
+
+use harness_numerics::random::standard_normal;
+use rand_chacha::ChaCha8Rng;
+
+/// Draws independent standard normal entries, one at a time.
+pub(crate) fn gaussian_vector(length: usize, rng: &mut ChaCha8Rng) -> Vec<f64> {
+    (0..length).map(|_| standard_normal(rng)).collect()
+}

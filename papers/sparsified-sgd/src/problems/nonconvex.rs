@@ -9,6 +9,7 @@ use harness_numerics::{elementary, random};
 use kit_tables::{View, unit_rows, views};
 use rand_chacha::ChaCha8Rng;
 
+use crate::problems::gaussian_vector;
 use crate::problems::gradients::{Gradients, scale};
 
 /// The regularisation weight μ.
@@ -33,13 +34,18 @@ pub struct Nonconvex {
 impl Nonconvex {
     /// Creates the objective from rows that are already multiplied by their labels.
     pub fn new(matrix: Vec<f64>, dimension: usize) -> Self {
-        let group = |rows: &[f64]| -> Vec<[f64; GROUP]> {
-            let entry = |row: usize, column| rows.get(row * dimension + column).copied();
-            let column = |column| from_fn(|row| entry(row, column).unwrap_or(0.0));
-            (0..dimension).map(column).collect()
-        };
+        // The last group is padded with zeros.
+        let mut groups = Vec::new();
+        for rows in matrix.chunks(GROUP * dimension) {
+            for column in 0..dimension {
+                groups.push(from_fn(|row| {
+                    rows.get(row * dimension + column).copied().unwrap_or(0.0)
+                }));
+            }
+        }
+
         Self {
-            groups: matrix.chunks(GROUP * dimension).flat_map(group).collect(),
+            groups,
             products: vec![0.0; matrix.len() / dimension],
             penalty_gradient: vec![0.0; dimension],
             matrix,
@@ -64,13 +70,13 @@ impl Nonconvex {
     /// σ(4aᵀw), for a Gaussian w.
     pub fn drawn([smallest, largest]: [u32; 2], rng: &mut ChaCha8Rng) -> Self {
         let dimension = (smallest + random::uniform_below(rng, largest - smallest + 1)) as usize;
-        let mut normals =
-            |count| -> Vec<f64> { (0..count).map(|_| random::standard_normal(rng)).collect() };
-        let model = normals(dimension);
-        let mut matrix = normals(8 * dimension * dimension);
+        let w = gaussian_vector(dimension, rng);
+        let rows = 8 * dimension;
+        let mut matrix = gaussian_vector(rows * dimension, rng);
         unit_rows(&mut matrix, dimension);
+
         for row in matrix.chunks_exact_mut(dimension) {
-            let probability = elementary::sigmoid(4.0 * dot(row, &model));
+            let probability = elementary::sigmoid(4.0 * dot(row, &w));
             if random::unit(rng) >= probability {
                 scale(-1.0, row);
             }
@@ -91,6 +97,7 @@ impl Nonconvex {
         kernels::transposed_vector(&self.matrix, &self.products, gradient);
         let weight = -1.0 / self.rows() as f64;
         scale(weight, gradient);
+
         self.update_penalty_gradient(point);
         axpy(PENALTY_WEIGHT, &self.penalty_gradient, gradient);
         squared_norm(gradient)
@@ -128,6 +135,7 @@ fn negated_products(groups: &[[f64; GROUP]], point: &[f64], out: &mut [f64]) {
                         *sum = add(*sum, *column, *x);
                     }
                 }
+
                 let products: [f64; GROUP] = from_fn(|row| {
                     let sum = |index: usize| sums[index][row];
                     -(((sum(0) + sum(1)) + (sum(2) + sum(3)))

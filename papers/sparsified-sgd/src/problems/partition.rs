@@ -17,12 +17,15 @@ pub fn partition_by_label(labels: &[f64], nodes: usize) -> Vec<Vec<u32>> {
 
 /// Splits `order` into consecutive partitions. The first (rows mod nodes) have one extra row.
 pub fn cut(order: &[u32], nodes: usize) -> Vec<Vec<u32>> {
-    let (size, remainder) = (order.len() / nodes, order.len() % nodes);
+    let size = order.len() / nodes;
+    let remainder = order.len() % nodes;
+
+    let mut partitions = Vec::with_capacity(nodes);
     let mut rest = order;
-    let partition = |node| {
+    for node in 0..nodes {
         let (partition, tail) = rest.split_at(size + usize::from(node < remainder));
+        partitions.push(partition.to_vec());
         rest = tail;
-        partition.to_vec()
-    };
-    (0..nodes).map(partition).collect()
+    }
+    partitions
 }

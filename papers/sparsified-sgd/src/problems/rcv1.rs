@@ -23,7 +23,8 @@ pub(crate) fn rows(dataset: &Dataset) -> Result<(Csr, Vec<f64>), String> {
 
 /// Reads entries (row, column, value, label), sorted by row and column. The values are unchanged.
 fn from_entries(entries: &[[f64; 4]]) -> Result<(Csr, Vec<f64>), String> {
-    let (mut features, mut labels) = (Csr::new(TERMS), Vec::new());
+    let mut features = Csr::new(TERMS);
+    let mut labels = Vec::new();
     for row in entries.chunk_by(|a, b| a[0].to_bits() == b[0].to_bits()) {
         let pairs = row
             .iter()
@@ -36,7 +37,8 @@ fn from_entries(entries: &[[f64; 4]]) -> Result<(Csr, Vec<f64>), String> {
 
 /// Reads a dense table as class 0 against the rest. Rows are scaled to unit length, like RCV1's.
 fn from_table(table: &Dataset) -> Result<(Csr, Vec<f64>), String> {
-    let (mut features, mut labels) = (Csr::new(table.columns - 1), Vec::new());
+    let mut features = Csr::new(table.columns - 1);
+    let mut labels = Vec::new();
     for row in 0..table.rows {
         let pairs = (0..).zip(table.features(row).iter().copied());
         let non_zeros = pairs.filter(|(_, value)| value.abs() > 0.0);

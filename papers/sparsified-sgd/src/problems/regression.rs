@@ -2,10 +2,10 @@
 
 use harness_cell::user_file::remark;
 use harness_numerics::kernels::{self, Code, axpy, inlined, norm, squared_norm, vectorised};
-use harness_numerics::random;
 use kit_tables::unit_rows;
 use rand_chacha::ChaCha8Rng;
 
+use crate::problems::gaussian_vector;
 use crate::problems::gradients::{Gradients, scale};
 
 /// f(x) = (1/2m)‖Ax − b‖² + (λ/2)‖x‖².
@@ -29,16 +29,14 @@ impl Regression {
         ridge: f64,
         rng: &mut ChaCha8Rng,
     ) -> Self {
-        let mut normals = |count| -> Vec<f64> {
-            let draws = (0..count).map(|_| random::standard_normal(rng));
-            draws.collect()
-        };
-        let mut matrix = normals(rows * dimension);
+        let mut matrix = gaussian_vector(rows * dimension, rng);
         unit_rows(&mut matrix, dimension);
-        let signal = normals(dimension);
+
+        let signal = gaussian_vector(dimension, rng);
         let mut targets = vec![0.0; rows];
         kernels::matrix_vector(&matrix, &signal, &mut targets);
-        axpy(noise, &normals(rows), &mut targets);
+        axpy(noise, &gaussian_vector(rows, rng), &mut targets);
+
         let mut problem = Self {
             dimension,
             matrix,
@@ -46,23 +44,35 @@ impl Regression {
             ridge,
             minimiser: Vec::new(),
         };
-        let mut rhs = vec![0.0; dimension];
-        kernels::transposed_vector(&problem.matrix, &problem.targets, &mut rhs);
-        scale(1.0 / rows as f64, &mut rhs);
-        problem.minimiser = solve(
-            |x, out| problem.hessian_product(x, out),
+        problem.minimiser = problem.solve_normal_equations();
+        problem
+    }
+
+    /// Solves ∇²f x = Aᵀb/m, and warns if the solution is inaccurate.
+    fn solve_normal_equations(&self) -> Vec<f64> {
+        /// The relative residual at which the solver stops.
+        const TOLERANCE: f64 = 1e-13;
+        /// The relative residual above which the user is warned.
+        const MAX_RESIDUAL: f64 = 1e-8;
+
+        let mut rhs = vec![0.0; self.dimension];
+        kernels::transposed_vector(&self.matrix, &self.targets, &mut rhs);
+        scale(1.0 / self.rows() as f64, &mut rhs);
+        let solution = solve(
+            |x, out| self.hessian_product(x, out),
             &rhs,
-            1e-13 * norm(&rhs),
+            TOLERANCE * norm(&rhs),
         );
-        let mut residual = vec![0.0; dimension];
-        problem.hessian_product(&problem.minimiser, &mut residual);
+
+        let mut residual = vec![0.0; self.dimension];
+        self.hessian_product(&solution, &mut residual);
         axpy(-1.0, &rhs, &mut residual);
-        if norm(&residual) > 1e-8 * norm(&rhs) {
+        if norm(&residual) > MAX_RESIDUAL * norm(&rhs) {
             let message =
                 "conjugate gradients did not converge; distances to the minimiser are inexact";
             remark("sparsified-sgd", message);
         }
-        problem
+        solution
     }
 
     /// Returns the number of rows m.
@@ -87,6 +97,7 @@ impl Regression {
                 axpy(entry / self.rows() as f64, row, out);
             }
         }
+
         let diagonal = hessian.iter_mut().step_by(self.dimension + 1);
         diagonal.for_each(|entry| *entry += self.ridge);
         hessian
@@ -97,21 +108,25 @@ impl Regression {
     /// are their means over the P nodes.
     pub fn second_moment(&self, point: &[f64], partitions: &[Vec<u32>]) -> f64 {
         let nodes = partitions.len() as f64;
-        let gradient = |rows: &[u32]| {
-            let mut out = vec![0.0; self.dimension];
-            let mut model = self;
-            model.add_gradient(point, rows, 1.0, &mut out);
-            out
-        };
         let mut mean = vec![0.0; self.dimension];
         let mut variance = 0.0;
         for partition in partitions {
-            let local = gradient(partition);
-            let squares = partition.iter().map(|row| squared_norm(&gradient(&[*row])));
+            let local = self.gradient(point, partition);
+            let squares = partition
+                .iter()
+                .map(|row| squared_norm(&self.gradient(point, &[*row])));
             variance += squares.sum::<f64>() / partition.len() as f64 - squared_norm(&local);
             axpy(1.0 / nodes, &local, &mut mean);
         }
         squared_norm(&mean) + variance / (nodes * nodes)
+    }
+
+    /// Returns the mean gradient of some rows.
+    fn gradient(&self, point: &[f64], rows: &[u32]) -> Vec<f64> {
+        let mut gradient = vec![0.0; self.dimension];
+        let mut model = self;
+        model.add_gradient(point, rows, 1.0, &mut gradient);
+        gradient
     }
 }
 
@@ -160,18 +175,23 @@ impl Code for AddGradient<'_> {
 /// Solves a positive definite system by conjugate gradients from 0. Stops when the residual norm is
 /// at most `tolerance`, or after 2,000 iterations.
 pub fn solve(operator: impl Fn(&[f64], &mut [f64]), target: &[f64], tolerance: f64) -> Vec<f64> {
+    const MAX_ITERATIONS: usize = 2000;
     let mut solution = vec![0.0; target.len()];
-    let (mut residual, mut direction) = (target.to_vec(), target.to_vec());
+    let mut residual = target.to_vec();
+    let mut direction = target.to_vec();
     let mut product = vec![0.0; target.len()];
     let mut squared_residual = squared_norm(&residual);
-    for _ in 0..2000 {
+
+    for _ in 0..MAX_ITERATIONS {
         if squared_residual.sqrt() <= tolerance {
             break;
         }
+
         operator(&direction, &mut product);
         let step = squared_residual / kernels::dot(&direction, &product);
         axpy(step, &direction, &mut solution);
         axpy(-step, &product, &mut residual);
+
         let next = squared_norm(&residual);
         for (direction, residual) in direction.iter_mut().zip(&residual) {
             *direction = residual + next / squared_residual * *direction;

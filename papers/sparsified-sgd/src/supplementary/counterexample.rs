@@ -44,6 +44,7 @@ impl Experiment for Divergence {
                 ]
             },
         )?;
+
         cell.scalar("deviation", deviation)?;
         Ok(cluster.outcome())
     }

@@ -61,11 +61,12 @@ impl LeastSquares {
     /// Draws rows uniformly from [0, 1)ⁿ, scales them to unit length, and draws labels ±1
     /// uniformly.
     pub fn drawn(rng: &mut ChaCha8Rng) -> Self {
-        let entries = (0..ROWS * DIMENSION).map(|_| random::unit(rng));
-        let mut matrix: Vec<f64> = entries.collect();
+        let mut matrix: Vec<f64> = (0..ROWS * DIMENSION).map(|_| random::unit(rng)).collect();
         unit_rows(&mut matrix, DIMENSION);
-        let labels = (0..ROWS).map(|_| f64::from(2 * random::uniform_below(rng, 2)) - 1.0);
-        let labels: Vec<f64> = labels.collect();
+        let labels: Vec<f64> = (0..ROWS)
+            .map(|_| f64::from(2 * random::uniform_below(rng, 2)) - 1.0)
+            .collect();
+
         let mut problem = Self {
             blocks: Vec::new(),
             gram: vec![0.0; DIMENSION * DIMENSION],
@@ -73,6 +74,7 @@ impl LeastSquares {
             start: 0.5 * squared_norm(&labels),
             minimum: 0.0,
         };
+
         let block = ROWS / NODES;
         let partitions = matrix.chunks_exact(block * DIMENSION);
         for (rows, labels) in partitions.zip(labels.chunks_exact(block)) {
@@ -84,10 +86,12 @@ impl LeastSquares {
             }
             let mut product = vec![0.0; DIMENSION];
             transposed_vector(rows, labels, &mut product);
+
             axpy(1.0, &gram, &mut problem.gram);
             axpy(1.0, &product, &mut problem.product);
             problem.blocks.push((to_f32(&gram), to_f32(&product)));
         }
+
         let operator = |x: &[f64], out: &mut [f64]| matrix_vector(&problem.gram, x, out);
         let solution = solve(operator, &problem.product, 1e-11);
         problem.minimum = problem.value(&solution);
@@ -149,14 +153,16 @@ impl Preliminary {
         self.sent.fill(0.0);
         self.rounded.clear();
         self.rounded.extend(self.point.iter().map(|y| *y as f32));
+
         for (residual, (gram, product)) in self.residuals.iter_mut().zip(&problem.blocks) {
             self.gradient.fill(0.0);
-            let (point, gradient) = (View::rows(&self.rounded, DIMENSION), &mut self.gradient);
-            add_product(point, gram, DIMENSION, DIMENSION, gradient);
-            let terms = gradient.iter().zip(product);
+            let point = View::rows(&self.rounded, DIMENSION);
+            add_product(point, gram, DIMENSION, DIMENSION, &mut self.gradient);
+            let terms = self.gradient.iter().zip(product);
             for (corrected, (gram_product, product)) in self.corrected.iter_mut().zip(terms) {
                 *corrected = f64::from(gram_product - product);
             }
+
             // The preliminary code sends a step divided by β; the published method sends the step
             // itself.
             let unit = if self.arm == Arm::Published {
@@ -171,29 +177,28 @@ impl Preliminary {
                 }
                 beta
             };
-            let (kept, dimension) = (KEPT as u32, DIMENSION as u32);
-            let block = match self.arm {
+
+            self.selected.clear();
+            match self.arm {
                 Arm::WeakTopk | Arm::Published => {
                     self.selector
                         .select(&self.corrected, KEPT, &mut self.selected);
-                    None
                 }
-                Arm::WeakDense => Some((0, dimension)),
+                Arm::WeakDense => self.selected.extend(0..DIMENSION as u32),
                 Arm::WeakBlock => {
-                    let start = kept * random::uniform_below(&mut self.rng, dimension / kept);
-                    Some((start, start + kept))
+                    let block = random::uniform_below(&mut self.rng, (DIMENSION / KEPT) as u32);
+                    let start = block * KEPT as u32;
+                    self.selected.extend(start..start + KEPT as u32);
                 }
-            };
-            if let Some((start, end)) = block {
-                self.selected.clear();
-                self.selected.extend(start..end);
             }
+
             for index in &self.selected {
                 let step = unit * self.corrected[*index as usize];
                 self.sent[*index as usize] += step;
                 residual[*index as usize] -= step;
             }
         }
+
         axpy(-1.0, &self.sent, &mut self.point);
     }
 }
@@ -229,7 +234,9 @@ impl Experiment for WeakFeedback {
         let problem = &*cell.shared::<LeastSquaresSetup>()?;
         let mut run = Preliminary::new(self.arm, *self.step_size, cell.stream("compressor")?);
         let range = problem.start - problem.minimum;
-        let (mut lowest, mut last) = (f64::INFINITY, f64::NAN);
+
+        let mut lowest = f64::INFINITY;
+        let mut last = f64::NAN;
         cell.run_steps(
             &mut run,
             |run| run.step(problem),
@@ -239,6 +246,7 @@ impl Experiment for WeakFeedback {
                 [("gap", (last - problem.minimum) / range)]
             },
         )?;
+
         // The final loss above the run's lowest, relative to the initial gap.
         cell.scalar("rise", (last - lowest) / range)?;
         if last.is_finite() {

@@ -71,6 +71,7 @@ impl Problem {
             end: span.end.saturating_sub(begin),
         };
         let is_in_file = |span: &Span| (begin..=begin + length).contains(&span.start);
+
         self.related.retain(|(_, span)| is_in_file(span));
         for (_, span) in &mut self.related {
             *span = shift(*span);
@@ -107,6 +108,7 @@ impl Problem {
                 names.push(name);
             }
         }
+
         let problem = match nearest(given, names.iter().copied()) {
             Some(name) => self.label(format!("did you mean `{name}`?")),
             None => self,
@@ -123,6 +125,7 @@ pub fn nearest<'a>(given: &str, allowed: impl IntoIterator<Item = &'a str>) -> O
         .into_iter()
         .map(|name| (distance(name), name))
         .min_by_key(|(edits, _)| *edits)?;
+
     let longest = given.chars().count().max(name.chars().count());
     (edits <= (longest / 3).max(1) && edits < longest).then_some(name)
 }
@@ -151,14 +154,12 @@ pub(crate) fn list_of<T: fmt::Display>(names: &[T], count: usize) -> String {
     if names.is_empty() {
         return "nothing".to_owned();
     }
+
     let shown: Vec<String> = names.iter().take(count).map(T::to_string).collect();
-    let rest = names.len().saturating_sub(count);
-    let rest = if rest > 0 {
-        format!(" and {rest} more")
-    } else {
-        String::new()
-    };
-    format!("{}{rest}", shown.join(", "))
+    match names.len() - shown.len() {
+        0 => shown.join(", "),
+        rest => format!("{} and {rest} more", shown.join(", ")),
+    }
 }
 
 /// One problem with its position in a file.
@@ -189,6 +190,7 @@ impl Diagnostic {
         let line_end = text[start..]
             .find('\n')
             .map_or(text.len(), |offset| start + offset);
+
         let line: Vec<char> = text[line_start..line_end]
             .trim_end_matches('\r')
             .chars()
@@ -196,30 +198,26 @@ impl Diagnostic {
             .collect();
         let column = text[line_start..start].chars().count();
         let width = text[start..end.min(line_end)].chars().count();
+
         // A long line is cropped around the span.
         let first = if line.len() > EXCERPT {
             column.saturating_sub(EXCERPT / 3)
         } else {
             0
         };
-        let line_of = |offset: usize| {
-            let bytes = text.as_bytes().iter().take(offset);
-            bytes.filter(|byte| **byte == b'\n').count() + 1
-        };
-        let mut notes = problem.notes;
-        let related = problem.related.into_iter();
-        notes.extend(related.map(|(what, span)| format!("{what}: line {}", line_of(span.start))));
         let last = line.len().min(first + EXCERPT);
         let before = if first > 0 { "…" } else { "" };
         let after = if last < line.len() { "…" } else { "" };
-        let shown: String = line
-            .get(first..last)
-            .unwrap_or_default()
-            .iter()
-            .collect::<String>();
+        let shown: String = line.get(first..last).unwrap_or_default().iter().collect();
+
+        let mut notes = problem.notes;
+        for (what, span) in problem.related {
+            notes.push(format!("{what}: line {}", line_number(text, span.start)));
+        }
+
         Self {
             file: file.to_owned(),
-            line: line_of(line_start),
+            line: line_number(text, line_start),
             column: column + 1,
             message: problem.message,
             label: problem.label,
@@ -229,6 +227,33 @@ impl Diagnostic {
             width: width.min(last.saturating_sub(column)).max(1),
         }
     }
+
+    /// Resolves a problem against the file in which its span starts.
+    fn locate(files: &[(&str, &str)], problem: Problem) -> Self {
+        let mut source = ("", "");
+        let mut begin = 0;
+        let mut next_begin = 0;
+        for &(file, text) in files {
+            if next_begin > problem.span.start {
+                break;
+            }
+            source = (file, text);
+            begin = next_begin;
+            next_begin += text.len() + 1;
+        }
+
+        let (file, text) = source;
+        Self::new(file, text, problem.within(begin, text.len()))
+    }
+}
+
+/// Returns the line that contains a byte offset, counted from 1.
+pub(crate) fn line_number(text: &str, offset: usize) -> usize {
+    text.bytes()
+        .take(offset)
+        .filter(|byte| *byte == b'\n')
+        .count()
+        + 1
 }
 
 impl fmt::Display for Diagnostic {
@@ -239,11 +264,13 @@ impl fmt::Display for Diagnostic {
         writeln!(f, "{margin}--> {}:{}:{}", self.file, self.line, self.column)?;
         writeln!(f, "{margin} |")?;
         writeln!(f, "{}", format!("{number} | {}", self.excerpt).trim_end())?;
+
         let carets = format!("{}{}", " ".repeat(self.indent), "^".repeat(self.width));
         write!(f, "{margin} | {carets}")?;
         if !self.label.is_empty() {
             write!(f, " {}", self.label)?;
         }
+
         for note in &self.notes {
             write!(f, "\n{margin} = {note}")?;
         }
@@ -266,19 +293,13 @@ impl Diagnostics {
         problems.retain(|problem| !tables.contains(&problem.span));
         problems.sort_by(|a, b| (a.span, &a.message).cmp(&(b.span, &b.message)));
         problems.dedup();
-        let resolve = |problem: Problem| {
-            let (mut begin, mut found) = (0, ("", ""));
-            let mut next = 0;
-            for (file, text) in files {
-                if next <= problem.span.start {
-                    (begin, found) = (next, (*file, *text));
-                }
-                next += text.len() + 1;
-            }
-            let (file, text) = found;
-            Diagnostic::new(file, text, problem.within(begin, text.len()))
-        };
-        Self(problems.into_iter().map(resolve).collect())
+
+        Self(
+            problems
+                .into_iter()
+                .map(|problem| Diagnostic::locate(files, problem))
+                .collect(),
+        )
     }
 }
 

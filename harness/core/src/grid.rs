@@ -14,15 +14,19 @@ pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
     } else {
         experiment.cases.clone()
     };
+
     for name in experiment.axes.keys() {
         // Sorted values keep the final sort cheap.
         let values = experiment.axis_values(name, size);
-        let extend = |point: &Axes| -> Vec<Axes> {
-            let extended = values.iter().map(|v| point.clone().with(name, v.clone()));
-            extended.collect()
-        };
-        points = points.iter().flat_map(extend).collect();
+        let mut product = Vec::new();
+        for point in &points {
+            for value in &values {
+                product.push(point.clone().with(name, value.clone()));
+            }
+        }
+        points = product;
     }
+
     points.sort();
     points.dedup();
     points
@@ -30,8 +34,9 @@ pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
 
 /// Returns whether a point has all these values.
 pub(crate) fn has(point: &Axes, values: &Axes) -> bool {
-    let mut values = values.iter();
-    values.all(|(name, value)| point.get(name) == Some(value))
+    values
+        .iter()
+        .all(|(name, value)| point.get(name) == Some(value))
 }
 
 /// Returns all cells of a paper at one size, sorted, including those that only a control reads.
@@ -41,9 +46,11 @@ pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
         if experiment.waits_for(size).is_some() {
             continue;
         }
-        let grid_points = points(experiment, size).into_iter();
-        all.extend(grid_points.map(|point| (experiment.name.as_str(), point)));
+        for point in points(experiment, size) {
+            all.insert((experiment.name.as_str(), point));
+        }
     }
+
     for claim in &manifest.claims {
         all.extend(claim_points(manifest, claim, size));
     }
@@ -56,9 +63,11 @@ pub(crate) const MAX_POINTS: u64 = 200_000;
 /// Counts an experiment's grid points without building them. A duplicate case counts twice.
 pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
     let cases = experiment.cases.len().max(1) as u64;
-    let axes = experiment.axes.values();
-    let values = axes.map(|values| values.at(size).len() as u64);
-    values.fold(cases, u64::saturating_mul)
+    experiment
+        .axes
+        .values()
+        .map(|values| values.at(size).len() as u64)
+        .fold(cases, u64::saturating_mul)
 }
 
 /// Counts the cells of the experiments' grids without building them. Controls are not included.
@@ -66,12 +75,15 @@ pub fn count(manifest: &Manifest, size: Size) -> u64 {
     if let Some(runs) = Replicates::new(manifest).imported() {
         return runs;
     }
-    let experiments = manifest.experiments.iter();
-    let cells = experiments.map(|experiment| {
-        let replicates = u64::from(*experiment.replicates.at(size));
-        replicates.saturating_mul(count_points(experiment, size))
-    });
-    cells.fold(0, u64::saturating_add)
+
+    manifest
+        .experiments
+        .iter()
+        .map(|experiment| {
+            let replicates = u64::from(*experiment.replicates.at(size));
+            replicates.saturating_mul(count_points(experiment, size))
+        })
+        .fold(0, u64::saturating_add)
 }
 
 /// Returns the cells of one experiment's grid; none if its dataset needs a larger size.
@@ -102,18 +114,22 @@ fn claim_points<'m>(
 ) -> BTreeSet<(&'m str, Axes)> {
     let mut read = BTreeSet::new();
     for test in &claim.tests {
-        let experiment = manifest.experiment(&test.experiment);
-        let Some(experiment) = experiment.filter(|spec| spec.waits_for(size).is_none()) else {
+        let Some(experiment) = manifest.experiment(&test.experiment) else {
             continue;
         };
+        if experiment.waits_for(size).is_some() {
+            continue;
+        }
+
         let name = experiment.name.as_str();
         for point in points(experiment, size) {
             if !test.select.takes(&point) {
                 continue;
             }
-            let controls = claim.controls.iter();
-            for control in controls.filter(|control| control.is_for(&test.name)) {
-                read.insert((name, control.apply(&test.experiment, &point)));
+            for control in &claim.controls {
+                if control.is_for(&test.name) {
+                    read.insert((name, control.apply(&test.experiment, &point)));
+                }
             }
             read.insert((name, point));
         }
@@ -129,6 +145,7 @@ fn replicates<'m>(
 ) -> impl Iterator<Item = Cell> {
     let paper = Name::from(manifest.paper.slug.as_str());
     let existing = Replicates::new(manifest);
+
     points.into_iter().flat_map(move |(experiment, axes)| {
         let spec = manifest.experiment(experiment);
         let count = spec.map_or(0, |spec| *spec.replicates.at(size));
@@ -138,10 +155,12 @@ fn replicates<'m>(
             axes,
             replicate: 0,
         };
-        let replicates = existing.of(&first.axes, count).into_iter();
-        replicates.map(move |replicate| Cell {
-            replicate,
-            ..first.clone()
-        })
+        existing
+            .of(&first.axes, count)
+            .into_iter()
+            .map(move |replicate| Cell {
+                replicate,
+                ..first.clone()
+            })
     })
 }

@@ -49,38 +49,33 @@ impl Holds {
     }
 
     fn of_statements(statements: &[JudgedStatement], scope: Option<&Scope>) -> Self {
-        let count = |verdict| {
-            statements
-                .iter()
-                .filter(|one| one.verdict == verdict)
-                .count()
-        };
-        let central = statements.iter().find(|one| one.statement.is_central);
-        let is_as_published = |one: &JudgedStatement| {
-            one.verdict == Verdict::Reproduced
-                && !one.is_partial
-                && one.statement.setting == Some(Setting::Authors)
-        };
+        let central = statements.iter().find(|judged| judged.statement.is_central);
+        let failed = count_statements(statements, Verdict::NotReproduced);
+        let inconclusive = count_statements(statements, Verdict::Inconclusive);
+        let untested = count_statements(statements, Verdict::Untested);
+        let all_held_as_published = statements.iter().all(|judged| {
+            judged.verdict == Verdict::Reproduced
+                && !judged.is_partial
+                && judged.statement.setting == Some(Setting::Authors)
+        });
+
         match (central.map(|central| central.verdict), scope) {
             (Some(Verdict::Untested), _) | (_, Some(Scope::NotRun(_))) => {
                 Self::NotTestedAsPublished
             }
             (Some(Verdict::NotReproduced), _) => Self::No,
-            _ if count(Verdict::NotReproduced) > 0 => Self::Partly,
-            _ if count(Verdict::Inconclusive) > 0
-                || 2 * count(Verdict::Untested) > statements.len() =>
-            {
-                Self::Undecided
-            }
+            _ if failed > 0 => Self::Partly,
+            _ if inconclusive > 0 || 2 * untested > statements.len() => Self::Undecided,
             (_, None) => Self::YesInTheseTests,
-            (_, Some(Scope::AsPublished(_))) if statements.iter().all(is_as_published) => Self::Yes,
+            (_, Some(Scope::AsPublished(_))) if all_held_as_published => Self::Yes,
             _ => Self::YesOnSmallerProblems,
         }
     }
 
-    fn new(counts: &Counts, scope: Option<&Scope>) -> Self {
+    fn of_claims(counts: &Counts, scope: Option<&Scope>) -> Self {
         let failed = counts.not_reproduced.len();
         let tested = counts.total() - counts.untested.len();
+
         match scope {
             Some(Scope::NotRun(_)) => Self::NotTestedAsPublished,
             _ if tested == 0 => Self::NotTested,
@@ -92,6 +87,13 @@ impl Holds {
             Some(Scope::AsPublished(_)) => Self::Yes,
         }
     }
+}
+
+fn count_statements(statements: &[JudgedStatement], verdict: Verdict) -> usize {
+    statements
+        .iter()
+        .filter(|judged| judged.verdict == verdict)
+        .count()
 }
 
 /// The ids of some claims, by verdict and in the order of the manifest.
@@ -113,6 +115,19 @@ pub struct Counts {
 }
 
 impl Counts {
+    /// Counts the claims of some kinds. A claim without a finding is untested.
+    fn of_kinds(model: &Model<'_>, findings: &[&Finding], kinds: &[Kind]) -> Self {
+        let mut counts = Self::default();
+        for claim in &model.claims {
+            if kinds.contains(&claim.kind) {
+                let finding = findings.iter().find(|finding| finding.claim == claim.id);
+                let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
+                counts.add(&claim.id, verdict, model.annotations());
+            }
+        }
+        counts
+    }
+
     /// Returns the number of claims.
     pub fn total(&self) -> usize {
         self.by_verdict().iter().map(|(_, ids)| ids.len()).sum()
@@ -136,6 +151,7 @@ impl Counts {
             Verdict::Untested => &mut self.untested,
         };
         ids.push(id.to_owned());
+
         if annotations.is_revised(id) {
             self.revised.push(id.to_owned());
         }
@@ -196,52 +212,45 @@ impl Conclusion {
     #[doc(hidden)]
     pub fn of(model: &Model<'_>, findings: &[impl Borrow<Finding>], size: Size) -> Self {
         let annotations = model.annotations();
-        let count = |kinds: &[Kind]| {
-            let mut counts = Counts::default();
-            for claim in model.claims.iter().filter(|c| kinds.contains(&c.kind)) {
-                let mut findings = findings.iter().map(Borrow::borrow);
-                let finding = findings.find(|finding| finding.claim == claim.id);
-                let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
-                counts.add(&claim.id, verdict, annotations);
-            }
-            counts
-        };
-        let main = count(&[Kind::Headline]);
-        let borrowed: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-        let statements = statement::judge(model, &borrowed, size);
-        let is_from_full_size = statements.iter().any(|one| one.at_full_size.is_some());
+        let findings: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
+        let main = Counts::of_kinds(model, &findings, &[Kind::Headline]);
+        let statements = statement::judge(model, &findings, size);
+
+        let is_from_full_size = statements
+            .iter()
+            .any(|judged| judged.at_full_size.is_some());
         let scope = model.scope(if is_from_full_size { Size::Paper } else { size });
-        let answer = match main.total() {
-            _ if !statements.is_empty() => Holds::of_statements(&statements, scope),
-            0 => Holds::new(&count(&[Kind::Secondary]), scope),
-            _ => Holds::new(&main, scope),
+        let answer = if !statements.is_empty() {
+            Holds::of_statements(&statements, scope)
+        } else if main.total() > 0 {
+            Holds::of_claims(&main, scope)
+        } else {
+            let secondary = Counts::of_kinds(model, &findings, &[Kind::Secondary]);
+            Holds::of_claims(&secondary, scope)
         };
-        let ids_in = |marks: &BTreeMap<String, String>| {
-            let ids = model.claims.iter().map(|claim| &claim.id);
-            ids.filter(|id| marks.contains_key(*id)).cloned().collect()
-        };
+
         Self {
             answer,
             scope: scope.map_or_else(String::new, |scope| scope.text().trim().to_owned()),
             main,
-            other: count(&[Kind::Secondary, Kind::Finding]),
-            reclassified: ids_in(&annotations.reclassified),
+            other: Counts::of_kinds(model, &findings, &[Kind::Secondary, Kind::Finding]),
+            reclassified: marked_claims(model, &annotations.reclassified),
             statements,
-            superseded: ids_in(&annotations.superseded),
-            withdrawn: ids_in(&annotations.withdrawn),
-            detached: ids_in(&annotations.detached),
+            superseded: marked_claims(model, &annotations.superseded),
+            withdrawn: marked_claims(model, &annotations.withdrawn),
+            detached: marked_claims(model, &annotations.detached),
         }
     }
 
     /// Returns the answer with the setting of the statements that caused it, as in `Partly, in our setting`.
     pub fn headline(&self) -> String {
-        let causes = self.statements.iter().filter(|one| match self.answer {
-            Holds::No => one.statement.is_central,
-            Holds::Partly => one.verdict == Verdict::NotReproduced,
-            Holds::Undecided => one.verdict == Verdict::Inconclusive,
+        let causes = self.statements.iter().filter(|judged| match self.answer {
+            Holds::No => judged.statement.is_central,
+            Holds::Partly => judged.verdict == Verdict::NotReproduced,
+            Holds::Undecided => judged.verdict == Verdict::Inconclusive,
             _ => false,
         });
-        let settings = causes.filter_map(|one| one.statement.setting);
+        let settings = causes.filter_map(|judged| judged.statement.setting);
         match settings.max_by_key(|setting| *setting == Setting::Authors) {
             Some(setting) => format!("{}, {}", self.answer.name(), setting.phrase()),
             None => self.answer.name().to_owned(),
@@ -250,37 +259,31 @@ impl Conclusion {
 
     /// Counts the statements, as in `3 of 5 statements held, 2 not tested`; `None` if there are none.
     pub fn statement_counts(&self) -> Option<String> {
-        let count = |verdict| {
-            self.statements
-                .iter()
-                .filter(|one| one.verdict == verdict)
-                .count()
-        };
         let total = self.statements.len();
-        let noun = if total == 1 {
-            "statement"
-        } else {
-            "statements"
+        let noun = match total {
+            0 => return None,
+            1 => "statement",
+            _ => "statements",
         };
-        let mut parts = vec![format!(
-            "{} of {total} {noun} held",
-            count(Verdict::Reproduced)
-        )];
+
+        let held = count_statements(&self.statements, Verdict::Reproduced);
+        let mut parts = vec![format!("{held} of {total} {noun} held")];
         for verdict in [
             Verdict::NotReproduced,
             Verdict::Inconclusive,
             Verdict::Untested,
         ] {
-            if count(verdict) > 0 {
-                parts.push(format!("{} {}", count(verdict), result_name(verdict)));
+            let count = count_statements(&self.statements, verdict);
+            if count > 0 {
+                parts.push(format!("{count} {}", result_name(verdict)));
             }
         }
-        let source = if self.quotes_full_size() {
-            " (including results from the full-size report)"
-        } else {
-            ""
-        };
-        (total > 0).then(|| parts.join(", ") + source)
+
+        let mut text = parts.join(", ");
+        if self.quotes_full_size() {
+            text.push_str(" (including results from the full-size report)");
+        }
+        Some(text)
     }
 
     /// Returns whether the result of a statement is that of the committed full-size report.
@@ -307,32 +310,43 @@ impl Conclusion {
                 _ => {}
             }
         }
+
         sentences.join(" ")
     }
 
     /// Returns a sentence that says what the second full-size run confirmed; `None` if it repeated no statement.
     pub fn confirmation(&self) -> Option<String> {
-        let statements = self.statements.iter();
-        let tested = statements.filter(|one| one.verdict != Verdict::Untested);
-        let runs: Vec<_> = tested.map(|one| one.runs).collect();
-        let (total, repeated) = (runs.len(), runs.iter().flatten().count());
+        let runs: Vec<_> = self
+            .statements
+            .iter()
+            .filter(|judged| judged.verdict != Verdict::Untested)
+            .map(|judged| judged.runs)
+            .collect();
+        let total = runs.len();
+        let repeated = runs.iter().flatten().count();
+        if repeated == 0 {
+            return None;
+        }
+
         let same = runs
             .iter()
             .flatten()
-            .filter(|[first, second]| first == second);
-        let same = same.count();
-        let mut parts = vec![match total {
-            _ if repeated == 0 => return None,
-            1 if same == 1 => "the same result".to_owned(),
-            _ if same == total => format!("the same result for all {total} tested statements"),
-            _ => format!("the same result for {same} of {total} tested statements"),
+            .filter(|[first, second]| first == second)
+            .count();
+        let mut parts = vec![if same < total {
+            format!("the same result for {same} of {total} tested statements")
+        } else if total > 1 {
+            format!("the same result for all {total} tested statements")
+        } else {
+            "the same result".to_owned()
         }];
-        parts.extend((repeated > same).then(|| {
-            format!(
-                "another for {}, which we call inconclusive",
-                repeated - same
-            )
-        }));
+        let different = repeated - same;
+        if different > 0 {
+            parts.push(format!(
+                "another for {different}, which we call inconclusive"
+            ));
+        }
+
         let rest = match total - repeated {
             0 => String::new(),
             count => format!("; it has not yet covered the other {count}"),
@@ -355,16 +369,29 @@ impl Conclusion {
             (self.withdrawn.len(), "withdrawn"),
             (self.detached.len(), "detached from their statement"),
         ];
-        let counts = counts.iter().filter(|(count, _)| *count > 0);
         let parts: Vec<String> = counts
+            .iter()
+            .filter(|(count, _)| *count > 0)
             .map(|(count, word)| format!("{count} {word}"))
             .collect();
+        if parts.is_empty() {
+            return None;
+        }
+
         let total = self.main.total() + self.other.total();
-        (!parts.is_empty()).then(|| {
-            format!(
-                "Claims changed after first results, out of {total}: {}.",
-                parts.join(", ")
-            )
-        })
+        Some(format!(
+            "Claims changed after first results, out of {total}: {}.",
+            parts.join(", ")
+        ))
     }
+}
+
+/// Returns the ids of the claims that have an entry in `marks`, in the order of the manifest.
+fn marked_claims(manifest: &Manifest, marks: &BTreeMap<String, String>) -> Vec<String> {
+    manifest
+        .claims
+        .iter()
+        .filter(|claim| marks.contains_key(&claim.id))
+        .map(|claim| claim.id.clone())
+        .collect()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::axes::Axes;
-use crate::model::{Claim, Control, Criterion, Estimand, Statistic, Test};
+use crate::model::{Claim, Criterion, Estimand, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
 
@@ -213,13 +213,13 @@ impl Finding {
 
     fn cause_and_note(&self) -> (&str, &str) {
         // The reason of an untested claim may be anyone's text.
-        let parts = self
-            .reason
-            .split_once(NOTE)
-            .filter(|_| self.verdict != Verdict::Untested);
-        parts.map_or((self.reason.as_str(), ""), |(cause, note)| {
+        if self.verdict != Verdict::Untested
+            && let Some((cause, note)) = self.reason.split_once(NOTE)
+        {
             (cause.trim_end_matches(". "), note)
-        })
+        } else {
+            (&self.reason, "")
+        }
     }
 
     /// Returns the deciding part: the first that is missed, else the first that is undecided, else the one
@@ -243,59 +243,75 @@ impl Finding {
     /// Returns each measured test with its results under the controls of this size and under doing
     /// nothing.
     pub fn tests<'a>(&'a self, claim: &'a Claim, size: Size) -> Vec<Tested<'a>> {
-        let parts = |test: &Test| self.parts.iter().any(|part| part.test == test.name);
-        let tested = claim
+        claim
             .tests
             .iter()
-            .filter(|test| parts(test))
+            .filter(|test| self.parts_of(test).next().is_some())
             .map(|test| Tested {
                 test: &test.name,
                 controlled: self.controlled(claim, test, size),
                 idle: self.idle.get(&test.name).copied().unwrap_or(Idle::NotRead),
-            });
-        tested.collect()
+            })
+            .collect()
+    }
+
+    fn parts_of(&self, test: &Test) -> impl Iterator<Item = &Part> {
+        self.parts.iter().filter(|part| part.test == test.name)
     }
 
     /// Returns whether a control changed this part. An unchanged part is no evidence about the control,
     /// even if it is missed.
     pub fn is_changed(&self, controlled: &Part) -> bool {
         let bits = |part: &Part| [part.estimate, part.low, part.high].map(f64::to_bits);
-        let is_same = |original: &&Part| {
-            (&original.test, &original.group) == (&controlled.test, &controlled.group)
-        };
-        let mut same = self.parts.iter().filter(is_same);
-        same.all(|original| bits(original) != bits(controlled))
+        self.parts
+            .iter()
+            .filter(|original| {
+                original.test == controlled.test && original.group == controlled.group
+            })
+            .all(|original| bits(original) != bits(controlled))
     }
 
     /// Finds the control under which a test misses the most parts.
     fn controlled<'a>(&'a self, claim: &'a Claim, test: &'a Test, size: Size) -> Controlled<'a> {
-        let applies = |declared: &&Control| declared.is_for(&test.name);
-        let judged = claim
+        let mut best = None;
+        let mut most_missed = 0;
+        let mut is_evaluated = false;
+        for control in &claim.controls {
+            if !control.is_for(&test.name) || !control.is_judged_at(size) {
+                continue;
+            }
+            let Some(controlled) = self.control(&control.name) else {
+                continue;
+            };
+            let parts = controlled.parts_of(test).count();
+            if controlled.verdict == Verdict::Untested || parts == 0 {
+                continue;
+            }
+
+            is_evaluated = true;
+            let missed = controlled
+                .parts_of(test)
+                .filter(|part| part.state == PartState::Missed && self.is_changed(part))
+                .count();
+            // Ties go to the first control.
+            if missed > most_missed {
+                most_missed = missed;
+                best = Some(Controlled::By {
+                    control: &control.name,
+                    missed,
+                    parts,
+                });
+            }
+        }
+
+        let has_control = claim
             .controls
             .iter()
-            .filter(applies)
-            .filter(|declared| declared.is_judged_at(size));
-        let counted = judged.filter_map(|declared| {
-            let control = self.control(&declared.name)?;
-            let test_parts = control.parts.iter().filter(|part| part.test == test.name);
-            let is_missed = |part: &&Part| part.state == PartState::Missed && self.is_changed(part);
-            let missed = test_parts.clone().filter(is_missed);
-            let is_evaluated =
-                control.verdict != Verdict::Untested && test_parts.clone().count() > 0;
-            is_evaluated.then(|| (declared.name.as_str(), missed.count(), test_parts.count()))
-        });
-        // Ties go to the first control.
-        let best = counted.reduce(|best, next| if next.1 > best.1 { next } else { best });
+            .any(|control| control.is_for(&test.name));
         match best {
-            Some((control, missed, parts)) if missed > 0 => Controlled::By {
-                control,
-                missed,
-                parts,
-            },
-            None if claim.controls.iter().any(|declared| applies(&declared)) => {
-                Controlled::NotJudged
-            }
-            _ => Controlled::Not {
+            Some(best) => best,
+            None if has_control && !is_evaluated => Controlled::NotJudged,
+            None => Controlled::Not {
                 reason: uncontrolled_reason(claim, test),
             },
         }
@@ -312,26 +328,32 @@ fn deciding<'a>(
     parts: &(impl Iterator<Item = &'a Part> + Clone),
     claim: &Claim,
 ) -> Option<&'a Part> {
-    let first = |state| parts.clone().find(|part| part.state == state);
-    let is_lead = |part: &Part| claim.lead.as_ref() == Some(&part.test);
-    let relative_margin = |part: &Part| {
-        let test = claim.tests.iter().find(|test| test.name == part.test);
-        let scale = test.map_or(1.0, |test| scale(test, part));
-        // A criterion of zero width has no relative margin.
-        if scale > 0.0 {
-            part.margin / scale
-        } else {
-            f64::INFINITY
+    for state in [PartState::Missed, PartState::Undecided] {
+        if let Some(part) = parts.clone().find(|part| part.state == state) {
+            return Some(part);
         }
-    };
-    let tightest = |is_candidate: &dyn Fn(&Part) -> bool| {
-        let candidates = parts.clone().filter(|part| is_candidate(part));
-        candidates.min_by(|a, b| relative_margin(a).total_cmp(&relative_margin(b)))
-    };
-    first(PartState::Missed)
-        .or_else(|| first(PartState::Undecided))
-        .or_else(|| tightest(&is_lead))
-        .or_else(|| tightest(&|_| true))
+    }
+
+    let lead_parts = parts
+        .clone()
+        .filter(|part| claim.lead.as_ref() == Some(&part.test));
+    tightest(lead_parts, claim).or_else(|| tightest(parts.clone(), claim))
+}
+
+/// Returns the part with the smallest relative margin.
+fn tightest<'a>(parts: impl Iterator<Item = &'a Part>, claim: &Claim) -> Option<&'a Part> {
+    parts.min_by(|a, b| relative_margin(a, claim).total_cmp(&relative_margin(b, claim)))
+}
+
+fn relative_margin(part: &Part, claim: &Claim) -> f64 {
+    let test = claim.tests.iter().find(|test| test.name == part.test);
+    let scale = test.map_or(1.0, |test| scale(test, part));
+    // A criterion of zero width has no relative margin.
+    if scale > 0.0 {
+        part.margin / scale
+    } else {
+        f64::INFINITY
+    }
 }
 
 /// Returns the unit of a part's relative margin; 0 if the criterion is a single number.
@@ -364,6 +386,6 @@ fn claim_rows<'a>(
     claim: &'a str,
     rows: &'a [Measurement],
 ) -> impl Iterator<Item = &'a Measurement> {
-    let rows = rows.iter();
-    rows.filter(move |row| row.claim == claim && row.control.is_none())
+    rows.iter()
+        .filter(move |row| row.claim == claim && row.control.is_none())
 }

@@ -1,9 +1,9 @@
 //! The inputs of each measurement, for deciding whether an earlier one can be reused.
 
 use super::finding::DOING_NOTHING;
-use super::measure::{groups, with_controls};
+use super::measure::{Group, groups, with_controls};
 use crate::axes::Axes;
-use crate::model::{Control, Criterion, Manifest, Model};
+use crate::model::{Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
 
 /// The measurements of one group of a test, under at most one control.
@@ -42,49 +42,68 @@ impl Model<'_> {
                     continue;
                 };
                 for group in groups(experiment, test, size) {
-                    let reduction = format!(
-                        "{:?} {:?} {:?}",
-                        test.statistic, group.points, group.against
-                    );
-
-                    let inputs_under = |control: Option<&Control>| {
-                        let point = |label: &Axes| match control {
-                            Some(control) => control.apply(&test.experiment, label),
-                            None => label.clone(),
-                        };
-                        Inputs {
-                            claim: claim.id.clone(),
-                            test: test.name.clone(),
-                            group: group.values.clone(),
-                            control: control.map(|control| control.name.clone()),
-                            experiment: test.experiment.clone(),
-                            points: group.all_points().map(point).collect(),
-                            reduction: reduction.clone(),
-                        }
-                    };
-                    if claim.is_one_line {
-                        all.extend(group.all_points().map(|point| Inputs {
-                            group: point.clone(),
-                            points: vec![point.clone()],
-                            reduction: format!("{reduction} single runs"),
-                            ..inputs_under(None)
-                        }));
-                        continue;
-                    }
-                    all.extend(with_controls(&claim, test).map(inputs_under));
-                    if experiment.has_start(test.statistic.metric()) {
-                        let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
-                        all.push(Inputs {
-                            control: Some(DOING_NOTHING.to_owned()),
-                            reduction: format!("{reduction} idle {side:?}"),
-                            ..inputs_under(None)
-                        });
-                    }
+                    all.extend(group_inputs(claim, test, experiment, &group));
                 }
             }
         }
         all
     }
+}
+
+/// Returns the inputs of all measurements of one group of a test.
+fn group_inputs(
+    claim: TypedClaim<'_>,
+    test: &Test,
+    experiment: &ExperimentSpec,
+    group: &Group,
+) -> Vec<Inputs> {
+    let reduction = format!(
+        "{:?} {:?} {:?}",
+        test.statistic, group.points, group.against
+    );
+    let uncontrolled = Inputs {
+        claim: claim.id.clone(),
+        test: test.name.clone(),
+        group: group.values.clone(),
+        control: None,
+        experiment: test.experiment.clone(),
+        points: group.all_points().cloned().collect(),
+        reduction: reduction.clone(),
+    };
+
+    if claim.is_one_line {
+        return group
+            .all_points()
+            .map(|point| Inputs {
+                group: point.clone(),
+                points: vec![point.clone()],
+                reduction: format!("{reduction} single runs"),
+                ..uncontrolled.clone()
+            })
+            .collect();
+    }
+
+    let mut all = Vec::new();
+    for control in with_controls(&claim, test) {
+        let mut inputs = uncontrolled.clone();
+        if let Some(control) = control {
+            inputs.control = Some(control.name.clone());
+            for point in &mut inputs.points {
+                *point = control.apply(&test.experiment, point);
+            }
+        }
+        all.push(inputs);
+    }
+
+    if experiment.has_start(test.statistic.metric()) {
+        let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
+        all.push(Inputs {
+            control: Some(DOING_NOTHING.to_owned()),
+            reduction: format!("{reduction} idle {side:?}"),
+            ..uncontrolled
+        });
+    }
+    all
 }
 
 /// Returns the value that a criterion favours most, which decides the side of a comparison that is

@@ -11,7 +11,6 @@ use super::part::{self, Levels};
 use super::reasons::{Deferral, summary, with_notes};
 use super::study::audit::{Comparison, Facts, is_audit, statistic};
 use super::study::one_line;
-use crate::axes::Axes;
 use crate::model::{Claim, Control, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
 
@@ -27,16 +26,16 @@ impl Model<'_> {
     /// See [`judge_at`].
     #[doc(hidden)]
     pub fn judge(&self, size: Size, measurements: &[Measurement]) -> Vec<Finding> {
-        findings(&Design::new(self, Some(size)), measurements)
+        judge_claims(&Design::new(self, Some(size)), measurements)
     }
 }
 
 /// Like [`judge_at`], but treats all replicates as one look, since the looks depend on the size.
 pub fn judge(manifest: &Manifest, measurements: &[Measurement]) -> Vec<Finding> {
-    findings(&Design::new(&Model::new(manifest), None), measurements)
+    judge_claims(&Design::new(&Model::new(manifest), None), measurements)
 }
 
-fn findings(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Finding> {
+fn judge_claims(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Finding> {
     let mut index = Index::new();
     for row in measurements {
         let key = (
@@ -49,15 +48,19 @@ fn findings(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Finding> {
     for rows in index.values_mut() {
         rows.sort_by_key(|row| (&row.group, row.replicate));
     }
-    let finding = |claim| finding(design, claim, &index);
-    design.model.typed_claims().map(finding).collect()
+
+    design
+        .model
+        .typed_claims()
+        .map(|claim| judge_claim(design, claim, &index))
+        .collect()
 }
 
 /// Measurements by claim, control and test, each ordered by group and replicate.
 type Index<'a> = BTreeMap<(&'a str, Option<&'a str>, &'a str), Vec<&'a Measurement>>;
 
 /// Evaluates a claim, its controls, and its tests under doing nothing.
-fn finding(design: &Design<'_>, claim: TypedClaim<'_>, index: &Index<'_>) -> Finding {
+fn judge_claim(design: &Design<'_>, claim: TypedClaim<'_>, index: &Index<'_>) -> Finding {
     if let Some(reason) = &claim.untested {
         return Finding {
             claim: claim.id.clone(),
@@ -65,172 +68,156 @@ fn finding(design: &Design<'_>, claim: TypedClaim<'_>, index: &Index<'_>) -> Fin
             ..Finding::default()
         };
     }
-    let (original, look) = replay(design, claim, None, 0, index);
-    let original = original.finding;
-    let controls = claim.controls.iter().map(|declared| {
+
+    let LookResult {
+        mut finding, look, ..
+    } = replay(design, claim, None, 0, index);
+
+    for control in &claim.controls {
         // Starting at the claim's look keeps the parts that a control does not change identical.
-        let (controlled, _) = replay(design, claim, Some(declared), look, index);
-        (
-            declared.name.clone(),
-            control(design, &claim, &original, controlled),
-        )
-    });
-    let tests = claim.tests.iter();
-    let idle = tests.map(|test| (test.name.clone(), idle(design.model, &claim, test, index)));
-    Finding {
-        controls: controls.collect(),
-        idle: idle.collect(),
-        ..original
+        let result = replay(design, claim, Some(control), look, index);
+        let controlled = finding_under_control(design, &claim, &finding, result);
+        finding.controls.push((control.name.clone(), controlled));
     }
+
+    for test in &claim.tests {
+        let idle = judge_idle(design.model, &claim, test, index);
+        finding.idle.insert(test.name.clone(), idle);
+    }
+    finding
 }
 
 /// Evaluates a test with its metric held at its first value.
-fn idle(manifest: &Manifest, claim: &Claim, test: &Test, index: &Index<'_>) -> Idle {
+fn judge_idle(manifest: &Manifest, claim: &Claim, test: &Test, index: &Index<'_>) -> Idle {
     let experiment = manifest.experiment(&test.experiment);
     if !experiment.is_some_and(|spec| spec.has_start(test.statistic.metric())) {
         return Idle::NoStart;
     }
+
     let key = (claim.id.as_str(), Some(DOING_NOTHING), test.name.as_str());
-    let is_met = |row: &&Measurement| match row.value {
+    let Some(rows) = index.get(&key) else {
+        return Idle::NotRead;
+    };
+    if !rows.iter().all(|row| row.value.is_usable()) {
+        return Idle::NotRead;
+    }
+
+    let is_met = rows.iter().all(|row| match row.value {
         Measured::Number(number) => test.criterion.holds(number),
         _ => false,
-    };
-    match index.get(&key) {
-        Some(rows) if !rows.iter().all(|row| row.value.is_usable()) => Idle::NotRead,
-        Some(rows) if rows.iter().all(is_met) => Idle::Met,
-        Some(_) => Idle::NotMet,
-        None => Idle::NotRead,
-    }
+    });
+    if is_met { Idle::Met } else { Idle::NotMet }
 }
 
 /// Returns the finding under a control; untested if it cannot be compared with the claim's own.
-fn control(
+fn finding_under_control(
     design: &Design<'_>,
     claim: &Claim,
     original: &Finding,
-    controlled: LookResult,
+    result: LookResult,
 ) -> Finding {
-    let shape = |part: &Part| -> (String, Axes, Option<usize>) {
-        // With several looks, a control may need more replicates than its claim.
-        let mut tests = claim.tests.iter();
-        let has_looks = tests.any(|test| test.name == part.test && design.looks(test) > 1);
-        let replicates = (!has_looks).then_some(part.n);
-        (part.test.clone(), part.group.clone(), replicates)
-    };
-    let (mut controlled, out_of_budget) = (controlled.finding, controlled.out_of_budget);
+    let mut controlled = result.finding;
     if controlled.parts.is_empty() {
-        "not measured when the report was written".clone_into(&mut controlled.reason);
-    } else if controlled.verdict != Verdict::Untested {
-        let is_read = |part: &&Part| controlled.parts.iter().any(|other| other.test == part.test);
-        let parts = original.parts.iter().filter(is_read).map(shape);
-        let is_comparable =
-            original.verdict == Verdict::Untested || parts.eq(controlled.parts.iter().map(shape));
-        let differs = "it was not measured in the same parts and replicates as the claim";
-        if let Some(reason) = out_of_budget.or((!is_comparable).then(|| differs.to_owned())) {
-            (controlled.verdict, controlled.reason) = (Verdict::Untested, reason);
-        }
+        controlled.reason = "not measured when the report was written".into();
+        return controlled;
+    }
+    if controlled.verdict == Verdict::Untested {
+        return controlled;
+    }
+
+    if let Some(reason) = result.out_of_budget {
+        controlled.verdict = Verdict::Untested;
+        controlled.reason = reason;
+    } else if original.verdict != Verdict::Untested
+        && !has_same_parts(design, claim, &original.parts, &controlled.parts)
+    {
+        controlled.verdict = Verdict::Untested;
+        controlled.reason =
+            "it was not measured in the same parts and replicates as the claim".into();
     }
     controlled
 }
 
-/// The result of one look.
+/// Returns whether the tests that a control applies to have the same parts and replicates under it.
+fn has_same_parts(
+    design: &Design<'_>,
+    claim: &Claim,
+    original: &[Part],
+    controlled: &[Part],
+) -> bool {
+    let original: Vec<&Part> = original
+        .iter()
+        .filter(|part| controlled.iter().any(|other| other.test == part.test))
+        .collect();
+    if original.len() != controlled.len() {
+        return false;
+    }
+
+    original.iter().zip(controlled).all(|(part, other)| {
+        // With several looks, a control may need more replicates than its claim.
+        let has_looks = claim
+            .tests
+            .iter()
+            .any(|test| test.name == part.test && design.looks(test) > 1);
+        part.test == other.test && part.group == other.group && (has_looks || part.n == other.n)
+    })
+}
+
+/// The result of one look (interim analysis).
 struct LookResult {
+    /// The index of the look, from 0.
+    look: u32,
     finding: Finding,
     /// The first cell that ran out of budget.
     out_of_budget: Option<String>,
 }
 
-/// Evaluates the looks from `first` on, and returns the first that decides, or the last, with its index.
+/// Evaluates the looks from `first` on, and returns the first that decides, or else the last.
 fn replay(
     design: &Design<'_>,
     claim: TypedClaim<'_>,
-    declared: Option<&Control>,
+    control: Option<&Control>,
     first: u32,
     index: &Index<'_>,
-) -> (LookResult, u32) {
+) -> LookResult {
     let looks = claim.tests.iter().map(|test| design.looks(test)).max();
-    let mut last = (judge_look(design, claim, declared, first, index), first);
+
+    let mut latest = judge_look(design, claim, control, first, index);
     for look in first + 1..looks.unwrap_or(1) {
-        if last.0.finding.verdict != Verdict::Inconclusive {
+        if latest.finding.verdict != Verdict::Inconclusive {
             break;
         }
-        let next = judge_look(design, claim, declared, look, index);
+        let next = judge_look(design, claim, control, look, index);
         // Cells of this look have not been run yet.
         if next.finding.verdict == Verdict::Untested && !next.finding.has_failed {
             break;
         }
-        last = (next, look);
+        latest = next;
     }
-    last
+    latest
 }
 
 /// Evaluates a claim, or a claim under a control, at one look.
 fn judge_look(
     design: &Design<'_>,
     claim: TypedClaim<'_>,
-    declared: Option<&Control>,
+    control: Option<&Control>,
     look: u32,
     index: &Index<'_>,
 ) -> LookResult {
-    let name = declared.map(|declared| declared.name.as_str());
-    let mut groups = Vec::new();
-    let mut failed = Vec::new();
-    let mut absent = Vec::new();
-    let mut out_of_budget = None;
-    let mut deferred = None;
-    let applies = |test: &&Test| declared.is_none_or(|declared| declared.is_for(&test.name));
-    for test in claim.tests.iter().filter(applies) {
-        let key = (claim.id.as_str(), name, test.name.as_str());
-        let Some(rows) = index.get(&key) else {
-            // An older report may lack a test that was added to a control.
-            if declared.is_none() {
-                absent.push(format!("test `{}` has no measurements", test.name));
-            }
-            continue;
-        };
-        for rows in rows.chunk_by(|a, b| a.group == b.group) {
-            let rows = &rows[..design.replicates(test, look, rows.len())];
-            let replicates = rows.iter().map(|row| row.replicate);
-            if !claim.is_one_line && !replicates.eq(0..rows.len() as u32) {
-                absent.push(format!(
-                    "test `{}` is not measured once for each replicate ({})",
-                    test.name, rows[0].group
-                ));
-            }
-            let skips_missing = declared.is_none()
-                && rows.iter().any(|row| statistic::is_missing(row))
-                && statistic::has_enough(rows);
-            for row in rows {
-                match &row.value {
-                    Measured::Absent(_) if skips_missing && statistic::is_missing(row) => {}
-                    Measured::Failed(message) | Measured::NotComputable(message) => {
-                        failed.push(format!("failed: {message}"));
-                    }
-                    Measured::Absent(reason) => {
-                        if absent.is_empty() {
-                            deferred = Deferral::behind(design.model, test, design.size, reason);
-                        }
-                        absent.push(reason.clone());
-                    }
-                    Measured::OutOfBudget(reason) => {
-                        out_of_budget.get_or_insert_with(|| reason.clone());
-                    }
-                    Measured::Worst(_) | Measured::Number(_) => {}
-                }
-            }
-            groups.push((test, rows));
-        }
+    let (groups, gaps) = select_rows(design, claim, control, look, index);
+
+    let mut parts = Vec::new();
+    let mut causes = Vec::new();
+    let mut notes = Vec::new();
+    for comparison in judge_parts(design, claim, control.is_some(), &groups, index) {
+        parts.push(comparison.part);
+        causes.extend(comparison.cause);
+        notes.extend(comparison.notes);
     }
-    let judged = judge_parts(design, claim, declared.is_some(), &groups, index);
-    let causes: Vec<String> = judged
-        .iter()
-        .filter_map(|part| part.cause.clone())
-        .collect();
-    let notes: Vec<String> = judged.iter().flat_map(|part| part.notes.clone()).collect();
-    let parts: Vec<Part> = judged.into_iter().map(|judged| judged.part).collect();
-    let has_failed = !failed.is_empty();
-    let missing: Vec<String> = failed.into_iter().chain(absent).collect();
-    let verdict = if !missing.is_empty() || parts.is_empty() {
+
+    let has_failed = !gaps.failed.is_empty();
+    let verdict = if has_failed || !gaps.absent.is_empty() || parts.is_empty() {
         Verdict::Untested
     } else if parts.iter().any(|part| part.state == PartState::Missed) {
         Verdict::NotReproduced
@@ -239,22 +226,120 @@ fn judge_look(
     } else {
         Verdict::Inconclusive
     };
-    let finding = Finding {
-        claim: claim.id.clone(),
-        verdict,
-        reason: match (verdict, deferred) {
-            (Verdict::Untested, Some(deferred)) if !has_failed => deferred.sentence(),
-            (Verdict::Untested, _) => summary(&missing),
-            (Verdict::Inconclusive, _) => with_notes(summary(&causes), notes),
-            _ => with_notes(String::new(), notes),
-        },
-        has_failed,
-        parts,
-        ..Finding::default()
+    let reason = match verdict {
+        Verdict::Untested => gaps.reason(),
+        Verdict::Inconclusive => with_notes(summary(&causes), notes),
+        Verdict::Reproduced | Verdict::NotReproduced => with_notes(String::new(), notes),
     };
+
     LookResult {
-        finding,
-        out_of_budget,
+        look,
+        finding: Finding {
+            claim: claim.id.clone(),
+            verdict,
+            reason,
+            has_failed,
+            parts,
+            ..Finding::default()
+        },
+        out_of_budget: gaps.out_of_budget,
+    }
+}
+
+/// The measurements of one group of a test, or of one setting in a one-line claim.
+struct GroupRows<'a> {
+    test: &'a Test,
+    /// Ordered by replicate.
+    rows: &'a [&'a Measurement],
+}
+
+/// Returns the measurements that one look reads, and what is missing from them.
+fn select_rows<'a>(
+    design: &Design<'a>,
+    claim: TypedClaim<'a>,
+    control: Option<&'a Control>,
+    look: u32,
+    index: &'a Index<'a>,
+) -> (Vec<GroupRows<'a>>, Gaps<'a>) {
+    let TypedClaim {
+        claim, is_one_line, ..
+    } = claim;
+    let control_name = control.map(|control| control.name.as_str());
+
+    let mut groups = Vec::new();
+    let mut gaps = Gaps::default();
+    for test in &claim.tests {
+        if control.is_some_and(|control| !control.is_for(&test.name)) {
+            continue;
+        }
+        let Some(rows) = index.get(&(claim.id.as_str(), control_name, test.name.as_str())) else {
+            // An older report may lack a test that was added to a control.
+            if control.is_none() {
+                gaps.absent
+                    .push(format!("test `{}` has no measurements", test.name));
+            }
+            continue;
+        };
+
+        for rows in rows.chunk_by(|a, b| a.group == b.group) {
+            let rows = &rows[..design.replicates(test, look, rows.len())];
+            let replicates = rows.iter().map(|row| row.replicate);
+            if !is_one_line && !replicates.eq(0..rows.len() as u32) {
+                gaps.absent.push(format!(
+                    "test `{}` is not measured once for each replicate ({})",
+                    test.name, rows[0].group
+                ));
+            }
+
+            // A study's table may lack some runs. The audit then checks whether they matter.
+            let tolerates_missing = control.is_none() && statistic::has_enough(rows);
+            for row in rows {
+                if !(tolerates_missing && statistic::is_missing(row)) {
+                    gaps.record(design, test, &row.value);
+                }
+            }
+            groups.push(GroupRows { test, rows });
+        }
+    }
+    (groups, gaps)
+}
+
+/// The reasons why measurements of one look have no number.
+#[derive(Default)]
+struct Gaps<'a> {
+    failed: Vec<String>,
+    absent: Vec<String>,
+    /// The first cell that ran out of budget.
+    out_of_budget: Option<String>,
+    /// The cause of the first absence, if it is that an experiment needs a larger size.
+    deferral: Option<Deferral<'a>>,
+}
+
+impl<'a> Gaps<'a> {
+    fn record(&mut self, design: &Design<'a>, test: &Test, value: &Measured) {
+        match value {
+            Measured::Failed(message) | Measured::NotComputable(message) => {
+                self.failed.push(format!("failed: {message}"));
+            }
+            Measured::Absent(reason) => {
+                if self.absent.is_empty() {
+                    self.deferral = Deferral::behind(design.model, test, design.size, reason);
+                }
+                self.absent.push(reason.clone());
+            }
+            Measured::OutOfBudget(reason) => {
+                self.out_of_budget.get_or_insert_with(|| reason.clone());
+            }
+            Measured::Worst(_) | Measured::Number(_) => {}
+        }
+    }
+
+    /// Explains why the claim is untested. Failures come first.
+    fn reason(&self) -> String {
+        match &self.deferral {
+            Some(deferral) if self.failed.is_empty() => deferral.sentence(),
+            _ => summary(&[self.failed.as_slice(), &self.absent].concat()),
+        }
     }
 }
 
@@ -263,44 +348,50 @@ fn judge_parts(
     design: &Design<'_>,
     claim: TypedClaim<'_>,
     is_control: bool,
-    groups: &[(&Test, &[&Measurement])],
+    groups: &[GroupRows<'_>],
     index: &Index<'_>,
 ) -> Vec<Comparison> {
-    let facts = |test: &Test| {
-        let own = index.iter().filter(|((id, control, name), _)| {
-            *id == claim.id && *name == test.name && control.is_some_and(is_audit)
-        });
-        Facts::new(own.flat_map(|(_, rows)| rows.iter().copied()))
-    };
-    let judge_test = |own: &[(&Test, &[&Measurement])]| -> Vec<Comparison> {
-        let (test, facts) = (own[0].0, facts(own[0].0));
+    let mut comparisons = Vec::new();
+    for test_groups in groups.chunk_by(|a, b| a.test.name == b.test.name) {
+        let test = test_groups[0].test;
+        let facts = audit_facts(&claim, test, index);
         if claim.is_one_line {
-            let settings: Vec<_> = own.iter().map(|(_, rows)| *rows).collect();
-            return one_line::judge(design, (claim, test), &settings, &facts);
+            let settings: Vec<_> = test_groups.iter().map(|group| group.rows).collect();
+            comparisons.extend(one_line::judge(design, claim, test, &settings, &facts));
+            continue;
         }
+
         let levels = Levels::new(groups.len(), design.looks(test));
         let marks = index.get(&(claim.id.as_str(), Some(IDENTICAL), test.name.as_str()));
-        let judge = |(_, rows): &(&Test, &[&Measurement])| {
-            let is_marked =
+        for GroupRows { rows, .. } in test_groups {
+            let is_identical =
                 marks.is_some_and(|marks| marks.iter().any(|mark| mark.group == rows[0].group));
-            match design.model.study() {
-                _ if is_marked && !is_control => identical(part::judge(test, rows, levels)),
-                Some(study) if !is_control => {
-                    statistic::audit(test, (study, claim.rules), (rows, &facts), levels)
-                }
-                _ => Comparison::new(part::judge(test, rows, levels), None),
-            }
-        };
-        own.iter().map(judge).collect()
-    };
-    groups
-        .chunk_by(|a, b| a.0.name == b.0.name)
-        .flat_map(judge_test)
-        .collect()
+            let comparison = if !is_control && is_identical {
+                reject_identical(part::judge(test, rows, levels))
+            } else if !is_control && let Some(study) = design.model.study() {
+                statistic::audit(test, study, claim.rules, rows, &facts, levels)
+            } else {
+                Comparison::new(part::judge(test, rows, levels), None)
+            };
+            comparisons.push(comparison);
+        }
+    }
+    comparisons
+}
+
+/// Returns what a study's audit has recorded about the runs of a test.
+fn audit_facts<'a>(claim: &Claim, test: &Test, index: &Index<'a>) -> Facts<'a> {
+    let rows = index
+        .iter()
+        .filter(|((id, control, name), _)| {
+            *id == claim.id && *name == test.name && control.is_some_and(is_audit)
+        })
+        .flat_map(|(_, rows)| rows.iter().copied());
+    Facts::new(rows)
 }
 
 /// Leaves a part undecided because its replicates are copies of one run.
-fn identical(part: Part) -> Comparison {
+fn reject_identical(part: Part) -> Comparison {
     let reason = format!(
         "all {} replicates are identical; {IDENTICAL_CAUSE}; a quantity without randomness needs the estimand `deterministic`",
         part.n

@@ -15,8 +15,9 @@ use crate::statistics::best::MIN_RUNS;
 /// Returns the inconclusive claims that more replicates may decide, in the order of the manifest.
 pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) -> Vec<&'a Claim> {
     let model = Model::new(manifest);
-    let claims = manifest.claims.iter();
-    claims
+    manifest
+        .claims
+        .iter()
         .filter(|claim| model.is_undecided(claim, findings))
         .collect()
 }
@@ -28,6 +29,7 @@ impl Model<'_> {
         if self.study().is_some_and(Study::is_imported) {
             return false;
         }
+
         // More replicates remove no cause but a lack of replicates.
         let lacks_runs = |part: &Part| part.state == PartState::Undecided && part.n < MIN_RUNS;
         findings.iter().map(Borrow::borrow).any(|entry| {
@@ -42,10 +44,12 @@ impl Model<'_> {
 ///
 /// Returns `false`, and changes nothing, if no such experiment has a look left.
 pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> bool {
-    let claims = undecided(manifest, findings);
-    let tests = claims.iter().flat_map(|claim| &claim.tests);
-    let read: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
-    manifest.plan_looks(|name, planned| planned + u32::from(read.contains(name)))
+    let experiments: BTreeSet<String> = undecided(manifest, findings)
+        .iter()
+        .flat_map(|claim| &claim.tests)
+        .map(|test| test.experiment.clone())
+        .collect();
+    manifest.plan_looks(|name, planned| planned + u32::from(experiments.contains(name)))
 }
 
 /// The design of a paper's experiments at one size: their looks and confirmations.
@@ -76,16 +80,19 @@ impl<'a> Design<'a> {
     ///
     /// Replicates that do not end at a declared look are evaluated all at once.
     pub(super) fn replicates(&self, test: &Test, look: u32, measured: usize) -> usize {
-        let first = || {
-            let looks = self.model.annotations().looks.get(&test.experiment)?;
-            let (spec, size) = (self.model.experiment(&test.experiment)?, self.size?);
-            Some(looks.first(size, *spec.replicates.at(size)) as usize)
-        };
-        match first() {
+        match self.replicates_at_first_look(test) {
             Some(first) if (0..self.looks(test)).any(|k| first << k == measured) => {
                 (first << look).min(measured)
             }
             _ => measured,
         }
+    }
+
+    /// Returns `None` if the test's experiment declares no looks, or the size is unknown.
+    fn replicates_at_first_look(&self, test: &Test) -> Option<usize> {
+        let size = self.size?;
+        let looks = self.model.annotations().looks.get(&test.experiment)?;
+        let experiment = self.model.experiment(&test.experiment)?;
+        Some(looks.first(size, *experiment.replicates.at(size)) as usize)
     }
 }

@@ -2,13 +2,14 @@
 
 mod study;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER};
 use super::looks::Design;
 use super::part::signed_distance;
 use super::reasons::Deferral;
 use super::reduce::{self, Labelled, recorded};
+use super::study::audit::record::Sink;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::grid;
@@ -60,47 +61,26 @@ impl Model<'_> {
                     checks,
                     table,
                     test,
-                    skip_reason: Deferral::of(self, test, size).map(|it| it.stored()),
+                    skip_reason: Deferral::of(self, test, size).map(|deferral| deferral.stored()),
                 };
-                let row = |group: &Axes, control: Option<&str>, replicate, value| Measurement {
-                    claim: claim.id.clone(),
-                    test: test.name.clone(),
-                    group: group.clone(),
-                    control: control.map(str::to_owned),
-                    replicate,
-                    value,
+
+                let mut sink = |control: Option<&str>, group: &Axes, replicate, value| {
+                    measurements.push(Measurement {
+                        claim: claim.id.clone(),
+                        test: test.name.clone(),
+                        group: group.clone(),
+                        control: control.map(str::to_owned),
+                        replicate,
+                        value,
+                    });
                 };
-                let mut push = |control: Option<&str>, group: &Axes, replicate, value| {
-                    measurements.push(row(group, control, replicate, value));
-                };
+
                 let groups = groups(experiment, test, size);
                 if claim.is_one_line {
-                    source.single_runs(&design, claim, (groups.as_slice(), replicates), &mut push);
-                    continue;
-                }
-                for group in groups {
-                    for control in with_controls(&claim, test) {
-                        if let Some(study) = self.study() {
-                            source.audited(study, (&group, control, replicates), &mut push);
-                            continue;
-                        }
-                        let name = control.map(|control| control.name.as_str());
-                        for replicate in 0..replicates {
-                            push(
-                                name,
-                                &group.values,
-                                replicate,
-                                source.measure(&group, control, replicate),
-                            );
-                        }
-                    }
-                    if source.is_identical(&group, replicates) {
-                        let count = Measured::Number(f64::from(replicates));
-                        push(Some(IDENTICAL), &group.values, 0, count);
-                    }
-                    if experiment.has_start(test.statistic.metric()) {
-                        let value = source.idle(&group, replicates);
-                        push(Some(DOING_NOTHING), &group.values, 0, value);
+                    source.record_single_runs(&design, claim, &groups, replicates, &mut sink);
+                } else {
+                    for group in &groups {
+                        source.record_group(&claim, experiment, group, replicates, &mut sink);
                     }
                 }
             }
@@ -115,25 +95,11 @@ impl Model<'_> {
 /// A paper's own statistic returns NaN when cells that it needs are missing, so one that is NaN in every
 /// replicate counts as such. The measurements must be in the order of [`measure`].
 pub fn excuse_changed_grid(manifest: &Manifest, measurements: &mut [Measurement]) {
-    let same_part = |a: &Measurement, b: &Measurement| {
-        (&a.claim, &a.test, &a.group, &a.control) == (&b.claim, &b.test, &b.group, &b.control)
-    };
-    let is_nan = |row: &Measurement| match &row.value {
-        Measured::Worst(reason) => reason.starts_with(NOT_A_NUMBER),
-        _ => false,
-    };
-    let custom = |row: &Measurement| {
-        let claim = manifest.claims.iter().find(|claim| claim.id == row.claim)?;
-        let test = claim.tests.iter().find(|test| test.name == row.test)?;
-        match &test.statistic {
-            Statistic::Custom { check } => Some(check),
-            _ => None,
-        }
-    };
-    for rows in measurements.chunk_by_mut(same_part) {
-        let undefined = custom(&rows[0]).filter(|_| rows.iter().all(is_nan));
+    for rows in measurements.chunk_by_mut(is_same_part) {
+        let is_undefined = rows.iter().all(is_nan);
+        let check = custom_check(manifest, &rows[0]);
         for row in rows {
-            if let Some(check) = undefined {
+            if is_undefined && let Some(check) = check {
                 row.value =
                     Measured::Absent(format!("statistic `{check}` is undefined on this grid"));
             } else if let Measured::NotComputable(reason) = &mut row.value {
@@ -143,6 +109,25 @@ pub fn excuse_changed_grid(manifest: &Manifest, measurements: &mut [Measurement]
     }
 }
 
+fn is_same_part(a: &Measurement, b: &Measurement) -> bool {
+    a.claim == b.claim && a.test == b.test && a.group == b.group && a.control == b.control
+}
+
+fn is_nan(row: &Measurement) -> bool {
+    matches!(&row.value, Measured::Worst(reason) if reason.starts_with(NOT_A_NUMBER))
+}
+
+/// Returns the name of a measurement's statistic, if the paper's own code computes it.
+fn custom_check<'a>(manifest: &'a Manifest, row: &Measurement) -> Option<&'a str> {
+    let claim = manifest.claims.iter().find(|claim| claim.id == row.claim)?;
+    let test = claim.tests.iter().find(|test| test.name == row.test)?;
+    match &test.statistic {
+        Statistic::Custom { check } => Some(check),
+        _ => None,
+    }
+}
+
+/// Returns `None` for the claim itself, followed by each control that applies to the test.
 pub(super) fn with_controls<'a>(
     claim: &'a Claim,
     test: &'a Test,
@@ -164,6 +149,7 @@ const fn rank(reason: &Measured) -> u8 {
     }
 }
 
+/// One test with the runs from which it is measured.
 struct Source<'a> {
     model: &'a Model<'a>,
     checks: &'a [Check],
@@ -174,6 +160,39 @@ struct Source<'a> {
 }
 
 impl<'a> Source<'a> {
+    /// Passes every measurement of one group to `sink`.
+    fn record_group(
+        &self,
+        claim: &Claim,
+        experiment: &ExperimentSpec,
+        group: &Group,
+        replicates: u32,
+        sink: Sink<'_>,
+    ) {
+        for control in with_controls(claim, self.test) {
+            if let Some(study) = self.model.study() {
+                self.record_with_audit(study, group, control, replicates, sink);
+                continue;
+            }
+            let name = control.map(|control| control.name.as_str());
+            for replicate in 0..replicates {
+                let value = self.measure(group, control, replicate);
+                sink(name, &group.values, replicate, value);
+            }
+        }
+
+        if self.is_identical(group, replicates) {
+            let count = Measured::Number(f64::from(replicates));
+            sink(Some(IDENTICAL), &group.values, 0, count);
+        }
+
+        if experiment.has_start(self.test.statistic.metric()) {
+            let value = self.measure_idle(group, replicates);
+            sink(Some(DOING_NOTHING), &group.values, 0, value);
+        }
+    }
+
+    /// Computes the statistic of one replicate.
     fn measure(&self, group: &Group, control: Option<&Control>, replicate: u32) -> Measured {
         let number = self.read(group, control, replicate, |runs, against| {
             reduce::number(&self.test.statistic, runs, against, self.checks)
@@ -196,34 +215,50 @@ impl<'a> Source<'a> {
             self.test.estimand,
             Estimand::Surely | Estimand::Deterministic
         );
-        let metric = self.test.statistic.metric().unwrap_or_default();
-        let is_constant = |point: &Axes| {
-            let values = |replicate| {
-                self.run(point, None, replicate)
-                    .map_or(&[][..], |run| recorded(run, metric))
-            };
-            !values(0).is_empty() && (1..replicates).all(|replicate| values(replicate) == values(0))
-        };
-        // A user's problem in a race, `NAME+DIGEST`, is an external program too. Its score is an integer only at the
-        // limits for a failure and an exact solution, which different runs reach alike.
-        let is_own_problem = |point: &Axes| {
-            let problem = point.get("problem").and_then(|it| it.as_text());
-            let is_inside = |run| recorded(run, metric).iter().any(|it| it.fract() != 0.0);
-            problem.is_some_and(|id| id.contains('+'))
-                && self.run(point, None, 0).is_ok_and(is_inside)
-                && self.model.race().is_some()
-        };
-        (self.model.worker.is_some() || group.all_points().any(is_own_problem))
+        let is_external = self.model.worker.is_some()
+            || group.all_points().any(|point| self.is_users_problem(point));
+
+        is_external
             && is_random
             && replicates > 1
-            && group.all_points().all(is_constant)
+            && group
+                .all_points()
+                .all(|point| self.is_constant(point, replicates))
+    }
+
+    /// Returns whether all replicates of a grid point recorded the same values.
+    fn is_constant(&self, point: &Axes, replicates: u32) -> bool {
+        let first = self.values(point, 0);
+        !first.is_empty() && (1..replicates).all(|replicate| self.values(point, replicate) == first)
+    }
+
+    /// Returns whether a grid point runs a user's problem in a race, `NAME+DIGEST`, with a score that should vary.
+    ///
+    /// A score is an integer only at the limits for a failure and an exact solution, which different runs reach alike.
+    fn is_users_problem(&self, point: &Axes) -> bool {
+        let problem = point.get("problem").and_then(|value| value.as_text());
+        self.model.race().is_some()
+            && problem.is_some_and(|id| id.contains('+'))
+            && self
+                .values(point, 0)
+                .iter()
+                .any(|score| score.fract() != 0.0)
+    }
+
+    /// Returns one run's values of the test's metric; none if the run is unusable.
+    fn values(&self, point: &Axes, replicate: u32) -> &'a [f64] {
+        let metric = self.test.statistic.metric().unwrap_or_default();
+        match self.run(point, None, replicate) {
+            Ok(run) => recorded(run, metric),
+            Err(_) => &[],
+        }
     }
 
     /// Returns the median over replicates of the statistic when the method does nothing.
-    fn idle(&self, group: &Group, replicates: u32) -> Measured {
+    fn measure_idle(&self, group: &Group, replicates: u32) -> Measured {
         let numbers = (0..replicates).map(|replicate| {
             self.read(group, None, replicate, |runs, against| {
-                idle(self.test, runs, against, self.checks)
+                idle_statistic(self.test, runs, against, self.checks)
             })
         });
         match numbers.collect::<Result<Vec<f64>, Measured>>() {
@@ -241,19 +276,26 @@ impl<'a> Source<'a> {
         number: impl FnOnce(&[Labelled<'a>], &[Option<Vec<Labelled<'a>>>]) -> Result<f64, Measured>,
     ) -> Result<f64, Measured> {
         let runs_of_method = self.runs(&group.points, control, replicate);
-        let baselines = group.against.iter();
-        let baselines: Vec<_> = baselines
+        let baselines: Vec<_> = group
+            .against
+            .iter()
             .map(|side| self.runs(side, control, replicate))
             .collect();
-        let all = std::iter::once(&runs_of_method).chain(&baselines);
-        let reasons = all.filter_map(|side| side.as_ref().err());
-        // One of several baselines may diverge; it is then simply not the best.
-        let is_fatal = |worst: &&Measured| {
-            runs_of_method.is_err() || baselines.len() == 1 || !matches!(worst, Measured::Worst(_))
-        };
-        if let Some(worst) = reasons.min_by_key(|reason| rank(reason)).filter(is_fatal) {
-            return Err(worst.clone());
+
+        let reason = std::iter::once(&runs_of_method)
+            .chain(&baselines)
+            .filter_map(|side| side.as_ref().err())
+            .min_by_key(|reason| rank(reason));
+        if let Some(reason) = reason {
+            // One of several baselines may diverge; it is then simply not the best.
+            let is_tolerated = runs_of_method.is_ok()
+                && baselines.len() > 1
+                && matches!(reason, Measured::Worst(_));
+            if !is_tolerated {
+                return Err(reason.clone());
+            }
         }
+
         let baselines: Vec<_> = baselines.into_iter().map(Result::ok).collect();
         number(&runs_of_method?, &baselines)
     }
@@ -286,6 +328,7 @@ impl<'a> Source<'a> {
         if let Some(reason) = &self.skip_reason {
             return Err(Measured::Absent(reason.clone()));
         }
+
         let experiment = &self.test.experiment;
         let cell = Cell {
             paper: self.model.paper.slug.as_str().into(),
@@ -296,6 +339,7 @@ impl<'a> Source<'a> {
         let Some(run) = self.table.get(&cell) else {
             return Err(Measured::Absent(format!("no run of {cell}")));
         };
+
         let reads_outcomes = self.test.statistic.reads_outcomes();
         let name = run.outcome.name();
         let describe_end = |step: u64| format!("{name} at step {step}: {cell}");
@@ -333,10 +377,43 @@ pub struct Group {
 }
 
 impl Group {
+    /// Creates a group, and divides its points between the sides if the statistic is a comparison.
+    fn new(statistic: &Statistic, values: Axes, points: Vec<Axes>) -> Self {
+        let Statistic::Compare {
+            numerator,
+            denominators,
+            ..
+        } = statistic
+        else {
+            return Self {
+                values,
+                points,
+                against: Vec::new(),
+            };
+        };
+
+        Self {
+            values,
+            points: points_with(&points, numerator),
+            against: denominators
+                .iter()
+                .map(|side| points_with(&points, side))
+                .collect(),
+        }
+    }
+
     /// Returns the grid points of all sides.
     pub(super) fn all_points(&self) -> impl Iterator<Item = &Axes> {
         self.points.iter().chain(self.against.iter().flatten())
     }
+}
+
+fn points_with(points: &[Axes], values: &Axes) -> Vec<Axes> {
+    points
+        .iter()
+        .filter(|point| grid::has(point, values))
+        .cloned()
+        .collect()
 }
 
 /// Returns the groups of a test at one size, ordered by their values.
@@ -348,91 +425,83 @@ pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Ve
             selected.entry(values).or_default().push(point);
         }
     }
-    let group = |(values, points): (Axes, Vec<Axes>)| {
-        let side = |wanted: &Axes| -> Vec<Axes> {
-            let matching = points.iter().filter(|point| grid::has(point, wanted));
-            matching.cloned().collect()
-        };
-        let (points, against) = match &test.statistic {
-            Statistic::Compare {
-                numerator,
-                denominators,
-                ..
-            } => (side(numerator), denominators.iter().map(side).collect()),
-            _ => (points, Vec::new()),
-        };
-        Group {
-            values,
-            points,
-            against,
-        }
-    };
-    selected.into_iter().map(group).collect()
+
+    selected
+        .into_iter()
+        .map(|(values, points)| Group::new(&test.statistic, values, points))
+        .collect()
 }
 
 /// Returns the number of parts of a claim at one size.
 pub(crate) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
-    let of_test = |test: &Test| {
-        let experiment = manifest.experiment(&test.experiment)?;
-        let points = grid::points(experiment, size).into_iter();
-        let read = points.filter(|point| test.select.takes(point));
-        let groups = read.map(|point| point.only(test.each.iter().map(String::as_str)));
-        let mut groups: Vec<Axes> = groups.collect();
-        groups.sort();
-        groups.dedup();
-        Some(groups.len())
-    };
-    claim.tests.iter().filter_map(of_test).sum()
+    let mut count = 0;
+    for test in &claim.tests {
+        let Some(experiment) = manifest.experiment(&test.experiment) else {
+            continue;
+        };
+        let groups: BTreeSet<Axes> = grid::points(experiment, size)
+            .into_iter()
+            .filter(|point| test.select.takes(point))
+            .map(|point| point.only(test.each.iter().map(String::as_str)))
+            .collect();
+        count += groups.len();
+    }
+    count
 }
 
 /// Computes the statistic with the metric held at its first value and everything else unchanged. In a
 /// comparison, one side is held at a time and the less favourable result counts.
-fn idle(
+fn idle_statistic(
     test: &Test,
     runs: &[Labelled<'_>],
     against: &[Option<Vec<Labelled<'_>>>],
     checks: &[Check],
 ) -> Result<f64, Measured> {
     let statistic = &test.statistic;
-    let hold = |runs: &[Labelled<'_>]| -> Vec<(Axes, Run)> {
-        let runs = runs.iter();
-        let held = runs.map(|(label, run)| (label.clone(), held(run, statistic.metric())));
-        held.collect()
-    };
-    let first = reduce::number(statistic, &labelled(&hold(runs)), against, checks)?;
+    let metric = statistic.metric();
+
+    let held_runs = hold_at_start(runs, metric);
+    let method_idle = reduce::number(statistic, &labelled(&held_runs), against, checks)?;
     if against.is_empty() {
-        return Ok(first);
+        return Ok(method_idle);
     }
-    let baselines: Vec<_> = against
+
+    let held_baselines: Vec<_> = against
         .iter()
-        .map(|side| side.as_deref().map(hold))
+        .map(|side| side.as_deref().map(|runs| hold_at_start(runs, metric)))
         .collect();
-    let baselines: Vec<_> = baselines
+    let baselines: Vec<_> = held_baselines
         .iter()
         .map(|side| side.as_deref().map(labelled))
         .collect();
-    let second = reduce::number(statistic, runs, &baselines, checks)?;
+    let baselines_idle = reduce::number(statistic, runs, &baselines, checks)?;
+
     let margin = |number: f64| signed_distance(&test.criterion, number);
-    Ok(if margin(second) < margin(first) {
-        second
+    Ok(if margin(baselines_idle) < margin(method_idle) {
+        baselines_idle
     } else {
-        first
+        method_idle
     })
 }
 
 fn labelled(runs: &[(Axes, Run)]) -> Vec<Labelled<'_>> {
-    let runs = runs.iter();
-    runs.map(|(label, run)| (label.clone(), run)).collect()
+    runs.iter()
+        .map(|(label, run)| (label.clone(), run))
+        .collect()
 }
 
-/// Returns a run with one curve, or all if none is named, held at its first value.
-fn held(run: &Run, metric: Option<&str>) -> Run {
-    let mut held = run.clone();
-    for (name, curve) in &mut held.records.curves {
-        if metric.is_none_or(|metric| metric == name) {
-            let first = curve.values.first().copied().unwrap_or(f64::NAN);
-            curve.values.fill(first);
+/// Returns copies of runs with one curve, or all if none is named, held at its first value.
+fn hold_at_start(runs: &[Labelled<'_>], metric: Option<&str>) -> Vec<(Axes, Run)> {
+    let mut copies = Vec::with_capacity(runs.len());
+    for (label, run) in runs {
+        let mut copy = Run::clone(run);
+        for (name, curve) in &mut copy.records.curves {
+            if metric.is_none_or(|metric| metric == name) {
+                let first = curve.values.first().copied().unwrap_or(f64::NAN);
+                curve.values.fill(first);
+            }
         }
+        copies.push((label.clone(), copy));
     }
-    held
+    copies
 }

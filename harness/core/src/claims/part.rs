@@ -44,14 +44,6 @@ impl Levels {
 
 /// Evaluates the measurements of one test and group, one for each replicate in order.
 pub(super) fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part {
-    let numbers: Option<Vec<Option<f64>>> = rows
-        .iter()
-        .map(|row| match row.value {
-            Measured::Number(number) => Some(Some(number).filter(|number| !number.is_nan())),
-            Measured::Worst(_) | Measured::OutOfBudget(_) => Some(None),
-            Measured::Absent(_) | Measured::Failed(_) | Measured::NotComputable(_) => None,
-        })
-        .collect();
     let part = Part {
         test: test.name.clone(),
         group: rows.first().map_or_else(Axes::new, |row| row.group.clone()),
@@ -68,17 +60,31 @@ pub(super) fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part 
         state: PartState::Undecided,
         needed: None,
     };
-    match numbers {
-        Some(numbers) if !numbers.is_empty() => part.evaluate(&numbers, levels),
-        _ => part,
+
+    let mut numbers = Vec::with_capacity(rows.len());
+    for row in rows {
+        match row.value {
+            Measured::Number(number) if !number.is_nan() => numbers.push(Some(number)),
+            Measured::Number(_) | Measured::Worst(_) | Measured::OutOfBudget(_) => {
+                numbers.push(None)
+            }
+            Measured::Absent(_) | Measured::Failed(_) | Measured::NotComputable(_) => return part,
+        }
+    }
+
+    if numbers.is_empty() {
+        part
+    } else {
+        part.evaluate(&numbers, levels)
     }
 }
 
 impl Part {
-    /// `None` among the numbers is the worst value.
+    /// Fills in the estimate, the interval and the state. `None` among the numbers is the worst value.
     fn evaluate(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let criterion = &self.criterion;
         let successes = numbers.iter().filter(|x| meets(criterion, **x)).count();
+
         match self.estimand {
             Estimand::Mean => self.mean(numbers, levels),
             Estimand::Median => self.median(numbers, levels),
@@ -120,16 +126,18 @@ impl Part {
                 ..self.with_estimate(&numbers, worst, Interval::point(worst, levels.meet))
             };
         }
+
         let inner = mean_interval(&numbers, levels.meet);
-        let level = levels.miss;
-        let state = state(criterion, &inner, &mean_interval(&numbers, level));
+        let outer = mean_interval(&numbers, levels.miss);
+        let state = state(criterion, &inner, &outer);
         let needed = (state == PartState::Undecided).then(|| {
             let deviation = standard_deviation(&numbers);
             let inside = criterion.holds(centre);
-            let level = if inside { levels.meet } else { level };
+            let level = if inside { levels.meet } else { levels.miss };
             let distance = margin(criterion, &Interval::point(centre, levels.meet)).abs();
             replicates_for_mean(deviation, distance, level, numbers.len() as u64)
         });
+
         Self {
             state,
             margin: margin(criterion, &inner),
@@ -153,29 +161,18 @@ impl Part {
     fn median_of(self, numbers: &[f64], levels: Levels) -> Self {
         let criterion = &self.criterion;
         let inner = median_interval(numbers, levels.meet);
-        let level = levels.miss;
-        let state = state(criterion, &inner, &median_interval(numbers, level));
+        let outer = median_interval(numbers, levels.miss);
+        let state = state(criterion, &inner, &outer);
         let centre = median(numbers);
-        let needed = (state == PartState::Undecided).then(|| {
-            let fraction = |outside: &dyn Fn(f64) -> bool| {
-                let count = numbers.iter().filter(|number| outside(**number)).count();
-                count as f64 / numbers.len() as f64
-            };
-            let too_low = |number: f64| criterion.lies_above(number);
-            let too_high = |number: f64| criterion.lies_below(number);
-            let (outside, level) = if too_low(centre) {
-                (1.0 - fraction(&too_low), level)
-            } else if too_high(centre) {
-                (1.0 - fraction(&too_high), level)
-            } else {
-                (fraction(&too_low).max(fraction(&too_high)), levels.meet)
-            };
-            replicates_for_median(outside, level, numbers.len() as u64)
-        });
+        let needed = match state {
+            PartState::Undecided => needed_for_median(criterion, numbers, centre, levels),
+            PartState::Met | PartState::Missed => None,
+        };
+
         Self {
             state,
             margin: margin(criterion, &inner),
-            needed: needed.flatten(),
+            needed,
             ..self.with_estimate(numbers, centre, inner)
         }
     }
@@ -189,19 +186,21 @@ impl Part {
         levels: Levels,
     ) -> Self {
         let n = numbers.len();
-        let level = levels.miss;
         let inner = binomial_interval(successes, n, levels.meet);
-        let state = state(region, &inner, &binomial_interval(successes, n, level));
+        let outer = binomial_interval(successes, n, levels.miss);
+        let state = state(region, &inner, &outer);
         let observed = successes as f64 / n as f64;
+
         let needed = (state == PartState::Undecided).then(|| {
             let (target, level) = match (region.holds(observed), region.low.is_finite()) {
                 (true, true) => (Target::Above(region.low), levels.meet),
                 (true, false) => (Target::Below(region.high), levels.meet),
-                (false, true) => (Target::Below(region.low), level),
-                (false, false) => (Target::Above(region.high), level),
+                (false, true) => (Target::Below(region.low), levels.miss),
+                (false, false) => (Target::Above(region.high), levels.miss),
             };
             replicates_for_share(observed, target, level, n as u64)
         });
+
         let [worst, _] = worst_values(&self.criterion);
         Self {
             state,
@@ -221,6 +220,7 @@ impl Part {
         } else {
             PartState::Undecided
         };
+
         let [worst, _] = worst_values(criterion);
         let numbers = fill_worst(numbers, worst);
         let margin_of = |number: &f64| signed_distance(criterion, *number);
@@ -229,6 +229,7 @@ impl Part {
             .copied()
             .min_by(|a, b| margin_of(a).total_cmp(&margin_of(b)))
             .unwrap_or(worst);
+
         let ordered = sorted(&numbers);
         let range = Interval {
             low: ordered[0],
@@ -254,6 +255,27 @@ impl Part {
             ..self
         }
     }
+}
+
+/// Estimates the replicates that would decide a median, from the fraction of numbers across a limit from it.
+fn needed_for_median(
+    criterion: &Criterion,
+    numbers: &[f64],
+    centre: f64,
+    levels: Levels,
+) -> Option<u64> {
+    let n = numbers.len() as f64;
+    let too_low = numbers.iter().filter(|x| criterion.lies_above(**x)).count() as f64 / n;
+    let too_high = numbers.iter().filter(|x| criterion.lies_below(**x)).count() as f64 / n;
+
+    let (across, level) = if criterion.lies_above(centre) {
+        (1.0 - too_low, levels.miss)
+    } else if criterion.lies_below(centre) {
+        (1.0 - too_high, levels.miss)
+    } else {
+        (too_low.max(too_high), levels.meet)
+    };
+    replicates_for_median(across, level, numbers.len() as u64)
 }
 
 fn meets(criterion: &Criterion, number: Option<f64>) -> bool {
@@ -301,23 +323,23 @@ const fn severity(state: PartState) -> u8 {
 /// Returns how far a number lies inside the criterion; negative outside.
 pub(super) fn signed_distance(criterion: &Criterion, number: f64) -> f64 {
     // An infinite end is infinitely far, even from an infinite number.
-    let from = |limit: f64, distance: f64| {
-        if limit.is_finite() {
-            distance
-        } else {
-            f64::INFINITY
-        }
+    let above_low = if criterion.low.is_finite() {
+        number - criterion.low
+    } else {
+        f64::INFINITY
     };
-    let above_low = from(criterion.low, number - criterion.low);
-    above_low.min(from(criterion.high, criterion.high - number))
+    let below_high = if criterion.high.is_finite() {
+        criterion.high - number
+    } else {
+        f64::INFINITY
+    };
+    above_low.min(below_high)
 }
 
-/// Positive inside, negative wholly outside, 0 where the interval straddles an end.
+/// Returns how far an interval lies inside a region: negative if wholly outside, and 0 if it contains an end.
 pub(super) fn margin(region: &Criterion, interval: &Interval) -> f64 {
-    let (low, high) = (
-        signed_distance(region, interval.low),
-        signed_distance(region, interval.high),
-    );
+    let low = signed_distance(region, interval.low);
+    let high = signed_distance(region, interval.high);
     if low >= 0.0 && high >= 0.0 {
         low.min(high)
     } else if interval.high < region.low || interval.low > region.high {

@@ -24,7 +24,6 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
     for claim in &manifest.claims {
         let findings = findings.iter().map(Borrow::borrow);
         for finding in findings.filter(|finding| finding.claim == claim.id) {
-            let mut report = |problem: String| problems.push(format!("{}: {problem}", claim.id));
             let under_control = finding
                 .controls
                 .iter()
@@ -32,27 +31,12 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
             if finding.has_failed || under_control {
                 failed.push(&claim.id);
             }
-            for part in finding.parts.iter().filter(|part| disagrees(part)) {
-                report(format!(
-                    "test `{}`{} is declared deterministic, but its replicates range from {} to {}",
-                    part.test,
-                    group_suffix(part),
-                    part.smallest,
-                    part.largest
-                ));
-            }
-            if claim.kind == Kind::Headline && size != Size::Smoke {
-                vacuity_problems(claim, &finding.tests(claim, size))
-                    .into_iter()
-                    .for_each(&mut report);
-            }
-            for (name, controlled) in &finding.controls {
-                if let Some(problem) = control_problem(claim, finding, name, controlled, size) {
-                    report(format!("control `{name}` {problem}"));
-                }
+            for problem in claim_problems(claim, finding, size) {
+                problems.push(format!("{}: {problem}", claim.id));
             }
         }
     }
+
     if !failed.is_empty() {
         let claims = failed.join(", ");
         problems.push(format!("failed cells are needed to judge {claims}"));
@@ -60,18 +44,47 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
     problems
 }
 
+/// Returns the problems of one claim, apart from failed cells.
+fn claim_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
+    let mut problems = Vec::new();
+    for part in finding.parts.iter().filter(|part| breaks_determinism(part)) {
+        problems.push(format!(
+            "test `{}`{} is declared deterministic, but its replicates range from {} to {}",
+            part.test,
+            group_suffix(part),
+            part.smallest,
+            part.largest
+        ));
+    }
+
+    if claim.kind == Kind::Headline && size != Size::Smoke {
+        problems.extend(vacuity_problems(claim, &finding.tests(claim, size)));
+    }
+
+    for (name, controlled) in &finding.controls {
+        if let Some(problem) = control_problem(claim, finding, name, controlled, size) {
+            problems.push(format!("control `{name}` {problem}"));
+        }
+    }
+    problems
+}
+
 /// Returns the reasons why a main claim's tests could not fail.
 fn vacuity_problems(claim: &Claim, tests: &[Tested<'_>]) -> Vec<String> {
-    let unexplained = tests.iter().filter(|test| {
-        let unexplained = Controlled::Not { reason: None };
-        // Controls are optional, but a claim that has some must account for every test.
-        test.controlled == unexplained && !claim.controls.is_empty()
-    });
-    let mut problems: Vec<String> = unexplained
-        .map(|Tested { test, .. }| {
-            format!("no control makes test `{test}` fail, and it gives no reason in `uncontrolled`")
-        })
-        .collect();
+    let mut problems = Vec::new();
+
+    // Controls are optional, but a claim that has some must account for every test.
+    if !claim.controls.is_empty() {
+        for tested in tests {
+            if matches!(tested.controlled, Controlled::Not { reason: None }) {
+                problems.push(format!(
+                    "no control makes test `{}` fail, and it gives no reason in `uncontrolled`",
+                    tested.test
+                ));
+            }
+        }
+    }
+
     // All tests must be met, so one that doing nothing fails is enough.
     let has = |idle| tests.iter().any(|test| test.idle == idle);
     if has(Idle::Met) && !has(Idle::NotMet) {
@@ -88,28 +101,30 @@ fn control_problem(
     controlled: &Finding,
     size: Size,
 ) -> Option<String> {
-    let mut controls = claim.controls.iter();
-    let declared = controls.find(|declared| declared.name == name);
-    let recorded = declared.is_some_and(|declared| declared.finding.is_some());
-    let judged = declared.is_none_or(|declared| declared.is_judged_at(size));
-    let tested = finding.verdict != Verdict::Untested;
+    let control = claim.controls.iter().find(|control| control.name == name);
+    let is_judged = control.is_none_or(|control| control.is_judged_at(size));
+    if size == Size::Smoke || !is_judged || controlled.has_failed {
+        return None;
+    }
+
+    let is_known_to_hold = control.is_some_and(|control| control.finding.is_some());
+    let is_tested = finding.verdict != Verdict::Untested;
     match controlled.verdict {
-        _ if size == Size::Smoke || !judged || controlled.has_failed => None,
-        Verdict::Reproduced if !recorded => Some(
+        Verdict::Reproduced if !is_known_to_hold => Some(
             "does not break the claim, which is vacuous without a `finding` that says so".into(),
         ),
-        Verdict::NotReproduced if recorded => {
+        Verdict::NotReproduced if is_known_to_hold => {
             Some("breaks the claim, but its `finding` says that it does not".into())
         }
-        Verdict::Inconclusive if size == Size::Paper => Some(undecided(controlled)),
-        Verdict::Untested if size == Size::Paper && tested && !controlled.parts.is_empty() => {
+        Verdict::Inconclusive if size == Size::Paper => Some(describe_undecided(controlled)),
+        Verdict::Untested if size == Size::Paper && is_tested && !controlled.parts.is_empty() => {
             Some(format!("could not be judged: {}", controlled.reason))
         }
         _ => None,
     }
 }
 
-fn undecided(controlled: &Finding) -> String {
+fn describe_undecided(controlled: &Finding) -> String {
     // One missed part is enough, so the part that needs the fewest replicates sets the count.
     match controlled.parts.iter().filter_map(|part| part.needed).min() {
         Some(needed) => format!("is undecided; about {needed} replicates would decide it"),
@@ -117,7 +132,7 @@ fn undecided(controlled: &Finding) -> String {
     }
 }
 
-fn disagrees(part: &Part) -> bool {
+fn breaks_determinism(part: &Part) -> bool {
     part.estimand == Estimand::Deterministic
         && !part.estimate.is_nan()
         && part.smallest.to_bits() != part.largest.to_bits()

@@ -21,16 +21,22 @@ pub(super) fn summary(reasons: &[String]) -> String {
 /// Appends the first few different notes to a cause, which may be empty.
 pub(super) fn with_notes(cause: String, mut notes: Vec<String>) -> String {
     const SHOWN: usize = 3;
+    if notes.is_empty() {
+        return cause;
+    }
+
     let mut seen = BTreeSet::new();
     notes.retain(|note| seen.insert(note.clone()));
     if notes.len() > SHOWN + 1 {
         let rest = notes.split_off(SHOWN).len();
         notes.push(format!("and {rest} more"));
     }
-    match (cause.is_empty(), notes.join("; ")) {
-        _ if notes.is_empty() => cause,
-        (true, notes) => format!("{NOTE}{notes}"),
-        (false, notes) => format!("{cause}. {NOTE}{notes}"),
+
+    let notes = notes.join("; ");
+    if cause.is_empty() {
+        format!("{NOTE}{notes}")
+    } else {
+        format!("{cause}. {NOTE}{notes}")
     }
 }
 
@@ -61,19 +67,20 @@ impl<'a> Deferral<'a> {
         size: Option<Size>,
         reason: &str,
     ) -> Option<Self> {
-        let at = |size| Self::of(manifest, test, size);
-        let stored = || {
-            Size::ALL
+        match size {
+            Some(size) => Self::of(manifest, test, size),
+            None => Size::ALL
                 .into_iter()
-                .filter_map(at)
-                .find(|it| it.stored() == reason)
-        };
-        size.map_or_else(stored, at)
+                .filter_map(|size| Self::of(manifest, test, size))
+                .find(|deferral| deferral.stored() == reason),
+        }
     }
 
     /// Returns the reason in `claims.csv`. Its wording cannot change, because stability tables hold its digest.
     pub(super) fn stored(&self) -> String {
-        let (experiment, from) = (self.experiment, self.from);
+        let Self {
+            experiment, from, ..
+        } = self;
         match self.dataset {
             "" => format!(
                 "the experiment `{experiment}` runs from size {} on",
@@ -81,25 +88,26 @@ impl<'a> Deferral<'a> {
             ),
             name => format!(
                 "data set `{name}` is read from size {from} on; {}",
-                fetch(name)
+                fetch_hint(name)
             ),
         }
     }
 
     /// Returns the reason that readers see.
     pub(super) fn sentence(&self) -> String {
-        let (experiment, size) = (self.experiment, self.from.word());
+        let experiment = self.experiment;
+        let size = self.from.word();
         match self.dataset {
             "" => format!("the experiment `{experiment}` needs `--size {size}`"),
             name => format!(
                 "it needs `--size {size}` and the dataset `{name}`; {}",
-                fetch(name)
+                fetch_hint(name)
             ),
         }
     }
 }
 
-fn fetch(dataset: &str) -> String {
+fn fetch_hint(dataset: &str) -> String {
     format!("`cargo reproduce data fetch {dataset}` fetches it")
 }
 

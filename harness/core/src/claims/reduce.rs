@@ -31,16 +31,20 @@ pub(super) fn number(
 ) -> Result<f64, Measured> {
     match statistic {
         Statistic::Value(reading) => read_all(reading, runs),
-        Statistic::Slope { combine, .. } => combined(*combine, runs, |run| slope(statistic, run)),
+        Statistic::Slope { combine, .. } => {
+            combine_runs(*combine, runs, |run| slope(statistic, run))
+        }
         Statistic::SlopeOverAxis {
             reading,
             axis,
             x_log,
             y_log,
         } => {
-            let points = along(axis, runs, |runs| read_all(reading, runs))?;
-            let scaled = |(x, y): &(f64, f64)| (scale(*x, *x_log), scale(*y, *y_log));
-            Ok(slope_of(&points.iter().map(scaled).collect::<Vec<_>>()))
+            let points: Vec<_> = values_along(axis, runs, |runs| read_all(reading, runs))?
+                .into_iter()
+                .map(|(x, y)| (scale(x, *x_log), scale(y, *y_log)))
+                .collect();
+            Ok(slope_of(&points))
         }
         Statistic::Compare {
             reading,
@@ -48,25 +52,11 @@ pub(super) fn number(
             larger_is_better,
             ..
         } => {
-            let first = read_all(reading, runs)?;
-            let worst = if *larger_is_better {
-                f64::NEG_INFINITY
-            } else {
-                f64::INFINITY
-            };
-            // A baseline that diverged counts as the worst.
-            let read = |side: &Option<Vec<Labelled<'_>>>| match side {
-                Some(runs) => read_all(reading, runs),
-                None => Ok(worst),
-            };
-            let baselines: Vec<f64> = against.iter().map(read).collect::<Result<_, _>>()?;
-            let best_baseline = match larger_is_better {
-                true => max_or_nan(&baselines),
-                false => min_or_nan(&baselines),
-            };
+            let method = read_all(reading, runs)?;
+            let baseline = best_baseline(reading, against, *larger_is_better)?;
             Ok(match comparison {
-                Comparison::Ratio => first / best_baseline,
-                Comparison::Difference => first - best_baseline,
+                Comparison::Ratio => method / baseline,
+                Comparison::Difference => method - baseline,
             })
         }
         Statistic::Bound {
@@ -75,7 +65,7 @@ pub(super) fn number(
             upper,
             window,
             combine,
-        } => combined(*combine, runs, |run| {
+        } => combine_runs(*combine, runs, |run| {
             excess(run, metric, bound, *upper, *window)
         }),
         Statistic::Trend {
@@ -86,25 +76,56 @@ pub(super) fn number(
             combine,
         } => match axis {
             Some(axis) if points.is_empty() => {
-                let read = |runs: &[Labelled<'_>]| {
-                    combined(*combine, runs, |run| read(run, metric, &At::Last))
-                };
-                let values = along(axis, runs, read)?;
+                let values = values_along(axis, runs, |runs| {
+                    combine_runs(*combine, runs, |run| read(run, metric, &At::Last))
+                })?;
                 Ok(smallest_rise(values.iter().map(|(_, y)| *y), *increasing))
             }
-            _ => combined(*combine, runs, |run| {
-                let values: Vec<f64> = points
-                    .iter()
-                    .map(|point| read(run, metric, &At::Share(*point)))
-                    .collect::<Result<_, _>>()?;
-                if values.len() < 2 {
-                    return Err(not_computable(run, "a trend needs two points"));
-                }
-                Ok(smallest_rise(values.into_iter(), *increasing))
+            _ => combine_runs(*combine, runs, |run| {
+                trend_over_steps(run, metric, points, *increasing)
             }),
         },
         Statistic::Custom { check } => custom(check, runs, checks),
     }
+}
+
+/// Returns the best reading among the baselines. One that diverged is `None`, and counts as the worst.
+fn best_baseline(
+    reading: &Reading,
+    baselines: &[Option<Vec<Labelled<'_>>>],
+    larger_is_better: bool,
+) -> Result<f64, Measured> {
+    let mut values = Vec::new();
+    for baseline in baselines {
+        values.push(match baseline {
+            Some(runs) => read_all(reading, runs)?,
+            None if larger_is_better => f64::NEG_INFINITY,
+            None => f64::INFINITY,
+        });
+    }
+
+    Ok(if larger_is_better {
+        max_or_nan(&values)
+    } else {
+        min_or_nan(&values)
+    })
+}
+
+/// Returns the smallest rise of a curve between these fractions of its last step.
+fn trend_over_steps(
+    run: &Run,
+    metric: &str,
+    fractions: &[f64],
+    increasing: bool,
+) -> Result<f64, Measured> {
+    let values: Vec<f64> = fractions
+        .iter()
+        .map(|fraction| read(run, metric, &At::Share(*fraction)))
+        .collect::<Result<_, _>>()?;
+    if values.len() < 2 {
+        return Err(not_computable(run, "a trend needs two points"));
+    }
+    Ok(smallest_rise(values.into_iter(), increasing))
 }
 
 /// Describes a statistic in a few words.
@@ -127,11 +148,12 @@ fn not_computable(run: &Run, problem: &str) -> Measured {
 }
 
 fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
-    combined(reading.combine, runs, |run| {
+    combine_runs(reading.combine, runs, |run| {
         read(run, &reading.metric, &reading.at)
     })
 }
 
+/// Reads one number from a run: an outcome as 0 or 1, a scalar, or a point of a curve.
 pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
     if let Some(outcome) = metric.strip_prefix(ENDED) {
         return Ok(f64::from(u8::from(run.outcome.name() == outcome)));
@@ -139,6 +161,7 @@ pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
     if let Some(value) = run.records.scalars.get(metric) {
         return Ok(*value);
     }
+
     let curve = curve(run, metric)?;
     let last = curve.values[curve.values.len() - 1];
     match at {
@@ -158,7 +181,7 @@ pub(super) fn read(run: &Run, metric: &str, at: &At) -> Result<f64, Measured> {
     }
 }
 
-/// A recorded curve; never empty.
+/// Returns a recorded curve, which is never empty.
 pub(super) fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measured> {
     run.records
         .curves
@@ -169,9 +192,13 @@ pub(super) fn curve<'a>(run: &'a Run, metric: &str) -> Result<&'a Curve, Measure
 
 /// Returns all values of a scalar or a curve.
 pub(super) fn recorded<'a>(run: &'a Run, metric: &str) -> &'a [f64] {
-    let scalar = run.records.scalars.get(metric).map(std::slice::from_ref);
-    let curve = || Some(run.records.curves.get(metric)?.values.as_slice());
-    scalar.or_else(curve).unwrap_or_default()
+    if let Some(scalar) = run.records.scalars.get(metric) {
+        std::slice::from_ref(scalar)
+    } else if let Some(curve) = run.records.curves.get(metric) {
+        &curve.values
+    } else {
+        &[]
+    }
 }
 
 fn last_step(curve: &Curve) -> f64 {
@@ -196,9 +223,10 @@ fn in_window(curve: &Curve, window: (f64, f64)) -> impl Iterator<Item = (u64, f6
     let last = last_step(curve);
     // In floating point, 0.07 × 100 is not exactly 7, but step 7 should be included.
     let slack = 1e-12 * last;
-    let (low, high) = (window.0 * last - slack, window.1 * last + slack);
-    let inside = move |(step, _): &(u64, f64)| (low..=high).contains(&(*step as f64));
-    curve.points().filter(inside)
+    let steps = (window.0 * last - slack)..=(window.1 * last + slack);
+    curve
+        .points()
+        .filter(move |(step, _)| steps.contains(&(*step as f64)))
 }
 
 fn scale(value: f64, log: bool) -> f64 {
@@ -226,6 +254,7 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
     else {
         return Ok(f64::NAN);
     };
+
     let mut points = Vec::new();
     for (step, y) in in_window(curve(run, metric)?, *window) {
         let x = match against {
@@ -236,6 +265,7 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
         };
         points.push((scale(x, *x_log), scale(y, *y_log)));
     }
+
     if points.len() < 2 {
         let problem = format!("the slope of `{metric}` needs two recorded steps in its window");
         return Err(not_computable(run, &problem));
@@ -243,7 +273,7 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
     Ok(slope_of(&points))
 }
 
-/// The largest relative excess over a bound.
+/// Returns the largest relative excess over a bound.
 fn excess(
     run: &Run,
     metric: &str,
@@ -251,33 +281,32 @@ fn excess(
     upper: bool,
     window: (f64, f64),
 ) -> Result<f64, Measured> {
-    let fixed = run.records.scalars.get(bound);
-    let against = |value: f64, bound: f64| {
+    let scalar_bound = run.records.scalars.get(bound);
+    let excess_over = |value: f64, bound: f64| {
         if upper {
             relative_excess(value, bound)
         } else {
             relative_excess(-value, -bound)
         }
     };
+
     if let Some(value) = run.records.scalars.get(metric) {
-        let problem = || {
-            not_computable(
-                run,
-                &format!("bound `{bound}` is not a scalar as `{metric}` is"),
-            )
+        let Some(limit) = scalar_bound else {
+            let problem = format!("bound `{bound}` is not a scalar as `{metric}` is");
+            return Err(not_computable(run, &problem));
         };
-        return fixed
-            .map(|bound| against(*value, *bound))
-            .ok_or_else(problem);
+        return Ok(excess_over(*value, *limit));
     }
+
     let mut excesses = Vec::new();
     for (step, value) in in_window(curve(run, metric)?, window) {
-        let bound = match fixed {
-            Some(bound) => *bound,
+        let limit = match scalar_bound {
+            Some(limit) => *limit,
             None => at_step(run, bound, curve(run, bound)?, step)?,
         };
-        excesses.push(against(value, bound));
+        excesses.push(excess_over(value, limit));
     }
+
     if excesses.is_empty() {
         let problem = format!("no step of `{metric}` lies in the window of its bound");
         return Err(not_computable(run, &problem));
@@ -285,7 +314,7 @@ fn excess(
     Ok(max_or_nan(&excesses))
 }
 
-/// (value − bound)/|bound| for a bound from above; −1 where the bound is infinite and harmless.
+/// Returns (value − bound)/|bound| for an upper bound, or −1 if the bound is infinite and harmless.
 fn relative_excess(value: f64, bound: f64) -> f64 {
     let equal = value.is_finite() && value.total_cmp(&bound).is_eq();
     // This also covers +0 and −0.
@@ -298,22 +327,24 @@ fn relative_excess(value: f64, bound: f64) -> f64 {
     }
 }
 
-/// The smallest difference between neighbours, positive where the values go the claimed way.
+/// Returns the smallest difference between neighbours, which is positive if the values go the claimed way.
 fn smallest_rise(values: impl Iterator<Item = f64>, increasing: bool) -> f64 {
     let values: Vec<f64> = values.collect();
-    let rise = |pair: &[f64]| {
-        if increasing {
-            pair[1] - pair[0]
-        } else {
-            pair[0] - pair[1]
-        }
-    };
-    let rises: Vec<f64> = values.windows(2).map(rise).collect();
+    let rises: Vec<f64> = values
+        .windows(2)
+        .map(|pair| {
+            if increasing {
+                pair[1] - pair[0]
+            } else {
+                pair[0] - pair[1]
+            }
+        })
+        .collect();
     min_or_nan(&rises)
 }
 
-/// One value for each value of a numeric axis, in ascending order of the axis.
-fn along(
+/// Computes one number for each value of a numeric axis, in ascending order of the axis.
+fn values_along(
     axis: &str,
     runs: &[Labelled<'_>],
     value: impl Fn(&[Labelled<'_>]) -> Result<f64, Measured>,
@@ -332,17 +363,19 @@ fn along(
         let problem = format!("axis `{axis}` needs two values to compare");
         return Err(Measured::NotComputable(problem));
     }
-    let point = |(axis_value, runs): (&Value, &Vec<Labelled<'_>>)| {
+
+    let mut points = Vec::new();
+    for (axis_value, runs) in &by_value {
         let x = axis_value.as_f64().ok_or_else(|| {
             Measured::NotComputable(format!("axis `{axis}` is not numeric: {axis_value}"))
         })?;
-        Ok((x, value(runs)?))
-    };
-    by_value.iter().map(point).collect()
+        points.push((x, value(runs)?));
+    }
+    Ok(points)
 }
 
 /// Computes `value` for each run and reduces the results to one number.
-fn combined(
+fn combine_runs(
     combine: Combine,
     runs: &[Labelled<'_>],
     value: impl Fn(&Run) -> Result<f64, Measured>,
@@ -354,6 +387,7 @@ fn combined(
     if values.is_empty() {
         return Err(Measured::NotComputable("no cell is selected".to_owned()));
     }
+
     Ok(match combine {
         Combine::Only if values.len() > 1 => {
             let labels: Vec<String> = runs.iter().map(|(label, _)| label.to_string()).collect();
@@ -382,16 +416,26 @@ fn combined(
 
 /// Returns the maximum. Unlike `f64::max`, it propagates NaN.
 fn max_or_nan(values: &[f64]) -> f64 {
-    let has_nan = values.iter().any(|value| value.is_nan());
-    let max = values.iter().copied().max_by(f64::total_cmp);
-    max.filter(|_| !has_nan).unwrap_or(f64::NAN)
+    if values.iter().any(|value| value.is_nan()) {
+        return f64::NAN;
+    }
+    values
+        .iter()
+        .copied()
+        .max_by(f64::total_cmp)
+        .unwrap_or(f64::NAN)
 }
 
 /// Returns the minimum. Unlike `f64::min`, it propagates NaN.
 fn min_or_nan(values: &[f64]) -> f64 {
-    let has_nan = values.iter().any(|value| value.is_nan());
-    let min = values.iter().copied().min_by(f64::total_cmp);
-    min.filter(|_| !has_nan).unwrap_or(f64::NAN)
+    if values.iter().any(|value| value.is_nan()) {
+        return f64::NAN;
+    }
+    values
+        .iter()
+        .copied()
+        .min_by(f64::total_cmp)
+        .unwrap_or(f64::NAN)
 }
 
 fn custom(name: &str, runs: &[Labelled<'_>], checks: &[Check]) -> Result<f64, Measured> {
@@ -400,6 +444,7 @@ fn custom(name: &str, runs: &[Labelled<'_>], checks: &[Check]) -> Result<f64, Me
             "the paper has no check `{name}`"
         )));
     };
+
     let view = CheckView {
         runs: runs.to_vec(),
     };

@@ -78,6 +78,49 @@ struct Lineage {
     has_failed_cell: bool,
 }
 
+impl Lineage {
+    /// Returns the evidence of a single claim; `None` if the manifest has lost it.
+    fn of_claim(
+        model: &Model<'_>,
+        id: &str,
+        verdict: Verdict,
+        has_failed_cell: bool,
+    ) -> Option<Self> {
+        let annotations = model.annotations();
+        let claim = model.claims.iter().find(|claim| claim.id == id)?;
+        let has_no_tests = claim.untested.is_some();
+
+        let evidence = match verdict {
+            _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
+            Verdict::Reproduced => Evidence::Passed,
+            Verdict::NotReproduced => Evidence::Failed,
+            Verdict::Inconclusive => Evidence::Inconclusive,
+            // Removing the tests of a failed claim does not remove the failure.
+            Verdict::Untested if has_no_tests && annotations.reclassified.contains_key(id) => {
+                Evidence::Failed
+            }
+            Verdict::Untested if has_no_tests || has_failed_cell => Evidence::Void,
+            Verdict::Untested => Evidence::NotRun,
+        };
+        Some(Self {
+            combined: evidence,
+            newest: evidence,
+            has_failed_cell,
+        })
+    }
+
+    const fn followed_by(self, successor: Self) -> Self {
+        Self {
+            combined: self.combined.followed_by(successor.combined),
+            newest: match successor.newest {
+                Evidence::Void => self.newest,
+                evidence => evidence,
+            },
+            has_failed_cell: self.has_failed_cell || successor.has_failed_cell,
+        }
+    }
+}
+
 /// Returns the evidence of each of a statement's claims; `None` if the manifest has lost one of them.
 fn lineages(
     model: &Model<'_>,
@@ -96,51 +139,20 @@ fn lineages_by(
     statement: &Statement,
     outcome: impl Fn(&str) -> Option<(Verdict, bool)>,
 ) -> Option<Vec<Lineage>> {
-    let annotations = model.annotations();
-    let single = |id: &str| {
-        let claim = model.claims.iter().find(|claim| claim.id == id)?;
-        let (verdict, has_failed_cell) = outcome(id).unwrap_or_default();
-        let evidence = match verdict {
-            _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
-            Verdict::Reproduced => Evidence::Passed,
-            Verdict::NotReproduced => Evidence::Failed,
-            Verdict::Inconclusive => Evidence::Inconclusive,
-            // Removing the tests of a failed claim does not remove the failure.
-            _ if claim.untested.is_some() && annotations.reclassified.contains_key(id) => {
-                Evidence::Failed
-            }
-            _ if claim.untested.is_some() || has_failed_cell => Evidence::Void,
-            Verdict::Untested => Evidence::NotRun,
-        };
-        Some(Lineage {
-            combined: evidence,
-            newest: evidence,
-            has_failed_cell,
-        })
-    };
-    let with_successors = |first: &str, successors: &[&str]| {
-        successors.iter().try_fold(single(first)?, |earlier, id| {
-            let successor = single(id)?;
-            Some(Lineage {
-                combined: earlier.combined.followed_by(successor.combined),
-                newest: match successor.newest {
-                    Evidence::Void => earlier.newest,
-                    evidence => evidence,
-                },
-                has_failed_cell: earlier.has_failed_cell || successor.has_failed_cell,
-            })
-        })
-    };
-    let deciding = annotations.lineages(statement).into_iter();
-    let deciding = deciding.filter_map(|lineage| {
-        let (first, successors) = lineage.split_first()?;
-        Some(with_successors(first, successors))
-    });
-    deciding.collect()
+    let mut lineages = Vec::new();
+    for ids in model.annotations().lineages(statement) {
+        let mut claims = Vec::new();
+        for id in ids {
+            let (verdict, has_failed_cell) = outcome(id).unwrap_or_default();
+            claims.push(Lineage::of_claim(model, id, verdict, has_failed_cell)?);
+        }
+        lineages.extend(claims.into_iter().reduce(Lineage::followed_by));
+    }
+    Some(lineages)
 }
 
 fn verdict_of(lineages: &[Lineage]) -> Verdict {
-    match lineages.iter().map(|one| one.combined).max() {
+    match lineages.iter().map(|lineage| lineage.combined).max() {
         Some(Evidence::Failed) => Verdict::NotReproduced,
         Some(Evidence::Inconclusive) => Verdict::Inconclusive,
         Some(Evidence::Passed) => Verdict::Reproduced,
@@ -154,63 +166,94 @@ fn second_lineages(model: &Model<'_>, statement: &Statement) -> Option<Vec<Linea
     if second_run.is_empty() {
         return None;
     }
+
     let mut lineages = lineages_by(model, statement, |id| Some((*second_run.get(id)?, false)))?;
     let count = lineages.len();
-    lineages.retain(|one| one.newest != Evidence::NotRun);
+    lineages.retain(|lineage| lineage.newest != Evidence::NotRun);
     (lineages.len() == count || verdict_of(&lineages) == Verdict::NotReproduced).then_some(lineages)
 }
 
-/// Judges one statement. It is inconclusive if the confirmation gave another verdict. It takes the full size's result
-/// if this run lacks the evidence to give that result.
+/// Judges one statement. It is inconclusive if the confirmation gave another verdict.
 fn judge_one(
     statement: &Statement,
     lineages: &[Lineage],
     repeated: Option<&[Lineage]>,
 ) -> JudgedStatement {
     let first = verdict_of(lineages);
-    let second = repeated
-        .map(verdict_of)
-        .filter(|_| first != Verdict::Untested);
-    let verdict = match second {
-        Some(second) if second != first => Verdict::Inconclusive,
+    let runs = match repeated {
+        Some(repeated) if first != Verdict::Untested => Some([first, verdict_of(repeated)]),
+        _ => None,
+    };
+    let verdict = match runs {
+        Some([_, second]) if second != first => Verdict::Inconclusive,
         _ => first,
     };
+
     let is_partial = verdict == Verdict::Reproduced
-        && lineages.iter().any(|one| one.combined == Evidence::NotRun);
-    let mut both_runs = lineages.iter().chain(repeated.unwrap_or_default());
+        && lineages
+            .iter()
+            .any(|lineage| lineage.combined == Evidence::NotRun);
     let is_retest_open = verdict == Verdict::NotReproduced
-        && both_runs
-            .all(|one| one.combined != Evidence::Failed || one.newest == Evidence::Inconclusive);
-    // A committed result must not hide that this run is broken, or that it refutes the statement.
-    let is_binding = lineages.iter().any(|one| {
-        one.has_failed_cell || one.newest == Evidence::Failed && statement.size_note.is_empty()
-    });
-    let full = statement.full_size.as_ref();
-    let runs = second.map(|second| [first, second]);
-    let runs = runs.or(full.and_then(|full| full.runs).filter(|_| !is_binding));
-    let full = full.filter(|full| {
-        !is_binding
-            && full.verdict != Verdict::Untested
-            && (full.verdict, full.is_partial) != (verdict, is_partial)
-    });
+        && lineages
+            .iter()
+            .chain(repeated.unwrap_or_default())
+            .filter(|lineage| lineage.combined == Evidence::Failed)
+            .all(|lineage| lineage.newest == Evidence::Inconclusive);
+
     JudgedStatement {
         statement: statement.clone(),
-        verdict: full.map_or(verdict, |full| full.verdict),
-        is_partial: full.map_or(is_partial, |full| full.is_partial),
-        is_retest_open: full.map_or(is_retest_open, |full| full.is_retest_open),
-        at_full_size: full.map(|full| full.measured.clone()),
+        verdict,
+        is_partial,
+        is_retest_open,
+        at_full_size: None,
         runs,
+    }
+}
+
+/// Takes the committed full-size result, if there is one and this run lacks the evidence to give that result.
+fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage]) {
+    let Some(full) = &judged.statement.full_size else {
+        return;
+    };
+
+    // A committed result must not hide that this run is broken, or that it refutes the statement.
+    let is_broken = lineages.iter().any(|lineage| lineage.has_failed_cell);
+    let is_refuted = judged.statement.size_note.is_empty()
+        && lineages
+            .iter()
+            .any(|lineage| lineage.newest == Evidence::Failed);
+    if is_broken || is_refuted {
+        return;
+    }
+
+    judged.runs = judged.runs.or(full.runs);
+    let differs = full.verdict != judged.verdict || full.is_partial != judged.is_partial;
+    if differs && full.verdict != Verdict::Untested {
+        judged.verdict = full.verdict;
+        judged.is_partial = full.is_partial;
+        judged.is_retest_open = full.is_retest_open;
+        judged.at_full_size = Some(full.measured.clone());
     }
 }
 
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
 pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec<JudgedStatement> {
-    let judged = model.annotations().statements.iter().map(|statement| {
-        let lineages = lineages(model, statement, findings)?;
-        let second = second_lineages(model, statement).filter(|_| size == Size::Paper);
-        Some(judge_one(statement, &lineages, second.as_deref()))
-    });
-    judged.collect::<Option<_>>().unwrap_or_default()
+    let mut results = Vec::new();
+    for statement in &model.annotations().statements {
+        let Some(lineages) = lineages(model, statement, findings) else {
+            return Vec::new();
+        };
+        let repeated = if size == Size::Paper {
+            second_lineages(model, statement)
+        } else {
+            None
+        };
+
+        let mut judged = judge_one(statement, &lineages, repeated.as_deref());
+        quote_full_size(&mut judged, &lineages);
+        results.push(judged);
+    }
+    results
 }
 
 impl Annotations {
@@ -241,33 +284,49 @@ impl Manifest {
     #[doc(hidden)]
     pub fn contradictions<F: Borrow<Finding>>(&self, quick: &[F], full: &[F]) -> Vec<String> {
         let model = Model::new(self);
-        let contradiction = |statement: &Statement| {
-            let at = |findings: &[F]| {
-                let findings: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
-                lineages(&model, statement, &findings)
-            };
-            let (quick, full) = (at(quick)?, at(full)?);
-            let (small, large) = (verdict_of(&quick), verdict_of(&full));
-            let mut pairs = quick.iter().zip(&full);
-            let is_opposite = match (small, large) {
-                (Verdict::NotReproduced, Verdict::Reproduced) => {
-                    pairs.any(|(quick, _)| quick.newest == Evidence::Failed)
-                }
-                (Verdict::Reproduced, Verdict::NotReproduced) => pairs.any(|(quick, full)| {
-                    (quick.newest, full.combined) == (Evidence::Passed, Evidence::Failed)
-                }),
-                _ => false,
-            };
-            (is_opposite && statement.size_note.is_empty()).then(|| {
-                format!(
-                    "the statement “{}” {} at size quick but {} at size full; explain why in its `size-note`",
-                    statement.says.trim_end_matches('.'),
-                    result_name(small),
-                    result_name(large),
-                )
-            })
-        };
-        let statements = model.annotations().statements.iter();
-        statements.filter_map(contradiction).collect()
+        let quick: Vec<&Finding> = quick.iter().map(Borrow::borrow).collect();
+        let full: Vec<&Finding> = full.iter().map(Borrow::borrow).collect();
+        model
+            .annotations()
+            .statements
+            .iter()
+            .filter(|statement| statement.size_note.is_empty())
+            .filter_map(|statement| contradiction(&model, statement, &quick, &full))
+            .collect()
     }
+}
+
+/// Describes a statement's opposite results at two sizes, if a test that both ran causes them.
+fn contradiction(
+    model: &Model<'_>,
+    statement: &Statement,
+    quick: &[&Finding],
+    full: &[&Finding],
+) -> Option<String> {
+    let quick = lineages(model, statement, quick)?;
+    let full = lineages(model, statement, full)?;
+    let quick_verdict = verdict_of(&quick);
+    let full_verdict = verdict_of(&full);
+
+    let is_opposite = match (quick_verdict, full_verdict) {
+        (Verdict::NotReproduced, Verdict::Reproduced) => {
+            quick.iter().any(|quick| quick.newest == Evidence::Failed)
+        }
+        (Verdict::Reproduced, Verdict::NotReproduced) => {
+            quick.iter().zip(&full).any(|(quick, full)| {
+                quick.newest == Evidence::Passed && full.combined == Evidence::Failed
+            })
+        }
+        _ => false,
+    };
+    if !is_opposite {
+        return None;
+    }
+
+    Some(format!(
+        "the statement “{}” {} at size quick but {} at size full; explain why in its `size-note`",
+        statement.says.trim_end_matches('.'),
+        result_name(quick_verdict),
+        result_name(full_verdict),
+    ))
 }

@@ -20,6 +20,7 @@ pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
             "{what} needs at least {min} replicates; there are {replicates}"
         ))
     };
+
     match test.estimand {
         Estimand::Mean if is_zero_or_one(&test.statistic) => Err(
             "the mean of a number that is 0 or 1 has no valid Student interval; use `share`"
@@ -58,8 +59,10 @@ pub fn validate_replicates(test: &Test, replicates: u32) -> Result<(), String> {
 ///
 /// Returns one sentence for each test that no data could refute. Not meant for size `smoke`.
 pub fn validate_refutable(manifest: &Manifest, claim: &Claim, size: Size) -> Vec<String> {
-    let found = irrefutable_tests(&Model::new(manifest), claim, size).into_iter();
-    found.map(|(message, _)| message).collect()
+    irrefutable_tests(&Model::new(manifest), claim, size)
+        .into_iter()
+        .map(|(message, _)| message)
+        .collect()
 }
 
 /// Like [`validate_refutable`], with the index of each test.
@@ -70,20 +73,27 @@ pub(crate) fn irrefutable_tests(
 ) -> Vec<(String, usize)> {
     let parts = measure::parts(model, claim, size);
     let design = Design::new(model, Some(size));
-    let problem = |(index, test): (usize, &Test)| {
-        let experiment = model.experiment(&test.experiment)?;
+
+    let mut problems = Vec::new();
+    for (index, test) in claim.tests.iter().enumerate() {
+        let Some(experiment) = model.experiment(&test.experiment) else {
+            continue;
+        };
         let n = *experiment.replicates.at(size) as usize;
         let looks = design.looks(test);
         let level = Levels::new(parts, looks).miss;
+
         // The last look has the most replicates.
         let missable = |n: usize| can_be_missed(test.estimand, n << (looks - 1), level);
         let what = format!(
             "test `{}` could never fail: at level 1 - 0.05/{parts} its confidence interval",
             test.name
         );
-        Some((check_enough(n, &missable, &what).err()?, index))
-    };
-    claim.tests.iter().enumerate().filter_map(problem).collect()
+        if let Err(message) = check_enough(n, &missable, &what) {
+            problems.push((message, index));
+        }
+    }
+    problems
 }
 
 /// Returns whether the worst possible data would refute the test.
@@ -103,12 +113,11 @@ fn check_enough(n: usize, decided: &dyn Fn(usize) -> bool, what: &str) -> Result
     if decided(n) {
         return Ok(());
     }
-    let min = first_satisfying(n as u64 + 1, |n| decided(n as usize))
-        .filter(|min| *min <= MAX_REPLICATES);
-    let needed = min.map_or_else(
-        || format!("more than {MAX_REPLICATES}"),
-        |min| format!("at least {min}"),
-    );
+
+    let needed = match first_satisfying(n as u64 + 1, |n| decided(n as usize)) {
+        Some(min) if min <= MAX_REPLICATES => format!("at least {min}"),
+        _ => format!("more than {MAX_REPLICATES}"),
+    };
     Err(format!("{what} needs {needed} replicates; there are {n}"))
 }
 

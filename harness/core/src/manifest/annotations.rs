@@ -1,6 +1,6 @@
 //! Reads the keys that make up [`Annotations`].
 
-use super::axes::per_size;
+use super::axes::{min_size, per_size};
 use super::keys::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
@@ -15,25 +15,23 @@ const MAX_LOOKS: i64 = 8;
 
 /// Reads the annotations in `[paper]`.
 pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
-    let list = |key: &str| table.get(key).map(|node| node.distinct_strings(Node::line));
-    let featured = table.get("featured").and_then(|node| node.integer(1, 1000));
-    let validated = table
-        .get("validated")
-        .map(|node| node.distinct_strings(Node::text));
-    let first_seed = table.get("first-stability-seed");
-    let first_seed = first_seed.and_then(|node| node.integer(0, 1_000_000));
-    into.first_stability_seed = first_seed.unwrap_or(0) as u32;
-    into.native_arithmetic = table.get("native-arithmetic").and_then(native_arithmetic);
-    let seed = table.get("confirmation-seed");
-    let seed = seed.and_then(|node| node.integer(0, i64::MAX));
-    into.confirmation_seed = seed.map(i64::unsigned_abs);
     into.topic = table.line("topic");
-    into.keywords = list("keywords").unwrap_or_default();
-    into.featured = featured.map(|rank| rank as u32);
+    into.keywords = table.lines("keywords");
+    into.featured = table.integer("featured", 1, 1000).map(|rank| rank as u32);
     into.races = table.names("races");
+
+    let first_seed = table.integer("first-stability-seed", 0, 1_000_000);
+    into.first_stability_seed = first_seed.unwrap_or(0) as u32;
+    into.confirmation_seed = table
+        .integer("confirmation-seed", 0, i64::MAX)
+        .map(i64::unsigned_abs);
+    into.native_arithmetic = table.get("native-arithmetic").and_then(native_arithmetic);
+
     into.explanation = super::statement::explanation(table);
     into.intro = table.text("intro");
-    into.validated = validated.unwrap_or_default();
+    if let Some(node) = table.get("validated") {
+        into.validated = node.distinct_strings(Node::text);
+    }
     if let Some(scope) = table.get("scope").and_then(|node| node.table(&SCOPE)) {
         into.scopes = scopes(&scope);
     }
@@ -42,40 +40,39 @@ pub(super) fn paper(table: &Table<'_>, into: &mut Annotations) {
 /// Reads `native-arithmetic`.
 fn native_arithmetic(node: Node<'_>) -> Option<NativeArithmetic> {
     let table = node.table(&NATIVE_ARITHMETIC)?;
-    let (relative, absolute) = (table.get("relative")?, table.get("absolute"));
-    let terms = (
-        relative.number()?,
-        absolute.map_or(Some(0.0), Node::number)?,
-    );
+    let relative = table.get("relative")?.number()?;
+    let absolute = table.get("absolute").map_or(Some(0.0), Node::number)?;
+
     // A relative tolerance of 1 would accept any two numbers of one sign.
-    if !(terms.0 > 0.0 && terms.0 < 1.0) {
-        relative.problem("`relative` must lie between 0 and 1, such as 1e-9");
+    if !(relative > 0.0 && relative < 1.0) {
+        node.child("relative")
+            .problem("`relative` must lie between 0 and 1, such as 1e-9");
     }
-    if let Some(absolute) = absolute.filter(|_| !(0.0..f64::INFINITY).contains(&terms.1)) {
-        absolute.problem("`absolute` must be finite and at least 0, such as 1e-12");
+    if !(0.0..f64::INFINITY).contains(&absolute) {
+        node.child("absolute")
+            .problem("`absolute` must be finite and at least 0, such as 1e-12");
     }
-    Some(NativeArithmetic::new(terms.0, terms.1))
+    Some(NativeArithmetic::new(relative, absolute))
 }
 
 /// Reads `scope` and returns its value at each size.
 fn scopes(table: &Table<'_>) -> [Option<Scope>; 4] {
-    let sizes = [Size::Quick, Size::Paper, Size::Large].map(|size| (size.name(), size));
-    let from = table.get("from").and_then(|node| node.word(&sizes));
-    let keys = ["stand-ins", "as-published", "not-run", "from"];
+    let from = min_size(table);
     let stand_ins = || Scope::StandIns(table.text("stand-ins"));
     let as_published = || Scope::AsPublished(table.text("as-published"));
     let not_run = || Scope::NotRun(table.text("not-run"));
-    let by_size = |below: Scope, above: Scope| {
-        Size::ALL.map(|size| Some(if size < from? { &below } else { &above }.clone()))
-    };
-    let everywhere = |scope: Scope| Size::ALL.map(|_| Some(scope.clone()));
-    match keys.map(|key| table.node.has(key)) {
-        [true, false, false, false] => everywhere(stand_ins()),
-        [false, true, false, false] => everywhere(as_published()),
-        [false, false, true, false] => everywhere(not_run()),
-        [true, true, false, true] => by_size(stand_ins(), as_published()),
-        [true, false, true, true] => by_size(not_run(), stand_ins()),
-        [false, true, true, true] => by_size(not_run(), as_published()),
+
+    let given: Vec<&str> = ["not-run", "stand-ins", "as-published", "from"]
+        .into_iter()
+        .filter(|key| table.node.has(key))
+        .collect();
+    match given[..] {
+        ["not-run"] => at_every_size(&not_run()),
+        ["stand-ins"] => at_every_size(&stand_ins()),
+        ["as-published"] => at_every_size(&as_published()),
+        ["not-run", "stand-ins", "from"] => switch_at(from, &not_run(), &stand_ins()),
+        ["not-run", "as-published", "from"] => switch_at(from, &not_run(), &as_published()),
+        ["stand-ins", "as-published", "from"] => switch_at(from, &stand_ins(), &as_published()),
         _ => {
             let problem = Problem::new(table.node.span, "`scope` must state exactly one scope");
             table.node.push(problem.note(
@@ -86,22 +83,34 @@ fn scopes(table: &Table<'_>) -> [Option<Scope>; 4] {
     }
 }
 
+fn at_every_size(scope: &Scope) -> [Option<Scope>; 4] {
+    Size::ALL.map(|_| Some(scope.clone()))
+}
+
+/// Returns `small` below the size `from`, and `large` from there on.
+fn switch_at(from: Option<Size>, small: &Scope, large: &Scope) -> [Option<Scope>; 4] {
+    Size::ALL.map(|size| {
+        let scope = if size < from? { small } else { large };
+        Some(scope.clone())
+    })
+}
+
 /// Reads `[[published]]`.
 pub(super) fn published(file: &Table<'_>) -> Vec<Published> {
-    let row = |table: Table<'_>| {
+    let mut rows = Vec::new();
+    for table in file.tables("published", &PUBLISHED) {
         let ours = table.get("ours").filter(|node| sentence(*node).is_some());
         let ours = ours.and_then(Node::text).unwrap_or_default();
-        Published {
+        rows.push(Published {
             what: table.text("what"),
             source: table.text("source"),
             value: table.line("value"),
             note: table.text("note"),
             ours: ours.trim().to_owned(),
             within: table.get("within").and_then(tolerance),
-        }
-    };
-    let tables = file.tables("published", &PUBLISHED);
-    tables.into_iter().map(row).collect()
+        });
+    }
+    rows
 }
 
 /// Reads `within` of a published number or of `[own-data]`.
@@ -118,8 +127,10 @@ pub(super) fn tolerance(node: Node<'_>) -> Option<[u64; 2]> {
 
 /// Appends one or several revisions of the claim `id`.
 pub(super) fn revisions(node: Node<'_>, id: &str, into: &mut Annotations) {
-    let items = node.items().into_iter();
-    for item in items.filter_map(|item| item.table(&REVISION)) {
+    for item in node.items() {
+        let Some(item) = item.table(&REVISION) else {
+            continue;
+        };
         let revisions = into.revised.entry(id.to_owned()).or_default();
         revisions.push(Revision {
             change: item.text("change"),
@@ -153,46 +164,52 @@ pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
 
 /// Reads an experiment's `chance`, and notes the scales that its figures declare.
 pub(super) fn experiment(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annotations) {
-    let name = &spec.name;
-    let metrics = || {
-        spec.metrics
-            .curves
-            .iter()
-            .chain(&spec.metrics.scalars)
-            .map(String::as_str)
-    };
-    let levels = node
-        .has("chance")
-        .then(|| node.child("chance").entries("numbers"));
-    for entry in levels.unwrap_or_default() {
-        if !metrics().any(|metric| metric == entry.key) {
-            entry.push(Problem::unknown(
-                entry.key_span,
-                "metric",
-                entry.key,
-                metrics(),
-            ));
-        }
-        if let Some(level) = entry.number() {
-            into.chance
-                .insert(format!("{name}.{}", entry.key), level.to_bits());
-        }
+    if let Some(levels) = node.get("chance") {
+        chance_levels(levels, spec, into);
     }
+
     for (table, figure) in node.child("figures").items().iter().zip(&spec.figures) {
         for key in ["x-scale", "y-scale"] {
             if table.child(key).value.as_str() == Some("log") {
-                into.log_scales.push(format!("{name}.{}.{key}", figure.id));
+                into.log_scales
+                    .push(format!("{}.{}.{key}", spec.name, figure.id));
             }
+        }
+    }
+}
+
+/// Reads `chance`, the value of each metric under guessing.
+fn chance_levels(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annotations) {
+    let metrics: Vec<&str> = spec
+        .metrics
+        .curves
+        .iter()
+        .chain(&spec.metrics.scalars)
+        .map(String::as_str)
+        .collect();
+
+    for entry in node.entries("numbers") {
+        if !metrics.contains(&entry.key) {
+            let known = metrics.iter().copied();
+            entry.push(Problem::unknown(entry.key_span, "metric", entry.key, known));
+        }
+        if let Some(level) = entry.number() {
+            into.chance
+                .insert(format!("{}.{}", spec.name, entry.key), level.to_bits());
         }
     }
 }
 
 /// Reads `looks` and `looks-taken` of an experiment; `None` for a single look.
 pub(super) fn looks(table: &Table<'_>) -> Option<Looks> {
-    let looks = table.get("looks");
-    let declared = looks.map_or(Some(1), |node| node.integer(1, MAX_LOOKS))?;
-    let taken = table.get("looks-taken");
-    let taken = taken.and_then(|node| per_size(node, |node| node.integer(1, declared)));
+    let declared = match table.get("looks") {
+        Some(node) => node.integer(1, MAX_LOOKS)?,
+        None => 1,
+    };
+    let taken = table
+        .get("looks-taken")
+        .and_then(|node| per_size(node, |node| node.integer(1, declared)));
+
     (declared > 1).then(|| Looks {
         declared: declared as u32,
         planned: Size::ALL.map(|size| taken.as_ref().map_or(1, |taken| *taken.at(size) as u32)),

@@ -11,26 +11,23 @@ const MAX_SENTENCES: usize = 3;
 /// Reads `answers`.
 pub(super) fn answers(node: Node<'_>) -> Option<Answers> {
     let table = node.table(&ANSWERS)?;
-    let read = |key: &str, question: &str| {
-        let table = table.get(key)?.table(&ANSWER)?;
-        Some(answer(&table, question))
-    };
     Some(Answers {
-        holds: read("holds", "Does it hold?")?,
-        gain: read("gain", "What does it gain?")?,
-        usage: read("use", "When should I use it?")?,
+        holds: answer(&table, "holds", "Does it hold?")?,
+        gain: answer(&table, "gain", "What does it gain?")?,
+        usage: answer(&table, "use", "When should I use it?")?,
     })
 }
 
-fn answer(table: &Table<'_>, question: &str) -> Answer {
-    let custom_question = table.get("question").and_then(Node::line);
-    let claims = table.get("claims").map(|node| {
-        if node.items().is_empty() {
-            node.problem("an answer must cite at least one claim");
-        }
-        node.distinct_strings(Node::line)
-    });
-    let says = table.get("says").map(|node| {
+fn answer(answers: &Table<'_>, key: &str, default_question: &str) -> Option<Answer> {
+    let table = answers.get(key)?.table(&ANSWER)?;
+    if let Some(claims) = table.get("claims")
+        && claims.items().is_empty()
+    {
+        claims.problem("an answer must cite at least one claim");
+    }
+
+    let mut says = Vec::new();
+    if let Some(node) = table.get("says") {
         let sentences = node.items();
         if !(1..=MAX_SENTENCES).contains(&sentences.len()) {
             node.problem(format!(
@@ -38,13 +35,15 @@ fn answer(table: &Table<'_>, question: &str) -> Answer {
                 sentences.len()
             ));
         }
-        sentences.into_iter().filter_map(sentence).collect()
-    });
-    Answer {
-        question: custom_question.unwrap_or(question).to_owned(),
-        claims: claims.unwrap_or_default(),
-        says: says.unwrap_or_default(),
+        says.extend(sentences.into_iter().filter_map(sentence));
     }
+
+    let question = table.get("question").and_then(Node::line);
+    Some(Answer {
+        question: question.unwrap_or(default_question).to_owned(),
+        claims: table.lines("claims"),
+        says,
+    })
 }
 
 /// Reads `lead`, as experiment and figure.
@@ -67,6 +66,7 @@ pub(super) fn formula(node: Node<'_>) -> Option<Formula> {
             .child("latex")
             .problem("`latex` is the formula alone, without `$` or fences around it");
     }
+
     Some(Formula {
         latex: latex.trim().to_owned(),
         says: table.text("says"),

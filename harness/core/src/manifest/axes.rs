@@ -20,9 +20,11 @@ pub(super) fn per_size<'a, T: Clone>(
     node: Node<'a>,
     read: impl Fn(Node<'a>) -> Option<T>,
 ) -> Option<PerSize<T>> {
-    let Some(entries) = node.value.as_table().filter(|_| !range::is_range(node)) else {
-        return read(node).map(PerSize::same);
+    let entries = match node.value.as_table() {
+        Some(entries) if !range::is_range(node) => entries,
+        _ => return read(node).map(PerSize::same),
     };
+
     let sizes = Size::ALL.map(Size::name);
     for key in entries
         .keys()
@@ -32,22 +34,32 @@ pub(super) fn per_size<'a, T: Clone>(
         let problem = Problem::new(key.span().into(), message);
         node.push(problem.suggest(key.get_ref(), sizes));
     }
+
     let mut valid = true;
-    let values = Size::ALL.map(|size| {
-        let item = node.has(size.name()).then(|| node.child(size.name()))?;
-        let value = read(Node {
-            key: node.key,
-            ..item
-        });
-        valid &= value.is_some();
-        value
-    });
+    let mut values = [None, None, None, None];
+    for (value, size) in values.iter_mut().zip(sizes) {
+        if let Some(item) = node.get(size) {
+            // Messages name the outer key, not the size.
+            *value = read(Node {
+                key: node.key,
+                ..item
+            });
+            valid &= value.is_some();
+        }
+    }
+
     if !node.has("smoke") {
         let message = format!("`{}` has no value for size smoke", node.key);
         let note = "a size that is left out takes the value of the next smaller one";
         node.push(Problem::new(node.span, message).note(note));
     }
-    PerSize::filled(values).filter(|_| valid)
+    if valid { PerSize::filled(values) } else { None }
+}
+
+/// Reads `from`, the smallest size at which something applies.
+pub(super) fn min_size(table: &Table<'_>) -> Option<Size> {
+    let sizes = [Size::Quick, Size::Paper, Size::Large].map(|size| (size.name(), size));
+    table.get("from")?.word(&sizes)
 }
 
 /// The grid of an experiment.
@@ -63,51 +75,50 @@ pub(super) struct Grid<'a> {
 
 /// Reads `axes`, `cases` and `defaults`, including those inherited through `like`.
 pub(super) fn grid<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>>) -> Grid<'a> {
-    let problems = table.node.problems;
-    let (mut grid, valid) = problems.track(|| {
-        let mut grid = Grid::default();
-        let mut defaults = Axes::new();
-        let layers: Vec<&Node<'a>> = std::iter::once(&table.node)
-            .chain(&table.fallbacks)
-            .collect();
-        for layer in layers.into_iter().rev() {
-            if layer.has("axes") {
-                for (location, entry) in resolve_entries(layer.child("axes"), "axis", shared) {
-                    axis(&mut grid, location, entry);
-                }
+    let (grid, valid) = table.node.problems.track(|| read_layers(table, shared));
+    Grid { valid, ..grid }
+}
+
+/// Reads the furthest ancestor first, so that an experiment overrides what it inherits.
+fn read_layers<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>>) -> Grid<'a> {
+    let mut grid = Grid::default();
+    let mut defaults = Axes::new();
+    for layer in table.fallbacks.iter().rev().chain([&table.node]) {
+        if let Some(node) = layer.get("axes") {
+            for (location, entry) in resolve_entries(node, "axis", shared) {
+                add_axis(&mut grid, location, entry);
             }
-            if layer.has("defaults") {
-                for entry in layer.child("defaults").entries("axis values") {
-                    if axis_name(entry)
-                        && let Some(value) = entry.value()
-                    {
-                        defaults = defaults.with(entry.key, value);
-                    }
+        }
+        if let Some(node) = layer.get("defaults") {
+            for entry in node.entries("axis values") {
+                if check_axis_name(entry)
+                    && let Some(value) = entry.value()
+                {
+                    defaults = defaults.with(entry.key, value);
                 }
             }
         }
-        grid.cases = cases(table, &grid, &defaults);
-        grid
-    });
-    grid.valid = valid;
+    }
+
+    grid.cases = cases(table, &grid, &defaults);
     grid
 }
 
 /// Reads the values of one axis of the product grid.
-fn axis<'a>(grid: &mut Grid<'a>, location: Node<'a>, entry: Node<'a>) {
-    let read = |node: Node<'a>| {
+fn add_axis<'a>(grid: &mut Grid<'a>, location: Node<'a>, entry: Node<'a>) {
+    let values = per_size(entry, |node| {
         if range::is_range(node) {
             range::values(node)
         } else {
             values(node)
         }
-    };
-    let values = per_size(entry, read);
+    });
+
     let name = Node {
         key_span: location.key_span,
         ..entry
     };
-    if axis_name(name)
+    if check_axis_name(name)
         && let Some(values) = values
     {
         grid.axes.insert(entry.key.to_owned(), values);
@@ -115,7 +126,8 @@ fn axis<'a>(grid: &mut Grid<'a>, location: Node<'a>, entry: Node<'a>) {
     grid.axis_nodes.insert(entry.key.to_owned(), entry);
 }
 
-fn axis_name(axis: Node<'_>) -> bool {
+/// Returns whether an entry's key can name an axis, and reports it if not.
+fn check_axis_name(axis: Node<'_>) -> bool {
     if RESERVED.contains(&axis.key) {
         let message = format!("`{}` cannot be the name of an axis", axis.key);
         let note = "tables and the names of cells use this word for something else";
@@ -149,6 +161,7 @@ fn distinct_values<'a>(
         node.problem(format!("`{}` has no values", node.key));
         return None;
     }
+
     let mut valid = true;
     let mut values = Vec::new();
     for item in items {
@@ -170,43 +183,34 @@ pub(super) fn point(node: Node<'_>) -> Axes {
     if entries.is_empty() && node.value.is_table() {
         node.problem(format!("`{}` names no axis", node.key));
     }
-    let entries = entries.into_iter();
     entries
+        .into_iter()
         .filter_map(|entry| Some((entry.key.to_owned(), entry.value()?)))
         .collect()
 }
 
 /// Reads `where = { axis = value, values or a condition }`.
 pub(super) fn selection(node: Option<Node<'_>>) -> Selection {
-    let entries = node
-        .map(|node| node.entries("axis values"))
-        .unwrap_or_default()
-        .into_iter();
-    Selection(
-        entries
-            .filter_map(|entry| Some((entry.key.to_owned(), choice(entry)?)))
-            .collect(),
-    )
+    let Some(node) = node else {
+        return Selection::default();
+    };
+    let choices = node
+        .entries("axis values")
+        .into_iter()
+        .filter_map(|entry| Some((entry.key.to_owned(), choice(entry)?)))
+        .collect();
+    Selection(choices)
 }
 
+/// Reads the allowed values of one axis: a list or a range.
 pub(super) fn choice(node: Node<'_>) -> Option<Choice> {
     if !node.value.is_table() {
         return values(node).map(Choice::Values);
     }
+
     let table = node.table(&CONDITION)?;
-    let limit = |one: &str, other: &str, default: f64| match (table.get(one), table.get(other)) {
-        (None, None) => Some((default, false)),
-        (Some(node), None) => Some((node.number()?, false)),
-        (None, Some(node)) => Some((node.number()?, true)),
-        (Some(node), Some(_)) => {
-            node.problem(format!(
-                "`{one}` conflicts with `{other}`: give only one of them"
-            ));
-            None
-        }
-    };
-    let (low, above) = limit("at-least", "above", f64::NEG_INFINITY)?;
-    let (high, below) = limit("at-most", "below", f64::INFINITY)?;
+    let (low, above) = limit(&table, "at-least", "above", f64::NEG_INFINITY)?;
+    let (high, below) = limit(&table, "at-most", "below", f64::INFINITY)?;
     if low > high || low.is_infinite() && high.is_infinite() {
         node.problem(format!(
             "`{}` needs a non-empty range with at least one limit",
@@ -214,6 +218,7 @@ pub(super) fn choice(node: Node<'_>) -> Option<Choice> {
         ));
         return None;
     }
+
     Some(Choice::Range {
         low,
         above,
@@ -222,21 +227,37 @@ pub(super) fn choice(node: Node<'_>) -> Option<Choice> {
     })
 }
 
+/// Reads one end of a range from either of its keys. Returns the limit and whether it is excluded.
+fn limit(table: &Table<'_>, inclusive: &str, exclusive: &str, default: f64) -> Option<(f64, bool)> {
+    match (table.get(inclusive), table.get(exclusive)) {
+        (None, None) => Some((default, false)),
+        (Some(node), None) => Some((node.number()?, false)),
+        (None, Some(node)) => Some((node.number()?, true)),
+        (Some(node), Some(_)) => {
+            node.problem(format!(
+                "`{inclusive}` conflicts with `{exclusive}`: give only one of them"
+            ));
+            None
+        }
+    }
+}
+
 /// Reads the cases. They must have the same keys, none of which is an axis of the product grid.
 fn cases(table: &Table<'_>, grid: &Grid<'_>, defaults: &Axes) -> Vec<Axes> {
     let product: Vec<String> = grid.axis_nodes.keys().cloned().collect();
     let defaults = defaults.without(&product);
-    let nodes = table.get("cases").and_then(|node| node.array("tables"));
-    let Some(nodes) = nodes.filter(|nodes| !nodes.is_empty()) else {
-        return Some(defaults)
-            .filter(|only| !only.is_empty())
-            .into_iter()
-            .collect();
-    };
+    let nodes = table
+        .get("cases")
+        .and_then(|node| node.array("tables"))
+        .unwrap_or_default();
+    if nodes.is_empty() && !defaults.is_empty() {
+        return vec![defaults];
+    }
+
     let mut cases: Vec<Axes> = Vec::new();
     for node in nodes {
         for entry in node.entries("axis values") {
-            axis_name(entry);
+            check_axis_name(entry);
             if grid.axis_nodes.contains_key(entry.key) {
                 let message = format!("`{}` is an axis of the grid already", entry.key);
                 let note =
@@ -244,6 +265,7 @@ fn cases(table: &Table<'_>, grid: &Grid<'_>, defaults: &Axes) -> Vec<Axes> {
                 entry.push(Problem::new(entry.key_span, message).note(note));
             }
         }
+
         let case = defaults.overlaid(&point(node));
         let first = cases.first().unwrap_or(&case);
         if !first.names().eq(case.names()) {

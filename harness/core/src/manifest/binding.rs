@@ -13,14 +13,13 @@ use crate::experiment::Runner;
 use crate::model::Statistic;
 use crate::paper::Paper;
 use crate::size::Size;
-use crate::value::Value;
 
 /// The maximum number of rejected points shown for one experiment; the rest usually share their cause.
 const MAX_REJECTIONS: usize = 8;
 
 /// Checks that manifest, code and datasets agree. An external worker's code cannot be inspected. Only the paper's
 /// own manifest sets `require_all_used`: it must use every statistic that the code defines.
-pub(super) fn run(
+pub(super) fn check(
     draft: &Draft<'_>,
     grids: &Grids,
     paper: &Paper,
@@ -34,6 +33,7 @@ pub(super) fn run(
         let problem = Problem::new(slug.span, message);
         slug.push(problem.label(format!("the code says `{}`", paper.slug)));
     }
+
     if draft.manifest.worker.is_none() {
         check_experiment_names(draft, paper);
     }
@@ -44,14 +44,17 @@ pub(super) fn run(
             check_grid_points(subject, runner);
         }
     }
+
     for claim in &draft.claims {
         for control in &claim.controls {
-            let tests = claim.tests.iter();
-            for test in tests.filter(|test| control.control.is_for(&test.test.name)) {
-                check_control_cells(draft, grids, paper, test, control);
+            for test in &claim.tests {
+                if control.control.is_for(&test.test.name) {
+                    check_control_cells(draft, grids, paper, test, control);
+                }
             }
         }
     }
+
     let used = check_statistics(draft, paper);
     if require_all_used {
         report_unused_statistics(draft, paper, &used);
@@ -80,9 +83,12 @@ fn check_experiment_names(draft: &Draft<'_>, paper: &Paper) {
             location.push(Problem::new(location.span, message).suggest(name, names));
         }
     }
+
     for runner in paper.experiments {
-        let mut specs = draft.experiments.iter();
-        let is_run = specs.any(|experiment| experiment.spec.runs == runner.name);
+        let is_run = draft
+            .experiments
+            .iter()
+            .any(|experiment| experiment.spec.runs == runner.name);
         if !is_run && runner.name != DATA_CHECK {
             let location = draft.node.child("paper");
             let message = format!("the manifest has no experiment that runs `{}`", runner.name);
@@ -99,21 +105,22 @@ fn check_datasets_exist(subject: Subject<'_>, datasets: &[String]) {
     let locations = subject.draft.locate("datasets");
     for (index, name) in subject.draft.spec.datasets.iter().enumerate() {
         if !datasets.contains(name) {
-            let location = locations.nth(index);
             let known = datasets.iter().map(String::as_str);
-            location.push(Problem::unknown(location.span, "dataset", name, known));
+            locations.nth(index).unknown("dataset", name, known);
         }
     }
 }
 
 /// Checks that every grid point of every size deserialises into the struct and reads only declared datasets.
 fn check_grid_points(subject: Subject<'_>, runner: &Runner) {
-    let sizes = subject.sizes();
-    let points = sizes.flat_map(|(size, points)| points.iter().map(move |point| (point, size)));
-    let mut points: Vec<(&Axes, Size)> = points.collect();
+    let mut points: Vec<(&Axes, Size)> = subject
+        .sizes()
+        .flat_map(|(size, points)| points.iter().map(move |point| (point, size)))
+        .collect();
     // Each size's points are already sorted, so this is fast. Among duplicates, the smallest size is kept.
     points.sort_by_key(|(point, _)| *point);
     points.dedup_by_key(|(point, _)| *point);
+
     let mut rejections: BTreeSet<String> = BTreeSet::new();
     for (point, size) in points {
         match (runner.validate)(point, subject.draft.spec.schedule_axis()) {
@@ -144,17 +151,22 @@ fn check_control_cells(
         return;
     };
     let subject = grids.subject(experiment);
-    let mut rejections: BTreeSet<String> = BTreeSet::new();
+
+    // Each point that the control substitutes, with the claim's own.
     let mut points: Vec<(Axes, &Axes)> = Vec::new();
     for (_, selected) in subject.selected(&test.test.select) {
-        let others = selected
-            .into_iter()
-            .map(|original| (item.control.apply(name, original), original));
-        points.extend(others.filter(|(other, original)| other != *original));
+        for original in selected {
+            let substitute = item.control.apply(name, original);
+            if substitute != *original {
+                points.push((substitute, original));
+            }
+        }
     }
     points.sort();
+
     let set = item.node.child("set");
     let validate = |point: &Axes| (runner.validate)(point, experiment.spec.schedule_axis());
+    let mut rejections: BTreeSet<String> = BTreeSet::new();
     for same in points.chunk_by(|a, b| a.0 == b.0) {
         let point = &same[0].0;
         match validate(point) {
@@ -184,39 +196,39 @@ fn locate_axis<'a>(
         let name = node.child("name");
         return (name, name);
     };
+
     let wanted = point.get(axis);
-    let is_wanted = |item: &Node<'a>| {
-        let plain = wanted.is_some() && !item.value.is_table();
-        plain && item.value().as_ref() == wanted
-    };
+
     if subject.draft.spec.axes.contains_key(axis) {
         let entry = subject.draft.axes.get(axis).copied().unwrap_or(node);
-        let mut sizes = Size::ALL.into_iter().rev();
-        let given = sizes.find(|other| *other <= size && entry.has(other.name()));
-        let values = given.map_or(entry, |size| entry.child(size.name()));
-        let value = values.items().into_iter().find(is_wanted);
+        // A size that is left out takes the values of the next smaller one.
+        let values = Size::ALL
+            .into_iter()
+            .rev()
+            .filter(|other| *other <= size)
+            .find_map(|other| entry.get(other.name()))
+            .unwrap_or(entry);
+        let value = values.items().into_iter().find(|item| {
+            wanted.is_some() && !item.value.is_table() && item.value().as_ref() == wanted
+        });
         return (entry, value.unwrap_or(values));
     }
-    let cases = subject.draft.locate("cases");
-    let case = |value: Option<&Value>| {
-        let all = subject.draft.spec.cases.iter();
-        all.enumerate()
-            .find(|(_, case)| value.is_some() && case.get(axis) == value)
-            .map(|(index, _)| index)
-    };
-    match case(wanted) {
+
+    let case_index = subject
+        .draft
+        .spec
+        .cases
+        .iter()
+        .position(|case| wanted.is_some() && case.get(axis) == wanted);
+    let entry = match case_index {
         Some(index) => {
-            let case = cases.nth(index);
-            let entry = if case.has(axis) {
-                case.child(axis)
-            } else {
-                subject.draft.locate("defaults").child(axis)
-            };
-            (entry, entry)
+            let case = subject.draft.locate("cases").nth(index);
+            case.get(axis)
+                .unwrap_or_else(|| subject.draft.locate("defaults").child(axis))
         }
-        None if node.has("axes") => (node.child("axes"), node.child("axes")),
-        None => (node.child("name"), node.child("name")),
-    }
+        None => node.get("axes").unwrap_or_else(|| node.child("name")),
+    };
+    (entry, entry)
 }
 
 /// Reports that the code rejects a grid point.
@@ -256,6 +268,7 @@ fn check_datasets_declared(subject: Subject<'_>, runner: &Runner, point: &Axes) 
         if spec.datasets.iter().any(|declared| declared == name) {
             continue;
         }
+
         let location = subject.draft.locate("datasets");
         let message = format!(
             "experiment `{}` reads the undeclared dataset `{name}`",
@@ -275,9 +288,8 @@ fn check_statistics<'a>(draft: &'a Draft<'_>, paper: &Paper) -> BTreeSet<&'a str
         };
         used.insert(check);
         if !check.is_empty() && paper.checks.iter().all(|known| known.name != check) {
-            let location = test.named();
             let known = paper.checks.iter().map(|known| known.name);
-            location.push(Problem::unknown(location.span, "statistic", check, known));
+            test.statistic_node().unknown("statistic", check, known);
         }
     }
     used

@@ -24,31 +24,8 @@ pub(super) fn claim<'a>(
     experiments: &[ExperimentDraft<'a>],
 ) -> ClaimDraft<'a> {
     let node = table.node;
-    if node.has("test") {
-        forbid(
-            node,
-            &["all", "controls", "estimand", "untested"],
-            "cannot be combined with `test`",
-        );
-    } else {
-        table.demand(&["id", "says"]);
-        forbid(
-            node,
-            &["tune", "at", "differences"],
-            "needs a one-line `test`",
-        );
-    }
-    let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
-    let kind = table.get("kind").and_then(|node| node.word(&kinds));
-    let untested = table.optional_text("untested");
-    if node.has("untested") {
-        for key in ["all", "controls", "uncontrolled"] {
-            if node.has(key) {
-                let message = format!("an untested claim cannot have `{key}`");
-                node.push(Problem::new(node.child(key).span, message));
-            }
-        }
-    }
+    check_keys(table);
+
     let tests: Vec<TestDraft<'_>> = table
         .tables("all", &TEST)
         .into_iter()
@@ -62,6 +39,9 @@ pub(super) fn claim<'a>(
     if !node.has("untested") && !node.has("test") {
         check_complete(node, tests.is_empty(), controls.is_empty());
     }
+
+    let kinds = Kind::ALL.map(|kind| (kind.name(), kind));
+    let kind = table.get("kind").and_then(|node| node.word(&kinds));
     let figure = table.get("figure");
     let claim = Claim {
         id: identifier(table),
@@ -74,7 +54,7 @@ pub(super) fn claim<'a>(
         tests: Vec::new(),
         controls: Vec::new(),
         uncontrolled: table.text("uncontrolled"),
-        untested,
+        untested: table.optional_text("untested"),
         figure: figure.and_then(|location| resolve_figure(location, node, experiments)),
         lead: lead(table, &tests),
     };
@@ -83,6 +63,27 @@ pub(super) fn claim<'a>(
         node,
         tests,
         controls,
+    }
+}
+
+/// Checks the keys that depend on the claim's form: one-line, long or untested.
+fn check_keys(table: &Table<'_>) {
+    let node = table.node;
+    if node.has("test") {
+        let long_keys = ["all", "controls", "estimand", "untested"];
+        forbid(node, &long_keys, "cannot be combined with `test`");
+    } else {
+        table.demand(&["id", "says"]);
+        let one_line_keys = ["tune", "at", "differences"];
+        forbid(node, &one_line_keys, "needs a one-line `test`");
+    }
+
+    if node.has("untested") {
+        for key in ["all", "controls", "uncontrolled"] {
+            if let Some(value) = node.get(key) {
+                value.problem(format!("an untested claim cannot have `{key}`"));
+            }
+        }
     }
 }
 
@@ -131,20 +132,20 @@ fn resolve_figure(
     let (experiment, id) = text
         .split_once('/')
         .or(own_experiment.map(|name| (name, text)))?;
-    let draft = experiments.iter().find(|e| e.spec.name == experiment);
-    let Some(draft) = draft else {
-        let names = experiments.iter().map(|e| e.spec.name.as_str());
-        location.push(Problem::unknown(
-            location.span,
-            "experiment",
-            experiment,
-            names,
-        ));
+
+    let Some(draft) = experiments
+        .iter()
+        .find(|draft| draft.spec.name == experiment)
+    else {
+        let names = experiments.iter().map(|draft| draft.spec.name.as_str());
+        location.unknown("experiment", experiment, names);
         return None;
     };
-    let ids = || draft.spec.figures.iter().map(|figure| figure.id.as_str());
-    if !ids().any(|known| known == id) {
-        location.push(Problem::unknown(location.span, "figure", id, ids()));
+
+    let figures = &draft.spec.figures;
+    if !figures.iter().any(|figure| figure.id == id) {
+        let ids = figures.iter().map(|figure| figure.id.as_str());
+        location.unknown("figure", id, ids);
     }
     Some((experiment.to_owned(), id.to_owned()))
 }

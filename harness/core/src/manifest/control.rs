@@ -6,6 +6,7 @@ use super::axes;
 use super::experiment::ExperimentDraft;
 use super::reader::{Node, Table};
 use super::test::{self, TestDraft};
+use crate::axes::Axes;
 use crate::claims::DOING_NOTHING;
 use crate::model::Control;
 use crate::size::Size;
@@ -28,18 +29,13 @@ pub(super) fn control<'a>(
         let set = table.get("set").map(axes::point);
         (set.unwrap_or_default(), axes::selection(table.get("where")))
     });
-    let mut adds = BTreeSet::new();
-    for test in tests {
-        let name = &test.test.experiment;
-        let experiment = experiments.iter().find(|e| e.spec.name == *name);
-        let axes = experiment.into_iter().flat_map(|e| &e.control_axes);
-        let set = axes.filter(|axis| set.get(axis).is_some());
-        adds.extend(set.map(|axis| (name.clone(), axis.clone())));
-    }
+    let adds = added_axes(&set, tests, experiments);
+
     let name = node.child("name");
     if name.value.as_str() == Some(DOING_NOTHING) {
         name.problem("this name is reserved: every test is already checked against doing nothing");
     }
+
     let sizes = Size::ALL.map(|size| (size.name(), size));
     let size_nodes = table.get("sizes").map(Node::items).unwrap_or_default();
     let control = Control {
@@ -61,6 +57,27 @@ pub(super) fn control<'a>(
         node,
         valid: valid && node.has("set"),
     }
+}
+
+/// Returns the axes of `set` that only controls have, each after the name of its experiment.
+fn added_axes(
+    set: &Axes,
+    tests: &[TestDraft<'_>],
+    experiments: &[ExperimentDraft<'_>],
+) -> BTreeSet<(String, String)> {
+    let mut added = BTreeSet::new();
+    for test in tests {
+        let name = &test.test.experiment;
+        let Some(experiment) = experiments.iter().find(|draft| draft.spec.name == *name) else {
+            continue;
+        };
+        for axis in &experiment.control_axes {
+            if set.get(axis).is_some() {
+                added.insert((name.clone(), axis.clone()));
+            }
+        }
+    }
+    added
 }
 
 /// Reads the names of the tests that the control applies to.

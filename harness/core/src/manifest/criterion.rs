@@ -34,6 +34,7 @@ fn interval(table: &Table<'_>) -> Option<Criterion> {
         let problem = Problem::new(slack.key_span, "`slack` without a bound");
         slack.push(problem.note("a bound is a metric: `at-most = \"bound\"`"));
     }
+
     let only = table.one_of(
         &KEYS,
         "criterion",
@@ -42,6 +43,7 @@ fn interval(table: &Table<'_>) -> Option<Criterion> {
     if only.key == "within" {
         return within(only);
     }
+
     let limit = only.number()?;
     let open = matches!(only.key, "above" | "below");
     Some(if matches!(only.key, "at-least" | "above") {
@@ -72,6 +74,7 @@ fn within(node: Node<'_>) -> Option<Criterion> {
             open: false,
         });
     }
+
     let (low, high) = read_interval(node)?;
     Some(Criterion {
         low,
@@ -88,6 +91,7 @@ pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>
     if !reading.metric.starts_with(ENDED) {
         return;
     }
+
     let combine = reading.combine;
     // Any combination but the mean gives 0 or 1, and the spread of such numbers is meaningless.
     if combine == Combine::Spread {
@@ -95,14 +99,17 @@ pub(super) fn check_attainable(test: &Test, criterion: Criterion, node: Node<'_>
         node.push(problem.note("allowed: max, min, mean, median"));
         return;
     }
+
     if criterion.holds(0.0) == criterion.holds(1.0) && combine != Combine::Mean {
         let message = if criterion.holds(0.0) {
             "this criterion cannot fail"
         } else {
             "this criterion cannot be met"
         };
-        let key = KEYS.into_iter().find(|key| node.has(key));
-        let location = key.map_or(node, |key| node.child(key));
+        let location = KEYS
+            .into_iter()
+            .find_map(|key| node.get(key))
+            .unwrap_or(node);
         let note = "an outcome metric is 1 for a cell with that outcome, else 0";
         node.push(Problem::new(location.span, message).note(note));
     }
@@ -117,6 +124,7 @@ pub(super) fn estimand(node: Node<'_>) -> Option<Estimand> {
         ("deterministic", Estimand::Deterministic),
     ];
     const NOTE: &str = "allowed: \"mean\", \"median\", \"surely\", \"deterministic\", { share = 0.9 }, { violations = 0.1 }";
+
     if node.value.is_str() {
         return node.word(&WORDS);
     }
@@ -126,6 +134,7 @@ pub(super) fn estimand(node: Node<'_>) -> Option<Estimand> {
         node.push(Problem::new(node.span, message).note(NOTE));
         return None;
     }
+
     let table = node.table(&PROBABILITY)?;
     let proportion = table.get("share");
     let violations = table.get("violations");
@@ -137,6 +146,7 @@ pub(super) fn estimand(node: Node<'_>) -> Option<Estimand> {
         node.push(problem.note("for all replicates use \"surely\""));
         return None;
     }
+
     Some(if proportion.is_some() {
         Estimand::Share { at_least: p }
     } else {

@@ -13,27 +13,30 @@ pub(super) fn attach(document: &mut DeTable<'_>) {
     let Some((name, mut all)) = document.remove_entry("details") else {
         return;
     };
-    if let (DeValue::Table(all), Some(DeValue::Array(claims))) = (
-        all.get_mut(),
-        document.get_mut("claim").map(toml::Spanned::get_mut),
-    ) {
+    if let DeValue::Table(details_by_id) = all.get_mut()
+        && let Some(DeValue::Array(claims)) = document.get_mut("claim").map(toml::Spanned::get_mut)
+    {
         for claim in claims.iter_mut() {
-            let DeValue::Table(claim) = claim.get_mut() else {
-                continue;
-            };
-            let id = claim.get("id").and_then(|id| id.get_ref().as_str());
-            let details = id.and_then(|id| all.get_mut(id));
-            let Some(DeValue::Table(details)) = details.map(toml::Spanned::get_mut) else {
-                continue;
-            };
-            for key in DETAILS.keys {
-                if !claim.contains_key(key.name) {
-                    claim.extend(details.remove_entry(key.name));
-                }
+            if let DeValue::Table(claim) = claim.get_mut() {
+                attach_to_claim(claim, details_by_id);
             }
         }
     }
     document.insert(name, all);
+}
+
+fn attach_to_claim<'a>(claim: &mut DeTable<'a>, details_by_id: &mut DeTable<'a>) {
+    let id = claim.get("id").and_then(|id| id.get_ref().as_str());
+    let details = id.and_then(|id| details_by_id.get_mut(id));
+    let Some(DeValue::Table(details)) = details.map(toml::Spanned::get_mut) else {
+        return;
+    };
+
+    for key in DETAILS.keys {
+        if !claim.contains_key(key.name) {
+            claim.extend(details.remove_entry(key.name));
+        }
+    }
 }
 
 /// Reports the details that [`attach`] could not move.

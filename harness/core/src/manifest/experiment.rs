@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::figure;
 use super::keys::{DATASET, DEFAULTS, FIGURE, TABLE};
 use super::metrics;
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, look_up};
 use super::record::record;
 use super::{annotations, axes};
 use crate::diagnostics::Problem;
@@ -25,17 +25,20 @@ pub(super) struct Shared<'a> {
 
 impl<'a> Shared<'a> {
     pub(super) fn read(file: &Table<'a>) -> Self {
-        let entries = |key: &str| {
-            let entries = file.entries(key, "definitions").into_iter();
-            entries.map(|entry| (entry.key, entry)).collect()
-        };
-        let defaults = file.get("defaults");
+        let defaults = file.get("defaults").and_then(|node| node.table(&DEFAULTS));
         Self {
-            metrics: entries("metrics"),
-            axes: entries("axes"),
-            defaults: defaults.and_then(|node| node.table(&DEFAULTS).map(|table| table.node)),
+            metrics: definitions(file, "metrics"),
+            axes: definitions(file, "axes"),
+            defaults: defaults.map(|table| table.node),
         }
     }
+}
+
+fn definitions<'a>(file: &Table<'a>, key: &str) -> BTreeMap<&'a str, Node<'a>> {
+    file.entries(key, "definitions")
+        .into_iter()
+        .map(|entry| (entry.key, entry))
+        .collect()
 }
 
 /// An experiment with its source nodes, and flags for the parts that are valid.
@@ -82,8 +85,7 @@ impl<'a> ExperimentDraft<'a> {
 
     /// Returns the node of a key, or of the experiment if the key is absent.
     pub(super) fn locate(&self, key: &str) -> Node<'a> {
-        let found = self.layers.iter().find(|node| node.has(key));
-        found.map_or(self.node, |node| node.child(key))
+        look_up(&self.layers, key).unwrap_or(self.node)
     }
 }
 
@@ -95,31 +97,29 @@ pub(super) fn experiment<'a>(
 ) -> ExperimentDraft<'a> {
     let node = table.node;
     let problems = node.problems;
-    let own = |key: &str| node.has(key).then(|| node.child(key));
-    let text = |key: &str| own(key).and_then(Node::text).unwrap_or_default().to_owned();
-    let name = own("name")
-        .and_then(Node::name)
-        .unwrap_or_default()
-        .to_owned();
-    let question = text("question");
-    let analysis = text("analysis");
-    table.fallbacks = inherited(own("like"), earlier);
+
+    // These keys are not inherited, so they are read before the table has fallbacks.
+    let name = table.name("name");
+    let question = table.text("question");
+    let analysis = table.text("analysis");
+
+    // The grid inherits from other experiments. The remaining keys also have the paper's defaults.
+    table.fallbacks = inherited(node, earlier);
     let depth = 1 + table.fallbacks.len();
     let grid = axes::grid(&table, &shared.axes);
     table.fallbacks.extend(shared.defaults);
-    let (replicates, replicates_valid) = problems.track(|| {
-        axes::per_size(table.require("replicates")?, |node| {
-            let count = node.integer(1, MAX_REPLICATES);
-            count.map(|count| count as u32)
-        })
-    });
+
+    let (replicates, replicates_valid) = problems.track(|| replicates(&table));
     let (metrics, metrics_valid) = problems.track(|| metrics::metrics(&table, &shared.metrics));
     let record = record(&table, metrics.declared.curves.is_empty() && metrics_valid);
     let streams = table.get("streams").map(streams).unwrap_or_default();
+
     let (datasets, mut min_sizes) = datasets(&table);
-    let sizes = [Size::Quick, Size::Paper, Size::Large].map(|size| (size.name(), size));
-    let from = table.get("from").and_then(|node| node.word(&sizes));
-    min_sizes.extend(from.map(|size| (String::new(), size)));
+    if let Some(size) = axes::min_size(&table) {
+        // The empty name stands for the experiment itself.
+        min_sizes.insert(String::new(), size);
+    }
+
     let mut spec = ExperimentSpec {
         runs: table.optional_name("runs").unwrap_or_else(|| name.clone()),
         name,
@@ -136,16 +136,24 @@ pub(super) fn experiment<'a>(
         descriptions: metrics.descriptions,
         record,
         figures: Vec::new(),
-        tables: Vec::new(),
+        tables: table
+            .tables("tables", &TABLE)
+            .iter()
+            .map(figure::table)
+            .collect(),
     };
+
+    // The defaults of these keys depend on the rest of the experiment.
     spec.paired = match table.get("paired") {
         Some(_) => table.names("paired"),
         None => default_paired_axes(&spec),
     };
-    let figures = table.tables("figures", &FIGURE).into_iter();
-    spec.figures = figures.map(|table| figure::figure(&table, &spec)).collect();
-    let tables = table.tables("tables", &TABLE).into_iter();
-    spec.tables = tables.map(|table| figure::table(&table)).collect();
+    spec.figures = table
+        .tables("figures", &FIGURE)
+        .iter()
+        .map(|table| figure::figure(table, &spec))
+        .collect();
+
     let looks = annotations::looks(&table);
     if let Some(looks) = looks {
         for size in Size::ALL {
@@ -153,6 +161,7 @@ pub(super) fn experiment<'a>(
             spec.replicates.set(size, looks.last(size, first));
         }
     }
+
     ExperimentDraft {
         spec,
         node,
@@ -168,13 +177,20 @@ pub(super) fn experiment<'a>(
     }
 }
 
+fn replicates(table: &Table<'_>) -> Option<PerSize<u32>> {
+    axes::per_size(table.require("replicates")?, |node| {
+        node.integer(1, MAX_REPLICATES).map(|count| count as u32)
+    })
+}
+
 /// Returns the experiments inherited through `like`, nearest first.
-fn inherited<'a>(like: Option<Node<'a>>, earlier: &[ExperimentDraft<'a>]) -> Vec<Node<'a>> {
-    let Some(name) = like.and_then(|node| Some((node, node.name()?))) else {
+fn inherited<'a>(experiment: Node<'a>, earlier: &[ExperimentDraft<'a>]) -> Vec<Node<'a>> {
+    let Some(name) = experiment.get("like").and_then(Node::name) else {
         return Vec::new();
     };
-    let (location, name) = name;
+
     let Some(other) = earlier.iter().find(|other| other.spec.name == name) else {
+        let location = experiment.child("like");
         let names = earlier.iter().map(|other| other.spec.name.as_str());
         let problem = Problem::unknown(location.span, "experiment", name, names);
         location.push(problem.note("`like` must name an earlier experiment"));
@@ -188,52 +204,52 @@ fn default_paired_axes(spec: &ExperimentSpec) -> Vec<String> {
     if spec.streams.is_empty() {
         return Vec::new();
     }
-    let listed = |axis: &str| {
-        spec.streams.values().any(|scope| match scope {
-            Scope::Axes(axes) => axes.iter().any(|name| name == axis),
-            Scope::Paper | Scope::Experiment => false,
-        })
-    };
-    let names = spec.axis_names().into_iter();
-    names
-        .filter(|name| !listed(name))
-        .map(str::to_owned)
-        .collect()
+
+    let mut paired: Vec<String> = spec.axis_names().into_iter().map(str::to_owned).collect();
+    for scope in spec.streams.values() {
+        if let Scope::Axes(axes) = scope {
+            paired.retain(|name| !axes.contains(name));
+        }
+    }
+    paired
 }
 
 /// Reads `streams = { label = "paper" | "experiment" | [axes] }`.
 fn streams(node: Node<'_>) -> BTreeMap<String, Scope> {
-    let words = [("paper", Scope::Paper), ("experiment", Scope::Experiment)];
     let mut streams = BTreeMap::new();
     for entry in node.entries("scopes") {
         entry.key_is_name();
-        let scope = if entry.value.is_array() {
-            if entry.items().is_empty() {
-                let problem = Problem::new(entry.span, "the scope has no axes");
-                entry.push(problem.label("write `\"experiment\"`"));
-            }
-            let names = entry.items().into_iter().filter_map(Node::name);
-            Some(Scope::Axes(names.map(str::to_owned).collect()))
-        } else {
-            let text = entry.value.as_str();
-            let found = words.iter().find(|(word, _)| Some(*word) == text);
-            if found.is_none() {
-                let message = format!("`{}` has an invalid scope", entry.key);
-                let note = "allowed: \"paper\", \"experiment\", or an array of axes";
-                entry.push(Problem::new(entry.span, message).note(note));
-            }
-            found.map(|(_, scope)| scope.clone())
-        };
-        if let Some(scope) = scope {
+        if let Some(scope) = stream_scope(entry) {
             streams.insert(entry.key.to_owned(), scope);
         }
     }
     streams
 }
 
+fn stream_scope(entry: Node<'_>) -> Option<Scope> {
+    if entry.value.is_array() {
+        if entry.items().is_empty() {
+            let problem = Problem::new(entry.span, "the scope has no axes");
+            entry.push(problem.label("write `\"experiment\"`"));
+        }
+        let names = entry.items().into_iter().filter_map(Node::name);
+        return Some(Scope::Axes(names.map(str::to_owned).collect()));
+    }
+
+    match entry.value.as_str() {
+        Some("paper") => Some(Scope::Paper),
+        Some("experiment") => Some(Scope::Experiment),
+        _ => {
+            let message = format!("`{}` has an invalid scope", entry.key);
+            let note = "allowed: \"paper\", \"experiment\", or an array of axes";
+            entry.push(Problem::new(entry.span, message).note(note));
+            None
+        }
+    }
+}
+
 /// Reads the dataset names, which may begin with a digit, and the minimum size that reads each.
 fn datasets(table: &Table<'_>) -> (Vec<String>, BTreeMap<String, Size>) {
-    let sizes = [Size::Quick, Size::Paper, Size::Large].map(|size| (size.name(), size));
     let items = table.get("datasets").map(Node::items).unwrap_or_default();
     let mut names: Vec<String> = Vec::new();
     let mut min_sizes = BTreeMap::new();
@@ -242,17 +258,17 @@ fn datasets(table: &Table<'_>) -> (Vec<String>, BTreeMap<String, Size>) {
             let Some(table) = item.table(&DATASET) else {
                 continue;
             };
-            (
-                table.line("name"),
-                table.get("from").and_then(|node| node.word(&sizes)),
-            )
+            (table.line("name"), axes::min_size(&table))
         } else {
             (item.line().unwrap_or_default().to_owned(), None)
         };
+
         if names.contains(&name) {
             item.problem(format!("`{name}` appears twice in `datasets`"));
         }
-        min_sizes.extend(from.map(|from| (name.clone(), from)));
+        if let Some(size) = from {
+            min_sizes.insert(name.clone(), size);
+        }
         if !name.is_empty() {
             names.push(name);
         }

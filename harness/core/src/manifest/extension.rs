@@ -47,28 +47,31 @@ pub struct Extends {
 pub fn extends(text: &str) -> Extends {
     let (document, _) = DeTable::parse_recoverable(text);
     let document = document.into_inner();
-    let string = |table: &DeTable<'_>, key: &str| {
-        let value = table.get(key)?.get_ref().as_str();
-        value.map(str::to_owned)
-    };
-    let names = |list: &str, key: &str| {
-        let entries = document
-            .get(list)
-            .and_then(|list| list.get_ref().as_array());
-        let entries = entries.into_iter().flat_map(|entries| entries.iter());
-        let tables = entries.filter_map(|entry| entry.get_ref().as_table());
-        tables.filter_map(|table| string(table, key)).collect()
-    };
-    let paper = document
+    let slug = document
         .get("paper")
-        .and_then(|paper| paper.get_ref().as_table());
+        .and_then(|paper| string_at(paper, "slug"));
     Extends {
-        paper: paper
-            .and_then(|paper| string(paper, "slug"))
-            .unwrap_or_default(),
-        experiments: names("experiment", "name"),
-        claims: names("claim", "id"),
+        paper: slug.unwrap_or_default().to_owned(),
+        experiments: entry_ids(&document, "experiment", "name"),
+        claims: entry_ids(&document, "claim", "id"),
     }
+}
+
+/// Returns the names or ids of a list's entries.
+fn entry_ids(document: &DeTable<'_>, list: &str, id_key: &str) -> BTreeSet<String> {
+    let Some(DeValue::Array(entries)) = document.get(list).map(Spanned::get_ref) else {
+        return BTreeSet::new();
+    };
+    entries
+        .iter()
+        .filter_map(|entry| string_at(entry, id_key))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns the string under a key of a table.
+fn string_at<'v>(table: &'v Spanned<DeValue<'_>>, key: &str) -> Option<&'v str> {
+    table.get_ref().as_table()?.get(key)?.get_ref().as_str()
 }
 
 /// Merges `overrides` into `base`.
@@ -79,35 +82,33 @@ pub(super) fn merge<'a>(base: &mut DeTable<'a>, overrides: DeTable<'a>) {
             base.insert(key, value);
             continue;
         };
-        let id_key = LISTS.iter().find(|(list, _)| *list == name);
+
+        let list = LISTS.iter().find(|(list, _)| *list == name);
         let is_table = TABLES.contains(&name);
-        let (span, given) = (value.span(), value.into_inner());
-        match (existing.get_mut(), given) {
-            (DeValue::Array(existing), DeValue::Array(overrides)) if id_key.is_some() => {
-                merge_entries(existing, overrides, id_key.map_or("", |(_, id_key)| id_key));
+        let span = value.span();
+        match (existing.get_mut(), value.into_inner(), list) {
+            (DeValue::Array(existing), DeValue::Array(overrides), Some((_, id_key))) => {
+                merge_entries(existing, overrides, id_key);
             }
-            (DeValue::Table(existing), DeValue::Table(overrides)) if is_table => {
+            (DeValue::Table(existing), DeValue::Table(overrides), _) if is_table => {
                 merge(existing, overrides);
             }
-            (DeValue::Array(existing), DeValue::Table(overrides)) if is_table => {
+            (DeValue::Array(existing), DeValue::Table(overrides), _) if is_table => {
                 *existing = without(std::mem::replace(existing, DeArray::new()), &overrides);
                 existing.push(Spanned::new(span, DeValue::Table(overrides)));
             }
-            (_, given) => *existing = Spanned::new(span, given),
+            (_, given, _) => *existing = Spanned::new(span, given),
         }
     }
 }
 
 /// Merges each entry into the one with the same name, or appends it.
 fn merge_entries<'a>(existing: &mut DeArray<'a>, overrides: DeArray<'a>, id_key: &str) {
-    let name = |entry: &Spanned<DeValue<'a>>| {
-        let name = entry.get_ref().as_table()?.get(id_key)?.get_ref().as_str();
-        name.map(str::to_owned)
-    };
     for entry in overrides {
+        let id = string_at(&entry, id_key);
         let same = existing
             .iter()
-            .position(|other| name(other).is_some() && name(other) == name(&entry))
+            .position(|other| id.is_some() && string_at(other, id_key) == id)
             .and_then(|index| existing.get_mut(index));
         match (same.map(Spanned::get_mut), entry.get_ref()) {
             (Some(DeValue::Table(same)), DeValue::Table(overrides)) => {
@@ -124,7 +125,8 @@ fn merge_entries<'a>(existing: &mut DeArray<'a>, overrides: DeArray<'a>, id_key:
 
 /// Removes the entries that `given` overrides from a list of names and tables.
 fn without<'a>(list: DeArray<'a>, given: &DeTable<'a>) -> DeArray<'a> {
-    let kept = list.into_iter().filter_map(|mut entry| {
+    let mut kept = DeArray::new();
+    for mut entry in list {
         let is_kept = match entry.get_mut() {
             DeValue::String(name) => !given.contains_key(name.as_ref()),
             DeValue::Table(table) => {
@@ -136,7 +138,9 @@ fn without<'a>(list: DeArray<'a>, given: &DeTable<'a>) -> DeArray<'a> {
             }
             _ => true,
         };
-        is_kept.then_some(entry)
-    });
-    kept.collect()
+        if is_kept {
+            kept.push(entry);
+        }
+    }
+    kept
 }

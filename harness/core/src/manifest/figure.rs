@@ -18,31 +18,23 @@ pub(super) fn scale(table: &Table<'_>, key: &str) -> bool {
 
 /// Reads a figure. Axis labels default to the descriptions of the metrics.
 pub(super) fn figure(table: &Table<'_>, experiment: &ExperimentSpec) -> Figure {
-    let described = |metric: &str| {
-        let description = experiment.descriptions.get(metric);
-        description.map_or(metric, String::as_str).to_owned()
-    };
     let x = table
         .get("x")
         .and_then(horizontal)
         .unwrap_or(FigureX::Metric(String::new()));
     let y = table.name("y");
+
     let x_label = table.optional_text("x-label").unwrap_or_else(|| match &x {
         FigureX::Step => "step".to_owned(),
-        FigureX::Metric(metric) => described(metric),
+        FigureX::Metric(metric) => describe_metric(experiment, metric),
         FigureX::Axis(axis) => axis.clone(),
     });
     let y_label = table
         .optional_text("y-label")
-        .unwrap_or_else(|| described(&y));
-    let overlays = table.entries("overlays", "labels").into_iter();
-    let overlay = |entry: Node<'_>| {
-        entry.text().map(|label| Overlay {
-            metric: entry.key.to_owned(),
-            label: label.to_owned(),
-        })
-    };
-    let (x_log, y_log) = (scale(table, "x-scale"), scale(table, "y-scale"));
+        .unwrap_or_else(|| describe_metric(experiment, &y));
+    let x_log = scale(table, "x-scale");
+    let y_log = scale(table, "y-scale");
+
     Figure {
         id: table.name("id"),
         title: table.text("title"),
@@ -56,12 +48,31 @@ pub(super) fn figure(table: &Table<'_>, experiment: &ExperimentSpec) -> Figure {
         panels: table.optional_name("panels"),
         select: axes::selection(table.get("where")),
         with: table.names("with"),
-        overlays: overlays.filter_map(overlay).collect(),
+        overlays: table
+            .entries("overlays", "labels")
+            .into_iter()
+            .filter_map(overlay)
+            .collect(),
         lines: table.tables("lines", &LINE).iter().map(line).collect(),
         x_limits: limits(table, "x-limits", x_log),
         y_limits: limits(table, "y-limits", y_log),
         caption: table.text("caption"),
     }
+}
+
+fn describe_metric(experiment: &ExperimentSpec, metric: &str) -> String {
+    experiment
+        .descriptions
+        .get(metric)
+        .map_or(metric, String::as_str)
+        .to_owned()
+}
+
+fn overlay(entry: Node<'_>) -> Option<Overlay> {
+    Some(Overlay {
+        metric: entry.key.to_owned(),
+        label: entry.text()?.to_owned(),
+    })
 }
 
 /// Reads `x = "step" | "metric" | "axis:NAME"`.
@@ -73,7 +84,7 @@ fn horizontal(node: Node<'_>) -> Option<FigureX> {
     if let Some(axis) = text.strip_prefix("axis:") {
         return Some(FigureX::Axis(axis.to_owned()));
     }
-    if node.value.as_str().is_some_and(|text| text.contains(':')) {
+    if text.contains(':') {
         let problem = Problem::new(node.span, format!("`x` cannot be `{text}`"));
         node.push(problem.note("allowed: \"step\", a metric, or \"axis:NAME\""));
         return None;

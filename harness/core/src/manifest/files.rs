@@ -31,9 +31,13 @@ fn included(text: &str) -> Vec<String> {
         Some(DeValue::Array(items)) => items.iter().map(toml::Spanned::get_ref).collect(),
         single => Vec::from_iter(single),
     };
-    let names = items.into_iter().filter_map(|item| item.as_str());
-    let names = names.filter(|name| is_includable(name));
-    names.map(str::to_owned).collect()
+
+    items
+        .into_iter()
+        .filter_map(|item| item.as_str())
+        .filter(|name| is_includable(name))
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Appends the files that a manifest includes, unless its text already has them. `read` receives each file's name.
@@ -55,10 +59,13 @@ pub fn join_files<E>(
 
 /// Returns the name and the text of each file of a manifest, starting with `paper.toml`. Inverts [`join_files`].
 pub fn split_files(text: &str) -> Vec<(String, &str)> {
-    let (mut files, mut name, mut rest) = (Vec::new(), MAIN.to_owned(), text);
+    let mut files = Vec::new();
+    let mut name = MAIN.to_owned();
+    let mut rest = text;
     for next in included(text) {
         if let Some((before, after)) = rest.split_once(&marker(&next)) {
-            files.push((std::mem::replace(&mut name, next), before));
+            files.push((name, before));
+            name = next;
             rest = after;
         }
     }
@@ -76,6 +83,7 @@ pub(super) fn pieces<'a>(path: &str, text: &'a str) -> Vec<(String, &'a str)> {
         } else {
             let sibling = Path::new(path).with_file_name(&name).display().to_string();
             let start = end + marker(&name).len();
+            // The marker's line is a piece of its own, so that the file's lines count from 1.
             pieces.push((sibling.clone(), &text[end + 1..start - 1]));
             pieces.push((sibling, file));
             end = start;
@@ -90,6 +98,7 @@ pub(super) fn check(root: Node<'_>, text: &str) {
     if !root.has("include") {
         return;
     }
+
     let files = split_files(text);
     for item in root.child("include").items() {
         let Some(name) = item.line() else { continue };
@@ -118,9 +127,10 @@ pub(super) fn check(root: Node<'_>, text: &str) {
 }
 
 fn starts_with_table(file: &str) -> bool {
-    let mut lines = file.lines().map(str::trim);
-    let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
-    first.is_none_or(|line| line.starts_with('['))
+    file.lines()
+        .map(str::trim)
+        .find(|line| !line.is_empty() && !line.starts_with('#'))
+        .is_none_or(|line| line.starts_with('['))
 }
 
 #[cfg(test)]

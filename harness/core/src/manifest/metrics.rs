@@ -26,10 +26,11 @@ pub(super) struct Metrics {
 
 /// Reads `metrics` (curves) and `scalars`.
 pub(super) fn metrics<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>>) -> Metrics {
-    let mut found = Metrics::default();
-    found.declared.curves = names(table, "metrics", shared, &mut found);
-    found.declared.scalars = names(table, "scalars", shared, &mut found);
-    if found.descriptions.is_empty()
+    let mut metrics = Metrics::default();
+    metrics.declared.curves = read_names(table, "metrics", shared, &mut metrics);
+    metrics.declared.scalars = read_names(table, "scalars", shared, &mut metrics);
+
+    if metrics.descriptions.is_empty()
         && table.get("metrics").is_none()
         && table.get("scalars").is_none()
     {
@@ -37,50 +38,55 @@ pub(super) fn metrics<'a>(table: &Table<'a>, shared: &BTreeMap<&'a str, Node<'a>
         let note = "give `metrics = { name = \"description\" }` or `scalars = { … }`";
         table.node.push(problem.note(note));
     }
-    found
+    metrics
 }
 
-/// Returns the sorted metric names under `key`, and adds their descriptions to `found`.
-fn names<'a>(
+/// Returns the sorted metric names under `key`, and adds their descriptions to `metrics`.
+fn read_names<'a>(
     table: &Table<'a>,
     key: &str,
     shared: &BTreeMap<&'a str, Node<'a>>,
-    found: &mut Metrics,
+    metrics: &mut Metrics,
 ) -> Vec<String> {
-    let entries = table
-        .get(key)
-        .map(|node| resolve_entries(node, "metric", shared));
+    let Some(node) = table.get(key) else {
+        return Vec::new();
+    };
+
     let mut names = Vec::new();
-    for (location, entry) in entries.unwrap_or_default() {
-        let description = description(entry, found);
+    for (location, entry) in resolve_entries(node, "metric", shared) {
+        let description = read_description(entry, metrics);
         if entry.key == "step" {
             let message = "a metric cannot be called `step`";
             let note = "figures and slopes use this word for the step itself";
             location.push(Problem::new(location.key_span, message).note(note));
-        } else if found.descriptions.contains_key(entry.key) {
+        } else if metrics.descriptions.contains_key(entry.key) {
             let message = format!("`{}` is recorded twice", entry.key);
             let note = "`metrics` are recorded over steps, `scalars` once";
             location.push(Problem::new(location.key_span, message).note(note));
         } else if entry.key_is_name() {
             names.push(entry.key.to_owned());
-            found.descriptions.insert(entry.key.to_owned(), description);
+            metrics
+                .descriptions
+                .insert(entry.key.to_owned(), description);
         }
     }
+
     names.sort();
     names
 }
 
-/// Reads a description, given as a string or in a table.
-fn description(entry: Node<'_>, found: &mut Metrics) -> String {
+/// Reads a description, given as a string or in a table, and adds the metric's direction to `metrics`.
+fn read_description(entry: Node<'_>, metrics: &mut Metrics) -> String {
     if !entry.value.is_table() {
         return entry.text().unwrap_or_default().to_owned();
     }
     let Some(table) = entry.table(&METRIC) else {
         return String::new();
     };
+
     let better = table.get("better").and_then(|node| node.word(&DIRECTIONS));
     if better == Some(true) {
-        found.larger_is_better.insert(entry.key.to_owned());
+        metrics.larger_is_better.insert(entry.key.to_owned());
     }
     table.text("says")
 }
@@ -92,16 +98,16 @@ pub(super) fn resolve_entries<'a>(
     what: &str,
     shared: &BTreeMap<&'a str, Node<'a>>,
 ) -> Vec<(Node<'a>, Node<'a>)> {
-    let inline = |table: Node<'a>| table.entries("values").into_iter().map(|e| (e, e));
-    if !node.value.is_array() {
-        return inline(node).collect();
-    }
     let mut entries = Vec::new();
     for item in node.items() {
-        if item.value.is_table() {
-            entries.extend(inline(item));
+        if item.value.is_table() || !node.value.is_array() {
+            // An entry that is defined in place selects itself.
+            for entry in item.entries("values") {
+                entries.push((entry, entry));
+            }
             continue;
         }
+
         let Some(name) = item.name() else { continue };
         let location = Node {
             key_span: item.span,

@@ -52,7 +52,7 @@ use toml::de::{DeTable, DeValue};
 use self::paper::Draft;
 use self::reader::{Node, Problems};
 use self::rules::Grids;
-use crate::diagnostics::{Diagnostics, Problem, Span};
+use crate::diagnostics::{Diagnostics, Problem, Span, line_number};
 use crate::paper::Paper;
 
 /// Reads and validates a manifest. `file` is the name shown in diagnostics.
@@ -60,7 +60,7 @@ use crate::paper::Paper;
 /// # Errors
 /// All problems of the file at once.
 pub fn parse(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
-    validate(&[(file, text)], folder(file), |_, _| {}).map(Manifest::from)
+    validate(&[(file, text)], default_slug(file), |_, _| {}).map(Manifest::from)
 }
 
 /// Reads and validates a paper's manifest, without checking it against the code.
@@ -86,7 +86,7 @@ impl Model<'static> {
     #[doc(hidden)]
     pub fn check(paper: &Paper, file: &str, datasets: &[String]) -> Result<Self, Diagnostics> {
         validate(&[(file, paper.manifest)], paper.slug, |draft, grids| {
-            binding::run(draft, grids, paper, datasets, true);
+            binding::check(draft, grids, paper, datasets, true);
         })
     }
 }
@@ -103,7 +103,7 @@ pub fn check_extended(
 ) -> Result<Manifest, Diagnostics> {
     let files = [(file, paper.manifest), extension];
     validate(&files, paper.slug, |draft, grids| {
-        binding::run(draft, grids, paper, datasets, false);
+        binding::check(draft, grids, paper, datasets, false);
     })
     .map(Manifest::from)
 }
@@ -122,7 +122,7 @@ pub fn check_imported(
         .chain(extension)
         .collect();
     validate_with(&files, paper.slug, Some(imported), |draft, grids| {
-        binding::run(draft, grids, paper, &[], false);
+        binding::check(draft, grids, paper, &[], false);
     })
     .map(Manifest::from)
 }
@@ -130,15 +130,20 @@ pub fn check_imported(
 /// Returns the experiment of `[own-data]` in a valid manifest, after merging the text of an extension file. The other
 /// functions leave it out, because it runs only on a user's table.
 pub fn own_experiment(paper: &Paper, extension: Option<&str>) -> Option<ExperimentSpec> {
-    let texts = std::iter::once(paper.manifest).chain(extension);
-    let files: Vec<_> = texts.map(|text| ("paper.toml", text)).collect();
+    let files: Vec<_> = std::iter::once(paper.manifest)
+        .chain(extension)
+        .map(|text| ("paper.toml", text))
+        .collect();
+
     let mut spec = None;
-    let find = |draft: &Draft<'_>, _: &Grids| {
-        let own = draft.annotations.own_data.as_ref();
-        let found = own.and_then(|own| draft.experiment(&own.experiment));
-        spec = found.map(|draft| draft.spec.clone());
-    };
-    validate(&files, paper.slug, find).ok()?;
+    validate(&files, paper.slug, |draft, _| {
+        if let Some(own_data) = &draft.annotations.own_data
+            && let Some(experiment) = draft.experiment(&own_data.experiment)
+        {
+            spec = Some(experiment.spec.clone());
+        }
+    })
+    .ok()?;
     spec
 }
 
@@ -148,8 +153,9 @@ pub fn own_experiment(paper: &Paper, extension: Option<&str>) -> Option<Experime
 /// # Errors
 /// All problems of the file at once.
 pub fn evidence(paper: &Paper, file: &str) -> Result<(), Diagnostics> {
-    let check_evidence = |draft: &Draft<'_>, _: &Grids| rules::evidence(draft);
-    validate(&[(file, paper.manifest)], paper.slug, check_evidence).map(drop)
+    let files = [(file, paper.manifest)];
+    validate(&files, paper.slug, |draft, _| rules::evidence(draft))?;
+    Ok(())
 }
 
 /// Like [`parse`] and [`evidence`], but also requires what a published reproduction must document:
@@ -158,7 +164,7 @@ pub fn evidence(paper: &Paper, file: &str) -> Result<(), Diagnostics> {
 /// # Errors
 /// All problems of the file at once.
 pub fn parse_documented(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
-    validate(&[(file, text)], folder(file), |draft, _| {
+    validate(&[(file, text)], default_slug(file), |draft, _| {
         rules::documented(draft);
         rules::evidence(draft);
     })
@@ -175,64 +181,88 @@ fn validate(
     validate_with(files, slug, None, extra_checks)
 }
 
+/// Like [`validate`], with the table of a study. `files` has the name and text of the manifest, then of any extension.
 fn validate_with(
     files: &[(&str, &str)],
     slug: &str,
     imported: Option<&Imported>,
     extra_checks: impl FnOnce(&Draft<'_>, &Grids),
 ) -> Result<Model<'static>, Diagnostics> {
-    let (path, own) = files[0];
-    let pieces = files::pieces(path, own);
-    let sources = pieces.iter().map(|(path, text)| (path.as_str(), *text));
-    let sources: Vec<_> = sources.chain(files[1..].iter().copied()).collect();
-    let mut begin = 0;
-    let texts = files.iter().map(|(_, text)| {
-        // Offsets continue from one file to the next.
-        let padded = " ".repeat(begin) + text;
-        begin = padded.len() + 1;
-        padded
-    });
-    let texts: Vec<String> = texts.collect();
-    let mut document = DeTable::new();
-    for text in &texts {
-        let (next, errors) = DeTable::parse_recoverable(text);
-        if !errors.is_empty() {
-            return Err(Diagnostics::new(&sources, syntax(text, &errors)));
-        }
-        extension::merge(&mut document, next.into_inner());
-        details::attach(&mut document);
-    }
-    let root = DeValue::Table(document);
+    let texts = pad_to_offsets(files);
+    let root = merge_documents(&texts).map_err(|problems| diagnostics(files, problems))?;
+
     let problems = Problems::default();
     let node = Node::file(&root, &problems);
-    files::check(node, own);
+    let (_, manifest_text) = files[0];
+    files::check(node, manifest_text);
     let mut draft = paper::draft(node, slug, imported);
     if files.len() > 1 {
         // These statements apply only to the paper's own grid and claims.
         draft.manifest.forget_own_grid(&mut draft.annotations);
         draft.manifest.paper.lead = None;
     }
+
     let grids = Grids::new(&draft);
-    rules::run(&draft, &grids);
+    rules::check(&draft, &grids);
     extra_checks(&draft, &grids);
-    let mut found = problems.take();
+    let mut errors = problems.take();
+
+    // Each remaining check assumes that the manifest is otherwise valid.
     let model = draft.model();
-    if found.is_empty() {
+    if errors.is_empty() {
         rules::refutable(&draft, &model);
-        found = problems.take();
+        errors = problems.take();
     }
-    if found.is_empty() {
-        found = rules::on_request(&mut draft, &grids);
+    if errors.is_empty() {
+        errors = rules::on_request(&mut draft, &grids);
     }
-    if found.is_empty() {
+
+    if errors.is_empty() {
         Ok(model)
     } else {
-        Err(Diagnostics::new(&sources, found))
+        Err(diagnostics(files, errors))
     }
 }
 
+/// Pads each text with leading spaces, so that offsets continue from one file to the next and a span identifies its file.
+fn pad_to_offsets(files: &[(&str, &str)]) -> Vec<String> {
+    let mut texts = Vec::new();
+    let mut offset = 0;
+    for (_, text) in files {
+        texts.push(" ".repeat(offset) + text);
+        offset += text.len() + 1;
+    }
+    texts
+}
+
+/// Parses each text as TOML and merges it into the earlier ones.
+fn merge_documents(texts: &[String]) -> Result<DeValue<'_>, Vec<Problem>> {
+    let mut document = DeTable::new();
+    for text in texts {
+        let (next, errors) = DeTable::parse_recoverable(text);
+        if !errors.is_empty() {
+            return Err(syntax_problems(text, &errors));
+        }
+        extension::merge(&mut document, next.into_inner());
+        details::attach(&mut document);
+    }
+    Ok(DeValue::Table(document))
+}
+
+/// Locates problems in the manifest, the files that it includes, and any extension.
+fn diagnostics(files: &[(&str, &str)], problems: Vec<Problem>) -> Diagnostics {
+    let (path, text) = files[0];
+    let pieces = files::pieces(path, text);
+    let sources: Vec<_> = pieces
+        .iter()
+        .map(|(path, text)| (path.as_str(), *text))
+        .chain(files[1..].iter().copied())
+        .collect();
+    Diagnostics::new(&sources, problems)
+}
+
 /// Returns the default slug: the name of the file's folder, or else of the file.
-fn folder(file: &str) -> &str {
+fn default_slug(file: &str) -> &str {
     let path = std::path::Path::new(file);
     let folder = path.parent().and_then(std::path::Path::file_name);
     let name = folder.or_else(|| path.file_stem());
@@ -240,18 +270,14 @@ fn folder(file: &str) -> &str {
 }
 
 /// Returns the TOML syntax errors, only the first of each line because the others follow from it.
-fn syntax(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
+fn syntax_problems(text: &str, errors: &[toml::de::Error]) -> Vec<Problem> {
     const SHOWN: usize = 8;
+
     let mut lines = Vec::new();
     let mut problems = Vec::new();
     for error in errors {
         let span = error.span().map_or_else(Span::default, Span::from);
-        let line = text
-            .as_bytes()
-            .iter()
-            .take(span.start)
-            .filter(|byte| **byte == b'\n')
-            .count();
+        let line = line_number(text, span.start);
         if !lines.contains(&line) && lines.len() < SHOWN {
             lines.push(line);
             let message = format!("invalid TOML: {}", error.message());

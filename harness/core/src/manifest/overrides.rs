@@ -23,29 +23,47 @@ pub fn override_axis(
     axis: &str,
     values: Vec<Value>,
 ) -> Result<(), String> {
-    let controls = manifest.claims.iter().flat_map(|claim| &claim.controls);
-    let added: Vec<String> = controls
+    let control_axes: Vec<String> = manifest
+        .claims
+        .iter()
+        .flat_map(|claim| &claim.controls)
         .flat_map(|control| control.adds.iter())
         .filter(|(name, _)| name == experiment)
         .map(|(_, axis)| axis.clone())
         .collect();
     manifest.edit(Manifest::forget_own_grid);
     let spec = experiment_mut(manifest, experiment)?;
+
     let mut names: Vec<String> = spec.axis_names().into_iter().map(str::to_owned).collect();
-    names.extend(added);
+    names.extend(control_axes);
     names.sort_unstable();
     names.dedup();
     if !names.iter().any(|name| name == axis) {
         let context = format!(" of experiment `{experiment}`");
         return Err(unknown("axis", axis, &context, &names));
     }
+    check_values(spec, axis, &values)?;
+
+    if let Some(slot) = spec.axes.get_mut(axis) {
+        slot.set(size, values);
+    } else {
+        spec.cases = cases_without(&spec.cases, axis);
+        spec.axes.insert(axis.to_owned(), PerSize::same(values));
+    }
+    check_grid_size(spec, size)
+}
+
+/// Checks that an axis has distinct values, and that each can be recorded if the axis sets the last step.
+fn check_values(spec: &ExperimentSpec, axis: &str, values: &[Value]) -> Result<(), String> {
     if values.is_empty() {
         return Err(format!("axis `{axis}` needs at least one value"));
     }
+
     for (index, value) in values.iter().enumerate() {
         if values[..index].contains(value) {
             return Err(format!("axis `{axis}` has the value `{value}` twice"));
         }
+
         let Some(schedule) = spec.record.as_ref().filter(|record| record.until == axis) else {
             continue;
         };
@@ -62,27 +80,31 @@ pub fn override_axis(
             ));
         }
     }
-    if let Some(slot) = spec.axes.get_mut(axis) {
-        slot.set(size, values);
-        return check_grid_size(spec, size);
-    }
-    let overridden = [axis.to_owned()];
-    let mut cases: Vec<Axes> = Vec::new();
-    for case in spec.cases.iter().map(|case| case.without(&overridden)) {
-        if !case.is_empty() && !cases.contains(&case) {
-            cases.push(case);
+    Ok(())
+}
+
+/// Removes an axis from explicit cases, and drops those that become empty or duplicates.
+fn cases_without(cases: &[Axes], axis: &str) -> Vec<Axes> {
+    let removed = [axis.to_owned()];
+    let mut remaining = Vec::new();
+    for case in cases {
+        let case = case.without(&removed);
+        if !case.is_empty() && !remaining.contains(&case) {
+            remaining.push(case);
         }
     }
-    spec.cases = cases;
-    spec.axes.insert(axis.to_owned(), PerSize::same(values));
-    check_grid_size(spec, size)
+    remaining
 }
 
 /// Rejects a grid that is too large, before building it.
 fn check_grid_size(spec: &ExperimentSpec, size: Size) -> Result<(), String> {
     let count = grid::count_points(spec, size);
-    let message = || format!("the grid would have {count} points; allowed: up to {MAX_POINTS}");
-    (count <= MAX_POINTS).then_some(()).ok_or_else(message)
+    if count > MAX_POINTS {
+        return Err(format!(
+            "the grid would have {count} points; allowed: up to {MAX_POINTS}"
+        ));
+    }
+    Ok(())
 }
 
 /// Adds a point to an experiment's explicit cases. An omitted axis takes the value that all other cases share.
@@ -97,20 +119,22 @@ pub fn add_case(manifest: &mut Manifest, experiment: &str, given: &Axes) -> Resu
             list(&spec.axis_names())
         ));
     };
+
     let names: Vec<String> = first.names().map(str::to_owned).collect();
     if let Some(name) = given.names().find(|name| first.get(name).is_none()) {
         let context = format!(" of the cases of experiment `{experiment}`");
         return Err(unknown("axis", name, &context, &names));
     }
     for (name, value) in first.iter() {
-        let is_same = |case: &Axes| case.get(name) == Some(value);
-        if given.get(name).is_none() && !spec.cases.iter().all(is_same) {
+        let is_shared = spec.cases.iter().all(|case| case.get(name) == Some(value));
+        if given.get(name).is_none() && !is_shared {
             return Err(format!(
                 "the case needs a value for `{name}`; others have: {}",
                 list(&spec.axis_values(name, Size::Smoke))
             ));
         }
     }
+
     let case = first.overlaid(given);
     if spec.cases.contains(&case) {
         return Err(format!("the case `{case}` already exists"));
@@ -123,13 +147,16 @@ fn experiment_mut<'a>(
     manifest: &'a mut Manifest,
     name: &str,
 ) -> Result<&'a mut ExperimentSpec, String> {
-    let specs = manifest.experiments.iter();
-    let names: Vec<String> = specs.map(|spec| spec.name.clone()).collect();
-    let found = manifest
+    let names: Vec<String> = manifest
+        .experiments
+        .iter()
+        .map(|spec| spec.name.clone())
+        .collect();
+    manifest
         .experiments
         .iter_mut()
-        .find(|spec| spec.name == name);
-    found.ok_or_else(|| unknown("experiment", name, "", &names))
+        .find(|spec| spec.name == name)
+        .ok_or_else(|| unknown("experiment", name, "", &names))
 }
 
 fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use super::claim::{self, ClaimDraft};
 use super::experiment::{self, ExperimentDraft, Shared};
-use super::keys::{COVERAGE, DEVIATION, FILE, PAPER};
-use super::reader::{Node, Table};
-use super::worker;
-use super::{annotations, answers, details};
+use super::keys::{CLAIM, COVERAGE, DEVIATION, EXPERIMENT, FILE, PAPER};
+use super::reader::{Node, Table, forbid};
+use super::{annotations, answers, details, own_data, race, statement, study, worker};
 use crate::diagnostics::Problem;
 use crate::model::{
     Annotations, Covered, Deviation, Imported, Manifest, Model, PaperInfo, RESERVED, Rules,
@@ -43,27 +42,35 @@ impl<'a> Draft<'a> {
 
     /// Assembles the model, which is valid only if no problem was found.
     pub(super) fn model(&self) -> Model<'static> {
-        let claims = self.claims.iter().map(|draft| {
-            let mut claim = draft.claim.clone();
-            let tests = draft.tests.iter();
-            claim.tests.extend(tests.map(|draft| draft.test.clone()));
-            let controls = draft.controls.iter();
-            claim.controls = controls.map(|draft| draft.control.clone()).collect();
-            claim
-        });
+        let mut manifest = self.manifest.clone();
+        for (covered, _) in &self.coverage {
+            manifest.coverage.push(covered.clone());
+        }
+        for (deviation, _) in &self.deviations {
+            manifest.deviations.push(deviation.clone());
+        }
+
+        // The experiment of `[own-data]` runs only on a user's table.
         let own_data = self.annotations.own_data.as_ref();
-        let experiments = self.experiments.iter();
-        let experiments =
-            experiments.filter(|it| own_data.is_none_or(|own| own.experiment != it.spec.name));
-        let deviations = self.deviations.iter();
-        let coverage = self.coverage.iter();
-        let manifest = Manifest {
-            coverage: coverage.map(|(item, _)| item.clone()).collect(),
-            experiments: experiments.map(|draft| draft.spec.clone()).collect(),
-            claims: claims.collect(),
-            deviations: deviations.map(|(item, _)| item.clone()).collect(),
-            ..self.manifest.clone()
-        };
+        for draft in &self.experiments {
+            if own_data.is_none_or(|own_data| own_data.experiment != draft.spec.name) {
+                manifest.experiments.push(draft.spec.clone());
+            }
+        }
+
+        for draft in &self.claims {
+            let mut claim = draft.claim.clone();
+            claim
+                .tests
+                .extend(draft.tests.iter().map(|draft| draft.test.clone()));
+            claim.controls = draft
+                .controls
+                .iter()
+                .map(|draft| draft.control.clone())
+                .collect();
+            manifest.claims.push(claim);
+        }
+
         Model::from_parts(manifest, self.annotations.clone())
     }
 
@@ -85,101 +92,138 @@ pub(super) fn draft<'a>(
     let Some(file) = node.table(&FILE) else {
         return draft;
     };
+    check_schema(&file);
+
+    read_metadata(&mut draft, &file, default_slug);
+    draft.manifest.worker = file.get("worker").map(worker::read);
+    read_study(&mut draft, &file, imported);
+
+    let shared = Shared::read(&file);
+    read_experiments(&mut draft, &file, &shared);
+    read_claims(&mut draft, &file, &shared);
+
+    // Read after the claims, which cannot refer to an experiment that the paper's own run lacks.
+    if let Some(node) = file.get("own-data")
+        && let Some((own_data, experiment)) = own_data::read(node, &shared, &draft.experiments)
+    {
+        draft.annotations.own_data = Some(own_data);
+        draft.experiments.push(experiment);
+    }
+    if let Some(node) = file.get("race") {
+        draft.annotations.race = race::read(node, &draft.experiments);
+    }
+
+    draft.annotations.statements = statement::statements(&file);
+    draft.annotations.published = annotations::published(&file);
+    for table in file.tables("coverage", &COVERAGE) {
+        draft.coverage.push(covered(&table));
+    }
+    for table in file.tables("deviation", &DEVIATION) {
+        draft.deviations.push(claim::deviation(&table));
+    }
+    draft
+}
+
+fn check_schema(file: &Table<'_>) {
     if let Some(schema) = file.get("schema")
-        && schema
-            .integer(0, i64::MAX)
-            .is_some_and(|found| found != SCHEMA)
+        && let Some(version) = schema.integer(0, i64::MAX)
+        && version != SCHEMA
     {
         let problem = Problem::new(schema.span, "unknown version of the format");
-        node.push(problem.note(format!("this program reads schema {SCHEMA}")));
+        schema.push(problem.note(format!("this program reads schema {SCHEMA}")));
     }
-    let mut notes = Annotations::default();
+}
+
+/// Reads `[paper]`, and the display names, units and descriptions of the axes.
+fn read_metadata(draft: &mut Draft<'_>, file: &Table<'_>, default_slug: &str) {
     if let Some(paper) = file.get("paper").and_then(|node| node.table(&PAPER)) {
         draft.manifest.paper = info(&paper, default_slug);
-        annotations::paper(&paper, &mut notes);
+        annotations::paper(&paper, &mut draft.annotations);
     }
-    if node.has("race") || node.has("study") {
+    if file.node.has("race") || file.node.has("study") {
         let reason = "is only for papers, not for a race or a study";
-        super::reader::forbid(node.child("paper"), &["native-arithmetic"], reason);
+        forbid(file.node.child("paper"), &["native-arithmetic"], reason);
     }
-    draft.manifest.worker = file.get("worker").map(worker::read);
-    draft.manifest.names = lines(&file, "names");
-    draft.manifest.units = lines(&file, "units");
-    notes.axis_help = lines(&file, "axis-help");
-    let coverage = file.tables("coverage", &COVERAGE).into_iter();
-    draft.coverage = coverage.map(|table| covered(&table)).collect();
+
+    draft.manifest.names = lines_by_name(file, "names");
+    draft.manifest.units = lines_by_name(file, "units");
+    draft.annotations.axis_help = lines_by_name(file, "axis-help");
+}
+
+/// Reads `[study]`, which implies a worker and an experiment. Without it, the file must declare an experiment.
+fn read_study<'a>(draft: &mut Draft<'a>, file: &Table<'a>, imported: Option<&Imported>) {
     if let Some((study, worker, experiment)) =
-        super::study::read(node, imported, &draft.manifest.names)
+        study::read(file.node, imported, &draft.manifest.names)
     {
-        super::study::keep_hyphens(&experiment.spec, &mut draft.manifest.names);
-        notes.study = Some(study);
+        study::keep_hyphens(&experiment.spec, &mut draft.manifest.names);
+        draft.annotations.study = Some(study);
         draft.manifest.worker = Some(worker);
         draft.experiments.push(experiment);
     } else {
         file.demand(&["experiment"]);
     }
+
     if let Some(imported) = imported {
         draft.manifest.set_imported(imported);
     }
-    let shared = Shared::read(&file);
-    for table in file.tables("experiment", &super::keys::EXPERIMENT) {
-        let source = table.node;
-        let is_on_request = table.get("on-request").and_then(Node::flag) == Some(true);
-        let next = experiment::experiment(table, &shared, &draft.experiments);
+}
+
+fn read_experiments<'a>(draft: &mut Draft<'a>, file: &Table<'a>, shared: &Shared<'a>) {
+    if file
+        .get("experiment")
+        .is_some_and(|node| node.items().is_empty())
+    {
+        file.node.problem("the manifest needs an [[experiment]]");
+    }
+
+    for table in file.tables("experiment", &EXPERIMENT) {
+        let is_on_request = table.flag("on-request");
+        let experiment = experiment::experiment(table, shared, &draft.experiments);
+        let spec = &experiment.spec;
+
         if is_on_request {
-            draft.manifest.set_on_request(&next.spec.name);
+            draft.manifest.set_on_request(&spec.name);
         }
-        annotations::experiment(source, &next.spec, &mut notes);
-        let looks = next.looks.map(|looks| (next.spec.name.clone(), looks));
-        notes.looks.extend(looks);
-        draft.experiments.push(next);
-    }
-    for table in file.tables("claim", &super::keys::CLAIM) {
-        let mut next = claim::claim(&table, &shared, &draft.experiments);
-        let mut rules = super::study::scoring::rules(&table, notes.study.as_ref());
-        if table.node.has("test") {
-            let number = draft.claims.len() + 1;
-            claim::complete_one_line(
-                &mut next.claim,
-                number,
-                &table,
-                &draft.experiments,
-                notes.study.as_ref(),
-                &mut rules,
-            );
-            notes.one_line_claims.push(next.claim.id.clone());
+        annotations::experiment(experiment.node, spec, &mut draft.annotations);
+        if let Some(looks) = experiment.looks {
+            draft.annotations.looks.insert(spec.name.clone(), looks);
         }
-        if rules != Rules::default() {
-            notes.rules.insert(next.claim.id.clone(), rules);
-        }
-        annotations::claim(&table, &next.claim.id, &mut notes);
-        draft.claims.push(next);
-    }
-    // Read after the claims, which cannot refer to an experiment that the paper's own run lacks.
-    let own_data = file.get("own-data");
-    let own_data =
-        own_data.and_then(|node| super::own_data::read(node, &shared, &draft.experiments));
-    if let Some((own_data, experiment)) = own_data {
-        notes.own_data = Some(own_data);
         draft.experiments.push(experiment);
     }
-    revisions(&file, &draft.claims, &mut notes);
-    details::check(&file, &draft.claims);
-    let race = file.get("race");
-    notes.race = race.and_then(|node| super::race::read(node, &draft.experiments));
-    notes.statements = super::statement::statements(&file);
-    notes.published = annotations::published(&file);
-    if notes.scopes.iter().any(Option::is_some) {
-        notes.scoped_claims = draft.claims.len();
+}
+
+/// Reads the claims, with the revisions and details that are written apart from them.
+fn read_claims<'a>(draft: &mut Draft<'a>, file: &Table<'a>, shared: &Shared<'a>) {
+    let Draft {
+        annotations,
+        experiments,
+        claims,
+        ..
+    } = draft;
+
+    for table in file.tables("claim", &CLAIM) {
+        let mut claim_draft = claim::claim(&table, shared, experiments);
+        let claim = &mut claim_draft.claim;
+        let study = annotations.study.as_ref();
+        let mut rules = study::scoring::rules(&table, study);
+
+        if table.node.has("test") {
+            let number = claims.len() + 1;
+            claim::complete_one_line(claim, number, &table, experiments, study, &mut rules);
+            annotations.one_line_claims.push(claim.id.clone());
+        }
+        if rules != Rules::default() {
+            annotations.rules.insert(claim.id.clone(), rules);
+        }
+        annotations::claim(&table, &claim.id, annotations);
+        claims.push(claim_draft);
     }
-    draft.annotations = notes;
-    let deviations = file.tables("deviation", &DEVIATION).into_iter();
-    draft.deviations = deviations.map(|table| claim::deviation(&table)).collect();
-    let experiments = node.child("experiment").value.as_array();
-    if node.has("experiment") && experiments.is_some_and(|array| array.is_empty()) {
-        node.problem("the manifest needs an [[experiment]]");
+
+    revisions(file, claims, annotations);
+    details::check(file, claims);
+    if annotations.scopes.iter().any(Option::is_some) {
+        annotations.scoped_claims = claims.len();
     }
-    draft
 }
 
 /// Reads the revisions that stand apart from their claims, as `[[revised.ID]]`.
@@ -194,38 +238,33 @@ fn revisions(file: &Table<'_>, claims: &[ClaimDraft<'_>], into: &mut Annotations
 }
 
 /// Reads a table of single-line strings.
-fn lines(file: &Table<'_>, key: &str) -> BTreeMap<String, String> {
-    let entries = file.entries(key, "names").into_iter();
-    let line = |entry: Node<'_>| {
+fn lines_by_name(file: &Table<'_>, key: &str) -> BTreeMap<String, String> {
+    let mut lines = BTreeMap::new();
+    for entry in file.entries(key, "names") {
         if entry.key.starts_with(RESERVED) {
             entry.problem("a name cannot start with a NUL character");
-            return None;
+        } else if let Some(line) = entry.line() {
+            lines.insert(entry.key.to_owned(), line.to_owned());
         }
-        Some((entry.key.to_owned(), entry.line()?.to_owned()))
-    };
-    entries.filter_map(line).collect()
+    }
+    lines
 }
 
 /// Reads `[paper]`.
 fn info(table: &Table<'_>, default_slug: &str) -> PaperInfo {
-    let authors = table.get("authors").and_then(|node| {
-        let items = node.array("names")?;
-        if items.is_empty() {
-            node.problem("`authors` must name at least one");
-        }
-        let names = items.into_iter().filter_map(Node::text);
-        Some(names.map(str::to_owned).collect())
-    });
-    let links = table.entries("links", "addresses").into_iter();
-    let link = |entry: Node<'_>| Some((entry.key.to_owned(), entry.text()?.to_owned()));
-    let year = table.get("year").and_then(|node| node.integer(1500, 2500));
+    let links = table
+        .entries("links", "addresses")
+        .into_iter()
+        .filter_map(|entry| Some((entry.key.to_owned(), entry.text()?.to_owned())))
+        .collect();
+
     PaperInfo {
         slug: slug(table, default_slug),
         title: table.text("title"),
-        authors: authors.unwrap_or_default(),
-        year: year.unwrap_or_default(),
+        authors: table.get("authors").and_then(authors).unwrap_or_default(),
+        year: table.integer("year", 1500, 2500).unwrap_or_default(),
         venue: table.text("venue"),
-        links: links.filter_map(link).collect(),
+        links,
         basis: table.get("basis").map(Node::basis).unwrap_or_default(),
         says: table.text("says"),
         summary: table.text("summary"),
@@ -235,12 +274,22 @@ fn info(table: &Table<'_>, default_slug: &str) -> PaperInfo {
     }
 }
 
+fn authors(node: Node<'_>) -> Option<Vec<String>> {
+    let items = node.array("names")?;
+    if items.is_empty() {
+        node.problem("`authors` must name at least one");
+    }
+    let names = items.into_iter().filter_map(Node::text);
+    Some(names.map(str::to_owned).collect())
+}
+
 /// Reads the slug, which names the paper's folder, package and report.
 fn slug(table: &Table<'_>, default_slug: &str) -> String {
     let node = table.get("slug");
     let text = node
         .map_or(Some(default_slug), Node::text)
         .unwrap_or_default();
+
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if !text.chars().all(is_allowed) {
         let location = node.unwrap_or(table.node);
@@ -252,14 +301,12 @@ fn slug(table: &Table<'_>, default_slug: &str) -> String {
 
 /// Reads one `[[coverage]]` entry.
 fn covered<'a>(table: &Table<'a>) -> (Covered, Node<'a>) {
-    let claims = table
-        .get("claims")
-        .map(|node| node.distinct_strings(Node::line));
     let covered = Covered {
         sentence: table.text("sentence"),
-        claims: claims.unwrap_or_default(),
+        claims: table.lines("claims"),
         untested: table.optional_text("untested"),
     };
+
     if covered.claims.is_empty() && !table.node.has("untested") {
         let problem = Problem::new(
             table.node.span,

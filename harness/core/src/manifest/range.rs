@@ -8,6 +8,10 @@ use crate::value::Value;
 /// The maximum number of values in a range; more is treated as a mistake.
 const MAX_VALUES: usize = 10_000;
 
+/// The digits after the leading one to which the values of each kind of range are rounded.
+const LOG_DIGITS: usize = 5;
+const LINEAR_DIGITS: usize = 11;
+
 /// Returns whether a table is a range, as opposed to values by size.
 pub(super) fn is_range(node: Node<'_>) -> bool {
     node.has("log") || node.has("linear")
@@ -16,7 +20,7 @@ pub(super) fn is_range(node: Node<'_>) -> bool {
 /// Expands a range; `None` if it is invalid.
 pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
     let table = node.table(&RANGE)?;
-    let numbers = match (table.get("log"), table.get("linear")) {
+    let mut numbers = match (table.get("log"), table.get("linear")) {
         (Some(limits), None) => logarithmic(&table, limits)?,
         (None, Some(limits)) => linear(&table, limits)?,
         _ => {
@@ -24,15 +28,14 @@ pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
             return None;
         }
     };
-    let round_to_integers = table.get("whole").and_then(Node::flag) == Some(true);
-    let round = |number: f64| {
-        if round_to_integers {
-            libm::round(number)
-        } else {
-            number
+
+    if table.flag("whole") {
+        for number in &mut numbers {
+            *number = libm::round(*number);
         }
-    };
-    let mut values: Vec<Value> = numbers.into_iter().map(|n| Value::from(round(n))).collect();
+    }
+
+    let mut values: Vec<Value> = numbers.into_iter().map(Value::from).collect();
     values.dedup();
     Some(values)
 }
@@ -43,6 +46,7 @@ fn logarithmic(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
         limits.problem("the ends of `log` must be above 0");
         return None;
     }
+
     let decades = libm::log10(high) - libm::log10(low);
     let (count, step) = match (table.get("per-decade"), table.get("points")) {
         (Some(node), None) => {
@@ -67,7 +71,8 @@ fn logarithmic(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
         ));
         return None;
     }
-    let value = |index: usize| rounded(low * libm::pow(10.0, index as f64 * step), 5);
+
+    let value = |index: usize| round(low * libm::pow(10.0, index as f64 * step), LOG_DIGITS);
     Some((0..count).map(value).collect())
 }
 
@@ -82,9 +87,10 @@ fn linear(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
         table.node.problem("a `linear` range needs `points`");
         return None;
     };
+
     let count = points.integer(2, MAX_VALUES as i64)? as usize;
     let last = (count - 1) as f64;
-    let value = |index: usize| rounded(low + (high - low) * (index as f64 / last), 11);
+    let value = |index: usize| round(low + (high - low) * (index as f64 / last), LINEAR_DIGITS);
     Some((0..count).map(value).collect())
 }
 
@@ -95,6 +101,7 @@ pub(super) fn read_interval(node: Node<'_>) -> Option<(f64, f64)> {
         node.problem(format!("`{}` must be two numbers, [low, high]", node.key));
         return None;
     };
+
     let (low, high) = (low.number()?, high.number()?);
     if low >= high {
         let problem = Problem::new(node.span, format!("{low} is not less than {high}"));
@@ -105,7 +112,7 @@ pub(super) fn read_interval(node: Node<'_>) -> Option<(f64, f64)> {
 }
 
 /// Rounds to `digits` digits after the leading one, so that values look as if typed.
-fn rounded(number: f64, digits: usize) -> f64 {
+fn round(number: f64, digits: usize) -> f64 {
     // A formatted number always parses.
     format!("{number:.digits$e}").parse().unwrap_or(number)
 }

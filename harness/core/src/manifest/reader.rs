@@ -61,7 +61,7 @@ impl<'a> Node<'a> {
 
     /// Reports that this value has the wrong type.
     pub(super) fn mismatch(&self, wanted: &str) {
-        let found = match self.value {
+        let actual = match self.value {
             DeValue::String(_) => "a string",
             DeValue::Integer(_) => "an integer",
             DeValue::Float(_) => "a number",
@@ -71,14 +71,28 @@ impl<'a> Node<'a> {
             DeValue::Table(_) => "a table",
         };
         let message = format!("`{}` must be {wanted}", self.key);
-        self.push(Problem::new(self.span, message).label(format!("this is {found}")));
+        self.push(Problem::new(self.span, message).label(format!("this is {actual}")));
+    }
+
+    /// Reports that this value is an unknown name, and suggests the closest allowed one.
+    pub(super) fn unknown<'n>(
+        &self,
+        what: &str,
+        given: &str,
+        allowed: impl IntoIterator<Item = &'n str>,
+    ) {
+        self.push(Problem::unknown(self.span, what, given, allowed));
     }
 
     /// Returns the value under a key, or this node if the key is absent, so that there is always a span to report.
     pub(super) fn child(self, key: &str) -> Self {
-        let table = self.value.as_table();
-        let found = table.and_then(|table| table.get_key_value(key));
-        found.map_or(self, |(name, value)| Self {
+        self.get(key).unwrap_or(self)
+    }
+
+    /// Returns the value under a key.
+    pub(super) fn get(self, key: &str) -> Option<Self> {
+        let (name, value) = self.value.as_table()?.get_key_value(key)?;
+        Some(Self {
             key: name.get_ref(),
             key_span: name.span().into(),
             span: value.span().into(),
@@ -141,6 +155,7 @@ impl<'a> Node<'a> {
             self.mismatch(&format!("a table of {of}"));
             return Vec::new();
         };
+
         let mut entries: Vec<Self> = table.keys().map(|key| self.child(key.get_ref())).collect();
         entries.sort_by_key(|entry| entry.key_span);
         entries
@@ -161,6 +176,7 @@ impl<'a> Node<'a> {
             self.mismatch("a table");
             return None;
         };
+
         for key in entries.keys() {
             let name = key.get_ref();
             if form.key(name).is_none() {
@@ -170,11 +186,13 @@ impl<'a> Node<'a> {
                 self.push(problem.misspelt_in(self.span));
             }
         }
+
         for key in form.keys {
             if key.requirement == Requirement::Required {
                 self.demand(form, key);
             }
         }
+
         Some(Table {
             form,
             node: self,
@@ -193,9 +211,7 @@ pub(super) struct Table<'a> {
 impl<'a> Table<'a> {
     /// Returns the value under a key, from this table or its defaults.
     pub(super) fn get(&self, key: &str) -> Option<Node<'a>> {
-        let mut nodes = std::iter::once(&self.node).chain(&self.fallbacks);
-        let found = nodes.find(|node| node.has(key));
-        found.map(|node| node.child(key))
+        self.node.get(key).or_else(|| look_up(&self.fallbacks, key))
     }
 
     /// Like `get`, but reports a missing key. For keys that are conditionally required.
@@ -224,12 +240,26 @@ impl<'a> Table<'a> {
             self.node.push(problem.note(note));
             return None;
         };
+
         for other in rest {
-            let (other, first, span) = (other.key, first.key, other.key_span);
-            let message = format!("`{other}` conflicts with `{first}`: a test has one {what}");
-            self.node.push(Problem::new(span, message).note(several));
+            let message = format!(
+                "`{}` conflicts with `{}`: a test has one {what}",
+                other.key, first.key
+            );
+            self.node
+                .push(Problem::new(other.key_span, message).note(several));
         }
         rest.is_empty().then_some(*first)
+    }
+
+    /// Reads an optional integer in a range.
+    pub(super) fn integer(&self, key: &str, min: i64, max: i64) -> Option<i64> {
+        self.get(key)?.integer(min, max)
+    }
+
+    /// Reads a boolean; false if absent.
+    pub(super) fn flag(&self, key: &str) -> bool {
+        self.get(key).and_then(Node::flag).unwrap_or(false)
     }
 
     /// Reads a string; empty if absent.
@@ -258,6 +288,13 @@ impl<'a> Table<'a> {
         text.unwrap_or_default().to_owned()
     }
 
+    /// Reads a single-line string or an array of distinct ones.
+    pub(super) fn lines(&self, key: &str) -> Vec<String> {
+        self.get(key)
+            .map(|node| node.distinct_strings(Node::line))
+            .unwrap_or_default()
+    }
+
     /// Reads a name or an array of distinct names.
     pub(super) fn names(&self, key: &str) -> Vec<String> {
         self.get(key)
@@ -272,10 +309,18 @@ impl<'a> Table<'a> {
 
     /// Returns the elements of an optional array of tables.
     pub(super) fn tables(&self, key: &str, form: &'static Form) -> Vec<Table<'a>> {
-        let items = self.get(key).and_then(|node| node.array("tables"));
-        let tables = items.unwrap_or_default().into_iter();
-        tables.filter_map(|item| item.table(form)).collect()
+        self.get(key)
+            .and_then(|node| node.array("tables"))
+            .unwrap_or_default()
+            .into_iter()
+            .filter_map(|item| item.table(form))
+            .collect()
     }
+}
+
+/// Returns the value under a key in the first of these tables that has it.
+pub(super) fn look_up<'a>(tables: &[Node<'a>], key: &str) -> Option<Node<'a>> {
+    tables.iter().find_map(|table| table.get(key))
 }
 
 /// Reports those of `keys` that are present.

@@ -10,9 +10,8 @@ const UNTIL: &str = "steps";
 
 /// Reads `record = { per-decade | every | points = k, until = axis, from-zero = bool }`.
 pub(super) fn record(table: &Table<'_>, no_curves: bool) -> Option<Schedule> {
-    let curves = table.get("metrics");
     let Some(node) = table.get("record") else {
-        if let (Some(metrics), false) = (curves, no_curves) {
+        if !no_curves && let Some(metrics) = table.get("metrics") {
             let problem = Problem::new(metrics.key_span, "`metrics` need a recording schedule");
             let note = "give `record = { per-decade = 10, until = \"axis of the last step\" }`";
             table.node.push(problem.note(note));
@@ -26,31 +25,29 @@ pub(super) fn record(table: &Table<'_>, no_curves: bool) -> Option<Schedule> {
         }
         return None;
     }
+
     let record = node.table(&RECORD)?;
-    let spacings = ["per-decade", "every", "points"].map(|key| record.get(key));
-    let given: Vec<Node<'_>> = spacings.into_iter().flatten().collect();
-    let spacing = match given.as_slice() {
-        [only] if only.key == "every" => {
-            only.integer(1, i64::MAX).map(|k| Spacing::Every(k as u64))
-        }
-        [only] => only.integer(1, 10_000).map(|k| {
-            if only.key == "points" {
-                Spacing::Points(k as u32)
-            } else {
-                Spacing::PerDecade(k as u32)
-            }
-        }),
+    let until = record.get("until").map_or(Some(UNTIL), Node::name);
+    let from_zero = record.flag("from-zero");
+    Some(Schedule {
+        spacing: spacing(&record)?,
+        until: until.unwrap_or_default().to_owned(),
+        from_zero,
+    })
+}
+
+fn spacing(record: &Table<'_>) -> Option<Spacing> {
+    const MAX_COUNT: i64 = 10_000;
+
+    match ["per-decade", "every", "points"].map(|key| record.get(key)) {
+        [Some(count), None, None] => Some(Spacing::PerDecade(count.integer(1, MAX_COUNT)? as u32)),
+        [None, Some(stride), None] => Some(Spacing::Every(stride.integer(1, i64::MAX)? as u64)),
+        [None, None, Some(count)] => Some(Spacing::Points(count.integer(1, MAX_COUNT)? as u32)),
         _ => {
-            let message = "`record` needs exactly one of per-decade, every, points";
-            node.problem(message);
+            record
+                .node
+                .problem("`record` needs exactly one of per-decade, every, points");
             None
         }
-    };
-    let until = record.get("until").map_or(Some(UNTIL), Node::name);
-    let from_zero = record.get("from-zero").and_then(Node::flag);
-    Some(Schedule {
-        spacing: spacing?,
-        until: until.unwrap_or_default().to_owned(),
-        from_zero: from_zero.unwrap_or(false),
-    })
+    }
 }

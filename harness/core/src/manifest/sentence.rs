@@ -11,10 +11,13 @@ const NOTE: &str = "such as {C2.accuracy}, {C2.accuracy[data=iris]:%} or {rates/
 
 /// Reads a sentence, and reports invalid references.
 pub(super) fn sentence(node: Node<'_>) -> Option<Sentence> {
-    let text = node.text()?.trim();
-    parse(text)
-        .map_err(|message| node.push(Problem::new(node.span, message).note(NOTE)))
-        .ok()
+    match parse(node.text()?.trim()) {
+        Ok(sentence) => Some(sentence),
+        Err(message) => {
+            node.push(Problem::new(node.span, message).note(NOTE));
+            None
+        }
+    }
 }
 
 #[cfg(test)]

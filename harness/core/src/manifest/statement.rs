@@ -16,8 +16,7 @@ pub(super) fn statements(file: &Table<'_>) -> Vec<Statement> {
 }
 
 fn statement(table: &Table<'_>) -> Statement {
-    let claims = table.get("claims");
-    let claims = claims.map_or_else(Vec::new, |node| node.distinct_strings(Node::line));
+    let claims = table.lines("claims");
     if claims.is_empty() != table.node.has("untested") {
         let problem = Problem::new(
             table.node.span,
@@ -26,12 +25,13 @@ fn statement(table: &Table<'_>) -> Statement {
         let note = "give the `claims` that decide it, or `untested = \"reason\"`, but not both";
         table.node.push(problem.note(note));
     }
+
     let settings = [Setting::Authors, Setting::Ours].map(|setting| (setting.name(), setting));
     let setting = table.get("setting").and_then(|node| node.word(&settings));
     Statement {
         says: table.text("says").trim().to_owned(),
-        is_central: table.get("central").and_then(Node::flag) == Some(true),
-        is_lead: table.get("lead").and_then(Node::flag) == Some(true),
+        is_central: table.flag("central"),
+        is_lead: table.flag("lead"),
         setting: (!claims.is_empty()).then(|| setting.unwrap_or(Setting::Ours)),
         claims,
         untested: table.text("untested").trim().to_owned(),
@@ -47,7 +47,9 @@ fn statement(table: &Table<'_>) -> Statement {
 pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     let pseudocode = paper.text("pseudocode");
     let pseudocode = pseudocode.trim_start_matches(['\r', '\n']).trim_end();
-    let (lines, location) = (pseudocode.lines().count(), paper.node.child("pseudocode"));
+
+    let lines = pseudocode.lines().count();
+    let location = paper.node.child("pseudocode");
     if lines > MAX_PSEUDOCODE_LINES {
         location.problem(format!(
             "`pseudocode` has {lines} lines; shorten it to {MAX_PSEUDOCODE_LINES}"
@@ -56,6 +58,7 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     if pseudocode.contains("```") {
         location.problem("`pseudocode` is the code alone, without fences around it");
     }
+
     let figures = paper.get("figures").map(Node::items).unwrap_or_default();
     Explanation {
         pseudocode: pseudocode.to_owned(),
@@ -69,10 +72,11 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
 /// Reads texts that may refer to measured numbers. An invalid one becomes empty, which keeps the indices of the others.
 fn sentences(table: &Table<'_>, key: &str) -> Vec<String> {
     let items = table.get(key).map(Node::items).unwrap_or_default();
-    let texts = items
+    items
         .into_iter()
-        .map(|node| sentence(node).and_then(|_| node.text()));
-    texts
-        .map(|text| text.unwrap_or_default().trim().to_owned())
+        .map(|node| match sentence(node) {
+            Some(_) => node.text().unwrap_or_default().trim().to_owned(),
+            None => String::new(),
+        })
         .collect()
 }

@@ -18,6 +18,10 @@ const COMBINATIONS: [(&str, Combine); 5] = [
     ("spread", Combine::Spread),
 ];
 
+/// The default windows, as fractions of the last step.
+const BOUND_WINDOW: (f64, f64) = (0.0, 1.0);
+const SLOPE_WINDOW: (f64, f64) = (0.01, 1.0);
+
 /// Reads the statistic that a key names; `None` if it is invalid.
 pub(super) fn statistic(
     table: &Table<'_>,
@@ -103,13 +107,9 @@ fn metric(table: &Table<'_>, key: &str) -> String {
     let Some(outcome) = text.and_then(|text| text.strip_prefix(ENDED)) else {
         return table.name(key);
     };
+
     if !Outcome::NAMES.contains(&outcome) {
-        node.push(Problem::unknown(
-            node.span,
-            "outcome",
-            outcome,
-            Outcome::NAMES,
-        ));
+        node.unknown("outcome", outcome, Outcome::NAMES);
         return String::new();
     }
     format!("{ENDED}{outcome}")
@@ -117,10 +117,11 @@ fn metric(table: &Table<'_>, key: &str) -> String {
 
 /// Reads a bound test, whose criterion is another metric.
 fn bound(table: &Table<'_>) -> Option<Statistic> {
-    let (upper, bound) = ["at-most", "at-least"].into_iter().find_map(|key| {
-        let node = table.get(key).filter(|node| node.value.is_str())?;
-        Some((key == "at-most", node))
-    })?;
+    let bound = ["at-most", "at-least"]
+        .into_iter()
+        .filter_map(|key| table.get(key))
+        .find(|node| node.value.is_str())?;
+
     let others = ["at-most", "at-least", "within", "above", "below", "at"];
     for other in others.into_iter().filter(|key| *key != bound.key) {
         if let Some(other) = table.get(other) {
@@ -132,12 +133,13 @@ fn bound(table: &Table<'_>) -> Option<Statistic> {
             )));
         }
     }
+
     Some(Statistic::Bound {
         metric: table.name("metric"),
         bound: bound.name().unwrap_or_default().to_owned(),
-        window: window(table, (0.0, 1.0)),
+        window: window(table).unwrap_or(BOUND_WINDOW),
         combine: combine(table),
-        upper,
+        upper: bound.key == "at-most",
     })
 }
 
@@ -153,16 +155,16 @@ fn compare(
     let denominators: Option<Vec<Axes>> =
         denominator.map(|node| node.items().into_iter().map(axes::point).collect());
     let reading = reading(table, key);
-    let against = table.get("against");
+
     let several = denominator.is_some_and(|node| node.value.is_array());
-    if let Some(node) = against {
+    if let Some(node) = table.get("against") {
         node.word(&[("best", ())])?;
         if !several {
             let problem = Problem::new(node.key_span, "`against` needs several denominators");
             node.push(problem.note("denominator = [{ … }, { … }]"));
             return None;
         }
-    } else if let (Some(node), true) = (denominator, several) {
+    } else if several && let Some(node) = denominator {
         let problem = Problem::new(node.span, "several denominators need `against`");
         node.push(problem.note("give `against = \"best\"`"));
         return None;
@@ -171,7 +173,9 @@ fn compare(
         denominator?.problem("`denominator` names no cells");
         return None;
     }
-    let larger_is_better = experiment.is_some_and(|e| e.larger_is_better.contains(&reading.metric));
+
+    let larger_is_better =
+        experiment.is_some_and(|draft| draft.larger_is_better.contains(&reading.metric));
     Some(Statistic::Compare {
         reading,
         numerator: numerator?,
@@ -182,51 +186,42 @@ fn compare(
 }
 
 fn combine(table: &Table<'_>) -> Combine {
-    let given = table
+    table
         .get("combine")
-        .and_then(|node| node.word(&COMBINATIONS));
-    given.unwrap_or(Combine::Only)
+        .and_then(|node| node.word(&COMBINATIONS))
+        .unwrap_or(Combine::Only)
 }
 
 /// Reads `"last" | "max" | "min" | { share | step | ratio-from }`.
 pub(super) fn at(node: Node<'_>) -> Option<At> {
     const NOTE: &str = "allowed: \"last\", \"max\", \"min\", { share = 0.1 }, { step = 100 }, { ratio-from = 100 }";
+
     if node.value.is_str() {
-        let words = ["last", "max", "min"].map(|word| (word, word));
-        return node.word(&words).map(|word| match word {
-            "max" => At::Max,
-            "min" => At::Min,
-            _ => At::Last,
-        });
+        let words = [("last", &At::Last), ("max", &At::Max), ("min", &At::Min)];
+        return node.word(&words).cloned();
     }
+
     let Some(entries) = node.value.as_table() else {
         let problem = Problem::new(node.span, "`at` must be a word or a table with one key");
         node.push(problem.note(NOTE));
         return None;
     };
     let table = node.table(&AT)?;
-    let fraction = table.get("share");
-    let step = table.get("step");
-    let from = table.get("ratio-from");
-    if entries.len() > 1 {
+    if entries.is_empty() {
+        node.push(Problem::new(node.span, "`at` must have one key").note(NOTE));
+    } else if entries.len() > 1 {
         let problem = Problem::new(node.span, "`at` must have exactly one key");
         node.push(problem.note(NOTE));
     }
-    if let Some(fraction) = fraction {
-        return fraction_of_run(fraction).map(At::Share);
+
+    if let Some(fraction) = table.get("share") {
+        fraction_of_run(fraction).map(At::Share)
+    } else if let Some(step) = table.get("step") {
+        Some(At::Step(step.integer(0, i64::MAX)? as u64))
+    } else {
+        let step = table.integer("ratio-from", 0, i64::MAX)?;
+        Some(At::RatioFrom(step as u64))
     }
-    if let Some(step) = step {
-        return step.integer(0, i64::MAX).map(|step| At::Step(step as u64));
-    }
-    if let Some(from) = from {
-        return from
-            .integer(0, i64::MAX)
-            .map(|step| At::RatioFrom(step as u64));
-    }
-    if entries.is_empty() {
-        node.push(Problem::new(node.span, "`at` must have one key").note(NOTE));
-    }
-    None
 }
 
 /// Reads a fraction of the last step.
@@ -242,34 +237,32 @@ fn fraction_of_run(node: Node<'_>) -> Option<f64> {
 }
 
 /// Reads `window = [lo, hi]`, as fractions of the last step.
-fn window(table: &Table<'_>, default: (f64, f64)) -> (f64, f64) {
-    let Some(node) = table.get("window") else {
-        return default;
-    };
-    let Some(limits) = node.array("two fractions of the last step") else {
-        return default;
-    };
+fn window(table: &Table<'_>) -> Option<(f64, f64)> {
+    let node = table.get("window")?;
+    let limits = node.array("two fractions of the last step")?;
     let [low, high] = limits.as_slice() else {
         node.problem("`window` must be two fractions of the last step, [low, high]");
-        return default;
+        return None;
     };
     let (Some(low), Some(high)) = (fraction_of_run(*low), fraction_of_run(*high)) else {
-        return default;
+        return None;
     };
+
     if low > high {
         let problem = Problem::new(
             node.span,
             format!("the window from {low} to {high} is empty"),
         );
         node.push(problem.note("give [low, high] with low not above high"));
-        return default;
+        return None;
     }
-    (low, high)
+    Some((low, high))
 }
 
 fn slope(table: &Table<'_>) -> Statistic {
     let x_log = scale(table, "x-scale");
     let y_log = scale(table, "y-scale");
+
     if table.node.has("over") {
         for key in ["against", "window"] {
             if let Some(node) = table.get(key) {
@@ -285,17 +278,19 @@ fn slope(table: &Table<'_>) -> Statistic {
             y_log,
         };
     }
+
     if let Some(node) = table.get("at") {
         let problem = Problem::new(node.key_span, "`at` without `over`");
         node.push(problem.note("the slope over the steps of a run reads them all; see `window`"));
     }
+
     let against = table.get("against").and_then(Node::name);
     Statistic::Slope {
         metric: metric(table, "slope"),
         against: against.filter(|name| *name != "step").map(str::to_owned),
         x_log,
         y_log,
-        window: window(table, (0.01, 1.0)),
+        window: window(table).unwrap_or(SLOPE_WINDOW),
         combine: combine(table),
     }
 }
@@ -312,6 +307,7 @@ fn trend(table: &Table<'_>, key: &'static str, increasing: bool) -> Option<Stati
         node.push(Problem::new(node.span, message).note(note));
         return None;
     }
+
     let points = match points {
         Some(points) => increasing_fractions(points)?,
         None => Vec::new(),
@@ -330,8 +326,10 @@ fn trend(table: &Table<'_>, key: &'static str, increasing: bool) -> Option<Stati
 
 fn increasing_fractions(node: Node<'_>) -> Option<Vec<f64>> {
     let items = node.array("fractions of the last step")?;
-    let fractions: Option<Vec<f64>> = items.into_iter().map(fraction_of_run).collect();
-    let fractions = fractions?;
+    let fractions: Vec<f64> = items
+        .into_iter()
+        .map(fraction_of_run)
+        .collect::<Option<_>>()?;
     if fractions.len() < 2 || !fractions.is_sorted_by(|a, b| a < b) {
         node.problem("`points` must be at least two fractions of the last step, increasing");
         return None;

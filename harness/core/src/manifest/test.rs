@@ -4,11 +4,11 @@ use super::axes;
 use super::criterion;
 use super::experiment::ExperimentDraft;
 use super::keys::STATISTICS;
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, look_up};
 use super::sentence::sentence;
 use super::statistic;
 use crate::diagnostics::Problem;
-use crate::model::{Criterion, Estimand, Piece, Quantity, Sentence, Statistic, Test};
+use crate::model::{Criterion, Estimand, Piece, Quantity, Selection, Sentence, Statistic, Test};
 
 /// A test with its source nodes, and whether its selection was read without problems.
 pub(super) struct TestDraft<'a> {
@@ -24,19 +24,20 @@ pub(super) struct TestDraft<'a> {
 impl<'a> TestDraft<'a> {
     /// Returns the node of a key, or of the test if the key is absent.
     pub(super) fn locate(&self, key: &str) -> Node<'a> {
-        let found = self.layers.iter().find(|node| node.has(key));
-        found.map_or(self.node, |node| node.child(key))
+        look_up(&self.layers, key).unwrap_or(self.node)
     }
 
     /// Returns the node of the key that names the statistic.
-    pub(super) fn named(&self) -> Node<'a> {
+    pub(super) fn statistic_node(&self) -> Node<'a> {
         self.node.child(self.statistic)
     }
 
     /// Returns the `where` nodes, innermost first.
     pub(super) fn wheres(&self) -> Vec<Node<'a>> {
-        let given = self.layers.iter().filter(|node| node.has("where"));
-        given.map(|node| node.child("where")).collect()
+        self.layers
+            .iter()
+            .filter_map(|node| node.get("where"))
+            .collect()
     }
 }
 
@@ -49,50 +50,44 @@ pub(super) fn test<'a>(
     experiments: &[ExperimentDraft<'a>],
 ) -> TestDraft<'a> {
     let node = table.node;
-    // A test of another experiment does not inherit the claim's selection.
-    let named = |node: Node<'a>| node.child("experiment").value.as_str();
-    let is_other = node.has("experiment") && named(node) != named(claim);
-    let mut layers = vec![node];
-    layers.extend((!is_other).then_some(claim));
-    let first = |key: &str, nodes: &[Node<'a>]| {
-        let found = nodes.iter().find(|node| node.has(key));
-        found.map(|node| node.child(key))
-    };
-    let all_layers: Vec<Node<'a>> = [node, claim].into_iter().chain(paper).collect();
-    let experiment = first("experiment", &all_layers[..2]);
+    let layers: Vec<Node<'a>> = [node, claim].into_iter().chain(paper).collect();
+
+    let experiment = look_up(&[node, claim], "experiment");
     if experiment.is_none() {
         let problem = Problem::new(node.span, "the test needs an experiment");
         node.push(problem.note("give `experiment` here or in the [[claim]]"));
     }
     let experiment = experiment.and_then(Node::name).unwrap_or_default();
-    let estimand = first("estimand", &all_layers);
+
+    let estimand = look_up(&layers, "estimand");
     if estimand.is_none() {
         let problem = Problem::new(node.span, "the test needs an estimand");
         node.push(problem.note("give `estimand` here, in the [[claim]] or in [defaults]"));
     }
-    let key = self::named(table);
-    let draft = experiments.iter().find(|e| e.spec.name == experiment);
-    let ((select, each, statistic), valid) = node.problems.track(|| {
-        let mut select = axes::selection(layers.get(1).and_then(|claim| first("where", &[*claim])));
-        let own = axes::selection(table.get("where"));
-        select.0.extend(own.0);
-        let each = first("each", &layers).map(|node| node.distinct_strings(Node::name));
-        let statistic = key.and_then(|key| statistic::statistic(table, key, draft));
-        (select, each.unwrap_or_default(), statistic)
-    });
+
+    let key = statistic_key(table);
+    let draft = experiments
+        .iter()
+        .find(|draft| draft.spec.name == experiment);
+    let ((select, each), selection_valid) = node.problems.track(|| selection(node, claim));
+    let (statistic, statistic_valid) = node
+        .problems
+        .track(|| statistic::statistic(table, key?, draft));
     let criterion = statistic
         .as_ref()
         .and_then(|statistic| criterion::criterion(table, statistic));
-    let valid = valid && statistic.is_some();
+    let valid = selection_valid && statistic_valid && statistic.is_some();
+
     // Placeholders for values that were reported as invalid. Such a manifest is never returned.
     let statistic = statistic.unwrap_or(Statistic::Custom {
         check: String::new(),
     });
-    let name = table
-        .get("name")
-        .map(|node| node.line().unwrap_or_default());
+    let name = match table.get("name") {
+        Some(node) => node.line().unwrap_or_default().to_owned(),
+        None => statistic::name(&statistic),
+    };
     let test = Test {
-        name: name.map_or_else(|| statistic::name(&statistic), str::to_owned),
+        name,
         experiment: experiment.to_owned(),
         select,
         each,
@@ -104,10 +99,10 @@ pub(super) fn test<'a>(
         uncontrolled: table.optional_text("uncontrolled"),
         measured: table.get("measured").and_then(measured),
     };
-    if let (Some(criterion), true) = (criterion, valid) {
+    if valid && let Some(criterion) = criterion {
         criterion::check_attainable(&test, criterion, node);
     }
-    layers.extend(all_layers.into_iter().skip(1));
+
     TestDraft {
         test,
         node,
@@ -115,6 +110,23 @@ pub(super) fn test<'a>(
         statistic: key.unwrap_or("name"),
         valid,
     }
+}
+
+/// Reads `where` and `each`. A test inherits them from its claim, unless it reads another experiment.
+fn selection<'a>(test: Node<'a>, claim: Node<'a>) -> (Selection, Vec<String>) {
+    let inherits = test
+        .get("experiment")
+        .is_none_or(|name| name.value.as_str() == claim.child("experiment").value.as_str());
+    let layers: &[Node<'a>] = if inherits { &[test, claim] } else { &[test] };
+
+    // The test's conditions replace the claim's on the same axis.
+    let mut select = Selection::default();
+    for layer in layers.iter().rev() {
+        select.0.extend(axes::selection(layer.get("where")).0);
+    }
+
+    let each = look_up(layers, "each").map(|node| node.distinct_strings(Node::name));
+    (select, each.unwrap_or_default())
 }
 
 /// Reads `measured`, the phrase that presents the test's estimate.
@@ -132,9 +144,10 @@ fn measured(node: Node<'_>) -> Option<Sentence> {
 }
 
 /// Returns the key that names the statistic, if there is exactly one, and reports keys that it does not allow.
-fn named(table: &Table<'_>) -> Option<&'static str> {
+fn statistic_key(table: &Table<'_>) -> Option<&'static str> {
     let given = table.one_of(&STATISTICS, "statistic", "a claim may have several tests")?;
     let key = STATISTICS.into_iter().find(|key| *key == given.key)?;
+
     let node = table.node;
     for other in table.form.keys {
         if node.has(other.name) && !other.with.is_empty() && !other.with.contains(&key) {
@@ -148,8 +161,8 @@ fn named(table: &Table<'_>) -> Option<&'static str> {
 
 /// Reports a test that the claim does not have.
 pub(super) fn check_test_exists(location: Node<'_>, name: &str, tests: &[TestDraft<'_>]) {
-    let names = || tests.iter().map(|draft| draft.test.name.as_str());
-    if !names().any(|known| known == name) {
-        location.push(Problem::unknown(location.span, "test", name, names()));
+    if !tests.iter().any(|draft| draft.test.name == name) {
+        let names = tests.iter().map(|draft| draft.test.name.as_str());
+        location.unknown("test", name, names);
     }
 }

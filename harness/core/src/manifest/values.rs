@@ -72,28 +72,29 @@ impl<'a> Node<'a> {
             self.mismatch(&format!("one of {}", allowed.join(", ")));
             return None;
         };
-        let found = words.iter().find(|(word, _)| *word == text);
-        if found.is_none() {
+
+        let Some((_, meaning)) = words.iter().find(|(word, _)| *word == text) else {
             let message = format!("`{}` cannot be `{text}`", self.key);
             self.push(Problem::new(self.span, message).suggest(text, allowed()));
-        }
-        found.map(|(_, meaning)| *meaning)
+            return None;
+        };
+        Some(*meaning)
     }
 
     /// Reads `basis`: one word or several distinct ones.
     pub(super) fn basis(self) -> Vec<Basis> {
         let words = Basis::ALL.map(|basis| (basis.name(), basis));
-        let mut found = Vec::new();
+        let mut sources = Vec::new();
         for item in self.items() {
             let Some(basis) = item.word(&words) else {
                 continue;
             };
-            if found.contains(&basis) {
+            if sources.contains(&basis) {
                 item.problem(format!("`{}` appears twice in `basis`", basis.name()));
             }
-            found.push(basis);
+            sources.push(basis);
         }
-        found
+        sources
     }
 
     /// Reads a boolean.
@@ -117,6 +118,7 @@ impl<'a> Node<'a> {
                 return None;
             }
         };
+
         let finite = number.filter(|number| number.is_finite());
         if finite.is_none() {
             self.problem(format!("`{}` must be a finite number", self.key));
@@ -126,38 +128,36 @@ impl<'a> Node<'a> {
 
     /// Reads an integer in a range. `1e5` counts as an integer.
     pub(super) fn integer(self, min: i64, max: i64) -> Option<i64> {
-        let wanted = match (min, max) {
-            (_, i64::MAX) => format!("an integer of at least {min}"),
-            _ => format!("an integer from {min} to {max}"),
+        let wanted = if max == i64::MAX {
+            format!("an integer of at least {min}")
+        } else {
+            format!("an integer from {min} to {max}")
         };
         if !self.value.is_integer() && !self.value.is_float() {
             self.mismatch(&wanted);
             return None;
         }
-        let integer = match self.axis_value() {
+
+        match self.axis_value() {
             Ok(Value::Int(integer)) if (min..=max).contains(&integer) => Some(integer),
-            _ => None,
-        };
-        if integer.is_none() {
-            self.problem(format!("`{}` must be {wanted}", self.key));
+            _ => {
+                self.problem(format!("`{}` must be {wanted}", self.key));
+                None
+            }
         }
-        integer
     }
 
     /// Reads an axis value: a finite number, a word or a boolean.
     pub(super) fn value(self) -> Option<Value> {
-        self.axis_value()
-            .map_err(|(message, note)| {
-                let problem = Problem::new(self.span, message);
-                self.push(if note.is_empty() {
-                    problem
-                } else {
-                    problem.note(note)
-                });
-            })
-            .ok()
+        match self.axis_value() {
+            Ok(value) => return Some(value),
+            Err((message, "")) => self.problem(message),
+            Err((message, note)) => self.push(Problem::new(self.span, message).note(note)),
+        }
+        None
     }
 
+    /// Converts this value without reporting anything. The error has a message and a note, which may be empty.
     fn axis_value(self) -> Result<Value, (String, &'static str)> {
         match self.value {
             DeValue::Boolean(value) => Ok(Value::from(*value)),

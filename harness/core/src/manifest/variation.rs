@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::axes::Axes;
 use crate::claims::groups;
+use crate::claims::measure::Group;
+use crate::diagnostics::list;
 use crate::grid;
 use crate::model::{
     Choice, Combine, Control, ExperimentSpec, Figure, FigureX, Manifest, Statistic, Test,
@@ -15,59 +17,70 @@ use crate::value::Value;
 /// Prevents pooling of cells that the paper's own grid keeps separate. If an axis had one value and now has
 /// several, it is added to each test's `each` and to each figure's series or panels.
 pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
-    let experiments = changed.experiments.clone();
-    let specs = |name: &str| {
-        let after = experiments.iter().find(|spec| spec.name == name);
-        original.experiment(name).zip(after)
-    };
-    for claim in changed.claims.iter_mut().filter(|c| c.untested.is_none()) {
-        claim.untested = claim.tests.iter().find_map(|test| {
-            let (before, after) = specs(&test.experiment)?;
-            lost_cells(before, after, test, size)
-        });
-    }
-    for test in changed.claims.iter_mut().flat_map(|claim| &mut claim.tests) {
-        let Some((before, after)) = specs(&test.experiment) else {
-            continue;
-        };
-        let mixed = mixed_axes(before, test, size);
-        let is_new = |axis: &String| {
-            let is_changed = || before.axis_values(axis, size) != after.axis_values(axis, size);
-            !mixed.contains(axis) || applies_to_all_cells(test) && is_changed()
-        };
-        let new: Vec<String> = mixed_axes(after, test, size)
-            .into_iter()
-            .filter(is_new)
-            .collect();
-        for axis in new {
-            // A comparison that names a value of this axis takes its other side at the same value.
-            if let Some(value) = compared_value(&test.statistic, &axis) {
-                test.select.0.insert(axis, Choice::Values(vec![value]));
-            } else {
-                test.each.push(axis);
+    for claim in &mut changed.claims {
+        for test in &mut claim.tests {
+            let before = original.experiment(&test.experiment);
+            let after = experiment_of(test, &changed.experiments);
+            let (Some(before), Some(after)) = (before, after) else {
+                continue;
+            };
+            if claim.untested.is_none() {
+                claim.untested = lost_cells(before, after, test, size);
             }
+            separate_in_test(test, before, after, size);
         }
     }
+
     for spec in &mut changed.experiments {
-        let Some((before, after)) = specs(&spec.name) else {
+        let Some(original_spec) = original.experiment(&spec.name) else {
             continue;
         };
-        let (before, after) = (grid::points(before, size), grid::points(after, size));
+        let before = grid::points(original_spec, size);
+        let after = grid::points(spec, size);
         for figure in &mut spec.figures {
-            let mixed = pooled(&before, figure);
-            for axis in pooled(&after, figure) {
-                if mixed.contains(&axis) {
-                    continue;
-                }
-                let values: BTreeSet<_> = after.iter().map(|point| point.get(&axis)).collect();
-                // Prefer panels, so that each panel still compares the methods.
-                let can_add_panels = figure.panels.is_none() && values.len() <= MAX_PANELS;
-                if can_add_panels && !figure.series.is_empty() {
-                    figure.panels = Some(axis);
-                } else {
-                    figure.series.push(axis);
-                }
-            }
+            separate_in_figure(figure, &before, &after);
+        }
+    }
+}
+
+fn experiment_of<'a>(test: &Test, experiments: &'a [ExperimentSpec]) -> Option<&'a ExperimentSpec> {
+    experiments.iter().find(|spec| spec.name == test.experiment)
+}
+
+/// Makes a test judge each value of a newly varying axis separately.
+fn separate_in_test(test: &mut Test, before: &ExperimentSpec, after: &ExperimentSpec, size: Size) {
+    let mixed_before = mixed_axes(before, test, size);
+    for axis in mixed_axes(after, test, size) {
+        let is_changed = before.axis_values(&axis, size) != after.axis_values(&axis, size);
+        let is_new = !mixed_before.contains(&axis) || (is_changed && applies_to_all_cells(test));
+        if !is_new {
+            continue;
+        }
+
+        // A comparison that names a value of this axis takes its other side at the same value.
+        if let Some(value) = compared_value(&test.statistic, &axis) {
+            test.select.0.insert(axis, Choice::Values(vec![value]));
+        } else {
+            test.each.push(axis);
+        }
+    }
+}
+
+/// Gives each value of a newly varying axis its own panel or line.
+fn separate_in_figure(figure: &mut Figure, before: &[Axes], after: &[Axes]) {
+    let pooled_before = pooled(before, figure);
+    for axis in pooled(after, figure) {
+        if pooled_before.contains(&axis) {
+            continue;
+        }
+
+        // Prefer panels, so that each panel still compares the methods.
+        let values: BTreeSet<_> = after.iter().map(|point| point.get(&axis)).collect();
+        let can_add_panels = figure.panels.is_none() && values.len() <= MAX_PANELS;
+        if can_add_panels && !figure.series.is_empty() {
+            figure.panels = Some(axis);
+        } else {
+            figure.series.push(axis);
         }
     }
 }
@@ -82,6 +95,7 @@ fn compared_value(statistic: &Statistic, axis: &str) -> Option<Value> {
     else {
         return None;
     };
+
     let sides = std::iter::once(numerator).chain(denominators);
     let mut values = sides.filter_map(|side| side.get(axis));
     let first = values.next()?;
@@ -99,23 +113,30 @@ fn lost_cells(
     let Statistic::Custom { check } = &test.statistic else {
         return None;
     };
-    mixed_axes(before, test, size).into_iter().find_map(|axis| {
-        let values = |spec| -> BTreeSet<Value> {
-            let points = grid::points(spec, size).into_iter();
-            let read = points.filter(|point| test.select.takes(point));
-            read.filter_map(|point| point.get(&axis).cloned()).collect()
-        };
-        let (old, new) = (values(before), values(after));
+
+    for axis in mixed_axes(before, test, size) {
+        let old = selected_values(before, test, &axis, size);
+        let new = selected_values(after, test, &axis, size);
         if old.iter().all(|value| value.as_f64().is_some()) {
-            return (new.len() == 1)
-                .then(|| format!("`{check}` needs two numbers on axis `{axis}`"));
+            if new.len() == 1 {
+                return Some(format!("`{check}` needs two numbers on axis `{axis}`"));
+            }
+        } else if new.is_subset(&old)
+            && let Some(dropped) = old.difference(&new).next()
+        {
+            return Some(format!("`{check}` needs cells with {axis} = {dropped}"));
         }
-        let dropped = old
-            .difference(&new)
-            .next()
-            .filter(|_| new.is_subset(&old))?;
-        Some(format!("`{check}` needs cells with {axis} = {dropped}"))
-    })
+    }
+    None
+}
+
+/// Returns the values of an axis in the cells that a test reads.
+fn selected_values(spec: &ExperimentSpec, test: &Test, axis: &str, size: Size) -> BTreeSet<Value> {
+    grid::points(spec, size)
+        .iter()
+        .filter(|point| test.select.takes(point))
+        .filter_map(|point| point.get(axis).cloned())
+        .collect()
 }
 
 /// The maximum number of panels; beyond it, series are easier to read.
@@ -124,12 +145,12 @@ const MAX_PANELS: usize = 4;
 /// Returns the axes that vary among the cells that a test reads as one.
 fn mixed_axes(spec: &ExperimentSpec, test: &Test, size: Size) -> BTreeSet<String> {
     let along = along(&test.statistic);
-    let groups = groups(spec, test, size);
-    let sides = groups
+    groups(spec, test, size)
         .iter()
-        .flat_map(|group| std::iter::once(&group.points).chain(&group.against));
-    let axes = sides.flat_map(|points| differing(points.iter()));
-    axes.filter(|axis| Some(axis.as_str()) != along).collect()
+        .flat_map(|group| std::iter::once(&group.points).chain(&group.against))
+        .flat_map(|points| varying_axes(points.iter()))
+        .filter(|axis| Some(axis.as_str()) != along)
+        .collect()
 }
 
 /// Returns the axes that vary among the points that a figure draws as one line.
@@ -139,26 +160,29 @@ pub fn pooled(points: &[Axes], figure: &Figure) -> BTreeSet<String> {
     if let FigureX::Axis(axis) = &figure.x {
         distinguishing.push(axis);
     }
+
     let mut lines: BTreeMap<Axes, Vec<&Axes>> = BTreeMap::new();
     for point in points.iter().filter(|point| figure.select.takes(point)) {
         let line = point.only(distinguishing.iter().copied());
         lines.entry(line).or_default().push(point);
     }
-    let lines = lines.into_values();
+
     lines
-        .flat_map(|points| differing(points.into_iter()))
+        .into_values()
+        .flat_map(|points| varying_axes(points.into_iter()))
         .collect()
 }
 
 /// Returns the axes that vary among these points.
-pub(super) fn differing<'a>(mut points: impl Iterator<Item = &'a Axes>) -> BTreeSet<String> {
+pub(super) fn varying_axes<'a>(mut points: impl Iterator<Item = &'a Axes>) -> BTreeSet<String> {
     let Some(first) = points.next() else {
         return BTreeSet::new();
     };
-    let others = points
+    points
         .flat_map(Axes::iter)
-        .filter(|(name, value)| first.get(name) != Some(value));
-    others.map(|(name, _)| name.to_owned()).collect()
+        .filter(|(name, value)| first.get(name) != Some(value))
+        .map(|(name, _)| name.to_owned())
+        .collect()
 }
 
 /// Returns whether a test reads the extreme over several cells, and so applies to each of them.
@@ -188,15 +212,22 @@ fn along(statistic: &Statistic) -> Option<&str> {
 /// answers, which depend on its complete grid.
 pub fn leave_untested(manifest: &mut Manifest, size: Size) {
     manifest.edit(Manifest::forget_own_grid);
+
     let experiments = &manifest.experiments;
     for claim in &mut manifest.claims {
-        let spec = |test: &Test| experiments.iter().find(|spec| spec.name == test.experiment);
-        let missing_cells = claim.tests.iter().find_map(|test| match spec(test) {
-            Some(spec) => missing_cells(spec, test, size),
-            None => Some(format!("experiment `{}` was not run", test.experiment)),
-        });
-        if let Some(reason) = missing_cells.or_else(|| claim.untested.take()) {
-            claim.untested = Some(reason);
+        let missing_cells =
+            claim
+                .tests
+                .iter()
+                .find_map(|test| match experiment_of(test, experiments) {
+                    Some(spec) => missing_cells(spec, test, size),
+                    None => Some(format!("experiment `{}` was not run", test.experiment)),
+                });
+        if missing_cells.is_some() {
+            claim.untested = missing_cells;
+        }
+
+        if claim.untested.is_some() {
             claim.lead = None;
             claim.tests.clear();
             claim.controls.clear();
@@ -207,14 +238,14 @@ pub fn leave_untested(manifest: &mut Manifest, size: Size) {
 /// Drops the controls that have no effect on a changed grid, or that the paper's code rejects there.
 pub fn drop_controls(manifest: &mut Manifest, paper: &Paper, size: Size) {
     let experiments = &manifest.experiments;
-    let spec = |test: &Test| experiments.iter().find(|spec| spec.name == test.experiment);
     for claim in &mut manifest.claims {
         let tests = &claim.tests;
         claim.controls.retain(|control| {
-            let tests = tests.iter().filter(|test| control.is_for(&test.name));
-            let specs = tests.filter_map(|test| Some((test, spec(test)?)));
-            let changes: Option<Vec<bool>> = specs
-                .map(|(test, spec)| changes(paper, spec, test, control, size))
+            let changes: Option<Vec<bool>> = tests
+                .iter()
+                .filter(|test| control.is_for(&test.name))
+                .filter_map(|test| Some((test, experiment_of(test, experiments)?)))
+                .map(|(test, spec)| changes_cells(paper, spec, test, control, size))
                 .collect();
             changes.is_some_and(|changes| changes.contains(&true))
         });
@@ -222,7 +253,7 @@ pub fn drop_controls(manifest: &mut Manifest, paper: &Paper, size: Size) {
 }
 
 /// Returns whether a control changes cells that a test reads; `None` if the code rejects one of them.
-fn changes(
+fn changes_cells(
     paper: &Paper,
     spec: &ExperimentSpec,
     test: &Test,
@@ -244,14 +275,16 @@ fn changes(
 /// Describes what a test needs that the grid lacks.
 pub(super) fn missing_cells(spec: &ExperimentSpec, test: &Test, size: Size) -> Option<String> {
     let all = grid::points(spec, size);
-    let (mut points, mut conditions) = (all.clone(), Vec::new());
+    let mut points = all.clone();
+    let mut conditions = Vec::new();
     for (axis, choice) in &test.select.0 {
         let is_chosen = |point: &Axes| point.get(axis).is_some_and(|value| choice.takes(value));
+        // A condition that no cell meets is reported alone.
         if !all.iter().any(is_chosen) {
             conditions.clear();
         }
         conditions.push(match choice {
-            Choice::Values(values) => format!("{axis} = {}", crate::diagnostics::list(values)),
+            Choice::Values(values) => format!("{axis} = {}", list(values)),
             Choice::Range { low, high, .. } => format!("{axis} = {low} to {high}"),
         });
         points.retain(is_chosen);
@@ -259,35 +292,54 @@ pub(super) fn missing_cells(spec: &ExperimentSpec, test: &Test, size: Size) -> O
             return Some(format!("no cell has {}", conditions.join(" and ")));
         }
     }
+
     let groups = groups(spec, test, size);
-    if let Statistic::Compare {
+    for group in &groups {
+        let Some(side) = empty_side(&test.statistic, group) else {
+            continue;
+        };
+        if !all.iter().any(|point| grid::has(point, side)) {
+            return Some(format!("no cell has {side}, which it compares"));
+        }
+        for (axis, value) in group.values.iter() {
+            conditions.push(format!("{axis} = {value}"));
+        }
+        return Some(format!(
+            "it compares {side} at {}, and no cell has both",
+            conditions.join(" and ")
+        ));
+    }
+
+    let axis = along(&test.statistic)?;
+    if groups
+        .iter()
+        .all(|group| has_two_numbers(&group.points, axis))
+    {
+        return None;
+    }
+    Some(format!("it needs two numbers on axis `{axis}`"))
+}
+
+/// Returns the axis values of the first side of a comparison that has no cells in a group.
+fn empty_side<'a>(statistic: &'a Statistic, group: &Group) -> Option<&'a Axes> {
+    let Statistic::Compare {
         numerator,
         denominators,
         ..
-    } = &test.statistic
-    {
-        for group in &groups {
-            let against = group.against.iter().zip(denominators);
-            let mut sides = std::iter::once((&group.points, numerator)).chain(against);
-            if let Some((_, side)) = sides.find(|(points, _)| points.is_empty()) {
-                if !all.iter().any(|point| grid::has(point, side)) {
-                    return Some(format!("no cell has {side}, which it compares"));
-                }
-                let values = group.values.iter();
-                conditions.extend(values.map(|(axis, value)| format!("{axis} = {value}")));
-                return Some(format!(
-                    "it compares {side} at {}, and no cell has both",
-                    conditions.join(" and ")
-                ));
-            }
-        }
-    }
-    let axis = along(&test.statistic)?;
-    let is_short = |points: &[Axes]| {
-        let values: BTreeSet<_> = points.iter().filter_map(|point| point.get(axis)).collect();
-        values.len() < 2 || values.iter().any(|value| value.as_f64().is_none())
+    } = statistic
+    else {
+        return None;
     };
-    let mut groups = groups.iter();
-    let is_short = groups.any(|group| is_short(&group.points));
-    is_short.then(|| format!("it needs two numbers on axis `{axis}`"))
+
+    if group.points.is_empty() {
+        return Some(numerator);
+    }
+    let index = group.against.iter().position(Vec::is_empty)?;
+    denominators.get(index)
+}
+
+/// Returns whether an axis is numeric and has at least two values among these points.
+fn has_two_numbers(points: &[Axes], axis: &str) -> bool {
+    let values: BTreeSet<_> = points.iter().filter_map(|point| point.get(axis)).collect();
+    values.len() >= 2 && values.iter().all(|value| value.as_f64().is_some())
 }

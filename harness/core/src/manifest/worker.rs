@@ -3,7 +3,7 @@
 use toml::de::{DeTable, DeValue};
 
 use super::keys::WORKER;
-use super::reader::{Node, Problems};
+use super::reader::{Node, Problems, Table};
 use crate::model::Worker;
 
 /// The default time limit for a cell, in seconds.
@@ -16,44 +16,48 @@ pub fn worker(text: &str) -> Option<Worker> {
     let root = DeValue::Table(document.into_inner());
     let problems = Problems::default();
     let node = Node::file(&root, &problems);
+
     if node.has("study") {
         let worker = super::study::read(node, None, &std::collections::BTreeMap::new())
             .map(|(_, worker, _)| worker);
         return Some(worker.unwrap_or_default());
     }
-    node.has("worker").then(|| read(node.child("worker")))
+    node.get("worker").map(read)
 }
 
 pub(super) fn read(node: Node<'_>) -> Worker {
     let Some(table) = node.table(&WORKER) else {
         return Worker::default();
     };
-    let words = |key: &str| {
-        let items = table.get(key).and_then(|node| node.array("words"));
-        let words = items.unwrap_or_default().into_iter();
-        words
-            .filter_map(|word| word.line().map(str::to_owned))
-            .collect()
-    };
-    let command: Vec<String> = words("command");
+
+    let command = words(&table, "command");
     if command.is_empty() && table.get("command").is_some() {
         table.node.problem("`command` must name a program");
     }
-    let mut version: Vec<String> = words("version");
+
+    let mut version = words(&table, "version");
     if version.is_empty() {
         let program = command.first().cloned().unwrap_or_default();
         version = vec![program, "--version".to_owned()];
     }
-    let timeout = table
-        .get("timeout")
-        .and_then(|node| node.integer(1, i64::MAX));
+
+    let timeout = table.integer("timeout", 1, i64::MAX);
     Worker {
         command,
-        sources: table
-            .get("sources")
-            .map(|node| node.distinct_strings(Node::line))
-            .unwrap_or_default(),
+        sources: table.lines("sources"),
         version,
         timeout: timeout.unwrap_or(TIMEOUT).unsigned_abs(),
     }
+}
+
+/// Reads a program and its arguments.
+fn words(table: &Table<'_>, key: &str) -> Vec<String> {
+    table
+        .get(key)
+        .and_then(|node| node.array("words"))
+        .unwrap_or_default()
+        .into_iter()
+        .filter_map(Node::line)
+        .map(str::to_owned)
+        .collect()
 }

@@ -64,6 +64,7 @@ impl<'a> Model<'a> {
         let has_topic = annotations.topic == Race::TOPIC && manifest.experiments.len() == 1;
         let (race, study) = subject.clone();
         let race = race.or_else(|| has_topic.then(Race::default));
+
         let kind = match (study, race) {
             (Some(study), _) if manifest.worker.is_some() => ManifestKind::Study(study.into()),
             (_, Some(race)) if manifest.experiment(Race::LEADERBOARD).is_some() => {
@@ -71,6 +72,7 @@ impl<'a> Model<'a> {
             }
             _ => ManifestKind::Paper,
         };
+
         Self {
             manifest,
             kind,
@@ -170,8 +172,10 @@ impl Manifest {
     /// Returns the names of the experiments that run only when they are named, even if they have been left out.
     #[doc(hidden)]
     pub fn on_request(&self) -> impl Iterator<Item = &str> {
-        let names = self.units.get(ON_REQUEST).into_iter();
-        names.flat_map(|names| names.split_whitespace())
+        self.units
+            .get(ON_REQUEST)
+            .into_iter()
+            .flat_map(|names| names.split_whitespace())
     }
 
     /// Returns whether an experiment runs only when it is named.
@@ -194,8 +198,11 @@ impl Manifest {
     }
 
     pub(crate) fn set_imported(&mut self, imported: &Imported) {
-        let runs = imported.runs.iter();
-        let runs: BTreeMap<_, _> = runs.map(|(point, all)| (point.to_string(), all)).collect();
+        let runs: BTreeMap<_, _> = imported
+            .runs
+            .iter()
+            .map(|(point, replicates)| (point.to_string(), replicates))
+            .collect();
         encode(self, RUNS, &runs);
     }
 

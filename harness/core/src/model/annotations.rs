@@ -138,20 +138,30 @@ impl Annotations {
     /// even if the statement lists only its successor.
     pub(crate) fn lineages<'a>(&'a self, statement: &'a Statement) -> Vec<Vec<&'a str>> {
         let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
-        let predecessors = self.superseded.keys();
-        let predecessors = predecessors.filter(|id| self.lineage(id).iter().any(is_listed));
-        let lineages = statement.claims.iter().chain(predecessors).map(|id| {
-            let mut lineage = self.lineage(id);
-            lineage.retain(|id| !self.detached.contains_key(*id));
-            lineage
-        });
-        lineages.collect()
+        let predecessors = self
+            .superseded
+            .keys()
+            .filter(|id| self.lineage(id).iter().any(is_listed));
+
+        statement
+            .claims
+            .iter()
+            .chain(predecessors)
+            .map(|id| {
+                let mut lineage = self.lineage(id);
+                lineage.retain(|id| !self.detached.contains_key(*id));
+                lineage
+            })
+            .collect()
     }
 
     /// Returns the ids of the claims that decide any statement.
     pub fn deciding_claims(&self) -> BTreeSet<&str> {
-        let lineages = self.statements.iter().flat_map(|one| self.lineages(one));
-        lineages.flatten().collect()
+        self.statements
+            .iter()
+            .flat_map(|statement| self.lineages(statement))
+            .flatten()
+            .collect()
     }
 
     /// Returns whether a claim was changed after its results were seen.
@@ -280,9 +290,11 @@ impl Manifest {
                 let Some(looks) = annotations.looks.get_mut(&spec.name) else {
                     continue;
                 };
+
                 let before = *looks;
-                let plan = |planned| wanted(&spec.name, planned).clamp(1, before.declared);
-                looks.planned = before.planned.map(plan);
+                looks.planned = before
+                    .planned
+                    .map(|planned| wanted(&spec.name, planned).clamp(1, before.declared));
                 for size in Size::ALL {
                     let first = before.first(size, *spec.replicates.at(size));
                     spec.replicates.set(size, looks.last(size, first));

@@ -202,11 +202,13 @@ impl Control {
         if is_other_experiment || !self.select.takes(point) {
             return point.clone();
         }
-        let is_settable = |name: &str| {
-            let added = || (experiment.to_owned(), name.to_owned());
-            point.get(name).is_some() || self.adds.contains(&added())
-        };
-        let settable = self.set.names().filter(|name| is_settable(name));
+
+        let settable = self.set.names().filter(|&name| {
+            point.get(name).is_some()
+                || self
+                    .adds
+                    .contains(&(experiment.to_owned(), name.to_owned()))
+        });
         point.overlaid(&self.set.only(settable))
     }
 }

@@ -30,6 +30,7 @@ impl Declared {
         records
             .curves
             .retain(|name, _| self.curves.binary_search(name).is_ok());
+
         let scalars = self
             .scalars
             .iter()
@@ -88,15 +89,18 @@ impl ExperimentSpec {
 
     /// Returns whether a metric is a curve, or for `None` whether any metric is.
     pub fn has_start(&self, metric: Option<&str>) -> bool {
-        let mut curves = self.metrics.curves.iter();
-        curves.any(|name| metric.is_none_or(|metric| metric == name))
+        self.metrics
+            .curves
+            .iter()
+            .any(|name| metric.is_none_or(|metric| metric == name))
     }
 
     /// Returns a dataset that needs a larger size, in which case the experiment has no cells.
     pub fn waits_for(&self, size: Size) -> Option<&str> {
-        let mut later = self.later.iter();
-        let found = later.find(|(_, from)| size < **from);
-        found.map(|(name, _)| name.as_str())
+        self.later
+            .iter()
+            .find(|(_, from)| size < **from)
+            .map(|(name, _)| name.as_str())
     }
 
     /// Returns the sorted names of all axes, including those of the cases.
@@ -169,6 +173,7 @@ impl Schedule {
                     .collect()
             }
         };
+
         if self.from_zero {
             steps.push(0);
         }

@@ -17,9 +17,12 @@ impl Model<'_> {
     #[must_use]
     pub fn requested(&self, named: &[&str]) -> Model<'static> {
         let is_left_out = |name: &str| self.is_on_request(name) && !named.contains(&name);
-        let reads_one = |claim: &&Claim| claim.tests.iter().any(|it| is_left_out(&it.experiment));
-        let removed = self.claims.iter().filter(reads_one);
-        let removed: Vec<&String> = removed.map(|claim| &claim.id).collect();
+        let removed: Vec<&String> = self
+            .claims
+            .iter()
+            .filter(|claim| claim.tests.iter().any(|test| is_left_out(&test.experiment)))
+            .map(|claim| &claim.id)
+            .collect();
         let is_kept = |id: &String| !removed.contains(&id);
 
         let mut manifest = Manifest::clone(self);
@@ -36,14 +39,16 @@ impl Model<'_> {
             deviation.claims.retain(is_kept);
             affects_all || !deviation.claims.is_empty()
         });
+
         self.for_copy(&manifest).annotate(|annotations| {
             annotations.scoped_claims = annotations.scoped_claims.saturating_sub(removed.len());
             annotations.revised.retain(|id, _| is_kept(id));
             annotations.reclassified.retain(|id, _| is_kept(id));
             annotations.withdrawn.retain(|id, _| is_kept(id));
             annotations.detached.retain(|id, _| is_kept(id));
-            let superseded = &mut annotations.superseded;
-            superseded.retain(|id, successor| is_kept(id) && is_kept(successor));
+            annotations
+                .superseded
+                .retain(|id, successor| is_kept(id) && is_kept(successor));
         })
     }
 }

@@ -69,8 +69,8 @@ pub struct Contender {
 impl Contender {
     /// Returns the axis values that select its cells.
     pub fn axes(&self) -> Axes {
-        let values = self.values.iter();
-        values
+        self.values
+            .iter()
             .map(|(axis, text)| (axis.clone(), Value::parse(text)))
             .collect()
     }

@@ -12,10 +12,9 @@ pub struct Selection(pub BTreeMap<String, Choice>);
 impl Selection {
     /// Returns whether a grid point is selected.
     pub fn takes(&self, axes: &Axes) -> bool {
-        let allowed = |(name, choice): (&String, &Choice)| {
-            axes.get(name).is_some_and(|value| choice.takes(value))
-        };
-        self.0.iter().all(allowed)
+        self.0
+            .iter()
+            .all(|(name, choice)| axes.get(name).is_some_and(|value| choice.takes(value)))
     }
 }
 
@@ -66,8 +65,12 @@ impl Choice {
 
 impl FromIterator<(String, Vec<Value>)> for Selection {
     fn from_iter<I: IntoIterator<Item = (String, Vec<Value>)>>(pairs: I) -> Self {
-        let choice = |(name, values)| (name, Choice::Values(values));
-        Self(pairs.into_iter().map(choice).collect())
+        Self(
+            pairs
+                .into_iter()
+                .map(|(name, values)| (name, Choice::Values(values)))
+                .collect(),
+        )
     }
 }
 

@@ -23,16 +23,18 @@ pub(crate) fn parse(text: &str) -> Result<Sentence, String> {
     let mut rest = text;
     while let Some(start) = rest.find(['{', '}']) {
         let (words, braces) = rest.split_at(start);
-        let end = closing(braces).ok_or("unmatched brace")?;
+        let end = closing_brace(braces).ok_or("unmatched brace")?;
         if !words.is_empty() {
             pieces.push(Piece::Words(words.to_owned()));
         }
+
         let inside = &braces[1..end];
         let number =
             parse_reference(inside).map_err(|problem| format!("`{{{inside}}}`: {problem}"))?;
         pieces.push(Piece::Number(number));
         rest = &braces[end + 1..];
     }
+
     if !rest.is_empty() {
         pieces.push(Piece::Words(rest.to_owned()));
     }
@@ -40,7 +42,7 @@ pub(crate) fn parse(text: &str) -> Result<Sentence, String> {
 }
 
 /// Returns the offset of the brace that closes the leading one. Test names may contain balanced braces.
-fn closing(text: &str) -> Option<usize> {
+fn closing_brace(text: &str) -> Option<usize> {
     let mut depth = 0_u32;
     for (offset, c) in text.char_indices() {
         match c {
@@ -57,10 +59,10 @@ fn closing(text: &str) -> Option<usize> {
 
 /// Parses the content of a pair of braces.
 fn parse_reference(inside: &str) -> Result<Shown, String> {
-    let (number, format) = format(inside)?;
+    let (number, format) = split_format(inside)?;
     let (quantity, divisor) = match number.split_once(" / ") {
-        Some((first, second)) => (quantity(first)?, Some(quantity(second)?)),
-        None => (quantity(number)?, None),
+        Some((first, second)) => (parse_quantity(first)?, Some(parse_quantity(second)?)),
+        None => (parse_quantity(number)?, None),
     };
     if matches!(
         (&quantity, &divisor),
@@ -68,6 +70,7 @@ fn parse_reference(inside: &str) -> Result<Shown, String> {
     ) {
         return Err("1 is only for the inverse of a number".to_owned());
     }
+
     Ok(Shown {
         quantity,
         over: divisor,
@@ -76,18 +79,18 @@ fn parse_reference(inside: &str) -> Result<Shown, String> {
 }
 
 /// Splits a reference from its format, which follows the last colon unless a space comes next.
-fn format(inside: &str) -> Result<(&str, Format), String> {
+fn split_format(inside: &str) -> Result<(&str, Format), String> {
     let names_end = inside.rfind(']').unwrap_or_default();
-    let colon = inside[names_end..]
-        .rfind(':')
-        .map(|offset| names_end + offset);
-    let Some((number, format)) = colon.map(|offset| (&inside[..offset], &inside[offset + 1..]))
-    else {
+    let Some(offset) = inside[names_end..].rfind(':') else {
         return Ok((inside, Format::Plain));
     };
+    let colon = names_end + offset;
+    let number = &inside[..colon];
+    let format = &inside[colon + 1..];
     if format.starts_with(' ') {
         return Ok((inside, Format::Plain));
     }
+
     let format = match format.split_once('|') {
         None if format == "%" => Format::Percent,
         Some((more, less)) if !more.trim().is_empty() && !less.trim().is_empty() => {
@@ -105,36 +108,35 @@ fn format(inside: &str) -> Result<(&str, Format), String> {
     Ok((number, format))
 }
 
-fn quantity(text: &str) -> Result<Quantity, String> {
+/// Parses `CLAIM.TEST` or `EXPERIMENT/METRIC`, each with optional axis values in brackets.
+fn parse_quantity(text: &str) -> Result<Quantity, String> {
     let text = text.trim();
     match text {
         "" => return Ok(Quantity::Own),
         "1" => return Ok(Quantity::One),
         _ => {}
     }
+
     let (name, axes) = match text
         .strip_suffix(']')
         .and_then(|text| text.rsplit_once('['))
     {
-        Some((name, values)) => (name.trim_end(), axes(values)?),
+        Some((name, values)) => (name.trim_end(), parse_axes(values)?),
         None => (text, Axes::new()),
     };
-    let split = name
-        .find(['.', '/'])
-        .map(|offset| (&name[..offset], &name[offset + 1..]));
-    match split {
+
+    match name.split_once(['.', '/']) {
         Some((scope, item)) if !scope.is_empty() && !item.is_empty() => {
-            let (scope, item) = (scope.to_owned(), item.to_owned());
             Ok(if name[scope.len()..].starts_with('.') {
                 Quantity::Estimate {
-                    claim: scope,
-                    test: item,
+                    claim: scope.to_owned(),
+                    test: item.to_owned(),
                     group: axes,
                 }
             } else {
                 Quantity::Last {
-                    experiment: scope,
-                    metric: item,
+                    experiment: scope.to_owned(),
+                    metric: item.to_owned(),
                     point: axes,
                 }
             })
@@ -144,14 +146,15 @@ fn quantity(text: &str) -> Result<Quantity, String> {
 }
 
 /// Parses `method=gd, batch=1`.
-fn axes(text: &str) -> Result<Axes, String> {
-    let value = |pair: &str| match pair.trim().split_once('=') {
-        Some((axis, value)) if !axis.is_empty() && !value.is_empty() => {
-            Ok((axis.to_owned(), Value::parse(value)))
-        }
-        _ => Err(format!("`{}` is not `axis=value`", pair.trim())),
-    };
-    text.split(',').map(value).collect()
+fn parse_axes(text: &str) -> Result<Axes, String> {
+    text.split(',')
+        .map(|pair| match pair.trim().split_once('=') {
+            Some((axis, value)) if !axis.is_empty() && !value.is_empty() => {
+                Ok((axis.to_owned(), Value::parse(value)))
+            }
+            _ => Err(format!("`{}` is not `axis=value`", pair.trim())),
+        })
+        .collect()
 }
 
 #[cfg(test)]

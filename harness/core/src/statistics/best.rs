@@ -53,21 +53,24 @@ impl Side {
 
     /// Sets the choice that another metric has made. The other settings then only count in the correction.
     pub(crate) const fn fix(&mut self, chosen: usize) {
-        (self.chosen, self.is_fixed) = (chosen, true);
+        self.chosen = chosen;
+        self.is_fixed = true;
     }
 
     /// Returns whether a setting may be the best. One whose every run is worse than every run of the chosen setting
     /// is not; otherwise the variance of an unstable learning rate would prevent any verdict.
     pub(crate) fn is_contender(&self, index: usize) -> bool {
-        index == self.chosen || !self.is_fixed && self.samples[index].max >= self.best().min
+        index == self.chosen || (!self.is_fixed && self.samples[index].max >= self.best().min)
     }
 
     fn contenders(&self) -> impl Iterator<Item = &Sample> {
-        let indices = (0..self.samples.len()).filter(|index| self.is_contender(*index));
-        indices.map(|index| &self.samples[index])
+        (0..self.samples.len())
+            .filter(|index| self.is_contender(*index))
+            .map(|index| &self.samples[index])
     }
 
-    fn corrected(&self, level: f64) -> f64 {
+    /// Returns the level with Bonferroni's correction for the choice among this side's settings.
+    fn corrected_level(&self, level: f64) -> f64 {
         1.0 - (1.0 - level) / self.samples.len() as f64
     }
 
@@ -84,36 +87,42 @@ impl Side {
     }
 
     fn lower_limit(&self, other: &Self, level: f64) -> f64 {
+        other
+            .contenders()
+            .map(|baseline| self.lower_limit_against(baseline, level))
+            .fold(f64::INFINITY, f64::min)
+    }
+
+    fn lower_limit_against(&self, baseline: &Sample, level: f64) -> f64 {
         let best = self.best();
-        let limit = |baseline: &Sample| {
-            let difference = best.difference(baseline);
-            if best.diverged > 0 || difference.runs < 2 {
-                return f64::NEG_INFINITY;
-            }
-            if baseline.mean.is_infinite() {
-                return f64::INFINITY;
-            }
-            let t = student_t_quantile(0.5 + 0.5 * self.corrected(level), difference.degrees);
-            // `max` replaces the NaN of an overflow.
-            (difference.mean - t * difference.error).max(f64::NEG_INFINITY)
-        };
-        other.contenders().map(limit).fold(f64::INFINITY, f64::min)
+        let difference = best.difference(baseline);
+        if best.diverged > 0 || difference.runs < 2 {
+            return f64::NEG_INFINITY;
+        }
+        if baseline.mean.is_infinite() {
+            return f64::INFINITY;
+        }
+
+        let t = student_t_quantile(0.5 + 0.5 * self.corrected_level(level), difference.degrees);
+        // `max` replaces the NaN of an overflow.
+        (difference.mean - t * difference.error).max(f64::NEG_INFINITY)
     }
 
     /// Estimates the runs per setting at which the lower limit would exceed `target`.
     pub(crate) fn runs_to_exceed(&self, other: &Self, target: f64, level: f64) -> Option<u64> {
-        let best = self.best();
-        other.contenders().try_fold(0, |most: u64, baseline| {
-            let difference = best.difference(baseline);
-            let n = Some(difference.runs).filter(|n| *n > 1)?;
+        let level = self.corrected_level(level);
+        let mut most = 0;
+        for baseline in other.contenders() {
+            let difference = self.best().difference(baseline);
+            let n = difference.runs;
+            if n < 2 {
+                return None;
+            }
+
             let deviation = difference.error * (n as f64).sqrt();
             let distance = difference.mean - target;
-            Some(most.max(replicates_for_mean(
-                deviation,
-                distance,
-                self.corrected(level),
-                n as u64,
-            )?))
-        })
+            most = most.max(replicates_for_mean(deviation, distance, level, n as u64)?);
+        }
+        Some(most)
     }
 }

@@ -44,6 +44,7 @@ pub fn student_t_quantile(probability: f64, degrees: f64) -> f64 {
     if !(0.0..=1.0).contains(&probability) {
         return f64::NAN;
     }
+
     let both_tails = 2.0 * probability.min(1.0 - probability);
     let magnitude = if both_tails < 0.5 {
         let x = inverse_incomplete_beta(0.5 * degrees, 0.5, both_tails);
@@ -53,6 +54,7 @@ pub fn student_t_quantile(probability: f64, degrees: f64) -> f64 {
         let x = inverse_incomplete_beta(0.5, 0.5 * degrees, 1.0 - both_tails);
         (degrees * x / (1.0 - x)).sqrt()
     };
+
     if probability < 0.5 {
         -magnitude
     } else {
@@ -97,6 +99,7 @@ pub fn median_interval(values: &[f64], level: f64) -> Interval {
             coverage: level,
         };
     }
+
     let sorted = sorted(values);
     let ranks = (1..=n / 2).take_while(|k| half_binomial(k - 1, n) <= 0.5 * (1.0 - level));
     ranks.last().map_or(Interval::LINE, |k| Interval {
@@ -213,6 +216,7 @@ pub(crate) fn first_satisfying(min: u64, predicate: impl Fn(u64) -> bool) -> Opt
             return None;
         }
     }
+
     let mut low = (high / 2).max(min.saturating_sub(1));
     while high - low > 1 {
         let middle = low + (high - low) / 2;
@@ -230,19 +234,20 @@ pub(crate) fn first_satisfying(min: u64, predicate: impl Fn(u64) -> bool) -> Opt
 /// `x` is clamped to [0, 1]. The relative error is below 10⁻¹² for a + b up to 10⁴. The result is NaN unless a and
 /// b are positive and finite. Source: DLMF 8.17.22, evaluated as in Thompson and Barnett (1986).
 pub fn incomplete_beta(a: f64, b: f64, x: f64) -> f64 {
-    let value = || Beta::new(a, b).map_or(f64::NAN, |beta| beta.cdf(x));
-    memoised(false, [a, b, x], value)
+    memoise(false, [a, b, x], || {
+        Beta::new(a, b).map_or(f64::NAN, |beta| beta.cdf(x))
+    })
 }
 
 /// Returns the quantile of the beta distribution: the x with `I_x(a, b)` = `probability`.
 ///
 /// `probability` is clamped to [0, 1]. The result is NaN unless a and b are positive and finite.
 pub fn inverse_incomplete_beta(a: f64, b: f64, probability: f64) -> f64 {
-    memoised(true, [a, b, probability], || inverse(a, b, probability))
+    memoise(true, [a, b, probability], || inverse(a, b, probability))
 }
 
 /// Memoises a value per thread, because most claims use the same few numbers of replicates.
-fn memoised(is_inverse: bool, arguments: [f64; 3], compute: impl FnOnce() -> f64) -> f64 {
+fn memoise(is_inverse: bool, arguments: [f64; 3], compute: impl FnOnce() -> f64) -> f64 {
     thread_local! {
         static CACHE: RefCell<BTreeMap<(bool, [u64; 3]), f64>> = const { RefCell::new(BTreeMap::new()) };
     }
@@ -252,15 +257,19 @@ fn memoised(is_inverse: bool, arguments: [f64; 3], compute: impl FnOnce() -> f64
 
 /// Inverts the beta distribution function by bisection.
 fn inverse(a: f64, b: f64, probability: f64) -> f64 {
-    let Some(beta) = Beta::new(a, b).filter(|_| !probability.is_nan()) else {
+    let Some(beta) = Beta::new(a, b) else {
         return f64::NAN;
     };
+    if probability.is_nan() {
+        return f64::NAN;
+    }
     if probability <= 0.0 {
         return 0.0;
     }
     if probability >= 1.0 {
         return 1.0;
     }
+
     let (mut low, mut high) = (0.0, 1.0);
     loop {
         let middle: f64 = low + 0.5 * (high - low);
@@ -318,6 +327,7 @@ fn continued_fraction(a: f64, b: f64, x: f64) -> f64 {
     const TINY: f64 = 1e-300;
     const MAX_ITERATIONS: u32 = 100_000;
     let guarded = |value: f64| if value.abs() < TINY { TINY } else { value };
+
     let mut c = 1.0;
     let mut d = 1.0 / guarded(1.0 - (a + b) * x / (a + 1.0));
     let mut value = d;
@@ -327,6 +337,7 @@ fn continued_fraction(a: f64, b: f64, x: f64) -> f64 {
         d = 1.0 / guarded(1.0 + even * d);
         c = guarded(1.0 + even / c);
         value *= d * c;
+
         let odd = -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
         d = 1.0 / guarded(1.0 + odd * d);
         c = guarded(1.0 + odd / c);

@@ -30,6 +30,8 @@ pub fn mean(values: &[f64]) -> f64 {
     if !estimate.is_finite() {
         return estimate;
     }
+
+    // A second pass recovers most of the sum's rounding error.
     let correction = values.iter().map(|value| value - estimate).sum::<f64>() / n;
     if correction.is_finite() {
         estimate + correction
@@ -44,6 +46,7 @@ pub fn standard_deviation(values: &[f64]) -> f64 {
     if values.len() < 2 || !centre.is_finite() {
         return f64::NAN;
     }
+
     let largest = values
         .iter()
         .map(|value| (value - centre).abs())
@@ -51,6 +54,7 @@ pub fn standard_deviation(values: &[f64]) -> f64 {
     if largest <= 0.0 {
         return 0.0;
     }
+
     // Scale so that the squares neither overflow nor underflow.
     let squares: f64 = values
         .iter()

@@ -29,12 +29,15 @@ impl Differences {
     pub(crate) fn new(values: &[f64]) -> Self {
         let mut values: Vec<f64> = values.iter().map(|x| x.clamp(-HUGE, HUGE)).collect();
         values.sort_by(|a, b| a.abs().total_cmp(&b.abs()));
+
         let mut ranks = Vec::new();
         for tied in values.chunk_by_mut(|a, b| b.abs() - a.abs() <= TIE * a.abs()) {
-            let (size, below) = (tied[0], ranks.len());
+            let size = tied[0];
+            let below = ranks.len();
             tied.iter_mut().for_each(|x| *x = size.copysign(*x));
             ranks.resize(below + tied.len(), 2 * below + tied.len() + 1);
         }
+
         Self {
             values: sorted(&values),
             ranks,
@@ -63,17 +66,18 @@ impl Differences {
     /// Like [`Self::lower_limit`], but positive exactly if the test rejects 0. Ties such as 1 and −1 can put the limit
     /// at 0 although the test rejects it. The rank sum is then interpolated between 0 and the next average.
     pub(crate) fn lower_limit_against_zero(&self, level: f64) -> f64 {
-        let (limit, critical) = (self.lower_limit(level), self.critical_sum(level));
+        let limit = self.lower_limit(level);
+        let critical = self.critical_sum(level);
         let at_zero = self.rank_sum(0.0);
         if limit != 0.0 || at_zero >= critical {
             return limit;
         }
-        match self.nth(self.count_at_most(0.0) + 1) {
-            next if next.is_finite() => {
-                next * (critical - at_zero) as f64 / (self.rank_sum(next) - at_zero) as f64
-            }
-            _ => limit,
+
+        let next = self.nth(self.count_at_most(0.0) + 1);
+        if !next.is_finite() {
+            return limit;
         }
+        next * (critical - at_zero) as f64 / (self.rank_sum(next) - at_zero) as f64
     }
 
     /// Returns the one-sided p-value for a positive difference.
@@ -98,46 +102,53 @@ impl Differences {
 
     /// Returns the probability of a rank sum of at most `sum`, if each sign is a fair coin.
     fn null_probability(&self, sum: usize) -> f64 {
-        if self.values.len() > MAX_EXACT {
-            let variance: f64 = self
-                .ranks
-                .iter()
-                .map(|rank| 0.25 * (rank * rank) as f64)
-                .sum();
-            return 0.5
-                * libm::erfc(
-                    (self.averages() as f64 - sum as f64 - 1.0) / (2.0 * variance).sqrt(),
-                );
+        if self.values.len() <= MAX_EXACT {
+            return self.cumulative.get_or_init(|| self.exact_distribution())[sum];
         }
-        self.cumulative.get_or_init(|| {
-            // Each rank enters the sum with probability ½.
-            let mut cumulative = vec![1.0];
-            for rank in &self.ranks {
-                cumulative.resize(cumulative.len() + rank, 1.0);
-                for sum in (0..cumulative.len()).rev() {
-                    let with_rank = sum.checked_sub(*rank).map_or(0.0, |rest| cumulative[rest]);
-                    cumulative[sum] = 0.5 * (cumulative[sum] + with_rank);
-                }
-            }
-            cumulative
-        })[sum]
+
+        let variance: f64 = self
+            .ranks
+            .iter()
+            .map(|rank| 0.25 * (rank * rank) as f64)
+            .sum();
+        let below_mean = self.averages() as f64 - sum as f64 - 1.0;
+        0.5 * libm::erfc(below_mean / (2.0 * variance).sqrt())
     }
 
+    /// Returns the null distribution function at every rank sum.
+    fn exact_distribution(&self) -> Vec<f64> {
+        // Each rank enters the sum with probability ½.
+        let mut cumulative = vec![1.0];
+        for rank in &self.ranks {
+            cumulative.resize(cumulative.len() + rank, 1.0);
+            for sum in (0..cumulative.len()).rev() {
+                let with_rank = sum.checked_sub(*rank).map_or(0.0, |rest| cumulative[rest]);
+                cumulative[sum] = 0.5 * (cumulative[sum] + with_rank);
+            }
+        }
+        cumulative
+    }
+
+    /// Counts the Walsh averages up to a limit.
     fn count_at_most(&self, limit: f64) -> usize {
-        let partners =
-            |(i, a): (usize, &f64)| self.values[i..].partition_point(|b| a.midpoint(*b) <= limit);
-        self.values.iter().enumerate().map(partners).sum()
+        self.values
+            .iter()
+            .enumerate()
+            .map(|(i, a)| self.values[i..].partition_point(|b| a.midpoint(*b) <= limit))
+            .sum()
     }
 
     /// Returns a Walsh average by its rank from 1. Bisection over the floats avoids listing all n²/2 of them.
     fn nth(&self, rank: usize) -> f64 {
         let number = |key: i64| f64::from_bits(key.unsigned_abs()).copysign(key as f64);
         let end = HUGE.to_bits() as i64;
-        match number(first(-end, end, |key| {
-            self.count_at_most(number(key)) >= rank
-        })) {
-            average if average.abs() < 0.25 * HUGE => average,
-            huge => huge * f64::INFINITY,
+        let key = first(-end, end, |key| self.count_at_most(number(key)) >= rank);
+
+        let average = number(key);
+        if average.abs() < 0.25 * HUGE {
+            average
+        } else {
+            average * f64::INFINITY
         }
     }
 }

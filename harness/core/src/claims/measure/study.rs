@@ -13,30 +13,30 @@ use crate::run::{Run, RunTable};
 
 impl Source<'_> {
     /// Measures each run that a one-line claim reads.
-    pub(super) fn single_runs(
+    pub(super) fn record_single_runs(
         &self,
         design: &Design<'_>,
         claim: TypedClaim<'_>,
-        (groups, replicates): (&[Group], u32),
+        groups: &[Group],
+        replicates: u32,
         sink: Sink<'_>,
     ) {
         let Some(reading) = self.test.statistic.reading() else {
             return;
         };
-        let (existing, confirms) = (self.model.replicates(), design.confirms(self.test));
+        let confirms = design.confirms(self.test);
+
         for group in groups {
             let mut entries = Vec::new();
             for point in group.all_points() {
                 let side = usize::from(group.points.binary_search(point).is_err());
-                let has_run = |replicate: &u32| {
-                    confirms
-                        && !matches!(self.run(point, None, *replicate), Err(Measured::Absent(_)))
-                };
-                let all = existing
-                    .of(point, replicates)
-                    .into_iter()
-                    .chain((replicates..).take_while(has_run));
-                entries.extend(all.map(|replicate| Entry {
+                let mut existing = self.model.replicates().of(point, replicates);
+                if confirms {
+                    existing.extend((replicates..).take_while(|replicate| {
+                        !matches!(self.run(point, None, *replicate), Err(Measured::Absent(_)))
+                    }));
+                }
+                entries.extend(existing.into_iter().map(|replicate| Entry {
                     point,
                     replicate,
                     side,
@@ -44,6 +44,7 @@ impl Source<'_> {
                     run: self.run(point, None, replicate).map(Cow::Borrowed),
                 }));
             }
+
             let reader = Reader {
                 study: self.model.study(),
                 scoring: &claim.rules.scoring,
@@ -55,10 +56,12 @@ impl Source<'_> {
     }
 
     /// Measures one group of a longer claim under the study's `at`.
-    pub(super) fn audited(
+    pub(super) fn record_with_audit(
         &self,
         study: &Study,
-        (group, control, replicates): (&Group, Option<&Control>, u32),
+        group: &Group,
+        control: Option<&Control>,
+        replicates: u32,
         sink: Sink<'_>,
     ) {
         let statistic = &self.test.statistic;
@@ -76,58 +79,83 @@ impl Source<'_> {
             metric: statistic.metric().unwrap_or_default(),
             at: at.unwrap_or(At::Last),
         };
-        let run = |point: &Axes, replicate| self.run(point, control, replicate).ok();
-        let runs = group
-            .all_points()
-            .flat_map(|point| (0..replicates).filter_map(move |replicate| run(point, replicate)));
-        let runs: Vec<&Run> = runs.collect();
-        let is_lacking = |point: &Axes, replicate| match self.run(point, control, replicate) {
-            Ok(run) => !statistic.reads_outcomes() && reader.is_blank(run),
-            Err(reason) => matches!(reason, Measured::Absent(_)),
-        };
-        let evaluate = |table: &RunTable, reads_last: bool| {
+
+        let mut runs: Vec<&Run> = Vec::new();
+        for point in group.all_points() {
+            runs.extend(
+                (0..replicates).filter_map(|replicate| self.run(point, control, replicate).ok()),
+            );
+        }
+
+        // The audit evaluates the test again on altered copies of the runs.
+        let evaluate = |table: &RunTable, reads_last: bool| -> Vec<Measured> {
             let mut test = self.test.clone();
-            if let Statistic::Value(reading)
-            | Statistic::SlopeOverAxis { reading, .. }
-            | Statistic::Compare { reading, .. } = &mut test.statistic
-                && reads_last
-            {
-                reading.at = At::Last;
+            if reads_last {
+                read_last_value(&mut test.statistic);
             }
-            let other = Source {
+            let altered = Source {
                 table,
                 test: &test,
                 skip_reason: None,
                 ..*self
             };
-            let measure = |replicate| {
-                let lacking = group
-                    .all_points()
-                    .find(|point| study.is_imported() && is_lacking(point, replicate));
-                // Other tables hold only the usable runs.
-                let is_usable = group
-                    .all_points()
-                    .all(|point| run(point, replicate).is_some());
-                match lacking {
-                    Some(point) => Measured::Absent(format!("{MISSING_RUN}a seed of {point}")),
-                    None if is_usable => other.measure(group, control, replicate),
-                    None => self.measure(group, control, replicate),
-                }
-            };
-            (0..replicates).map(measure).collect::<Vec<_>>()
+            (0..replicates)
+                .map(|replicate| self.measure_altered(&altered, &reader, group, control, replicate))
+                .collect()
         };
-        let scored = is_scored.then(|| reader.scored(runs.iter().copied()));
-        for (replicate, value) in (0..).zip(evaluate(scored.as_ref().unwrap_or(self.table), false))
-        {
-            sink(
-                control.map(|control| control.name.as_str()),
-                &group.values,
-                replicate,
-                value,
-            );
+
+        let values = if is_scored {
+            evaluate(&reader.score_runs(runs.iter().copied()), false)
+        } else {
+            evaluate(self.table, false)
+        };
+        let control_name = control.map(|control| control.name.as_str());
+        for (replicate, value) in (0..).zip(values) {
+            sink(control_name, &group.values, replicate, value);
         }
+
         if control.is_none() {
-            reader.record_statistic((&group.values, &runs), evaluate, sink);
+            reader.record_statistic(&group.values, &runs, evaluate, sink);
         }
+    }
+
+    /// Measures one replicate from `altered`. That holds only usable runs, so the original runs explain any gap.
+    fn measure_altered(
+        &self,
+        altered: &Source<'_>,
+        reader: &Reader<'_>,
+        group: &Group,
+        control: Option<&Control>,
+        replicate: u32,
+    ) -> Measured {
+        let is_imported = reader.study.is_some_and(Study::is_imported);
+        let mut is_usable = true;
+        for point in group.all_points() {
+            let run = self.run(point, control, replicate);
+            let is_missing = match &run {
+                Ok(run) => !self.test.statistic.reads_outcomes() && reader.is_blank(run),
+                Err(reason) => matches!(reason, Measured::Absent(_)),
+            };
+            if is_imported && is_missing {
+                return Measured::Absent(format!("{MISSING_RUN}a seed of {point}"));
+            }
+            is_usable &= run.is_ok();
+        }
+
+        if is_usable {
+            altered.measure(group, control, replicate)
+        } else {
+            self.measure(group, control, replicate)
+        }
+    }
+}
+
+/// Makes a statistic that reads one value of each run read the last one.
+fn read_last_value(statistic: &mut Statistic) {
+    if let Statistic::Value(reading)
+    | Statistic::SlopeOverAxis { reading, .. }
+    | Statistic::Compare { reading, .. } = statistic
+    {
+        reading.at = At::Last;
     }
 }

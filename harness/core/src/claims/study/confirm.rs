@@ -40,13 +40,16 @@ impl<'a> Confirmation<'a> {
             .collect();
         let first = chosen.first()?;
         let seeds = (first.runs.len() + first.missing.len() + first.dropped.len()) as u32;
+
         // By default, the new runs are fewer than half of the grid's.
         let affordable = (seeds * settings.len() as u32 - 1) / (2 * chosen.len() as u32);
         let default = affordable.min(MAX_DEFAULT).max(seeds).max(MIN_RUNS as u32);
         let count = question.rules.confirm.unwrap_or(default);
+
         let is_open = grid.part.state == PartState::Undecided
             && (grid.cause.is_none() || seeds < MIN_RUNS as u32);
-        (is_open && count > 0 && settings.len() > chosen.len()).then(|| Self {
+        let is_tuned = settings.len() > chosen.len();
+        (is_open && is_tuned && count > 0).then(|| Self {
             settings: chosen.into_iter().cloned().collect(),
             replicates: seeds..seeds + count,
         })
@@ -54,17 +57,21 @@ impl<'a> Confirmation<'a> {
 
     /// Returns the chosen settings with only their new runs; `None` unless all of these have run.
     pub(super) fn finished(&self) -> Option<Vec<SettingRuns<'a>>> {
-        let renewed = |setting: &SettingRuns<'a>| {
+        let mut finished = Vec::new();
+        for setting in &self.settings {
             let mut runs = setting.confirmation.clone();
             runs.retain(|run| self.replicates.contains(&run.replicate));
-            (runs.len() == self.replicates.len()).then(|| SettingRuns {
+            if runs.len() != self.replicates.len() {
+                return None;
+            }
+            finished.push(SettingRuns {
                 runs,
                 missing: Vec::new(),
                 dropped: Vec::new(),
                 ..setting.clone()
-            })
-        };
-        self.settings.iter().map(renewed).collect()
+            });
+        }
+        Some(finished)
     }
 }
 
@@ -77,11 +84,10 @@ pub(super) fn cells(
     point: &Axes,
     replicates: Range<u32>,
 ) -> impl Iterator<Item = Cell> + use<> {
-    let (paper, axes) = (manifest.paper.slug.as_str().into(), point.clone());
     let first = Cell {
-        paper,
+        paper: manifest.paper.slug.as_str().into(),
         experiment: Study::EXPERIMENT.into(),
-        axes,
+        axes: point.clone(),
         replicate: 0,
     };
     replicates.map(move |replicate| Cell {
@@ -93,17 +99,18 @@ pub(super) fn cells(
 /// Returns every cell that a confirmation could run, whatever the results.
 pub fn possible_confirmations(manifest: &Manifest, size: Size) -> BTreeSet<Cell> {
     let model = Model::new(manifest);
-    let (Some(spec), true) = (
-        model.experiments.first(),
-        model.study().is_some_and(can_confirm),
-    ) else {
+    if !model.study().is_some_and(can_confirm) {
+        return BTreeSet::new();
+    }
+    let Some(spec) = model.experiments.first() else {
         return BTreeSet::new();
     };
+
     let seeds = *spec.replicates.at(size);
     let declared = model.typed_claims().filter_map(|claim| claim.rules.confirm);
     let count = declared.fold(seeds.max(MAX_DEFAULT), u32::max);
-    let points = grid::points(spec, size).into_iter();
-    points
+    grid::points(spec, size)
+        .into_iter()
         .flat_map(|point| cells(manifest, &point, seeds..seeds + count))
         .collect()
 }

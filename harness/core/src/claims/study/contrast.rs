@@ -6,6 +6,21 @@ use crate::claims::part::{self, Levels};
 use crate::model::{Concern, Criterion};
 use crate::statistics::best::{MIN_RUNS, Method, Side};
 
+/// The reason that the runs cannot decide a comparison.
+struct Obstacle {
+    cause: String,
+    is_divergence: bool,
+}
+
+impl Obstacle {
+    const fn new(cause: String) -> Self {
+        Self {
+            cause,
+            is_divergence: false,
+        }
+    }
+}
+
 /// The two sides of one part. A comparison with a number has the constant 0 as its second side.
 pub(super) struct Contrast<'a> {
     question: &'a Question<'a>,
@@ -19,29 +34,19 @@ impl<'a> Contrast<'a> {
     /// Returns `None` if a side has no runs.
     pub(super) fn new(question: &'a Question<'a>, settings: &'a [SettingRuns<'a>]) -> Option<Self> {
         let indices = [0, 1].map(|side| question.side(settings, side));
-        let side = |indices: &[usize]| {
-            let mut side = Side::new(
-                indices
-                    .iter()
-                    .map(|index| question.sample(&settings[*index]))
-                    .collect(),
-            )?;
-            if question.tunes_on_other_metric() {
-                let chosen = question.choose(settings, indices.iter().copied())?;
-                side.fix(indices.binary_search(&chosen).ok()?);
-            }
-            Some(side)
+        let first = tune_side(question, settings, &indices[0])?;
+        let second = match question.sides[1] {
+            Some(_) => tune_side(question, settings, &indices[1])?,
+            None => Side::zero(),
         };
-        let second = question.sides[1]
-            .as_ref()
-            .map_or_else(|| Some(Side::zero()), |_| side(&indices[1]));
-        let mut sides = [side(&indices[0])?, second?];
+        let mut sides = [first, second];
+
         if !indices[1].is_empty() && question.has_problems(sides[0].best(), sides[1].best()) {
-            sides
-                .iter_mut()
-                .flat_map(|side| &mut side.samples)
-                .for_each(|sample| sample.must_pair = true);
+            for sample in sides.iter_mut().flat_map(|side| &mut side.samples) {
+                sample.must_pair = true;
+            }
         }
+
         Some(Self {
             question,
             settings,
@@ -51,9 +56,11 @@ impl<'a> Contrast<'a> {
     }
 
     /// Returns the sides that consist of runs, with the indices of their settings.
-    fn measured(&self) -> impl Iterator<Item = (&Side, &Vec<usize>)> {
-        let sides = self.sides.iter().zip(&self.indices);
-        sides.filter(|(_, indices)| !indices.is_empty())
+    fn sides_with_runs(&self) -> impl Iterator<Item = (&Side, &Vec<usize>)> {
+        self.sides
+            .iter()
+            .zip(&self.indices)
+            .filter(|(_, indices)| !indices.is_empty())
     }
 
     fn label(&self, index: usize) -> String {
@@ -67,6 +74,7 @@ impl<'a> Contrast<'a> {
             sign,
             ..
         } = self.question;
+
         // Swapping the sides undoes the sign.
         let [first, second] = &self.sides;
         let (plus, minus) = if *sign > 0.0 {
@@ -75,19 +83,14 @@ impl<'a> Contrast<'a> {
             (second, first)
         };
         let (a, b) = (plus.best(), minus.best());
-        let (criterion, difference) = (empty.criterion, a.difference(b));
+        let difference = a.difference(b);
+        let criterion = empty.criterion;
         let inner = plus.interval(minus, levels.meet);
-        let identical = self.identical();
-        let state = match identical {
+        let state = match self.explain_identical() {
             Some(_) => PartState::Undecided,
             None => part::state(&criterion, &inner, &plus.interval(minus, levels.miss)),
         };
-        let is_open = state == PartState::Undecided;
-        let unbounded = self.unbounded().filter(|_| is_open && identical.is_none());
-        let (unbounded, is_diverged) = unbounded.unzip();
-        let widened = || self.widened(difference.method).filter(|_| is_open);
-        let cause = identical.or(unbounded).or_else(widened);
-        let needed = (is_open && cause.is_none()).then(|| needed(plus, minus, &criterion, *levels));
+
         let part = Part {
             n: difference.runs,
             estimate: difference.mean,
@@ -96,57 +99,51 @@ impl<'a> Contrast<'a> {
             coverage: inner.coverage,
             smallest: a.min - b.max,
             largest: a.max - b.min,
-            margin: if cause.is_some() {
-                0.0
-            } else {
-                part::margin(&criterion, &inner)
-            },
+            margin: part::margin(&criterion, &inner),
             state,
-            needed: needed.flatten(),
+            needed: None,
             ..empty.clone()
         };
-        Comparison {
-            notes: self
-                .constant_side()
-                .filter(|_| !is_open)
-                .into_iter()
-                .collect(),
-            chosen: vec![
-                [0, 1].map(|side| self.indices[side].get(self.sides[side].chosen).copied()),
-            ],
-            is_diverged: is_diverged == Some(true) && self.question.study.is_some(),
+        let chosen = [0, 1].map(|side| self.indices[side].get(self.sides[side].chosen).copied());
+        let mut result = Comparison {
+            chosen: vec![chosen],
             description: self.describe(difference.method, difference.runs),
-            ..Comparison::new(part, cause)
+            ..Comparison::new(part, None)
+        };
+
+        if state != PartState::Undecided {
+            result.notes.extend(self.constant_side());
+        } else if let Some(obstacle) = self.obstacle(difference.method) {
+            result.part.margin = 0.0;
+            result.cause = Some(obstacle.cause);
+            result.is_diverged = obstacle.is_divergence && self.question.study.is_some();
+        } else {
+            result.part.needed = runs_needed(plus, minus, &criterion, *levels);
         }
+        result
+    }
+
+    /// Explains an undecided comparison, unless it only lacks precision.
+    fn obstacle(&self, method: Method) -> Option<Obstacle> {
+        self.explain_identical()
+            .map(Obstacle::new)
+            .or_else(|| self.explain_unbounded())
+            .or_else(|| self.explain_width(method).map(Obstacle::new))
     }
 
     fn describe(&self, method: Method, pairs: usize) -> String {
-        let scoring = &self.question.rules.scoring;
-        let tuning =
-            scoring.tuning_metric(self.question.test.statistic.metric().unwrap_or_default());
-        let tuning = tuning.map_or_else(String::new, |metric| format!(" by {}", metric.column));
-        let sides = self.measured().map(|(side, indices)| {
-            let choice = match indices.len() {
-                1 => String::new(),
-                count => format!(", best of {count} settings{tuning}"),
-            };
-            format!(
-                "{} (n = {}{choice})",
-                self.label(indices[side.chosen]),
-                side.best().values.len()
-            )
-        });
-        let sides: Vec<String> = sides.collect();
+        let sides: Vec<String> = self
+            .sides_with_runs()
+            .map(|(side, indices)| self.describe_side(side, indices))
+            .collect();
+
+        let is_fully_paired = self
+            .sides
+            .iter()
+            .all(|side| side.best().values.len() == pairs);
         let interval = match method {
             _ if sides.len() == 1 => "t interval".to_owned(),
-            Method::Paired
-                if self
-                    .sides
-                    .iter()
-                    .all(|side| side.best().values.len() == pairs) =>
-            {
-                "t interval, paired by seed".to_owned()
-            }
+            Method::Paired if is_fully_paired => "t interval, paired by seed".to_owned(),
             Method::Paired => {
                 format!("t interval, paired on the {pairs} replicates that both have")
             }
@@ -158,6 +155,7 @@ impl<'a> Contrast<'a> {
             }
             Method::ConstantSide => "t interval against the constant side".to_owned(),
         };
+
         let is_tuned = self.indices.iter().any(|indices| indices.len() > 1);
         let widened = if is_tuned {
             ", widened for the choice of settings"
@@ -167,29 +165,49 @@ impl<'a> Contrast<'a> {
         format!("{}; {interval}{widened}.", sides.join(" against "))
     }
 
+    /// Names a side's chosen setting, with its number of runs and how it was chosen.
+    fn describe_side(&self, side: &Side, indices: &[usize]) -> String {
+        let judged = self.question.test.statistic.metric().unwrap_or_default();
+        let tuning_metric = self.question.rules.scoring.tuning_metric(judged);
+        let choice = match (indices.len(), tuning_metric) {
+            (1, _) => String::new(),
+            (count, None) => format!(", best of {count} settings"),
+            (count, Some(metric)) => format!(", best of {count} settings by {}", metric.column),
+        };
+
+        let label = self.label(indices[side.chosen]);
+        format!("{label} (n = {}{choice})", side.best().values.len())
+    }
+
     /// Names the first side whose runs all give the same result.
     fn constant_side(&self) -> Option<String> {
         let (side, indices) = self
-            .measured()
+            .sides_with_runs()
             .find(|(side, _)| side.best().is_constant())?;
-        let (n, label) = (side.best().values.len(), self.label(indices[side.chosen]));
+        let n = side.best().values.len();
+        let label = self.label(indices[side.chosen]);
         Some(format!("all {n} runs of {label} give identical results"))
     }
 
     /// Explains why the runs are no independent evidence, if they are not.
-    fn identical(&self) -> Option<String> {
-        if self.measured().all(|(side, _)| side.best().is_constant()) {
+    fn explain_identical(&self) -> Option<String> {
+        if self
+            .sides_with_runs()
+            .all(|(side, _)| side.best().is_constant())
+        {
             return Some(format!("{}; {IDENTICAL_CAUSE}", self.constant_side()?));
         }
-        let [a, b] = [0, 1].map(|index| self.sides[index].best());
-        (a.replicates == b.replicates && a.values == b.values && a.diverged == 0 && !a.has_fewer(2)).then(|| {
+
+        let [a, b] = self.sides.each_ref().map(Side::best);
+        let is_copy = a.replicates == b.replicates && a.values == b.values;
+        (is_copy && a.diverged == 0 && !a.has_fewer(2)).then(|| {
             "both sides give identical results for every seed; the script probably ignores the argument that should \
              distinguish them".to_owned()
         })
     }
 
     /// Explains an interval that is wide because some runs do not vary.
-    fn widened(&self, method: Method) -> Option<String> {
+    fn explain_width(&self, method: Method) -> Option<String> {
         if method == Method::ConstantDifference {
             return Some(format!(
                 "the sides differ by an identical amount for every seed, probably through rounding, so a paired interval \
@@ -197,51 +215,74 @@ impl<'a> Contrast<'a> {
                 remedy(Concern::ConstantDifference, "log more digits, or ")
             ));
         }
+
         let fact = self.constant_side()?;
         Some(format!(
             "{fact}; {IDENTICAL_CAUSE}{REMEDY}write that side's number in `test` if it has no randomness"
         ))
     }
 
-    /// Explains an infinite end of the interval, and says whether its cause is that runs diverged.
-    fn unbounded(&self) -> Option<(String, bool)> {
-        for (side, indices) in self.measured() {
+    /// Explains an infinite end of the interval.
+    fn explain_unbounded(&self) -> Option<Obstacle> {
+        for (side, indices) in self.sides_with_runs() {
             for (position, (sample, index)) in side.samples.iter().zip(indices).enumerate() {
-                let (n, is_chosen) = (sample.values.len(), position == side.chosen);
-                if side.is_contender(position)
-                    && sample.has_fewer(if is_chosen { MIN_RUNS } else { 2 })
-                {
+                let n = sample.values.len();
+                let is_chosen = position == side.chosen;
+                let min_runs = if is_chosen { MIN_RUNS } else { 2 };
+                if side.is_contender(position) && sample.has_fewer(min_runs) {
                     let label = self.label(*index);
                     let cause =
                         format!("at least {MIN_RUNS} seeds are needed, and {label} has {n}");
-                    return Some((cause, false));
+                    return Some(Obstacle::new(cause));
                 }
+
                 if is_chosen && sample.diverged > 0 {
-                    let remedy = self
-                        .question
-                        .study
-                        .map(|_| remedy(Concern::DivergedRuns, ""))
-                        .unwrap_or_default();
-                    let (count, label) = (sample.diverged, self.label(*index));
-                    let cause = format!("{count} of the {n} runs of {label} diverged{remedy}");
-                    return Some((cause, true));
+                    let label = self.label(*index);
+                    let mut cause =
+                        format!("{} of the {n} runs of {label} diverged", sample.diverged);
+                    if self.question.study.is_some() {
+                        cause.push_str(&remedy(Concern::DivergedRuns, ""));
+                    }
+                    return Some(Obstacle {
+                        cause,
+                        is_divergence: true,
+                    });
                 }
             }
         }
-        let [a, b] = [0, 1].map(|index| self.sides[index].best());
-        let (shared, column) = (a.shared(b).count(), self.question.study?.seed.as_ref()?);
+
+        let [a, b] = self.sides.each_ref().map(Side::best);
+        let shared = a.shared(b).count();
+        let column = self.question.study?.seed.as_ref()?;
         (a.must_pair && shared < MIN_RUNS).then(|| {
             let needed = format!("at least {MIN_RUNS} are needed to compare like with like");
-            (
-                format!("the sides share {shared} values of {column}, and {needed}"),
-                false,
-            )
+            Obstacle::new(format!(
+                "the sides share {shared} values of {column}, and {needed}"
+            ))
         })
     }
 }
 
+/// Collects the settings with these indices, and chooses the best; `None` if there are none.
+fn tune_side(
+    question: &Question<'_>,
+    settings: &[SettingRuns<'_>],
+    indices: &[usize],
+) -> Option<Side> {
+    let samples = indices
+        .iter()
+        .map(|index| question.sample(&settings[*index]))
+        .collect();
+    let mut side = Side::new(samples)?;
+    if question.tunes_on_other_metric() {
+        let chosen = question.choose(settings, indices)?;
+        side.fix(indices.binary_search(&chosen).ok()?);
+    }
+    Some(side)
+}
+
 /// Estimates the runs per setting that would decide a part, if means and variances stayed the same.
-fn needed(plus: &Side, minus: &Side, criterion: &Criterion, levels: Levels) -> Option<u64> {
+fn runs_needed(plus: &Side, minus: &Side, criterion: &Criterion, levels: Levels) -> Option<u64> {
     let estimate = plus.best().difference(minus.best()).mean;
     let above = |limit: f64, level| plus.runs_to_exceed(minus, limit, level);
     let below = |limit: f64, level| minus.runs_to_exceed(plus, -limit, level);

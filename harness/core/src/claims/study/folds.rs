@@ -12,37 +12,29 @@ pub(super) fn pool<'a>(
     question: &Question<'_>,
     settings: Vec<SettingRuns<'a>>,
 ) -> Vec<SettingRuns<'a>> {
-    let Some((study, axis)) = question
-        .study
-        .and_then(|study| Some((study, study.fold_axis()?)))
-    else {
+    let Some(study) = question.study else {
         return settings;
     };
+    let Some(axis) = study.fold_axis() else {
+        return settings;
+    };
+
     let mut replicates: BTreeMap<(u32, Option<&Value>), u32> = BTreeMap::new();
     let mut pooled: BTreeMap<Axes, SettingRuns<'a>> = BTreeMap::new();
     for mut setting in settings {
+        // Without a column of repeats, the rows of a fold are its repeats in order.
+        if study.is_imported() && study.seed.is_none() {
+            number_consecutively(&mut setting);
+        }
+
         let point = setting.point;
-        let listed = setting.runs.iter().map(|run| run.replicate);
-        let listed = Vec::from_iter(
-            listed
-                .chain(setting.missing.iter().copied())
-                .collect::<BTreeSet<u32>>(),
-        );
-        for replicate in setting
-            .runs
-            .iter_mut()
-            .map(|run| &mut run.replicate)
-            .chain(&mut setting.missing)
-        {
-            // Without a column of repeats, the rows of a fold are its repeats in order.
-            if study.is_imported() && study.seed.is_none() {
-                *replicate = listed.partition_point(|other| other < replicate) as u32;
-            }
+        for replicate in replicates_mut(&mut setting) {
             let next = replicates.len() as u32;
             *replicate = *replicates
                 .entry((*replicate, point.get(&axis.name)))
                 .or_insert(next);
         }
+
         let key = point.without(std::slice::from_ref(&axis.name));
         let all = pooled.entry(key.clone()).or_insert_with(|| SettingRuns {
             runs: Vec::new(),
@@ -52,12 +44,35 @@ pub(super) fn pool<'a>(
         });
         all.runs.extend(setting.runs);
         all.missing.extend(setting.missing);
-        all.pooled.iter_mut().for_each(|(_, folds)| *folds += 1);
+        if let Some((_, folds)) = &mut all.pooled {
+            *folds += 1;
+        }
     }
-    pooled
-        .values_mut()
-        .for_each(|setting| setting.runs.sort_by_key(|run| run.replicate));
+
+    for setting in pooled.values_mut() {
+        setting.runs.sort_by_key(|run| run.replicate);
+    }
     pooled.into_values().collect()
+}
+
+/// Returns the replicates of a setting's runs, including the missing ones.
+fn replicates_mut<'s>(setting: &'s mut SettingRuns<'_>) -> impl Iterator<Item = &'s mut u32> {
+    setting
+        .runs
+        .iter_mut()
+        .map(|run| &mut run.replicate)
+        .chain(&mut setting.missing)
+}
+
+/// Replaces each replicate by its rank.
+fn number_consecutively(setting: &mut SettingRuns<'_>) {
+    let distinct: BTreeSet<u32> = replicates_mut(setting)
+        .map(|replicate| *replicate)
+        .collect();
+    let sorted = Vec::from_iter(distinct);
+    for replicate in replicates_mut(setting) {
+        *replicate = sorted.partition_point(|other| other < replicate) as u32;
+    }
 }
 
 /// Completes a comparison on one dataset, if its runs are folds.
@@ -66,6 +81,7 @@ pub(super) fn annotate(mut result: Comparison, settings: &[SettingRuns<'_>]) -> 
     let Some(folds) = chosen.filter_map(|index| settings[*index].folds()).min() else {
         return result;
     };
+
     // Further repeats hardly narrow the corrected interval.
     result.part.needed = None;
     result.description = format!(

@@ -18,12 +18,13 @@ use crate::size::Size;
 /// Judges the parts of a one-line claim. `settings` holds the measurements of each grid point.
 pub(in crate::claims) fn judge(
     design: &Design<'_>,
-    (claim, test): (TypedClaim<'_>, &Test),
+    claim: TypedClaim<'_>,
+    test: &Test,
     settings: &[&[&Measurement]],
     facts: &Facts<'_>,
 ) -> Vec<Comparison> {
-    let parts = parts(design, (claim, test), settings, facts).into_iter();
-    parts
+    parts(design, claim, test, settings, facts)
+        .into_iter()
         .map(|(question, settings)| judge_part(design, &question, settings))
         .collect()
 }
@@ -31,13 +32,16 @@ pub(in crate::claims) fn judge(
 /// Returns the question of each part with its settings, which are none if a run is unusable.
 fn parts<'a>(
     design: &'a Design<'_>,
-    (claim, test): (TypedClaim<'a>, &'a Test),
+    claim: TypedClaim<'a>,
+    test: &'a Test,
     settings: &[&[&'a Measurement]],
     facts: &Facts<'a>,
 ) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
+    // A grid point whose runs are all missing appears only in the facts.
     let mut points: BTreeMap<&Axes, &[&Measurement]> =
         facts.incomplete().map(|point| (point, &[][..])).collect();
     points.extend(settings.iter().map(|rows| (&rows[0].group, *rows)));
+
     let mut groups: BTreeMap<Axes, Vec<Option<SettingRuns<'a>>>> = BTreeMap::new();
     for (point, rows) in points {
         let group = point.only(test.each.iter().map(String::as_str));
@@ -46,24 +50,29 @@ fn parts<'a>(
             .or_default()
             .push(SettingRuns::new(point, rows, facts));
     }
+
     let levels = Levels::new(groups.len(), design.looks(test));
-    let part = |(group, settings): (Axes, Vec<Option<SettingRuns<'a>>>)| {
-        let question = Question::new(test, (design.model.study(), claim.rules), group, levels);
+    let mut parts = Vec::new();
+    for (group, settings) in groups {
+        let question = Question::new(test, design.model.study(), claim.rules, group, levels);
         let usable = settings.into_iter().collect::<Option<_>>();
         let settings = folds::pool(&question, usable.unwrap_or_default());
-        (question, settings)
-    };
-    groups.into_iter().map(part).collect()
+        parts.push((question, settings));
+    }
+    parts
 }
 
+/// Judges one part on the new seeds of its confirmation if those have run, and otherwise on the grid.
 fn judge_part(
     design: &Design<'_>,
     question: &Question<'_>,
     mut settings: Vec<SettingRuns<'_>>,
 ) -> Comparison {
-    let Some(confirmed) = plan(design, question, &settings).and_then(|plan| plan.finished()) else {
+    let confirmation = plan_confirmation(design, question, &settings);
+    let Some(confirmed) = confirmation.and_then(|plan| plan.finished()) else {
         return sides::audit(question, settings, Vec::new(), compare);
     };
+
     let tuned = settings.len();
     settings.retain(|setting| confirmed.iter().all(|chosen| chosen.point != setting.point));
     let mut result = sides::audit(question, confirmed, settings, compare);
@@ -74,7 +83,7 @@ fn judge_part(
     result
 }
 
-fn plan<'a>(
+fn plan_confirmation<'a>(
     design: &Design<'_>,
     question: &Question<'_>,
     settings: &[SettingRuns<'a>],
@@ -82,6 +91,7 @@ fn plan<'a>(
     if !design.confirms(question.test) {
         return None;
     }
+
     let mut settings: Vec<_> = settings
         .iter()
         .map(|setting| setting.clone().under(question.rules))
@@ -98,11 +108,12 @@ fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison 
     if let Some(contrast) = Contrast::new(question, settings) {
         return folds::annotate(contrast.judge(), settings);
     }
-    let cause = match &question.empty.group {
-        group if group.is_empty() => "a side has no finished runs".to_owned(),
-        group => {
-            format!("only one side has runs at {group}; `where` selects the settings to compare")
-        }
+
+    let group = &question.empty.group;
+    let cause = if group.is_empty() {
+        "a side has no finished runs".to_owned()
+    } else {
+        format!("only one side has runs at {group}; `where` selects the settings to compare")
     };
     Comparison::new(question.empty.clone(), Some(cause))
 }
@@ -116,11 +127,15 @@ fn parts_of<'a>(
     let Some(test) = claim.claim.tests.first() else {
         return Vec::new();
     };
-    let all = || measurements.iter().filter(|row| row.claim == claim.id);
-    let mut rows: Vec<&Measurement> = all().filter(|row| row.control.is_none()).collect();
+
+    let (mut rows, facts): (Vec<_>, Vec<_>) = measurements
+        .iter()
+        .filter(|row| row.claim == claim.id)
+        .partition(|row| row.control.is_none());
     rows.sort_by_key(|row| (&row.group, row.replicate));
     let settings: Vec<_> = rows.chunk_by(|a, b| a.group == b.group).collect();
-    parts(design, (claim, test), &settings, &Facts::new(all()))
+    let facts = Facts::new(facts.into_iter());
+    parts(design, claim, test, &settings, &facts)
 }
 
 /// Says which settings one part of a one-line claim compares, and by which interval.
@@ -159,8 +174,9 @@ fn describe(
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    let mut parts = parts_of(design, design.model.typed(claim), measurements).into_iter();
-    let (question, settings) = parts.find(|(question, _)| question.empty.group == part.group)?;
+    let (question, settings) = parts_of(design, design.model.typed(claim), measurements)
+        .into_iter()
+        .find(|(question, _)| question.empty.group == part.group)?;
     Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
 }
 
@@ -193,13 +209,16 @@ pub fn confirmations(
 ) -> BTreeSet<Cell> {
     let model = Model::new(manifest);
     let design = Design::new(&model, Some(size));
-    let is_confirmed = |claim: &TypedClaim<'_>| {
-        claim.is_one_line && claim.tests.iter().any(|test| design.confirms(test))
-    };
-    let claims = model.typed_claims().filter(is_confirmed);
-    let parts = claims.flat_map(|claim| parts_of(&design, claim, measurements));
+    let parts = model
+        .typed_claims()
+        .filter(|claim| claim.is_one_line && claim.tests.iter().any(|test| design.confirms(test)))
+        .flat_map(|claim| parts_of(&design, claim, measurements));
+
     let mut cells = BTreeSet::new();
-    for plan in parts.filter_map(|(question, settings)| plan(&design, &question, &settings)) {
+    for (question, settings) in parts {
+        let Some(plan) = plan_confirmation(&design, &question, &settings) else {
+            continue;
+        };
         for setting in &plan.settings {
             cells.extend(confirm::cells(
                 manifest,

@@ -39,6 +39,7 @@ impl Scoring {
         else {
             return Ok(value);
         };
+
         match checkpoint {
             Checkpoint::Last(count) => Ok(mean(
                 &curve.values[curve.values.len().saturating_sub(*count)..],
@@ -57,14 +58,16 @@ impl Scoring {
 /// Returns the first step with the best finite value.
 pub(super) fn best_step(curve: &Curve, higher_is_better: bool) -> Option<u64> {
     let cost = |value: f64| if higher_is_better { -value } else { value };
-    let finite = curve.points().filter(|(_, value)| value.is_finite());
-    let best = finite.min_by(|a, b| cost(a.1).total_cmp(&cost(b.1)));
-    best.map(|(step, _)| step)
+    curve
+        .points()
+        .filter(|(_, value)| value.is_finite())
+        .min_by(|(_, a), (_, b)| cost(*a).total_cmp(&cost(*b)))
+        .map(|(step, _)| step)
 }
 
 /// Returns the number of points up to a step. The first always counts, since a test metric may be logged only once.
 fn points_until(curve: &Curve, step: u64) -> usize {
-    curve.steps.partition_point(|own| *own <= step).max(1)
+    curve.steps.partition_point(|logged| *logged <= step).max(1)
 }
 
 pub(super) fn value_at(curve: &Curve, step: u64) -> f64 {

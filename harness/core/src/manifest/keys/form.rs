@@ -131,20 +131,28 @@ impl Key {
 
 /// Returns a form and all forms reachable from it, each once, in key order.
 pub(super) fn forms(first: &'static Form) -> Vec<&'static Form> {
-    fn add(kind: &'static Kind, found: &mut Vec<&'static Form>) {
-        match kind {
-            Kind::Map(inner) | Kind::List(inner) | Kind::OneOrMore(inner) | Kind::Sizes(inner) => {
-                add(inner, found);
-            }
-            Kind::Either(kinds) => kinds.iter().for_each(|kind| add(kind, found)),
-            Kind::Table(form) if found.iter().all(|other| other.title != form.title) => {
-                found.push(form);
-                form.keys.iter().for_each(|key| add(&key.kind, found));
-            }
-            _ => {}
-        }
+    let mut forms = Vec::new();
+    add_form(first, &mut forms);
+    forms
+}
+
+fn add_form(form: &'static Form, forms: &mut Vec<&'static Form>) {
+    if forms.iter().any(|other| other.title == form.title) {
+        return;
     }
-    let mut found = vec![first];
-    first.keys.iter().for_each(|key| add(&key.kind, &mut found));
-    found
+    forms.push(form);
+    for key in form.keys {
+        add_forms_of(&key.kind, forms);
+    }
+}
+
+fn add_forms_of(kind: &'static Kind, forms: &mut Vec<&'static Form>) {
+    match kind {
+        Kind::Map(inner) | Kind::List(inner) | Kind::OneOrMore(inner) | Kind::Sizes(inner) => {
+            add_forms_of(inner, forms);
+        }
+        Kind::Either(kinds) => kinds.iter().for_each(|kind| add_forms_of(kind, forms)),
+        Kind::Table(form) => add_form(form, forms),
+        _ => {}
+    }
 }

@@ -108,6 +108,7 @@ pub(super) fn guide() -> String {
     for form in forms(&FILE) {
         section(&mut text, form);
     }
+
     text.push_str(NUMBERS);
     for (example, description, shown) in NOTATION {
         let cells =
@@ -129,7 +130,8 @@ fn section(text: &mut String, form: &Form) {
         if form.title == CLAIM_AT.title && AT.key(key.name).is_some() {
             continue;
         }
-        let (kind, meaning) = (describe_kind(&key.kind), describe_key(key));
+        let kind = describe_kind(&key.kind);
+        let meaning = describe_key(key);
         let _ = writeln!(text, "| `{}` | {kind} | {meaning} |", key.name);
     }
 }
@@ -146,6 +148,7 @@ fn describe_key(key: &Key) -> String {
             format!("Only with {}.", code_list(key.with))
         });
     }
+
     match key.requirement {
         Requirement::Required => sentences.push("**Required.**".to_owned()),
         Requirement::Unless(other) => sentences.push(format!("**Required** unless {other}.")),

@@ -30,11 +30,14 @@ impl Serialize for Json<'_> {
 
 /// Returns the text of `manifest.schema.json`.
 pub fn schema() -> String {
-    let forms = forms(&FILE).into_iter();
-    let forms: Vec<(String, &Form)> = forms.map(|form| (name(form), form)).collect();
+    let forms: Vec<(String, &Form)> = forms(&FILE)
+        .into_iter()
+        .map(|form| (name(form), form))
+        .collect();
     let definitions = forms
         .iter()
         .map(|(name, form)| (name.as_str(), table(form)));
+
     let root = Json::Object(vec![
         (
             "$schema",
@@ -72,6 +75,7 @@ fn table(form: &Form) -> Json<'static> {
         .filter(|key| key.requirement == Requirement::Required)
         .map(|key| text(key.name))
         .collect();
+
     let mut object = vec![
         ("type", text("object")),
         ("description", text(form.description)),
@@ -82,8 +86,9 @@ fn table(form: &Form) -> Json<'static> {
         object.push(("required", Json::List(required)));
     }
     if STATISTICS.iter().all(|key| form.key(key).is_some()) {
-        let one = |key: &&str| Json::Object(vec![("required", Json::List(vec![text(key)]))]);
-        object.push(("oneOf", Json::List(STATISTICS.iter().map(one).collect())));
+        let alternatives =
+            STATISTICS.map(|key| Json::Object(vec![("required", Json::List(vec![text(key)]))]));
+        object.push(("oneOf", Json::List(alternatives.into())));
     }
     Json::Object(object)
 }
@@ -103,6 +108,7 @@ fn property(key: &Key) -> Json<'static> {
 fn kind_schema(kind: &Kind) -> Vec<(&'static str, Json<'static>)> {
     let any = |kinds: Vec<Json<'static>>| vec![("anyOf", Json::List(kinds))];
     let one = |kind: &Kind| Json::Object(kind_schema(kind));
+
     match kind {
         Kind::Text => vec![("type", text("string")), ("pattern", text("\\S"))],
         Kind::Line => vec![

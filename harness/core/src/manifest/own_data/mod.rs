@@ -7,7 +7,6 @@ use super::keys::{CONTENDER, EXPERIMENT, OWN_DATA};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
 use super::{annotations, axes};
-use crate::diagnostics::Problem;
 use crate::grid;
 use crate::model::{Contender, ExperimentSpec, OwnData, Phrase, Piece, Quantity};
 use crate::size::Size;
@@ -22,6 +21,7 @@ pub(super) fn read<'a>(
     let source = table.get("experiment")?.table(&EXPERIMENT)?;
     let draft = experiment(source, shared, experiments);
     let spec = &draft.spec;
+
     if spec.datasets.len() != 1 || spec.question.is_empty() || spec.figures.is_empty() {
         let needs = "a `question`, a figure and exactly one entry in `datasets`";
         draft.node.problem(format!("this experiment needs {needs}"));
@@ -29,27 +29,23 @@ pub(super) fn read<'a>(
     if node.has("baselines") == node.has("within") {
         node.problem("[own-data] needs either `baselines` or `within`");
     }
+
     let metric = table.name("metric");
     check_metric(spec, &metric, node.child("metric"));
     let tune = table.names("tune");
-    for axis in tune
-        .iter()
-        .filter(|axis| !spec.axis_names().contains(&axis.as_str()))
-    {
-        let location = node.child("tune");
-        location.push(Problem::unknown(
-            location.span,
-            "axis",
-            axis,
-            spec.axis_names(),
-        ));
+    for axis in &tune {
+        if !spec.axis_names().contains(&axis.as_str()) {
+            node.child("tune").unknown("axis", axis, spec.axis_names());
+        }
     }
-    let remarks = table.entries("remarks", "sentences").into_iter();
-    let remarks = remarks.map(|entry| {
+
+    let mut remarks = Vec::new();
+    for entry in table.entries("remarks", "sentences") {
         check_metric(spec, entry.key, entry);
-        (entry.key.to_owned(), phrase(entry))
-    });
-    let own = OwnData {
+        remarks.push((entry.key.to_owned(), phrase(entry)));
+    }
+
+    let own_data = OwnData {
         experiment: spec.name.clone(),
         dataset: spec.datasets.first().cloned().unwrap_or_default(),
         question: spec.question.trim().to_owned(),
@@ -62,16 +58,16 @@ pub(super) fn read<'a>(
         at: table.get("at").map(phrase).unwrap_or_default(),
         result: table.get("result").map(phrase).unwrap_or_default(),
         never: table.text("never"),
-        remarks: remarks.collect(),
+        remarks,
         within: table.get("within").and_then(annotations::tolerance),
     };
-    Some((own, draft))
+    Some((own_data, draft))
 }
 
 fn check_metric(spec: &ExperimentSpec, name: &str, location: Node<'_>) {
     if !name.is_empty() && !spec.descriptions.contains_key(name) {
         let known = spec.descriptions.keys().map(String::as_str);
-        location.push(Problem::unknown(location.span, "metric", name, known));
+        location.unknown("metric", name, known);
     }
 }
 
@@ -80,6 +76,7 @@ fn phrase(node: Node<'_>) -> Phrase {
     let Some(sentence) = sentence(node) else {
         return Phrase::default();
     };
+
     let numbers = sentence.0.iter().filter_map(|piece| match piece {
         Piece::Number(shown) => Some(shown.quantity == Quantity::Own && shown.over.is_none()),
         Piece::Words(_) => None,
@@ -93,33 +90,38 @@ fn phrase(node: Node<'_>) -> Phrase {
     Phrase(node.text().unwrap_or_default().trim().to_owned())
 }
 
-/// Reads the methods or the baselines, each of which must have cells at every size.
+/// Reads the methods or the baselines.
 fn contenders(table: &Table<'_>, key: &str, draft: &ExperimentDraft<'_>) -> Vec<Contender> {
-    let read = |entry: &Table<'_>| {
-        let point = entry.get("where").map(axes::point).unwrap_or_default();
-        let values = point
-            .iter()
-            .map(|(axis, value)| (axis.to_owned(), value.to_string()));
-        let contender = Contender {
-            name: entry.line("name"),
-            values: values.collect(),
-        };
-        let has_cells = |size: Size| {
-            let points = grid::points(&draft.spec, size);
-            points.iter().any(|point| contender.has(point))
-        };
-        if draft.grid_valid && !Size::ALL.into_iter().all(has_cells) {
-            let location = entry.node.child("where");
-            location.problem(format!("at some size, no cell has {point}"));
-        }
-        contender
-    };
-    let all: Vec<Contender> = table.tables(key, &CONTENDER).iter().map(read).collect();
-    if all.is_empty() && table.node.has(key) {
-        table
-            .node
-            .child(key)
-            .problem(format!("`{key}` needs at least one entry"));
+    let entries = table.tables(key, &CONTENDER);
+    if entries.is_empty()
+        && let Some(node) = table.get(key)
+    {
+        node.problem(format!("`{key}` needs at least one entry"));
     }
-    all
+    entries
+        .iter()
+        .map(|entry| contender(entry, draft))
+        .collect()
+}
+
+/// Reads one method or baseline, which must have cells at every size.
+fn contender(entry: &Table<'_>, draft: &ExperimentDraft<'_>) -> Contender {
+    let point = entry.get("where").map(axes::point).unwrap_or_default();
+    let values = point
+        .iter()
+        .map(|(axis, value)| (axis.to_owned(), value.to_string()));
+    let contender = Contender {
+        name: entry.line("name"),
+        values: values.collect(),
+    };
+
+    let has_cells = |size: Size| {
+        let points = grid::points(&draft.spec, size);
+        points.iter().any(|point| contender.has(point))
+    };
+    if draft.grid_valid && !Size::ALL.into_iter().all(has_cells) {
+        let location = entry.node.child("where");
+        location.problem(format!("at some size, no cell has {point}"));
+    }
+    contender
 }

@@ -23,28 +23,18 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
     if let Some(answers) = &draft.manifest.paper.answers {
         let keys = ["holds", "gain", "use"];
         for (answer, key) in answers.all().into_iter().zip(keys) {
-            self::answer(draft, grids, answer, paper.child("answers").child(key));
+            check_answer(draft, grids, answer, paper.child("answers").child(key));
         }
     }
+
     let annotations = &draft.annotations;
-    let check_each = |sentences: Vec<Sentence>, node: Node<'_>| {
-        for (sentence, location) in sentences.iter().zip(node.items()) {
-            references(draft, grids, sentence, location);
-        }
-    };
-    check_each(annotations.explanation.limits(), paper.child("limits"));
+    let limits = annotations.explanation.limits();
+    check_sentences(draft, grids, &limits, paper.child("limits"));
     for (index, statement) in annotations.statements.iter().enumerate() {
         let node = draft.node.child("statement").nth(index);
-        check_each(statement.measured(), node.child("measured"));
+        check_sentences(draft, grids, &statement.measured(), node.child("measured"));
     }
-    for (index, (experiment, id)) in annotations.explanation.figures.iter().enumerate() {
-        lead(
-            draft,
-            grids,
-            (experiment, id),
-            paper.child("figures").nth(index),
-        );
-    }
+
     for (index, row) in annotations.published.iter().enumerate() {
         let location = draft.node.child("published").nth(index).child("ours");
         let sentence = row.ours();
@@ -53,27 +43,36 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
             location
                 .push(problem.note("name a measured number in braces, such as {C1.accuracy:%}"));
         }
-        references(draft, grids, &sentence, location);
+        check_references(draft, grids, &sentence, location);
+    }
+
+    for (index, (experiment, id)) in annotations.explanation.figures.iter().enumerate() {
+        let location = paper.child("figures").nth(index);
+        check_figure(draft, grids, experiment, id, location);
     }
     if let Some((experiment, id)) = &draft.manifest.paper.lead {
-        lead(draft, grids, (experiment, id), paper.child("lead"));
+        check_figure(draft, grids, experiment, id, paper.child("lead"));
     }
 }
 
-fn answer(draft: &Draft<'_>, grids: &Grids, answer: &Answer, node: Node<'_>) {
+fn check_answer(draft: &Draft<'_>, grids: &Grids, answer: &Answer, node: Node<'_>) {
     for (index, id) in answer.claims.iter().enumerate() {
-        claim(draft, id, node.child("claims").nth(index));
+        find_claim(draft, id, node.child("claims").nth(index));
     }
-    for (sentence, location) in answer.says.iter().zip(node.child("says").items()) {
-        references(draft, grids, sentence, location);
+    check_sentences(draft, grids, &answer.says, node.child("says"));
+}
+
+fn check_sentences(draft: &Draft<'_>, grids: &Grids, sentences: &[Sentence], node: Node<'_>) {
+    for (sentence, location) in sentences.iter().zip(node.items()) {
+        check_references(draft, grids, sentence, location);
     }
 }
 
 /// Checks the numbers that a sentence refers to.
-fn references(draft: &Draft<'_>, grids: &Grids, sentence: &Sentence, location: Node<'_>) {
+fn check_references(draft: &Draft<'_>, grids: &Grids, sentence: &Sentence, location: Node<'_>) {
     for number in numbers(sentence) {
         for quantity in std::iter::once(&number.quantity).chain(&number.over) {
-            self::quantity(draft, grids, quantity, location);
+            check_quantity(draft, grids, quantity, location);
         }
     }
 }
@@ -86,16 +85,20 @@ fn numbers(sentence: &Sentence) -> impl Iterator<Item = &Shown> {
 }
 
 /// Returns the claim with this id, or reports that it is unknown.
-fn claim<'a>(draft: &'a Draft<'a>, id: &str, location: Node<'_>) -> Option<&'a ClaimDraft<'a>> {
-    let found = draft.claims.iter().find(|draft| draft.claim.id == id);
-    if found.is_none() {
+fn find_claim<'a>(
+    draft: &'a Draft<'a>,
+    id: &str,
+    location: Node<'_>,
+) -> Option<&'a ClaimDraft<'a>> {
+    let claim = draft.claims.iter().find(|draft| draft.claim.id == id);
+    if claim.is_none() {
         let ids = draft.claims.iter().map(|draft| draft.claim.id.as_str());
-        location.push(Problem::unknown(location.span, "claim", id, ids));
+        location.unknown("claim", id, ids);
     }
-    found
+    claim
 }
 
-fn quantity(draft: &Draft<'_>, grids: &Grids, quantity: &Quantity, location: Node<'_>) {
+fn check_quantity(draft: &Draft<'_>, grids: &Grids, quantity: &Quantity, location: Node<'_>) {
     match quantity {
         Quantity::One => {}
         Quantity::Own => {
@@ -103,27 +106,29 @@ fn quantity(draft: &Draft<'_>, grids: &Grids, quantity: &Quantity, location: Nod
             location.push(problem.note("only `measured` of a test has a number of its own"));
         }
         Quantity::Estimate { claim, test, group } => {
-            estimate(draft, grids, (claim, test, group), location);
+            check_estimate(draft, grids, claim, test, group, location);
         }
         Quantity::Last {
             experiment,
             metric,
             point,
         } => match draft.experiment(experiment) {
-            Some(spec) => last(grids.subject(spec), metric, point, location),
+            Some(spec) => check_last_value(grids.subject(spec), metric, point, location),
             None => super::unknown_experiment(draft, experiment, location),
         },
     }
 }
 
 /// Checks a reference to a test's estimate for one group.
-fn estimate(
+fn check_estimate(
     draft: &Draft<'_>,
     grids: &Grids,
-    (id, name, group): (&str, &str, &Axes),
+    id: &str,
+    name: &str,
+    group: &Axes,
     location: Node<'_>,
 ) {
-    let Some(claim) = claim(draft, id, location) else {
+    let Some(claim) = find_claim(draft, id, location) else {
         return;
     };
     if claim.tests.is_empty() {
@@ -136,6 +141,7 @@ fn estimate(
         location.push(problem.suggest(name, names));
         return;
     };
+
     let each = &test.test.each;
     let description = format!("test `{name}` of claim `{id}`");
     if let Some(other) = group.names().find(|axis| !each.iter().any(|e| e == axis)) {
@@ -146,6 +152,7 @@ fn estimate(
         location.push(problem.note(format!("its groups are by: {}", list(each))));
         return;
     }
+
     let Some(experiment) = draft.experiment(&test.test.experiment) else {
         return;
     };
@@ -163,30 +170,27 @@ fn estimate(
 }
 
 /// Checks a reference to the value of an axis.
-fn setting(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
-    let distinct = |points: &[Axes]| {
-        let names = || point.names().chain([name]);
-        points.iter().map(|axes| axes.only(names())).collect()
-    };
-    let all = subject
-        .sizes()
-        .map(|(size, points)| (size, distinct(points)));
+fn check_axis_value(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
+    let mut all = Vec::new();
+    for (size, points) in subject.sizes() {
+        let distinct = points
+            .iter()
+            .map(|axes| axes.only(point.names().chain([name])))
+            .collect();
+        all.push((size, distinct));
+    }
+
     let description = format!("axis `{name}` of experiment `{}`", subject.draft.spec.name);
-    check_unique_match(
-        &all.collect::<Vec<_>>(),
-        point,
-        &description,
-        "values",
-        location,
-    );
+    check_unique_match(&all, point, &description, "values", location);
 }
 
 /// Checks a reference to a metric's last value in one table row.
-fn last(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
+fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
     let spec = &subject.draft.spec;
     if subject.has_axis(name) && !spec.descriptions.contains_key(name) {
-        return setting(subject, name, point, location);
+        return check_axis_value(subject, name, point, location);
     }
+
     let ((), is_valid) = location.problems.track(|| {
         metric(subject, name, Use::Any, location, location.span);
         for other in point.names() {
@@ -196,11 +200,11 @@ fn last(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
     if !is_valid {
         return;
     }
-    let shows = |metrics: &[String]| metrics.iter().any(|metric| metric == name);
+
     let tables: Vec<_> = spec
         .tables
         .iter()
-        .filter(|table| shows(&table.metrics))
+        .filter(|table| table.metrics.iter().any(|metric| metric == name))
         .collect();
     if tables.is_empty() {
         let message = format!("no table of experiment `{}` shows `{name}`", spec.name);
@@ -208,6 +212,7 @@ fn last(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
         location.push(problem.note("pages are made from tables: name it in the `metrics` of one"));
         return;
     }
+
     let all: Vec<(Size, BTreeSet<Axes>)> = subject
         .sizes()
         .map(|(size, points)| {
@@ -227,79 +232,65 @@ fn check_unique_match(
     what: &str,
     location: Node<'_>,
 ) {
-    let is_match = |found: &&Axes| grid::has(found, wanted);
-    let found = || {
-        let sizes = all.iter();
-        sizes.map(|(size, found)| (*size, found.iter().filter(is_match).collect::<Vec<&Axes>>()))
-    };
-    if let Some(ambiguous) = AmbiguousCells::find(found(), &[]) {
-        let sizes: Vec<Size> = found()
-            .filter(|(_, found)| found.len() > 1)
-            .map(|(size, _)| size)
+    let mut matches: Vec<(Size, Vec<&Axes>)> = Vec::new();
+    for (size, items) in all {
+        let matching = items.iter().filter(|item| grid::has(item, wanted));
+        matches.push((*size, matching.collect()));
+    }
+    let example = matches.iter().flat_map(|(_, items)| items).next();
+
+    if let Some(ambiguous) = AmbiguousCells::find(matches.iter().cloned(), &[]) {
+        let sizes: Vec<Size> = matches
+            .iter()
+            .filter(|(_, items)| items.len() > 1)
+            .map(|(size, _)| *size)
             .collect();
         let message = format!("{description} has several {what} at {}", size_list(&sizes));
         let problem = Problem::new(location.span, message);
-        let example = found().flat_map(|(_, found)| found).next();
         let free: Vec<String> = ambiguous
             .free
             .iter()
-            .filter_map(|name| {
-                let value = example.and_then(|example| example.get(name))?;
-                Some(format!("{name}={value}"))
-            })
+            .filter_map(|name| Some(format!("{name}={}", example?.get(name)?)))
             .collect();
         let note = format!("name one in brackets, such as `{}`", free.join(", "));
         location.push(problem.note(note));
-    } else if !all.is_empty() && found().all(|(_, found)| found.is_empty()) {
+    } else if !all.is_empty() && example.is_none() {
         let problem = Problem::new(
             location.span,
             format!("{description} has no {what} at `{wanted}`"),
         );
         let known: BTreeSet<String> = all
             .iter()
-            .flat_map(|(_, found)| found)
-            .map(|found| found.only(wanted.names()).to_string())
+            .flat_map(|(_, items)| items)
+            .map(|item| item.only(wanted.names()).to_string())
             .collect();
         let known: Vec<String> = known.into_iter().collect();
         location.push(problem.note(format!("it has: {}", list(&known))));
     }
 }
 
-/// Checks that the lead figure exists and has few enough lines.
-fn lead(draft: &Draft<'_>, grids: &Grids, (experiment, id): (&str, &str), location: Node<'_>) {
+/// Checks that a figure of the page exists and has few enough lines.
+fn check_figure(draft: &Draft<'_>, grids: &Grids, experiment: &str, id: &str, location: Node<'_>) {
     let Some(lead_experiment) = draft.experiment(experiment) else {
         return super::unknown_experiment(draft, experiment, location);
     };
-    let Some(figure) = lead_experiment
-        .spec
-        .figures
-        .iter()
-        .find(|figure| figure.id == id)
-    else {
-        let ids = lead_experiment
-            .spec
-            .figures
-            .iter()
-            .map(|figure| figure.id.as_str());
-        return location.push(Problem::unknown(location.span, "figure", id, ids));
+    let figures = &lead_experiment.spec.figures;
+    let Some(figure) = figures.iter().find(|figure| figure.id == id) else {
+        let ids = figures.iter().map(|figure| figure.id.as_str());
+        return location.unknown("figure", id, ids);
     };
-    let legend_entries = |size: Size| {
-        let shown = std::iter::once(lead_experiment)
-            .chain(figure.with.iter().filter_map(|name| draft.experiment(name)));
-        let series: BTreeSet<Axes> = shown
-            .flat_map(|experiment| series(grids.subject(experiment), figure, size))
-            .collect();
-        let series = series.iter().filter(|series| !series.is_empty()).count();
-        series + figure.overlays.len() + figure.lines.len()
-    };
-    let counts = Size::ALL.map(|size| (size, legend_entries(size)));
-    let crowded = counts
-        .iter()
-        .filter(|(_, count)| *count > MAX_LEGEND_ENTRIES);
-    let sizes: Vec<Size> = crowded.map(|(size, _)| *size).collect();
-    if let Some(max) = counts.iter().map(|(_, count)| *count).max()
-        && !sizes.is_empty()
-    {
+
+    let subjects: Vec<Subject<'_>> = std::iter::once(lead_experiment)
+        .chain(figure.with.iter().filter_map(|name| draft.experiment(name)))
+        .map(|experiment| grids.subject(experiment))
+        .collect();
+    let (sizes, counts): (Vec<Size>, Vec<usize>) = Size::ALL
+        .into_iter()
+        .map(|size| (size, count_legend_entries(&subjects, figure, size)))
+        .filter(|(_, count)| *count > MAX_LEGEND_ENTRIES)
+        .unzip();
+
+    if let Some(max) = counts.iter().max() {
         let message = format!(
             "the legend of the lead figure has {max} entries at {}",
             size_list(&sizes)
@@ -310,22 +301,22 @@ fn lead(draft: &Draft<'_>, grids: &Grids, (experiment, id): (&str, &str), locati
     }
 }
 
-/// Returns the values that distinguish one experiment's lines in a figure.
-fn series(subject: Subject<'_>, figure: &Figure, size: Size) -> Vec<Axes> {
-    let name = subject.draft.spec.name.as_str();
-    let mut selected = subject.selected(&figure.select);
-    let points = selected.find(|(other, _)| *other == size);
-    let points = points
-        .map_or_else(Vec::new, |(_, points)| points)
-        .into_iter()
-        .map(|point| {
-            let label = point.clone();
-            let label = if figure.with.is_empty() {
-                label
-            } else {
-                label.with("experiment", name)
-            };
-            label.only(figure.series.iter().map(String::as_str))
-        });
-    points.collect()
+/// Counts the lines that a figure of these experiments names in its legend.
+fn count_legend_entries(subjects: &[Subject<'_>], figure: &Figure, size: Size) -> usize {
+    let mut series = BTreeSet::new();
+    for subject in subjects {
+        let Some((_, points)) = subject.sizes().find(|(other, _)| *other == size) else {
+            continue;
+        };
+        for point in points.iter().filter(|point| figure.select.takes(point)) {
+            let mut label = point.clone();
+            if !figure.with.is_empty() {
+                label = label.with("experiment", subject.draft.spec.name.as_str());
+            }
+            series.insert(label.only(figure.series.iter().map(String::as_str)));
+        }
+    }
+
+    let labelled = series.iter().filter(|label| !label.is_empty()).count();
+    labelled + figure.overlays.len() + figure.lines.len()
 }

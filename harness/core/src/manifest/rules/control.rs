@@ -8,9 +8,13 @@ use crate::diagnostics::Problem;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::control::ControlDraft;
 use crate::manifest::paper::Draft;
+use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
 use crate::model::Choice;
 use crate::size::Size;
+
+/// A test that a control may change, with its experiment.
+type Affected<'a> = (&'a TestDraft<'a>, Subject<'a>);
 
 /// Checks one control of a claim.
 pub(super) fn check(
@@ -21,7 +25,7 @@ pub(super) fn check(
 ) {
     let node = item.node;
     let only = item.control.experiment.as_deref();
-    let affected: Vec<(&TestDraft<'_>, Subject<'_>)> = claim
+    let affected: Vec<Affected<'_>> = claim
         .tests
         .iter()
         .filter(|test| only.is_none_or(|name| name == test.test.experiment))
@@ -30,6 +34,7 @@ pub(super) fn check(
             Some((test, grids.subject(experiment)))
         })
         .collect();
+
     if let Some(name) = only
         && affected.is_empty()
     {
@@ -42,65 +47,59 @@ pub(super) fn check(
         }
         return;
     }
+
     let valid = affected
         .iter()
         .all(|(test, subject)| test.valid && subject.points.is_some());
     if affected.is_empty() || !item.valid || !valid {
         return;
     }
-    let ((), valid) = node.problems.track(|| names(item, &affected));
+
+    let ((), valid) = node.problems.track(|| {
+        check_set(item, &affected);
+        check_where(item, &affected);
+    });
     if valid {
-        changes(item, &affected);
+        check_changes_cells(item, &affected);
     }
 }
 
-/// Checks that the control's axes belong to an experiment that it affects.
-fn names(item: &ControlDraft<'_>, affected: &[(&TestDraft<'_>, Subject<'_>)]) {
-    let with_axis = |name: &str| -> Vec<Subject<'_>> {
-        let subjects = affected.iter().map(|(_, subject)| *subject);
-        subjects.filter(|subject| subject.has_axis(name)).collect()
-    };
-    let added = |name: &str| item.control.adds.iter().any(|(_, axis)| axis == name);
-    let unknown = |key: &str, name: &str| {
-        let entry = item.node.child(key).child(name);
-        let axes: BTreeSet<&str> = affected
-            .iter()
-            .flat_map(|(_, subject)| subject.draft.spec.axis_names())
-            .collect();
-        let problem = Problem::unknown(entry.key_span, "axis", name, axes)
-            .note("an axis that only controls change is named in the experiment's `control-axes`");
-        entry.push(problem);
-    };
+/// Checks the axes and values that the control sets.
+fn check_set(item: &ControlDraft<'_>, affected: &[Affected<'_>]) {
     for (name, value) in item.control.set.iter() {
-        let subjects = with_axis(name);
-        if subjects.is_empty() && !added(name) {
-            unknown("set", name);
+        let entry = item.node.child("set").child(name);
+        let subjects = experiments_with_axis(affected, name);
+        let is_added = item.control.adds.iter().any(|(_, axis)| axis == name);
+        if subjects.is_empty() && !is_added {
+            report_unknown_axis(entry, name, affected);
         }
-        let is_last_step = subjects.iter().any(|subject| {
-            let record = subject.draft.spec.record.as_ref();
-            record.is_some_and(|record| record.until == name)
-        });
+
+        let is_last_step = subjects
+            .iter()
+            .any(|subject| subject.draft.spec.schedule_axis() == Some(name));
         if is_last_step && !recorded::is_step(value) {
             let message = format!("axis `{name}` sets the last step");
-            let entry = item.node.child("set").child(name);
             let problem = Problem::new(entry.span, message);
             entry.push(problem.note("allowed: positive integers"));
         }
     }
+}
+
+/// Checks the axes and values that select the cells to change.
+fn check_where(item: &ControlDraft<'_>, affected: &[Affected<'_>]) {
     for (name, choice) in &item.control.select.0 {
-        let subjects = with_axis(name);
-        if subjects.is_empty() {
-            unknown("where", name);
-        }
+        let entry = item.node.child("where").child(name);
+        let subjects = experiments_with_axis(affected, name);
+        let Some(subject) = subjects.first() else {
+            report_unknown_axis(entry, name, affected);
+            continue;
+        };
+
         // With several experiments, a value need not exist in all of them.
-        let first = subjects
-            .first()
-            .map(|subject| subject.draft.spec.name.as_str());
-        let same = subjects
+        let is_one_experiment = subjects
             .iter()
-            .all(|s| Some(s.draft.spec.name.as_str()) == first);
-        if let (Some(subject), true, Choice::Values(values)) = (subjects.first(), same, choice) {
-            let entry = item.node.child("where").child(name);
+            .all(|other| other.draft.spec.name == subject.draft.spec.name);
+        if is_one_experiment && let Choice::Values(values) = choice {
             for (index, value) in values.iter().enumerate() {
                 selection::value(*subject, name, value, entry.nth(index));
             }
@@ -108,27 +107,43 @@ fn names(item: &ControlDraft<'_>, affected: &[(&TestDraft<'_>, Subject<'_>)]) {
     }
 }
 
-/// Checks that the control changes at least one of the claim's cells at every size at which it is evaluated.
-fn changes(item: &ControlDraft<'_>, affected: &[(&TestDraft<'_>, Subject<'_>)]) {
-    let changed: BTreeSet<Size> = affected
+fn experiments_with_axis<'a>(affected: &[Affected<'a>], name: &str) -> Vec<Subject<'a>> {
+    affected
         .iter()
-        .flat_map(|(draft, subject)| {
-            let test = &draft.test;
-            subject
-                .selected(&test.select)
-                .filter(|(_, points)| {
-                    points
-                        .iter()
-                        .any(|point| item.control.apply(&test.experiment, point) != **point)
-                })
-                .map(|(size, _)| size)
-                .collect::<Vec<_>>()
-        })
+        .map(|(_, subject)| *subject)
+        .filter(|subject| subject.has_axis(name))
+        .collect()
+}
+
+fn report_unknown_axis(entry: Node<'_>, name: &str, affected: &[Affected<'_>]) {
+    let axes: BTreeSet<&str> = affected
+        .iter()
+        .flat_map(|(_, subject)| subject.draft.spec.axis_names())
         .collect();
+    let problem = Problem::unknown(entry.key_span, "axis", name, axes)
+        .note("an axis that only controls change is named in the experiment's `control-axes`");
+    entry.push(problem);
+}
+
+/// Checks that the control changes at least one of the claim's cells at every size at which it is evaluated.
+fn check_changes_cells(item: &ControlDraft<'_>, affected: &[Affected<'_>]) {
+    let control = &item.control;
+    let mut changed = BTreeSet::new();
+    for (draft, subject) in affected {
+        let test = &draft.test;
+        for (size, points) in subject.selected(&test.select) {
+            if points
+                .iter()
+                .any(|point| control.apply(&test.experiment, point) != **point)
+            {
+                changed.insert(size);
+            }
+        }
+    }
+
     let same: Vec<Size> = Size::ALL
         .into_iter()
-        .filter(|size| item.control.sizes.is_empty() || item.control.sizes.contains(size))
-        .filter(|size| !changed.contains(size))
+        .filter(|size| control.is_judged_at(*size) && !changed.contains(size))
         .collect();
     if !same.is_empty() {
         let location = item.node.child("set");

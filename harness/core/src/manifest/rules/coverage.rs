@@ -1,7 +1,6 @@
 //! Validates the claim ids in `[[coverage]]` and `[[deviation]]`.
 
 use super::unique;
-use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 
@@ -10,29 +9,31 @@ pub(super) fn check(draft: &Draft<'_>) {
     for (covered, node) in &draft.coverage {
         claims(draft, &covered.claims, node.child("claims"));
     }
-    let ids = draft.deviations.iter();
-    unique(
-        "deviation",
-        ids.map(|(deviation, node)| (deviation.id.as_str(), node.child("id"))),
-    );
+
+    let ids = draft
+        .deviations
+        .iter()
+        .map(|(deviation, node)| (deviation.id.as_str(), node.child("id")));
+    unique("deviation", ids);
+
     for (deviation, node) in &draft.deviations {
         let locations = node.child("claims");
-        let names = deviation.claims.iter().enumerate();
-        unique(
-            "claim",
-            names.map(|(index, id)| (id.as_str(), locations.nth(index))),
-        );
+        let ids = deviation
+            .claims
+            .iter()
+            .enumerate()
+            .map(|(index, id)| (id.as_str(), locations.nth(index)));
+        unique("claim", ids);
         claims(draft, &deviation.claims, locations);
     }
 }
 
 /// Reports unknown claim ids.
 pub(super) fn claims(draft: &Draft<'_>, named: &[String], locations: Node<'_>) {
-    let known = || draft.claims.iter().map(|claim| claim.claim.id.as_str());
     for (index, id) in named.iter().enumerate() {
-        if !known().any(|other| other == id) {
-            let location = locations.nth(index);
-            location.push(Problem::unknown(location.span, "claim", id, known()));
+        if !draft.claims.iter().any(|claim| claim.claim.id == *id) {
+            let known = draft.claims.iter().map(|claim| claim.claim.id.as_str());
+            locations.nth(index).unknown("claim", id, known);
         }
     }
 }

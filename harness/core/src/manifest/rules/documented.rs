@@ -9,9 +9,11 @@ pub(in crate::manifest) fn documented(draft: &Draft<'_>) {
     require(draft.node, "the file", &["coverage"]);
     let paper = ["authors", "year", "venue", "summary", "basis"];
     require(draft.node.child("paper"), "[paper]", &paper);
+
     for experiment in &draft.experiments {
         require(experiment.node, "[[experiment]]", &["question"]);
     }
+
     for claim in &draft.claims {
         let node = claim.node;
         require(node, "[[claim]]", &["source", "sheet"]);

@@ -11,17 +11,19 @@ use crate::size::Size;
 pub(in crate::manifest) fn evidence(draft: &Draft<'_>) {
     for claim in &draft.claims {
         if !draft.coverage.is_empty() {
-            covers(draft, claim);
+            check_coverage(draft, claim);
         }
-        proven(draft, claim);
+        check_use_of_surely(draft, claim);
     }
 }
 
 /// Checks that a main claim appears in `coverage`.
-fn covers(draft: &Draft<'_>, claim: &ClaimDraft<'_>) {
+fn check_coverage(draft: &Draft<'_>, claim: &ClaimDraft<'_>) {
     let id = &claim.claim.id;
-    let mut sentences = draft.coverage.iter();
-    let is_covering = sentences.any(|(covered, _)| covered.claims.contains(id));
+    let is_covering = draft
+        .coverage
+        .iter()
+        .any(|(covered, _)| covered.claims.contains(id));
     if claim.claim.kind == Kind::Headline && !is_covering {
         let location = claim.node.child("id");
         let problem = Problem::new(
@@ -34,17 +36,18 @@ fn covers(draft: &Draft<'_>, claim: &ClaimDraft<'_>) {
 }
 
 /// Allows `surely` only for proven statements and single runs, because one draw refutes it.
-fn proven(paper: &Draft<'_>, claim: &ClaimDraft<'_>) {
+fn check_use_of_surely(paper: &Draft<'_>, claim: &ClaimDraft<'_>) {
     let is_derived = claim.claim.basis.contains(&Basis::Derived);
     if is_derived || claim.claim.kind == Kind::SelfTest {
         return;
     }
+
     for draft in &claim.tests {
         let is_bound = matches!(draft.test.statistic, Statistic::Bound { .. });
-        let experiment = paper.experiment(&draft.test.experiment);
-        let replicates = experiment.map(|experiment| &experiment.spec.replicates);
-        let is_one = replicates.is_some_and(|counts| *counts.at(Size::Large) == 1);
-        if draft.test.estimand == Estimand::Surely && !is_bound && !is_one {
+        let is_single_run = paper
+            .experiment(&draft.test.experiment)
+            .is_some_and(|experiment| *experiment.spec.replicates.at(Size::Large) == 1);
+        if draft.test.estimand == Estimand::Surely && !is_bound && !is_single_run {
             let location = draft.locate("estimand");
             let message = format!(
                 "test `{}` uses `surely` for an unproven statement",

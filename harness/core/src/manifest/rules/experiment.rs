@@ -11,40 +11,45 @@ use crate::size::Size;
 pub(super) fn check(draft: &Draft<'_>, grids: &Grids, subject: Subject<'_>) {
     let spec = &subject.draft.spec;
     selection::axes(subject, &spec.paired, subject.draft.locate("paired"));
-    streams(subject);
-    until(subject);
+    check_streams(subject);
+    check_last_step(subject);
+
     let figures = subject.draft.locate("figures");
-    let ids = spec.figures.iter().enumerate();
-    unique(
-        "figure",
-        ids.map(|(i, f)| (f.id.as_str(), figures.nth(i).child("id"))),
-    );
+    let ids = spec
+        .figures
+        .iter()
+        .enumerate()
+        .map(|(index, figure)| (figure.id.as_str(), figures.nth(index).child("id")));
+    unique("figure", ids);
     for (index, item) in spec.figures.iter().enumerate() {
         figure::figure(draft, grids, subject, item, figures.nth(index));
     }
+
     let tables = subject.draft.locate("tables");
-    let ids = spec.tables.iter().enumerate();
-    unique(
-        "table",
-        ids.map(|(i, t)| (t.id.as_str(), tables.nth(i).child("id"))),
-    );
+    let ids = spec
+        .tables
+        .iter()
+        .enumerate()
+        .map(|(index, table)| (table.id.as_str(), tables.nth(index).child("id")));
+    unique("table", ids);
     for (index, item) in spec.tables.iter().enumerate() {
         figure::table(subject, item, tables.nth(index));
     }
 }
 
 /// Checks that no stream depends on a paired axis.
-fn streams(subject: Subject<'_>) {
+fn check_streams(subject: Subject<'_>) {
     let spec = &subject.draft.spec;
     for (label, scope) in &spec.streams {
         let Scope::Axes(names) = scope else { continue };
         let locations = subject.draft.locate("streams").child(label);
         selection::axes(subject, names, locations);
-        let list = names.iter().enumerate();
-        unique(
-            "axis",
-            list.map(|(index, name)| (name.as_str(), locations.nth(index))),
-        );
+        let axes = names
+            .iter()
+            .enumerate()
+            .map(|(index, name)| (name.as_str(), locations.nth(index)));
+        unique("axis", axes);
+
         for (index, name) in names.iter().enumerate() {
             if spec.paired.contains(name) {
                 let location = locations.nth(index);
@@ -57,13 +62,14 @@ fn streams(subject: Subject<'_>) {
 }
 
 /// Checks that the axis for the last step has only positive integers.
-fn until(subject: Subject<'_>) {
+fn check_last_step(subject: Subject<'_>) {
     let spec = &subject.draft.spec;
     let Some(schedule) = &spec.record else { return };
     let location = subject.draft.locate("record").child("until");
     if !selection::axis(subject, &schedule.until, location, location.span) {
         return;
     }
+
     for size in Size::ALL {
         let values = spec.axis_values(&schedule.until, size);
         if let Some(value) = values.iter().find(|value| !recorded::is_step(value)) {
@@ -77,5 +83,6 @@ fn until(subject: Subject<'_>) {
             return;
         }
     }
+
     recorded::schedule(subject, schedule, subject.draft.locate("record"));
 }

@@ -23,17 +23,25 @@ pub(super) fn figure(
     if draft.node.has("study") {
         return;
     }
+
     // The figure of `[own-data]` shows only the best value of each tuned axis.
-    let own_data = draft.annotations.own_data.iter();
-    let mut own_data = own_data.filter(|own| own.experiment == subject.draft.spec.name);
-    let tuned = own_data.next().map_or(&[][..], |own| &own.tune);
+    let tuned: &[String] = match &draft.annotations.own_data {
+        Some(own_data) if own_data.experiment == subject.draft.spec.name => &own_data.tune,
+        _ => &[],
+    };
     check_against_experiment(subject, figure, node, tuned);
+
     let location = node.child("with");
-    let shown = figure.series.iter().chain(&figure.panels);
-    if !figure.with.is_empty() && !shown.into_iter().any(|name| name == EXPERIMENT) {
+    let separates_experiments = figure
+        .series
+        .iter()
+        .chain(&figure.panels)
+        .any(|name| name == EXPERIMENT);
+    if !figure.with.is_empty() && !separates_experiments {
         let problem = Problem::new(location.span, "the experiments are drawn as one");
         node.push(problem.note("name `experiment` in `series` or `panels`"));
     }
+
     for (index, name) in figure.with.iter().enumerate() {
         match draft.experiment(name) {
             Some(other) if *name != subject.draft.spec.name => {
@@ -66,6 +74,7 @@ fn check_against_experiment(
     });
     // An empty metric marks an `x` that failed to parse.
     let x_known = x_valid && figure.x != FigureX::Metric(String::new());
+
     let usage = match figure.x {
         FigureX::Step | FigureX::Metric(_) if x_known => Use::Curve,
         _ => Use::Any,
@@ -76,28 +85,23 @@ fn check_against_experiment(
         let entry = node.child("overlays").child(&overlay.metric);
         metric(subject, &overlay.metric, usage, entry, entry.key_span);
     }
+
+    // These axes must distinguish all selected cells.
     let mut by: Vec<&str> = figure.series.iter().map(String::as_str).collect();
     by.extend(figure.panels.as_deref());
     if let FigureX::Axis(name) = &figure.x {
         by.push(name);
     }
-    let several = !figure.with.is_empty();
     let ((), by_valid) = node.problems.track(|| {
-        let series = node.child("series");
-        let axes = figure
-            .series
-            .iter()
-            .enumerate()
-            .map(|(index, name)| (name, series.nth(index)));
-        let panels = figure.panels.iter();
-        let panels = panels.map(|name| (name, node.child("panels")));
-        for (name, location) in axes.chain(panels) {
-            if !(several && name == EXPERIMENT) {
-                selection::axis(subject, name, location, location.span);
-            }
+        for (index, name) in figure.series.iter().enumerate() {
+            check_grouping_axis(subject, figure, name, node.child("series").nth(index));
+        }
+        if let Some(name) = &figure.panels {
+            check_grouping_axis(subject, figure, name, node.child("panels"));
         }
         report_duplicate_axes(&by, node);
     });
+
     by.extend(tuned.iter().map(String::as_str));
     let selected = selection::selection(subject, &figure.select, &[node.child("where")], node);
     if selected
@@ -107,6 +111,13 @@ fn check_against_experiment(
     {
         let remedy = "name them in `series` or `panels`, or fix them in `where`";
         ambiguous.report(node, node.span, "the figure draws", remedy);
+    }
+}
+
+/// Checks an axis of `series` or `panels`.
+fn check_grouping_axis(subject: Subject<'_>, figure: &Figure, name: &str, location: Node<'_>) {
+    if figure.with.is_empty() || name != EXPERIMENT {
+        selection::axis(subject, name, location, location.span);
     }
 }
 

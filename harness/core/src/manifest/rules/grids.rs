@@ -17,31 +17,13 @@ pub(in crate::manifest) struct Grids(BTreeMap<Span, [Rc<Vec<Axes>>; 4]>);
 impl Grids {
     /// Expands the grids, and reports those that are too large.
     pub(in crate::manifest) fn new(draft: &Draft<'_>) -> Self {
-        let valid = draft.experiments.iter().filter(|e| e.grid_valid);
-        let grids = valid.filter_map(|experiment| {
-            let spec = &experiment.spec;
-            for size in Size::ALL {
-                let count = grid::count_points(spec, size);
-                if count > MAX_POINTS {
-                    let location = experiment.locate("axes");
-                    let message = format!("the grid has {count} points at size {size}");
-                    let problem = Problem::new(location.span, message);
-                    location.push(problem.note(format!("allowed: up to {MAX_POINTS}")));
-                    return None;
-                }
+        let mut grids = BTreeMap::new();
+        for experiment in &draft.experiments {
+            if experiment.grid_valid && check_grid_size(experiment) {
+                grids.insert(experiment.node.span, points_by_size(&experiment.spec));
             }
-            let mut last: Option<(Size, Rc<Vec<Axes>>)> = None;
-            let points = Size::ALL.map(|size| {
-                let same = last
-                    .take()
-                    .filter(|(other, _)| same_axes(spec, *other, size));
-                let points = same.map_or_else(|| Rc::new(grid::points(spec, size)), |(_, p)| p);
-                last = Some((size, Rc::clone(&points)));
-                points
-            });
-            Some((experiment.node.span, points))
-        });
-        Self(grids.collect())
+        }
+        Self(grids)
     }
 
     /// Pairs an experiment with its grid points.
@@ -51,18 +33,48 @@ impl Grids {
     ) -> Subject<'a> {
         Subject {
             draft: experiment,
-            points: self
-                .0
-                .get(&experiment.node.span)
-                .filter(|_| experiment.grid_valid),
+            points: if experiment.grid_valid {
+                self.0.get(&experiment.node.span)
+            } else {
+                None
+            },
         }
     }
 }
 
+/// Returns whether a grid is small enough at every size, and reports it if not.
+fn check_grid_size(experiment: &ExperimentDraft<'_>) -> bool {
+    for size in Size::ALL {
+        let count = grid::count_points(&experiment.spec, size);
+        if count > MAX_POINTS {
+            let location = experiment.locate("axes");
+            let message = format!("the grid has {count} points at size {size}");
+            let problem = Problem::new(location.span, message);
+            location.push(problem.note(format!("allowed: up to {MAX_POINTS}")));
+            return false;
+        }
+    }
+    true
+}
+
+/// Expands a grid at each size. Consecutive sizes with the same axes share their points.
+fn points_by_size(spec: &ExperimentSpec) -> [Rc<Vec<Axes>>; 4] {
+    let mut previous = None;
+    Size::ALL.map(|size| {
+        let points = match previous.take() {
+            Some((smaller, points)) if same_axes(spec, smaller, size) => points,
+            _ => Rc::new(grid::points(spec, size)),
+        };
+        previous = Some((size, Rc::clone(&points)));
+        points
+    })
+}
+
 /// Returns whether an experiment has the same grid at two sizes.
 pub(super) fn same_axes(spec: &ExperimentSpec, one: Size, other: Size) -> bool {
-    let mut axes = spec.axes.values();
-    axes.all(|values| values.at(one) == values.at(other))
+    spec.axes
+        .values()
+        .all(|values| values.at(one) == values.at(other))
 }
 
 /// An experiment with its grid points, if its grid is valid.

@@ -22,9 +22,10 @@ pub(super) enum Use {
 pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Node<'_>, span: Span) {
     let spec = &subject.draft.spec;
     let is_outcome = name.starts_with(ENDED);
-    if name.is_empty() || is_outcome && usage == Use::Any || !subject.draft.metrics_valid {
+    if name.is_empty() || (is_outcome && usage == Use::Any) || !subject.draft.metrics_valid {
         return;
     }
+
     let curves = spec.metrics.curves.iter().map(String::as_str);
     let scalars = spec.metrics.scalars.iter().map(String::as_str);
     let (allowed, others): (Vec<&str>, Vec<&str>) = match usage {
@@ -39,6 +40,7 @@ pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Nod
     if allowed.contains(&name) {
         return;
     }
+
     if is_outcome || others.contains(&name) {
         let (actual, expected) = match usage {
             Use::Scalar => ("over steps", "once"),
@@ -51,6 +53,7 @@ pub(super) fn metric(subject: Subject<'_>, name: &str, usage: Use, location: Nod
         location.push(problem.note(format!("recorded {expected}: {}", list(&allowed))));
         return;
     }
+
     let message = format!("experiment `{}` records no metric `{name}`", spec.name);
     location.push(Problem::new(span, message).suggest(name, allowed));
 }

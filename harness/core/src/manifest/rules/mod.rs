@@ -24,56 +24,65 @@ pub(super) use self::grids::{Grids, Subject};
 pub(super) use self::on_request::on_request;
 pub(super) use self::recorded::{MAX_STEPS, is_step, too_many};
 pub(super) use self::refutable::refutable;
+use super::claim::ClaimDraft;
 use super::paper::Draft;
 use super::reader::Node;
 use crate::diagnostics::Problem;
 
 /// Checks names, selections and claims against each other.
-pub(super) fn run(draft: &Draft<'_>, grids: &Grids) {
-    let names = draft.experiments.iter();
-    unique(
-        "experiment",
-        names.map(|e| (e.spec.name.as_str(), e.node.child("name"))),
-    );
+pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
+    let names = draft
+        .experiments
+        .iter()
+        .map(|item| (item.spec.name.as_str(), item.node.child("name")));
+    unique("experiment", names);
     for experiment in &draft.experiments {
         experiment::check(draft, grids, grids.subject(experiment));
     }
-    let ids = draft.claims.iter();
-    unique(
-        "claim",
-        ids.map(|c| (c.claim.id.as_str(), c.node.child("id"))),
-    );
+
+    let ids = draft
+        .claims
+        .iter()
+        .map(|item| (item.claim.id.as_str(), item.node.child("id")));
+    unique("claim", ids);
     for claim in &draft.claims {
-        let tests = claim.tests.iter();
-        unique(
-            "test",
-            tests.map(|t| (t.test.name.as_str(), t.node.child("name"))),
-        );
-        let controls = claim.controls.iter();
-        unique(
-            "control",
-            controls.map(|c| (c.control.name.as_str(), c.node.child("name"))),
-        );
-        for test in &claim.tests {
-            match draft.experiment(&test.test.experiment) {
-                Some(experiment) => test::check(test, &grids.subject(experiment)),
-                None => unknown_experiment(draft, &test.test.experiment, test.locate("experiment")),
-            }
-        }
-        for control in &claim.controls {
-            control::check(draft, grids, claim, control);
-        }
+        check_claim(draft, grids, claim);
     }
+
     coverage::check(draft);
     statements::check(draft);
     answers::check(draft, grids);
 }
 
+/// Checks the tests and controls of one claim.
+fn check_claim(draft: &Draft<'_>, grids: &Grids, claim: &ClaimDraft<'_>) {
+    let names = claim
+        .tests
+        .iter()
+        .map(|item| (item.test.name.as_str(), item.node.child("name")));
+    unique("test", names);
+    for test in &claim.tests {
+        match draft.experiment(&test.test.experiment) {
+            Some(experiment) => test::check(test, grids.subject(experiment)),
+            None => unknown_experiment(draft, &test.test.experiment, test.locate("experiment")),
+        }
+    }
+
+    let names = claim
+        .controls
+        .iter()
+        .map(|item| (item.control.name.as_str(), item.node.child("name")));
+    unique("control", names);
+    for control in &claim.controls {
+        control::check(draft, grids, claim, control);
+    }
+}
+
 /// Reports an unknown experiment.
 fn unknown_experiment(draft: &Draft<'_>, name: &str, location: Node<'_>) {
     if !name.is_empty() {
-        let names = draft.experiments.iter().map(|e| e.spec.name.as_str());
-        location.push(Problem::unknown(location.span, "experiment", name, names));
+        let names = draft.experiments.iter().map(|item| item.spec.name.as_str());
+        location.unknown("experiment", name, names);
     }
 }
 

@@ -5,7 +5,7 @@ use super::grids::Grids;
 use crate::diagnostics::Problem;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
-use crate::model::Kind;
+use crate::model::{Kind, Manifest};
 
 const REMEDY: &str = "remove this reference, or `on-request` from the experiment";
 
@@ -15,15 +15,14 @@ pub(in crate::manifest) fn on_request(draft: &mut Draft<'_>, grids: &Grids) -> V
     if manifest.on_request().next().is_none() {
         return Vec::new();
     }
-    let reads_one = |claim: &ClaimDraft<'_>| {
-        let mut tests = claim.tests.iter();
-        tests.any(|test| manifest.is_on_request(&test.test.experiment))
-    };
+
     let deciding = draft.annotations.deciding_claims();
     for claim in &draft.claims {
-        let (id, mut figure) = (&claim.claim.id, claim.claim.figure.iter());
-        if !reads_one(claim) {
-            if figure.any(|(name, _)| manifest.is_on_request(name)) {
+        let id = &claim.claim.id;
+        if !runs_on_request(claim, manifest) {
+            if let Some((experiment, _)) = &claim.claim.figure
+                && manifest.is_on_request(experiment)
+            {
                 let message = format!("claim `{id}` shows a figure that is drawn only on request");
                 claim.node.child("figure").problem(message);
             }
@@ -32,12 +31,20 @@ pub(in crate::manifest) fn on_request(draft: &mut Draft<'_>, grids: &Grids) -> V
             claim.node.child("id").problem(message);
         }
     }
-    draft.claims.retain(|claim| !reads_one(claim));
-    let experiments = &mut draft.experiments;
-    experiments.retain(|experiment| !manifest.is_on_request(&experiment.spec.name));
+
+    draft
+        .claims
+        .retain(|claim| !runs_on_request(claim, manifest));
+    draft
+        .experiments
+        .retain(|experiment| !manifest.is_on_request(&experiment.spec.name));
+
     for experiment in &draft.experiments {
-        let figures = experiment.spec.figures.iter();
-        let others = figures.flat_map(|figure| &figure.with);
+        let others = experiment
+            .spec
+            .figures
+            .iter()
+            .flat_map(|figure| &figure.with);
         for name in others.filter(|name| manifest.is_on_request(name)) {
             let message = format!("a figure draws `{name}`, which runs only on request");
             experiment.locate("figures").problem(message);
@@ -48,6 +55,19 @@ pub(in crate::manifest) fn on_request(draft: &mut Draft<'_>, grids: &Grids) -> V
         location.problem("every experiment runs only on request");
     }
     answers::check(draft, grids);
-    let found = draft.node.problems.take().into_iter();
-    found.map(|problem| problem.note(REMEDY)).collect()
+
+    draft
+        .node
+        .problems
+        .take()
+        .into_iter()
+        .map(|problem| problem.note(REMEDY))
+        .collect()
+}
+
+fn runs_on_request(claim: &ClaimDraft<'_>, manifest: &Manifest) -> bool {
+    claim
+        .tests
+        .iter()
+        .any(|test| manifest.is_on_request(&test.test.experiment))
 }

@@ -41,18 +41,19 @@ fn last_steps(
     schedule: &Schedule,
     select: &Selection,
 ) -> Vec<(Size, Vec<u64>)> {
-    let sizes = subject.selected(select);
-    let of_size = |(size, points): (Size, Vec<&crate::Axes>)| {
-        let values = points
+    let mut by_size = Vec::new();
+    for (size, points) in subject.selected(select) {
+        let mut last_steps: Vec<u64> = points
             .iter()
             .filter_map(|point| point.get(&schedule.until))
-            .filter(|value| is_step(value));
-        let mut last_steps: Vec<u64> = values.filter_map(|v| Some(v.as_f64()? as u64)).collect();
+            .filter(|value| is_step(value))
+            .filter_map(|value| Some(value.as_f64()? as u64))
+            .collect();
         last_steps.sort_unstable();
         last_steps.dedup();
-        (size, last_steps)
-    };
-    sizes.map(of_size).collect()
+        by_size.push((size, last_steps));
+    }
+    by_size
 }
 
 /// Returns a run's recorded steps, or `None` if there are too many.
@@ -67,18 +68,20 @@ pub(super) fn step(subject: Subject<'_>, select: &Selection, step: u64, location
     let Some(schedule) = &subject.draft.spec.record else {
         return;
     };
+
     let mut sizes = Vec::new();
     let mut nearest = None;
     for (size, last_steps) in last_steps(subject, schedule, select) {
-        let missing = last_steps.into_iter().find_map(|last| {
-            let steps = steps(schedule, last)?;
-            steps.binary_search(&step).is_err().then_some(steps)
-        });
+        let missing = last_steps
+            .into_iter()
+            .filter_map(|last| steps(schedule, last))
+            .find(|steps| steps.binary_search(&step).is_err());
         if let Some(steps) = missing {
             sizes.push(size);
             nearest = nearest.or(steps.into_iter().min_by_key(|other| other.abs_diff(step)));
         }
     }
+
     if let Some(nearest) = nearest {
         let message = format!("step {step} is not recorded at {}", size_list(&sizes));
         let problem = Problem::new(location.span, message)
@@ -100,18 +103,18 @@ pub(super) fn window(
     let Some(schedule) = &subject.draft.spec.record else {
         return;
     };
-    let lacks = |last: u64| {
-        let (low, high) = (window.0 * last as f64, window.1 * last as f64);
-        let slack = 1e-12 * last as f64;
-        let inside =
-            |step: &&u64| **step >= min && (low - slack..=high + slack).contains(&(**step as f64));
-        let steps = steps(schedule, last);
-        steps.is_some_and(|steps| steps.iter().filter(inside).count() < needed)
-    };
-    let sizes: Vec<Size> = last_steps(subject, schedule, select)
-        .into_iter()
-        .filter_map(|(size, last_steps)| last_steps.into_iter().any(lacks).then_some(size))
-        .collect();
+
+    let mut sizes = Vec::new();
+    for (size, last_steps) in last_steps(subject, schedule, select) {
+        let has_too_few = last_steps
+            .into_iter()
+            .filter_map(|last| count_in_window(schedule, last, window, min))
+            .any(|count| count < needed);
+        if has_too_few {
+            sizes.push(size);
+        }
+    }
+
     if !sizes.is_empty() {
         let message = format!(
             "the window from {} to {} holds too few recorded steps at {}",
@@ -124,4 +127,16 @@ pub(super) fn window(
             "needed: {needed}; record more steps, run longer, or widen the window"
         )));
     }
+}
+
+/// Counts the steps from `min` on that a run of `last` steps records in a window; `None` if it records too many.
+fn count_in_window(schedule: &Schedule, last: u64, window: (f64, f64), min: u64) -> Option<usize> {
+    // The measurement allows for rounding errors in the same way.
+    let slack = 1e-12 * last as f64;
+    let range = (window.0 * last as f64 - slack)..=(window.1 * last as f64 + slack);
+    let count = steps(schedule, last)?
+        .into_iter()
+        .filter(|step| *step >= min && range.contains(&(*step as f64)))
+        .count();
+    Some(count)
 }

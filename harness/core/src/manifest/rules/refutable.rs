@@ -10,33 +10,39 @@ use crate::model::{Claim, Manifest, Model};
 use crate::size::Size;
 
 /// Reports tests that no data could refute, at every size but `smoke`. The manifest must be otherwise valid.
-pub(in crate::manifest) fn refutable(draft: &Draft<'_>, manifest: &Model<'_>) {
-    for (item, claim) in draft.claims.iter().zip(&manifest.claims) {
-        // With too few runs, a one-line claim is inconclusive. A table that was not read has no runs at all.
-        if item.node.has("test") || draft.experiments.iter().any(|e| !e.replicates_valid) {
+pub(in crate::manifest) fn refutable(draft: &Draft<'_>, model: &Model<'_>) {
+    // A table that was not read has no runs at all.
+    if draft
+        .experiments
+        .iter()
+        .any(|experiment| !experiment.replicates_valid)
+    {
+        return;
+    }
+
+    for (item, claim) in draft.claims.iter().zip(&model.claims) {
+        // With too few runs, a one-line claim is inconclusive.
+        if item.node.has("test") {
             continue;
         }
-        let mut found: BTreeMap<(String, usize), Vec<Size>> = BTreeMap::new();
-        let mut last: Option<(Size, Vec<(String, usize)>)> = None;
-        for size in Size::ALL.into_iter().filter(|size| *size != Size::Smoke) {
-            let same = last
-                .take()
-                .filter(|(other, _)| is_same_design(manifest, claim, *other, size));
-            let messages = same.map_or_else(
-                || irrefutable_tests(manifest, claim, size),
-                |(_, messages)| messages,
-            );
-            for message in &messages {
-                found.entry(message.clone()).or_default().push(size);
-            }
-            last = Some((size, messages));
-        }
-        for ((message, index), sizes) in found {
+        for ((message, index), sizes) in sizes_by_problem(model, claim) {
             let location = item.tests[index].locate("estimand");
             let problem = Problem::new(location.span, message);
             location.push(problem.label(format!("at {}", size_list(&sizes))));
         }
     }
+}
+
+/// Returns the sizes at which each problem occurs. A problem is a message and the index of its test.
+fn sizes_by_problem(model: &Model<'_>, claim: &Claim) -> BTreeMap<(String, usize), Vec<Size>> {
+    let mut sizes: BTreeMap<_, Vec<Size>> = BTreeMap::new();
+    let judged = [Size::Quick, Size::Paper, Size::Large];
+    for same_design in judged.chunk_by(|a, b| is_same_design(model, claim, *a, *b)) {
+        for problem in irrefutable_tests(model, claim, same_design[0]) {
+            sizes.entry(problem).or_default().extend(same_design);
+        }
+    }
+    sizes
 }
 
 /// Returns whether a claim's experiments have the same grids and replicates at two sizes.

@@ -6,16 +6,20 @@ use super::grids::{Subject, size_list};
 use crate::axes::Axes;
 use crate::diagnostics::{Problem, Span, list};
 use crate::manifest::reader::Node;
-use crate::manifest::variation::differing;
+use crate::manifest::variation::varying_axes;
 use crate::model::{Choice, Selection};
 use crate::size::Size;
 use crate::value::Value;
 
-/// Reports an axis that the experiment does not have.
+/// Returns whether the experiment has an axis, and reports it if not. An empty name was reported earlier.
 pub(super) fn axis(subject: Subject<'_>, name: &str, location: Node<'_>, span: Span) -> bool {
-    if name.is_empty() || subject.has_axis(name) {
-        return !name.is_empty();
+    if name.is_empty() {
+        return false;
     }
+    if subject.has_axis(name) {
+        return true;
+    }
+
     if subject.draft.grid_valid {
         let spec = &subject.draft.spec;
         let message = format!("experiment `{}` has no axis `{name}`", spec.name);
@@ -37,12 +41,16 @@ pub(super) fn value(subject: Subject<'_>, name: &str, value: &Value, location: N
     if subject.points.is_none() {
         return;
     }
+
     let spec = &subject.draft.spec;
-    let lacks = |size: &Size| !spec.axis_values(name, *size).contains(value);
-    let missing: Vec<Size> = Size::ALL.into_iter().filter(lacks).collect();
+    let missing: Vec<Size> = Size::ALL
+        .into_iter()
+        .filter(|size| !spec.axis_values(name, *size).contains(value))
+        .collect();
     if missing.is_empty() {
         return;
     }
+
     let mut message = format!("axis `{name}` has no value `{value}`");
     if missing.len() < Size::ALL.len() {
         message = format!("{message} at {}", size_list(&missing));
@@ -50,6 +58,7 @@ pub(super) fn value(subject: Subject<'_>, name: &str, value: &Value, location: N
         location.push(problem.note(format!("it has: {}", by_size(subject, name))));
         return;
     }
+
     let mut allowed: Vec<Value> = Size::ALL
         .iter()
         .flat_map(|size| spec.axis_values(name, *size))
@@ -63,9 +72,10 @@ pub(super) fn value(subject: Subject<'_>, name: &str, value: &Value, location: N
 
 /// Formats an axis's values by size, as in `smoke: 10; quick: 10, 100`.
 fn by_size(subject: Subject<'_>, name: &str) -> String {
-    let values = |size| list(&subject.draft.spec.axis_values(name, size));
-    let lists = Size::ALL.map(|size| format!("{size}: {}", values(size)));
-    lists.join("; ")
+    let spec = &subject.draft.spec;
+    Size::ALL
+        .map(|size| format!("{size}: {}", list(&spec.axis_values(name, size))))
+        .join("; ")
 }
 
 /// Reports problems in a selection, whose axes come from one of the item's source nodes. Returns whether it selects
@@ -96,6 +106,7 @@ pub(super) fn selection(
     if !valid {
         return false;
     }
+
     let empty: Vec<Size> = subject
         .selected(select)
         .filter(|(_, points)| points.is_empty())
@@ -152,9 +163,10 @@ impl AmbiguousCells {
             }
             if largest.len() > ambiguous.count {
                 ambiguous.count = largest.len();
-                ambiguous.free = differing(largest.iter().copied());
+                ambiguous.free = varying_axes(largest.iter().copied());
             }
         }
+
         (ambiguous.count > 1).then_some(ambiguous)
     }
 

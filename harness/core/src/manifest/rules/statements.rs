@@ -9,11 +9,12 @@ use crate::seeds::ROOT_SEED;
 
 /// Checks the ids, and that no failed claim has left the answer without a reason.
 pub(super) fn check(draft: &Draft<'_>) {
-    let annotations = &draft.annotations;
-    let (statements, nodes) = (&annotations.statements, draft.node.child("statement"));
+    let statements = &draft.annotations.statements;
+    let nodes = draft.node.child("statement");
     for (index, statement) in statements.iter().enumerate() {
         claims(draft, &statement.claims, nodes.nth(index).child("claims"));
     }
+
     let central = statements.iter().filter(|one| one.is_central).count();
     if !statements.is_empty() && central != 1 {
         let problem = Problem::new(
@@ -22,31 +23,53 @@ pub(super) fn check(draft: &Draft<'_>) {
         );
         nodes.push(problem.note("give `central = true` to exactly one"));
     }
-    confirmation_seed(draft);
-    let listed = statements.iter().flat_map(|statement| &statement.claims);
-    let deciding: BTreeSet<&str> = listed.flat_map(|id| annotations.lineage(id)).collect();
+
+    check_confirmation_seed(draft);
+    check_successors(draft);
+    if !statements.is_empty() {
+        check_failed_claims(draft);
+    }
+}
+
+/// Checks that successors exist and form no cycle.
+fn check_successors(draft: &Draft<'_>) {
+    let annotations = &draft.annotations;
     for claim in &draft.claims {
         let id = &claim.claim.id;
-        let lineage = annotations.lineage(id);
-        if let Some(successor) = annotations.superseded.get(id) {
-            let location = claim.node.child("superseded-by");
-            claims(draft, std::slice::from_ref(successor), location);
-            if lineage
-                .last()
-                .and_then(|last| annotations.superseded.get(*last))
-                == Some(id)
-            {
-                let problem =
-                    Problem::new(location.span, format!("claim `{id}` is its own successor"));
-                location.push(problem.note("remove `superseded-by` from the newest claim"));
-            }
-        }
-        if !statements.is_empty()
-            && annotations.reclassified.contains_key(id)
-            && !annotations.withdrawn.contains_key(id)
-            && !annotations.detached.contains_key(id)
-            && !lineage.iter().any(|id| deciding.contains(id))
+        let Some(successor) = annotations.superseded.get(id) else {
+            continue;
+        };
+        let location = claim.node.child("superseded-by");
+        claims(draft, std::slice::from_ref(successor), location);
+
+        if let Some(newest) = annotations.lineage(id).last()
+            && annotations.superseded.get(*newest) == Some(id)
         {
+            let problem = Problem::new(location.span, format!("claim `{id}` is its own successor"));
+            location.push(problem.note("remove `superseded-by` from the newest claim"));
+        }
+    }
+}
+
+/// Checks that each failed main claim still decides a statement, or says why it does not.
+fn check_failed_claims(draft: &Draft<'_>) {
+    let annotations = &draft.annotations;
+    let deciding: BTreeSet<&str> = annotations
+        .statements
+        .iter()
+        .flat_map(|statement| &statement.claims)
+        .flat_map(|id| annotations.lineage(id))
+        .collect();
+
+    for claim in &draft.claims {
+        let id = &claim.claim.id;
+        let has_reason =
+            annotations.withdrawn.contains_key(id) || annotations.detached.contains_key(id);
+        let decides = annotations
+            .lineage(id)
+            .iter()
+            .any(|id| deciding.contains(id));
+        if annotations.reclassified.contains_key(id) && !has_reason && !decides {
             let location = claim.node.child("reclassified");
             let problem = Problem::new(
                 location.span,
@@ -60,7 +83,7 @@ pub(super) fn check(draft: &Draft<'_>) {
 }
 
 /// Checks that a confirmation has statements to confirm, and new random numbers.
-fn confirmation_seed(draft: &Draft<'_>) {
+fn check_confirmation_seed(draft: &Draft<'_>) {
     let location = draft.node.child("paper").child("confirmation-seed");
     match draft.annotations.confirmation_seed {
         Some(ROOT_SEED) => location.problem("the reports use this seed; choose another one"),

@@ -14,22 +14,28 @@ use crate::model::{At, Combine, Reading, Selection, Statistic, Test};
 use crate::size::Size;
 
 /// Checks one test.
-pub(super) fn check(draft: &TestDraft<'_>, subject: &Subject<'_>) {
-    let subject = *subject;
+pub(super) fn check(draft: &TestDraft<'_>, subject: Subject<'_>) {
     let test = &draft.test;
     let node = draft.node;
+
     let ((), each_valid) = node.problems.track(|| {
         selection::axes(subject, &test.each, draft.locate("each"));
     });
     let selected = selection::selection(subject, &test.select, &draft.wheres(), node);
-    replicates(draft, subject);
+    check_replicates(draft, subject);
     if !draft.valid {
         return;
     }
-    metrics(draft, subject);
-    if !(selected && each_valid) {
-        return;
+
+    check_metrics(draft, subject);
+    if selected && each_valid {
+        check_cells(draft, subject);
     }
+}
+
+/// Checks that each group of the test has the cells that its statistic needs.
+fn check_cells(draft: &TestDraft<'_>, subject: Subject<'_>) {
+    let test = &draft.test;
     let each: Vec<&str> = test.each.iter().map(String::as_str).collect();
     match &test.statistic {
         Statistic::Value(Reading { combine, .. })
@@ -40,45 +46,40 @@ pub(super) fn check(draft: &TestDraft<'_>, subject: &Subject<'_>) {
             axis: None,
             ..
         } => {
-            one_cell(subject, &test.select, *combine, &each, node);
+            check_one_cell(subject, &test.select, *combine, &each, draft.node);
         }
         Statistic::SlopeOverAxis {
             reading,
             axis,
             x_log,
             ..
-        } => along(
-            draft,
-            subject,
-            axis,
-            node.child("over"),
-            *x_log,
-            reading.combine,
-        ),
+        } => check_along_axis(draft, subject, axis, *x_log, reading.combine),
         Statistic::Trend {
             axis: Some(axis),
             combine,
             ..
-        } => along(draft, subject, axis, node.child("over"), false, *combine),
+        } => check_along_axis(draft, subject, axis, false, *combine),
         Statistic::Compare {
             reading,
             numerator,
             denominators,
             ..
-        } => compare(draft, subject, reading.combine, numerator, denominators),
+        } => check_comparison(draft, subject, reading.combine, numerator, denominators),
         Statistic::Custom { .. } => {}
     }
 }
 
 /// Checks that each metric of the test is recorded as the right kind.
-fn metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
-    let (test, node) = (&draft.test, draft.node);
+fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
+    let test = &draft.test;
+    let node = draft.node;
     let check = |name: &str, key: &str, usage| {
         let location = node.child(key);
         metric::metric(subject, name, usage, location, location.span);
     };
     let key = draft.statistic;
     let window_at = node.child("window");
+
     match &test.statistic {
         Statistic::Value(reading)
         | Statistic::SlopeOverAxis { reading, .. }
@@ -102,8 +103,9 @@ fn metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
             let against = against.as_deref();
             check(metric, key, Use::Curve);
             check(against.unwrap_or_default(), "against", Use::Curve);
-            let min = u64::from(*x_log && against.is_none());
-            recorded::window(subject, &test.select, *window, min, 2, window_at);
+            // Step 0 has no logarithm.
+            let first_step = u64::from(*x_log && against.is_none());
+            recorded::window(subject, &test.select, *window, first_step, 2, window_at);
         }
         Statistic::Bound {
             metric,
@@ -134,7 +136,7 @@ fn metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
 }
 
 /// Checks that each group has exactly one cell, unless the test combines cells.
-fn one_cell(
+fn check_one_cell(
     subject: Subject<'_>,
     select: &Selection,
     combine: Combine,
@@ -150,28 +152,25 @@ fn one_cell(
 }
 
 fn report_ambiguous(ambiguous: &AmbiguousCells, node: Node<'_>) {
-    let location = if node.has("combine") {
-        node.child("combine")
-    } else {
-        node
-    };
+    let location = node.child("combine");
     let remedy = "fix them in `where`, range over them with `each`, \
                   or give `combine` (max, min, mean, median, spread)";
     ambiguous.report(location, location.span, "the test reads", remedy);
 }
 
 /// Checks that every group has at least two values of the numeric axis that the statistic runs along.
-fn along(
+fn check_along_axis(
     draft: &TestDraft<'_>,
     subject: Subject<'_>,
     axis: &str,
-    location: Node<'_>,
     log: bool,
     combine: Combine,
 ) {
+    let location = draft.node.child("over");
     if !selection::axis(subject, axis, location, location.span) {
         return;
     }
+
     let test = &draft.test;
     if test.each.iter().any(|name| name == axis) {
         let message = format!("the test runs along axis `{axis}` and ranges over it");
@@ -180,29 +179,30 @@ fn along(
         return;
     }
     selection::numeric(subject, axis, log, location);
+
     let each: Vec<&str> = test.each.iter().map(String::as_str).collect();
-    let has_single_value = |points: Vec<&Axes>| {
-        groups(points, &each).into_values().any(|group| {
-            let values = groups(group, &[axis]);
-            values.len() < 2
-        })
-    };
-    let sizes: Vec<Size> = subject
-        .selected(&test.select)
-        .filter_map(|(size, points)| has_single_value(points).then_some(size))
-        .collect();
+    let mut sizes = Vec::new();
+    for (size, points) in subject.selected(&test.select) {
+        let has_single_value = groups(points, &each)
+            .into_values()
+            .any(|group| groups(group, &[axis]).len() < 2);
+        if has_single_value {
+            sizes.push(size);
+        }
+    }
     if !sizes.is_empty() {
         let message = format!("axis `{axis}` has a single value at {}", size_list(&sizes));
         location
             .push(Problem::new(location.span, message).note("give it at least two values there"));
         return;
     }
+
     let by: Vec<&str> = each.into_iter().chain([axis]).collect();
-    one_cell(subject, &test.select, combine, &by, draft.node);
+    check_one_cell(subject, &test.select, combine, &by, draft.node);
 }
 
 /// Checks that both sides of a comparison have cells in every group, and that the sides differ.
-fn compare(
+fn check_comparison(
     draft: &TestDraft<'_>,
     subject: Subject<'_>,
     combine: Combine,
@@ -216,44 +216,45 @@ fn compare(
         locations.problem("both sides of the comparison are the same cells");
         return;
     }
-    let baselines = denominators
-        .iter()
-        .enumerate()
-        .map(|(index, side)| ("denominator", side, locations.nth(index)));
-    let first = ("numerator", numerator, node.child("numerator"));
+
+    let mut sides = vec![("numerator", numerator, node.child("numerator"))];
+    for (index, side) in denominators.iter().enumerate() {
+        sides.push(("denominator", side, locations.nth(index)));
+    }
+
     let each: Vec<&str> = test.each.iter().map(String::as_str).collect();
     let mut ambiguous = None;
-    for (key, side, location) in std::iter::once(first).chain(baselines) {
+    for (key, side, location) in sides {
         let ((), valid) = node
             .problems
-            .track(|| side_values(test, subject, side, location));
+            .track(|| check_side_values(test, subject, side, location));
         if !valid {
             continue;
         }
-        let sides: Vec<(Size, usize, Vec<&Axes>)> = subject
-            .selected(&test.select)
-            .map(|(size, points)| {
-                let all = groups(points.iter().copied(), &each).len();
-                let matching = points.into_iter().filter(|point| grid::has(point, side));
-                (size, all, matching.collect())
-            })
-            .collect();
-        let empty: Vec<Size> = sides
-            .iter()
-            .filter(|(_, all, matching)| groups(matching.iter().copied(), &each).len() < *all)
-            .map(|(size, ..)| *size)
-            .collect();
-        if empty.is_empty() {
-            let matching = sides
-                .into_iter()
-                .map(|(size, _, matching)| (size, matching));
-            ambiguous = ambiguous.or_else(|| AmbiguousCells::find(matching, &each));
+
+        let mut matching = Vec::new();
+        let mut incomplete_sizes = Vec::new();
+        for (size, mut points) in subject.selected(&test.select) {
+            let group_count = groups(points.iter().copied(), &each).len();
+            points.retain(|point| grid::has(point, side));
+            if groups(points.iter().copied(), &each).len() < group_count {
+                incomplete_sizes.push(size);
+            }
+            matching.push((size, points));
+        }
+
+        if incomplete_sizes.is_empty() {
+            ambiguous = ambiguous.or_else(|| AmbiguousCells::find(matching.into_iter(), &each));
         } else {
-            let message = format!("`{key}` selects no cells at {}", size_list(&empty));
+            let message = format!(
+                "`{key}` selects no cells at {}",
+                size_list(&incomplete_sizes)
+            );
             let note = "both sides lie within `where`, for every combination of `each`";
             location.push(Problem::new(location.span, message).note(note));
         }
     }
+
     if combine == Combine::Only
         && let Some(ambiguous) = ambiguous
     {
@@ -262,7 +263,7 @@ fn compare(
 }
 
 /// Checks the axis values of one side of a comparison.
-fn side_values(test: &Test, subject: Subject<'_>, side: &Axes, location: Node<'_>) {
+fn check_side_values(test: &Test, subject: Subject<'_>, side: &Axes, location: Node<'_>) {
     for (name, value) in side.iter() {
         let entry = location.child(name);
         if !selection::axis(subject, name, entry, entry.key_span) {
@@ -278,22 +279,24 @@ fn side_values(test: &Test, subject: Subject<'_>, side: &Axes, location: Node<'_
 }
 
 /// Checks that there are enough replicates for the confidence interval, at every size but `smoke`.
-fn replicates(draft: &TestDraft<'_>, subject: Subject<'_>) {
+fn check_replicates(draft: &TestDraft<'_>, subject: Subject<'_>) {
     if !subject.draft.replicates_valid {
         return;
     }
-    let location = draft.locate("estimand");
-    let mut found: Vec<(String, Vec<Size>)> = Vec::new();
+
+    let mut errors: Vec<(String, Vec<Size>)> = Vec::new();
     for size in Size::ALL.into_iter().filter(|size| *size != Size::Smoke) {
         let count = *subject.draft.spec.replicates.at(size);
         if let Err(message) = validate_replicates(&draft.test, count) {
-            match found.last_mut().filter(|(last, _)| *last == message) {
-                Some((_, sizes)) => sizes.push(size),
-                None => found.push((message, vec![size])),
+            match errors.last_mut() {
+                Some((last, sizes)) if *last == message => sizes.push(size),
+                _ => errors.push((message, vec![size])),
             }
         }
     }
-    for (message, sizes) in found {
+
+    let location = draft.locate("estimand");
+    for (message, sizes) in errors {
         let problem =
             Problem::new(location.span, message).label(format!("at {}", size_list(&sizes)));
         let given = subject.draft.locate("replicates");

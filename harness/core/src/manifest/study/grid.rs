@@ -4,25 +4,26 @@ use std::collections::BTreeMap;
 
 use toml::de::DeValue;
 
-use super::field;
+use super::new_field;
 use crate::diagnostics::Problem;
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::axes::{free_values, per_size};
 use crate::manifest::range;
 use crate::manifest::reader::Node;
-use crate::model::{ExperimentSpec, Study};
+use crate::model::{ExperimentSpec, Field, Study};
 use crate::size::{PerSize, Size};
 use crate::value::Value;
 
 /// Returns a table's entries with dotted keys joined again, because `model.lr` is one name to a script.
-pub(super) fn flattened(node: Node<'_>) -> Vec<(String, Node<'_>)> {
+pub(super) fn flat_entries(node: Node<'_>) -> Vec<(String, Node<'_>)> {
     let mut entries = Vec::new();
     for entry in node.entries("names") {
         let is_value =
             range::is_range(entry) || Size::ALL.iter().any(|size| entry.has(size.name()));
         if entry.value.is_table() && !is_value {
-            let below = flattened(entry).into_iter();
-            entries.extend(below.map(|(name, value)| (format!("{}.{name}", entry.key), value)));
+            for (name, value) in flat_entries(entry) {
+                entries.push((format!("{}.{name}", entry.key), value));
+            }
         } else {
             entries.push((entry.key.to_owned(), entry));
         }
@@ -36,23 +37,27 @@ pub(super) fn read(node: Node<'_>, study: &mut Study, spec: &mut ExperimentSpec)
         spec.axes = product(node, study);
         return;
     }
+
     for item in node.items() {
         let part = ExperimentSpec {
             axes: product(item, study),
             ..ExperimentSpec::default()
         };
-        let first = spec.cases.first();
-        if first.is_some_and(|first| !first.names().eq(part.axis_names())) {
-            item.problem("this grid has different axes from the first one");
-        } else if part
+        let has_other_axes = spec
+            .cases
+            .first()
+            .is_some_and(|first| !first.names().eq(part.axis_names()));
+        let depends_on_size = part
             .axes
             .values()
-            .any(|values| *values != PerSize::same(values.at(Size::Quick).clone()))
-        {
+            .any(|values| *values != PerSize::same(values.at(Size::Quick).clone()));
+        let points_left = MAX_POINTS.saturating_sub(spec.cases.len() as u64);
+
+        if has_other_axes {
+            item.problem("this grid has different axes from the first one");
+        } else if depends_on_size {
             item.problem("values by size need a single grid");
-        } else if grid::count_points(&part, Size::Quick)
-            > MAX_POINTS.saturating_sub(spec.cases.len() as u64)
-        {
+        } else if grid::count_points(&part, Size::Quick) > points_left {
             item.problem(format!("the grids have more than {MAX_POINTS} points"));
         } else {
             spec.cases.extend(grid::points(&part, Size::Quick));
@@ -60,10 +65,11 @@ pub(super) fn read(node: Node<'_>, study: &mut Study, spec: &mut ExperimentSpec)
     }
 }
 
+/// Reads one product grid, and adds its axes to the study.
 fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Value>>> {
     let placeholders = Study::placeholders(&[&study.command[..], &study.patterns].concat());
     let mut axes = BTreeMap::new();
-    for (column, entry) in flattened(node) {
+    for (column, entry) in flat_entries(node) {
         if ["seed", "out"].contains(&column.as_str()) {
             let problem = Problem::new(entry.key_span, format!("`{column}` cannot be an axis"));
             entry.push(problem.note(
@@ -76,22 +82,9 @@ fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Va
                 "if one call prints the results of all its values, put `{{{column}}}` in a `pattern`"
             )));
         }
-        let known = study.axes.iter().position(|axis| axis.column == column);
-        let index = known.unwrap_or_else(|| {
-            study.axes.push(field(&column, &study.axes));
-            study.axes.len() - 1
-        });
-        let axis = &mut study.axes[index];
-        for item in Size::ALL
-            .iter()
-            .flat_map(|size| entry.child(size.name()).items())
-        {
-            if let DeValue::Float(number) = item.value {
-                let text = number.as_str();
-                axis.spellings
-                    .insert(Value::parse(text).to_string(), text.to_owned());
-            }
-        }
+
+        let axis = find_or_add(&mut study.axes, &column);
+        record_spellings(axis, entry);
         let values = per_size(entry, |given| {
             if range::is_range(given) {
                 range::values(given)
@@ -99,7 +92,33 @@ fn product(node: Node<'_>, study: &mut Study) -> BTreeMap<String, PerSize<Vec<Va
                 free_values(given)
             }
         });
-        axes.extend(values.map(|values| (axis.name.clone(), values)));
+        if let Some(values) = values {
+            axes.insert(axis.name.clone(), values);
+        }
     }
     axes
+}
+
+fn find_or_add<'a>(axes: &'a mut Vec<Field>, column: &str) -> &'a mut Field {
+    let index = axes
+        .iter()
+        .position(|axis| axis.column == column)
+        .unwrap_or(axes.len());
+    if index == axes.len() {
+        axes.push(new_field(column, axes));
+    }
+    &mut axes[index]
+}
+
+/// Records how the manifest writes each floating-point value, because a script may reject `1` for `1.0`.
+fn record_spellings(axis: &mut Field, entry: Node<'_>) {
+    for size in Size::ALL {
+        for item in entry.child(size.name()).items() {
+            if let DeValue::Float(number) = item.value {
+                let text = number.as_str();
+                axis.spellings
+                    .insert(Value::parse(text).to_string(), text.to_owned());
+            }
+        }
+    }
 }

@@ -1,16 +1,16 @@
 //! Reads the keys that say how a table is laid out, and which of them are only guesses.
 
-use crate::manifest::reader::{Node, Table, forbid};
+use crate::manifest::reader::{Table, forbid};
 use crate::model::Study;
 
 /// Reads `columns`, `ignore` and `unconfirmed`, after the metrics.
 pub(super) fn read(table: &Table<'_>, study: &mut Study) {
-    let lines = |key| table.get(key).map(|node| node.distinct_strings(Node::line));
-    study.unconfirmed = lines("unconfirmed").unwrap_or_default();
-    study.ignore = lines("ignore").unwrap_or_default();
+    study.unconfirmed = table.lines("unconfirmed");
+    study.ignore = table.lines("ignore");
     let Some(node) = table.get("columns") else {
         return forbid(table.node, &["ignore"], "needs `columns`");
     };
+
     study.columns = node.line().map(str::to_owned);
     let placeholders = Study::placeholders(study.columns.as_slice());
     if table.node.has("command") {

@@ -52,15 +52,13 @@ pub(super) fn read<'a>(
     imported: Option<&Imported>,
     names: &BTreeMap<String, String>,
 ) -> Option<(Study, Worker, ExperimentDraft<'a>)> {
-    let table = file
-        .has("study")
-        .then(|| file.child("study"))?
-        .table(&STUDY)?;
+    let table = file.get("study")?.table(&STUDY)?;
     forbid(
         file,
         &["worker", "experiment", "race"],
         "cannot be combined with [study]",
     );
+
     let line = |key| table.get(key).and_then(Node::line).map(str::to_owned);
     let mut study = Study {
         names: names.clone(),
@@ -76,25 +74,29 @@ pub(super) fn read<'a>(
         runs: Study::EXPERIMENT.to_owned(),
         ..ExperimentSpec::default()
     };
+
     let has_command = table.node.has("command");
     let ((), is_valid) = file.problems.track(|| {
         guesses::read(&table, &mut study);
         if has_command {
-            script(&table, &mut study, &mut spec);
+            read_command(&table, &mut study, &mut spec);
         } else {
-            columns(&table, imported, &mut study, &mut spec);
+            read_table(&table, imported, &mut study, &mut spec);
         }
         tasks::read(&table, &mut study, &spec);
     });
     study.scoring = scoring::defaults(&table, &study.metrics);
     declare_metrics(&study, &mut spec);
+
     let has_grid = is_valid && (has_command || imported.is_some());
     let mut draft = ExperimentDraft::derived(spec, table.node, has_grid);
-    let higher = study
+    draft.larger_is_better = study
         .metrics
         .iter()
-        .filter(|metric| metric.higher_is_better);
-    draft.larger_is_better = higher.map(|metric| metric.name.clone()).collect();
+        .filter(|metric| metric.higher_is_better)
+        .map(|metric| metric.name.clone())
+        .collect();
+
     let worker = worker(&table, &study);
     Some((study, worker, draft))
 }
@@ -114,7 +116,7 @@ pub(super) fn keep_hyphens(spec: &ExperimentSpec, names: &mut BTreeMap<String, S
 }
 
 /// Creates a field whose name is neither reserved nor taken.
-fn field(column: &str, taken: &[Field]) -> Field {
+fn new_field(column: &str, taken: &[Field]) -> Field {
     let mut name = Study::name_of(column);
     while ["", "step"].contains(&name.as_str())
         || RESERVED.contains(&name.as_str())
@@ -143,25 +145,49 @@ fn metrics(table: &Table<'_>) -> Vec<Field> {
         );
         return Vec::new();
     }
+
     let mut fields = Vec::new();
-    for (column, entry) in grid::flattened(node) {
+    for (column, entry) in grid::flat_entries(node) {
         let higher_is_better = entry.word(&DIRECTIONS) == Some(true);
         fields.push(Field {
             higher_is_better,
-            ..field(&column, &fields)
+            ..new_field(&column, &fields)
         });
     }
     fields
 }
 
 /// Reads the keys of a command.
-fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
+fn read_command(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
+    read_replicates(table, study, spec);
+
     let node = table.node.child("command");
+    match node.text().map(Study::split) {
+        Some(Ok(words)) => study.command = words,
+        Some(Err(message)) => return node.problem(message),
+        None => return,
+    }
+    read_run_options(table, study);
+
+    if let Some(patterns) = table.get("pattern") {
+        study.patterns = patterns.distinct_strings(Node::text);
+        check_patterns(table, study);
+    }
+    if let Some(axes) = table.get("axes") {
+        grid::read(axes, study, spec);
+    }
+    spec.paired = spec.axis_names().into_iter().map(str::to_owned).collect();
+    check_placeholders(table, study);
+}
+
+/// Reads `replicates` and `seeds` of a command.
+fn read_replicates(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
     forbid(
         table.node,
         &["seed"],
         "names a table's column; a command takes `{seed}`, and `replicates` or `seeds`",
     );
+
     let replicates = table.get("replicates").and_then(|given| {
         per_size(given, |count| {
             count.integer(1, MAX_REPLICATES).map(|count| count as u32)
@@ -175,67 +201,61 @@ fn script(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec) {
     spec.replicates = replicates.unwrap_or(PerSize::same(default));
     spec.streams
         .insert(Study::STREAM.to_owned(), Scope::Experiment);
-    match node.text().map(Study::split) {
-        Some(Ok(words)) => study.command = words,
-        Some(Err(message)) => return node.problem(message),
-        None => return,
-    }
-    run_options(table, study);
-    if let Some(patterns) = table.get("pattern") {
-        study.patterns = patterns.distinct_strings(Node::text);
-    }
-    if let Some(axes) = table.get("axes") {
-        grid::read(axes, study, spec);
-    }
-    spec.paired = spec.axis_names().into_iter().map(str::to_owned).collect();
-    let known = || {
-        study
-            .axes
-            .iter()
-            .map(|axis| axis.column.as_str())
-            .chain(["seed", "out"])
-    };
+}
+
+/// Checks that each placeholder in `command` and `results` gets a value.
+fn check_placeholders(table: &Table<'_>, study: &Study) {
+    let known: Vec<&str> = study
+        .axes
+        .iter()
+        .map(|axis| axis.column.as_str())
+        .chain(["seed", "out"])
+        .collect();
+
     for (key, templates) in [
         ("command", study.command.as_slice()),
         ("results", std::slice::from_ref(&study.results)),
     ] {
         for name in Study::placeholders(templates) {
-            if !known().any(|other| other == name) {
-                let problem =
-                    Problem::unknown(table.node.child(key).span, "placeholder", &name, known());
+            if !known.contains(&name.as_str()) {
+                let node = table.node.child(key);
+                let problem = Problem::unknown(node.span, "placeholder", &name, known.clone());
                 node.push(problem.note("give its values in `axes`"));
             }
         }
     }
-    if let Some(patterns) = table.get("pattern") {
-        forbid(
-            table.node,
-            &["results"],
-            "conflicts with `pattern`: metrics come from a file or from printed lines",
-        );
-        for Field { column, .. } in &study.metrics {
-            let marks = [format!("{{{column}}}"), format!("<{column}>")];
-            if !marks
-                .iter()
-                .any(|mark| study.patterns.concat().contains(mark))
-            {
-                patterns.problem(format!(
-                    "`pattern` needs `{{{column}}}` where that metric is printed"
-                ));
-            }
+}
+
+/// Checks that the patterns are the only source of metrics, and that they capture all of them.
+fn check_patterns(table: &Table<'_>, study: &Study) {
+    forbid(
+        table.node,
+        &["results"],
+        "conflicts with `pattern`: metrics come from a file or from printed lines",
+    );
+
+    let patterns = study.patterns.concat();
+    for Field { column, .. } in &study.metrics {
+        let marks = [format!("{{{column}}}"), format!("<{column}>")];
+        if !marks.iter().any(|mark| patterns.contains(mark)) {
+            table.node.child("pattern").problem(format!(
+                "`pattern` needs `{{{column}}}` where that metric is printed"
+            ));
         }
     }
 }
 
 /// Reads the seeds that the user has chosen.
 fn seeds(node: Node<'_>) -> Vec<u64> {
-    let (mut seeds, mut seen) = (Vec::new(), BTreeSet::new());
     let Some(items) = node.array("seeds; `replicates` takes a number of seeds") else {
-        return seeds;
+        return Vec::new();
     };
     if items.is_empty() || items.len() > MAX_REPLICATES as usize {
         node.problem(format!("`seeds` must list 1 to {MAX_REPLICATES} seeds"));
     }
+
+    let mut seeds = Vec::new();
+    let mut seen = BTreeSet::new();
     for item in items {
         let Some(seed) = item.integer(0, i64::MAX) else {
             continue;
@@ -251,31 +271,35 @@ fn seeds(node: Node<'_>) -> Vec<u64> {
 }
 
 /// Reads `shared`, `ignored-variables`, `failures` and `devices`.
-fn run_options(table: &Table<'_>, study: &mut Study) {
-    if let Some(shared) = table.get("shared") {
-        study.shared = shared.distinct_strings(Node::line);
-    }
-    if let Some(names) = table.get("ignored-variables") {
-        study.ignored_variables = names.distinct_strings(Node::line);
-    }
-    let failures = table.get("failures");
+fn read_run_options(table: &Table<'_>, study: &mut Study) {
+    study.shared = table.lines("shared");
+    study.ignored_variables = table.lines("ignored-variables");
+
     let words = [("error", false), ("diverged", true)];
-    study.failures_diverge = failures.and_then(|node| node.word(&words)) == Some(true);
+    study.failures_diverge = table.get("failures").and_then(|node| node.word(&words)) == Some(true);
+
     let Some(node) = table.get("devices") else {
         return;
     };
     let items = node.array("device numbers").unwrap_or_default();
-    let numbers = items.iter().filter_map(|item| item.integer(0, 1023));
-    study.devices = numbers.map(|number| number as u32).collect();
+    study.devices = items
+        .iter()
+        .filter_map(|item| item.integer(0, 1023))
+        .map(|number| number as u32)
+        .collect();
     study.shares_devices = items.is_empty();
-    let sets_device = |word: &String| word.starts_with("CUDA_VISIBLE_DEVICES=");
-    if study.command.iter().any(sets_device) {
+
+    let sets_device = study
+        .command
+        .iter()
+        .any(|word| word.starts_with("CUDA_VISIBLE_DEVICES="));
+    if sets_device {
         node.problem("`devices` has no effect while the command sets CUDA_VISIBLE_DEVICES");
     }
 }
 
 /// Reads the keys of a table.
-fn columns(
+fn read_table(
     table: &Table<'_>,
     imported: Option<&Imported>,
     study: &mut Study,
@@ -287,108 +311,113 @@ fn columns(
             .problem("[study] needs a `command`, or a table in `results`");
     }
     forbid(table.node, &COMMAND_KEYS, "needs a `command`");
-    let axes = table
-        .get("axes")
-        .map(|node| node.distinct_strings(Node::line));
-    for column in axes.unwrap_or_default() {
-        study.axes.push(field(&column, &study.axes));
+
+    for column in table.lines("axes") {
+        study.axes.push(new_field(&column, &study.axes));
     }
-    if let Some(Imported {
-        runs,
-        notes,
-        unused_columns,
-        unused_folds,
-        has_ranked_steps,
-    }) = imported
-    {
-        spec.cases = runs
-            .keys()
-            .filter(|point| !point.is_empty())
-            .cloned()
-            .collect();
-        let last = runs.values().filter_map(|all| all.last()).max();
-        spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
-        study.notes.clone_from(notes);
-        study.unused_columns.clone_from(unused_columns);
-        study.unused_folds.clone_from(unused_folds);
-        study.has_ranked_steps = *has_ranked_steps;
-    }
+
+    let Some(imported) = imported else { return };
+    spec.cases = imported
+        .runs
+        .keys()
+        .filter(|point| !point.is_empty())
+        .cloned()
+        .collect();
+    let last = imported.runs.values().filter_map(|all| all.last()).max();
+    spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
+
+    study.notes.clone_from(&imported.notes);
+    study.unused_columns.clone_from(&imported.unused_columns);
+    study.unused_folds.clone_from(&imported.unused_folds);
+    study.has_ranked_steps = imported.has_ranked_steps;
 }
 
 /// Declares the metrics and their figures. A script chooses its steps, so each of its metrics is a curve, if only
 /// of one point.
 fn declare_metrics(study: &Study, spec: &mut ExperimentSpec) {
-    let metrics = study.metrics.iter();
-    spec.descriptions = metrics
+    spec.descriptions = study
+        .metrics
+        .iter()
         .map(|metric| (metric.name.clone(), metric.column.clone()))
         .collect();
+
     let names = spec.descriptions.keys().cloned().collect();
     if study.is_imported() && study.step.is_none() {
         spec.metrics.scalars = names;
-        return;
+    } else {
+        spec.metrics.curves = names;
+        spec.figures = figures(study, spec);
     }
-    spec.metrics.curves = names;
-    let varies = |axis: &&str| {
-        Size::ALL
+}
+
+/// Returns a figure for each of the first metrics. Each task has a panel, and folds are pooled like seeds.
+fn figures(study: &Study, spec: &ExperimentSpec) -> Vec<Figure> {
+    let mut series = Vec::new();
+    let mut panels = None;
+    for name in spec.axis_names() {
+        let varies = Size::ALL
             .into_iter()
-            .any(|size| spec.axis_values(axis, size).len() > 1)
-    };
-    let mut series: Vec<String> = spec
-        .axis_names()
-        .into_iter()
-        .filter(varies)
-        .map(str::to_owned)
-        .collect();
-    let mut take = |axis: Option<&Field>| {
-        let index = series
-            .iter()
-            .position(|name| Some(name) == axis.map(|axis| &axis.name))?;
-        Some(series.remove(index))
-    };
-    // Each task has a panel, and folds are pooled like seeds.
-    let panels = take(study.task_axis());
-    take(study.fold_axis());
+            .any(|size| spec.axis_values(name, size).len() > 1);
+        if !varies {
+            continue;
+        }
+        if study.task_axis().is_some_and(|axis| axis.name == name) {
+            panels = Some(name.to_owned());
+        } else if study.fold_axis().is_none_or(|axis| axis.name != name) {
+            series.push(name.to_owned());
+        }
+    }
+
     let step = study.step_label();
-    let figure = |metric: &Field| Figure {
-        id: metric.name.clone(),
-        title: format!("{} by {step}", study.display(&metric.column)),
-        y: metric.name.clone(),
-        x_label: step.clone(),
-        y_label: study.display(&metric.column).to_owned(),
-        series: series.clone(),
-        panels: panels.clone(),
-        ..Figure::default()
-    };
-    spec.figures = study.metrics.iter().take(MAX_FIGURES).map(figure).collect();
+    study
+        .metrics
+        .iter()
+        .take(MAX_FIGURES)
+        .map(|metric| Figure {
+            id: metric.name.clone(),
+            title: format!("{} by {step}", study.display(&metric.column)),
+            y: metric.name.clone(),
+            x_label: step.clone(),
+            y_label: study.display(&metric.column).to_owned(),
+            series: series.clone(),
+            panels: panels.clone(),
+            ..Figure::default()
+        })
+        .collect()
 }
 
 fn worker(table: &Table<'_>, study: &Study) -> Worker {
-    let words = |key| -> Vec<String> {
-        let items = table.get(key).map(Node::items).unwrap_or_default();
-        items
-            .into_iter()
-            .filter_map(Node::line)
-            .map(str::to_owned)
-            .collect()
-    };
-    let mut version = words("version");
+    let mut version = words(table, "version");
     // Any other program may be the script itself, which would start training.
-    if let Some(program) = study.command.first().filter(|_| version.is_empty())
-        && let Some(suffix) = program
-            .rsplit('/')
-            .next()
-            .and_then(|name| name.strip_prefix("python"))
-        && !suffix.contains(char::is_alphabetic)
+    if version.is_empty()
+        && let Some(program) = study.command.first()
+        && is_python(program)
     {
         version = vec![program.clone(), "--version".to_owned()];
     }
-    let timeout = table
-        .get("timeout")
-        .and_then(|node| node.integer(1, i64::MAX));
+
+    let timeout = table.integer("timeout", 1, i64::MAX);
     Worker {
         command: study.command.clone(),
-        sources: words("sources"),
+        sources: words(table, "sources"),
         version,
         timeout: timeout.map_or(u64::MAX, i64::unsigned_abs),
     }
+}
+
+/// Reads one single-line string or several, which may repeat.
+fn words(table: &Table<'_>, key: &str) -> Vec<String> {
+    let items = table.get(key).map(Node::items).unwrap_or_default();
+    items
+        .into_iter()
+        .filter_map(Node::line)
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns whether a program is a Python interpreter, such as `.venv/bin/python3.12`.
+fn is_python(program: &str) -> bool {
+    let name = program.rsplit('/').next().unwrap_or(program);
+    name.strip_prefix("python")
+        .is_some_and(|version| !version.contains(char::is_alphabetic))
 }

@@ -1,104 +1,28 @@
 //! Reads one-line claims, such as `test = "adam beats sgd on loss"`.
 
+mod sentence;
+
 use std::collections::BTreeSet;
 
+use self::sentence::{FORMS, Sentence, Verb};
 use super::scoring;
 use crate::axes::Axes;
-use crate::claims::groups;
+use crate::claims::measure::{Group, groups};
 use crate::diagnostics::{Problem, Span, list};
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::axes;
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::reader::{Node, Table};
-use crate::manifest::variation::differing;
+use crate::manifest::variation::varying_axes;
 use crate::model::{
-    At, Checkpoint, Choice, Combine, Comparison, Criterion, Estimand, Field, Reading, Rules, Scale,
-    Selection, Statistic, Study, Test,
+    At, Checkpoint, Choice, Combine, Comparison, Estimand, Field, Reading, Rules, Scale, Selection,
+    Statistic, Study, Test,
 };
 use crate::size::Size;
 use crate::value::Value;
 
-const FORMS: &str = "write `A beats B [by MARGIN]`, `A matches B within MARGIN` or `A reaches NUMBER [within MARGIN]`, \
-    optionally with `on METRIC`";
-
-/// The parts of a claim's sentence.
-struct Sentence {
-    subject: String,
-    verb: &'static str,
-    object: String,
-    margin: f64,
-    /// The scale of the margin, if there is one: relative for a percentage.
-    scale: Option<Scale>,
-    metric: Option<String>,
-}
-
-impl Sentence {
-    fn parse(text: &str) -> Option<Self> {
-        let words = shlex::split(text)?;
-        let find = |verb| Some((verb, words.iter().position(|word| word == verb)?));
-        let (verb, index) = ["beats", "matches", "reaches"].into_iter().find_map(find)?;
-        let margin_word = if verb == "beats" { "by" } else { "within" };
-        let mut clauses =
-            words[index..].chunk_by(|_, next| !["on", "by", "within"].contains(&next.as_str()));
-        let object = clauses.next()?[1..].join(" ");
-        let (mut margin, mut metric, mut is_percent) = (None, None, false);
-        for clause in clauses {
-            let rest = clause[1..].join(" ");
-            match clause[0].as_str() {
-                "on" if metric.is_none() => metric = Some(rest),
-                word if word == margin_word && margin.is_none() => {
-                    is_percent = rest.ends_with('%');
-                    margin = Some(Value::parse(rest.trim_end_matches(['%', ' '])).as_f64()?);
-                }
-                _ => return None,
-            }
-        }
-        let scale = margin.map(|_| {
-            if is_percent {
-                Scale::Relative
-            } else {
-                Scale::Absolute
-            }
-        });
-        let margin = margin.unwrap_or(0.0);
-        let is_valid = !object.is_empty() && margin >= 0.0 && (verb != "matches" || margin > 0.0);
-        is_valid.then(|| Self {
-            subject: words[..index].join(" "),
-            verb,
-            object,
-            margin,
-            scale,
-            metric,
-        })
-    }
-
-    /// Returns the criterion around `centre`, which is 0 for a difference.
-    fn criterion(&self, centre: f64, higher_is_better: bool) -> Criterion {
-        // Rounded, so that 0.3 − 0.1 is printed as 0.2.
-        let shifted = |by: f64| format!("{:.14e}", centre + by).parse().unwrap_or(centre);
-        let open = self.verb == "beats";
-        let lead = if open { self.margin } else { -self.margin };
-        match self.verb {
-            "matches" => Criterion {
-                low: shifted(lead),
-                high: shifted(-lead),
-                open,
-            },
-            _ if higher_is_better => Criterion {
-                low: shifted(lead),
-                open,
-                ..Criterion::ALL
-            },
-            _ => Criterion {
-                high: shifted(-lead),
-                open,
-                ..Criterion::ALL
-            },
-        }
-    }
-}
-
-/// Reads the test of a one-line claim, and its scale if it compares across tasks. Returns `None` if it is invalid or its experiment's grid is unknown.
+/// Reads the test of a one-line claim, and its scale if it compares across tasks. Returns `None` if it is invalid or its
+/// experiment's grid is unknown.
 pub(in crate::manifest) fn test(
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
@@ -109,18 +33,23 @@ pub(in crate::manifest) fn test(
         node.push(Problem::new(node.span, "`test` is not one of the known forms").note(FORMS));
         return None;
     };
+
     let named = table.optional_name("experiment");
     let mut candidates = experiments
         .iter()
-        .filter(|e| named.as_ref().is_none_or(|name| *name == e.spec.name));
+        .filter(|draft| named.as_ref().is_none_or(|name| *name == draft.spec.name));
     let (Some(experiment), None) = (candidates.next(), candidates.next()) else {
-        let names: Vec<&str> = experiments.iter().map(|e| e.spec.name.as_str()).collect();
+        let names: Vec<&str> = experiments
+            .iter()
+            .map(|draft| draft.spec.name.as_str())
+            .collect();
         node.problem(format!(
             "the claim needs an `experiment`, one of: {}",
             list(&names)
         ));
         return None;
     };
+
     let spec = &experiment.spec;
     let is_small = Size::ALL
         .iter()
@@ -128,6 +57,7 @@ pub(in crate::manifest) fn test(
     if !(experiment.grid_valid && experiment.metrics_valid && is_small) {
         return None;
     }
+
     let points = Size::ALL
         .iter()
         .flat_map(|size| grid::points(spec, *size))
@@ -138,10 +68,13 @@ pub(in crate::manifest) fn test(
         points,
         span: node.span,
     };
-    names
-        .test(table, sentence)
-        .map_err(|problem| node.push(*problem))
-        .ok()
+    match names.test(table, sentence) {
+        Ok(test) => Some(test),
+        Err(problem) => {
+            node.push(*problem);
+            None
+        }
+    }
 }
 
 /// Returns the default statement of a claim: its sentence, with everything that the sentence leaves implicit.
@@ -160,6 +93,7 @@ pub(in crate::manifest) fn statement(
             parts.push(format!("at {axis} = {}", list(values)));
         }
     }
+
     if let Some(tuned) = table.get("tune") {
         let metric = scoring.and_then(|scoring| scoring.tuning_metric(test.statistic.metric()?));
         let metric = metric.map_or_else(String::new, |metric| format!(" on {}", metric.column));
@@ -168,32 +102,38 @@ pub(in crate::manifest) fn statement(
             tuned.distinct_strings(Node::line).join(" and ")
         ));
     }
-    let scale = rules.and_then(|rules| rules.scale);
-    parts.extend(scale.map(|_| "across tasks".to_owned()));
+
+    if rules.is_some_and(|rules| rules.scale.is_some()) {
+        parts.push("across tasks".to_owned());
+    }
     if !test.each.is_empty() {
         parts.push(format!("for every {}", test.each.join(" and ")));
     }
+
     if let Statistic::Value(reading) | Statistic::Compare { reading, .. } = &test.statistic {
-        parts.extend(match reading.at {
-            At::Max => Some("at each run's maximum".to_owned()),
-            At::Min => Some("at each run's minimum".to_owned()),
-            At::Step(step) => Some(format!("at step {step}")),
-            At::Share(fraction) => Some(format!("at {fraction} of each run")),
-            At::RatioFrom(step) => Some(format!("relative to step {step}")),
-            At::Last => match scoring.and_then(|scoring| scoring.checkpoint.as_ref()) {
-                Some(Checkpoint::Best(metric)) => {
-                    Some(format!("at each run's best {}", metric.column))
-                }
-                Some(Checkpoint::Last(count)) => Some(format!("over the last {count} values")),
-                None => None,
-            },
-        });
+        let checkpoint = scoring.and_then(|scoring| scoring.checkpoint.as_ref());
+        parts.extend(describe_reading(&reading.at, checkpoint));
         // Outside a study, this direction is a default that the author may have overlooked.
         if scoring.is_none() && reading.combine == Combine::Min {
             parts.push(format!("where lower {} is better", reading.metric));
         }
     }
     parts.join(", ") + "."
+}
+
+/// Says where each run is read; `None` for its last value.
+fn describe_reading(at: &At, checkpoint: Option<&Checkpoint>) -> Option<String> {
+    Some(match at {
+        At::Max => "at each run's maximum".to_owned(),
+        At::Min => "at each run's minimum".to_owned(),
+        At::Step(step) => format!("at step {step}"),
+        At::Share(fraction) => format!("at {fraction} of each run"),
+        At::RatioFrom(step) => format!("relative to step {step}"),
+        At::Last => match checkpoint? {
+            Checkpoint::Best(metric) => format!("at each run's best {}", metric.column),
+            Checkpoint::Last(count) => format!("over the last {count} values"),
+        },
+    })
 }
 
 type Resolved<T> = Result<T, Box<Problem>>;
@@ -209,22 +149,57 @@ struct Names<'a> {
 }
 
 impl Names<'_> {
+    /// Resolves the names in a sentence, and returns its test and scale.
     fn test(&self, table: &Table<'_>, mut sentence: Sentence) -> Resolved<(Test, Option<Scale>)> {
+        // The subject may be the metric, as in "accuracy reaches 0.9".
         if sentence.metric.is_none()
             && self.side(&sentence.subject).is_err()
             && self.metric(Some(&sentence.subject)).is_ok()
         {
             sentence.metric = Some(std::mem::take(&mut sentence.subject));
         }
+
         let metric = self.metric(sentence.metric.as_deref())?;
-        let (subject, mut select) = (self.side(&sentence.subject)?, self.selection(table)?);
+        let subject = self.side(&sentence.subject)?;
+        let select = self.selection(table)?;
         let direction = self.direction(&metric, &subject, &select);
         let larger_is_better =
             direction.unwrap_or_else(|| self.experiment.larger_is_better.contains(&metric));
-        let label = self
-            .study
-            .map_or(&metric, |_| &self.experiment.spec.descriptions[&metric])
-            .clone();
+        let mut test =
+            self.plain_test(table, &sentence, metric, larger_is_better, subject, select)?;
+
+        let tuned = self.axes(table.get("tune"))?;
+        let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
+        let scale = self.scale(table, &sentence, is_across_tasks)?;
+        if direction.is_none() && !is_across_tasks {
+            return self.problem(
+                "the metric's direction differs between these tasks; select those of one direction with `where`",
+            );
+        }
+
+        test.name.push_str(match scale {
+            Some(Scale::Relative | Scale::Both) => " across tasks (%)",
+            Some(Scale::Absolute) => " across tasks",
+            None => "",
+        });
+        self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
+        Ok((test, scale))
+    }
+
+    /// Builds the comparison of the subject with a number or a baseline, without regard to tuning and tasks.
+    fn plain_test(
+        &self,
+        table: &Table<'_>,
+        sentence: &Sentence,
+        metric: String,
+        larger_is_better: bool,
+        subject: Axes,
+        mut select: Selection,
+    ) -> Resolved<Test> {
+        let label = match self.study {
+            Some(_) => self.experiment.spec.descriptions[&metric].clone(),
+            None => metric.clone(),
+        };
         let reading = Reading {
             metric,
             at: scoring::at(table),
@@ -234,11 +209,12 @@ impl Names<'_> {
                 Combine::Min
             },
         };
-        let (name, statistic, centre) = if let Some(number) = self.number(&sentence, &subject)? {
-            let only = |(axis, value): (&str, &Value)| {
-                (axis.to_owned(), Choice::Values(vec![value.clone()]))
-            };
-            select.0.extend(subject.iter().map(only));
+
+        let (name, statistic, centre) = if let Some(number) = self.number(sentence, &subject)? {
+            for (axis, value) in subject.iter() {
+                let choice = Choice::Values(vec![value.clone()]);
+                select.0.insert(axis.to_owned(), choice);
+            }
             (label, Statistic::Value(reading), number)
         } else {
             let statistic = Statistic::Compare {
@@ -250,7 +226,8 @@ impl Names<'_> {
             };
             (format!("difference in {label}"), statistic, 0.0)
         };
-        let mut test = Test {
+
+        Ok(Test {
             name,
             experiment: self.experiment.spec.name.clone(),
             select,
@@ -260,20 +237,7 @@ impl Names<'_> {
             estimand: Estimand::Mean,
             uncontrolled: None,
             measured: None,
-        };
-        let tuned = self.axes(table.get("tune"))?;
-        let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
-        let scale = self.scale(table, &sentence, is_across_tasks)?;
-        if direction.is_none() && !is_across_tasks {
-            return self.problem("the metric's direction differs between these tasks; select those of one direction with `where`".to_owned());
-        }
-        test.name.push_str(match scale {
-            Some(Scale::Relative | Scale::Both) => " across tasks (%)",
-            Some(Scale::Absolute) => " across tasks",
-            None => "",
-        });
-        self.range_over_untuned(&mut test, &[tuned, pooled].concat())?;
-        Ok((test, scale))
+        })
     }
 
     /// Returns whether higher values are better; `None` if that differs between the tasks that a claim reads.
@@ -282,11 +246,12 @@ impl Names<'_> {
         let Some(field) = fields.iter().find(|field| field.name == metric) else {
             return Some(self.experiment.larger_is_better.contains(metric));
         };
-        let points = self
+
+        let mut directions = self
             .points
             .iter()
-            .filter(|point| select.takes(point) && grid::has(point, subject));
-        let mut directions = points.map(|point| field.is_higher_better_at(point));
+            .filter(|point| select.takes(point) && grid::has(point, subject))
+            .map(|point| field.is_higher_better_at(point));
         let first = directions.next().unwrap_or(field.higher_is_better);
         directions.all(|other| other == first).then_some(first)
     }
@@ -301,6 +266,7 @@ impl Names<'_> {
         let declared = table
             .get("differences")
             .and_then(|node| node.word(&Scale::WORDS));
+
         let problem = match (sentence.scale, declared) {
             (Some(Scale::Relative), _) if !is_across_tasks => {
                 "a margin in % needs a comparison across `tasks`; give it in the metric's units"
@@ -318,64 +284,79 @@ impl Names<'_> {
                 return Ok(is_across_tasks.then_some(scale.unwrap_or(Scale::Both)));
             }
         };
-        self.problem(problem.to_owned())
+        self.problem(problem)
     }
 
     /// Returns the axes whose runs a test combines: the folds, and the tasks of a comparison that reads several.
     /// Also returns whether the tasks are among them.
     fn pool(&self, test: &Test, tuned: &[String]) -> Resolved<(Vec<String>, bool)> {
-        let [task, fold] =
-            [Study::task_axis, Study::fold_axis].map(|axis| Some(axis(self.study?)?.name.clone()));
-        if let Some(axis) = task.iter().chain(&fold).find(|axis| tuned.contains(axis)) {
+        let task = self.study.and_then(Study::task_axis).map(|axis| &axis.name);
+        let fold = self.study.and_then(Study::fold_axis).map(|axis| &axis.name);
+        if let Some(axis) = task
+            .into_iter()
+            .chain(fold)
+            .find(|axis| tuned.contains(axis))
+        {
             return self.problem(format!(
                 "`{axis}` is not a setting, so remove it from `tune`"
             ));
         }
-        let task = task.filter(|axis| {
-            let Statistic::Compare {
-                numerator,
-                denominators,
-                ..
-            } = &test.statistic
-            else {
-                return false;
-            };
-            let selected = self.points.iter().filter(|point| test.select.takes(point));
-            let is_named = denominators
-                .iter()
-                .chain([numerator])
-                .any(|side| side.get(axis).is_some());
-            differing(selected).contains(axis) && !is_named && !test.each.contains(axis)
-        });
-        let is_across_tasks = task.is_some();
-        Ok((task.into_iter().chain(fold).collect(), is_across_tasks))
+
+        let task = task.filter(|axis| self.compares_across(test, axis));
+        let pooled = task.into_iter().chain(fold).cloned().collect();
+        Ok((pooled, task.is_some()))
     }
 
-    fn problem<T>(&self, message: String) -> Resolved<T> {
+    /// Returns whether a test is a comparison that reads several values of an axis as one.
+    fn compares_across(&self, test: &Test, axis: &str) -> bool {
+        let Statistic::Compare {
+            numerator,
+            denominators,
+            ..
+        } = &test.statistic
+        else {
+            return false;
+        };
+
+        let selected = self.points.iter().filter(|point| test.select.takes(point));
+        let is_fixed = denominators
+            .iter()
+            .chain([numerator])
+            .any(|side| side.get(axis).is_some());
+        let is_separated = test.each.iter().any(|name| name == axis);
+        varying_axes(selected).contains(axis) && !is_fixed && !is_separated
+    }
+
+    /// Returns the groups of a test at all sizes.
+    fn groups(&self, test: &Test) -> Vec<Group> {
+        Size::ALL
+            .map(|size| groups(&self.experiment.spec, test, size))
+            .concat()
+    }
+
+    fn problem<T>(&self, message: impl Into<String>) -> Resolved<T> {
         Err(Problem::new(self.span, message).into())
     }
 
     /// Adds to `each` the axes that vary within a side and are not tuned.
     fn range_over_untuned(&self, test: &mut Test, tuned: &[String]) -> Resolved<()> {
-        let all = |test: &Test| {
-            Size::ALL
-                .map(|size| groups(&self.experiment.spec, test, size))
-                .concat()
-        };
-        let before = all(test);
-        let sides = before
+        let varying: BTreeSet<String> = self
+            .groups(test)
             .iter()
-            .flat_map(|group| std::iter::once(&group.points).chain(&group.against));
-        let varying: BTreeSet<String> = sides.flat_map(|side| differing(side.iter())).collect();
+            .flat_map(|group| std::iter::once(&group.points).chain(&group.against))
+            .flat_map(|side| varying_axes(side.iter()))
+            .collect();
         test.each
             .extend(varying.into_iter().filter(|axis| !tuned.contains(axis)));
-        if all(test)
+
+        let has_all_sides = self
+            .groups(test)
             .iter()
-            .any(|group| !group.points.is_empty() && !group.against.iter().any(Vec::is_empty))
-        {
+            .any(|group| !group.points.is_empty() && !group.against.iter().any(Vec::is_empty));
+        if has_all_sides {
             Ok(())
         } else if test.each.is_empty() {
-            self.problem("no run has all the values that the claim names".to_owned())
+            self.problem("no run has all the values that the claim names")
         } else {
             self.problem(format!(
                 "the two sides never have the same {}; list the axes that each side may choose in `tune`",
@@ -387,14 +368,21 @@ impl Names<'_> {
     /// Returns the object of the sentence if it is a number.
     fn number(&self, sentence: &Sentence, subject: &Axes) -> Resolved<Option<f64>> {
         let value = Value::parse(&sentence.object);
-        let axis = subject.names().find(|axis| self.has(axis, &value));
-        match (sentence.verb, value.as_f64(), axis) {
-            ("reaches", None, _) => self.problem(format!("expected a number in the metric's units, found `{value}`")),
-            ("beats" | "matches", Some(_), Some(axis)) => self.problem(format!(
+        let number = value.as_f64();
+        if sentence.verb == Verb::Reaches {
+            if number.is_none() {
+                return self.problem(format!(
+                    "expected a number in the metric's units, found `{value}`"
+                ));
+            }
+        } else if number.is_some()
+            && let Some(axis) = subject.names().find(|axis| self.has(axis, &value))
+        {
+            return self.problem(format!(
                 "`{value}` could be a setting or a result; write `{axis}={value}`, or `reaches {value}`"
-            )),
-            (_, number, _) => Ok(number),
+            ));
         }
+        Ok(number)
     }
 
     fn baseline(&self, text: &str, subject: &Axes) -> Resolved<Axes> {
@@ -440,8 +428,9 @@ impl Names<'_> {
     }
 
     fn axes(&self, node: Option<Node<'_>>) -> Resolved<Vec<String>> {
-        let items = node.map(Node::items).unwrap_or_default().into_iter();
-        items
+        node.map(Node::items)
+            .unwrap_or_default()
+            .into_iter()
             .filter_map(|item| Some(self.axis(item.line()?, item.span)))
             .collect()
     }
@@ -459,58 +448,56 @@ impl Names<'_> {
             Value::parse(text),
             Value::parse(&text.to_lowercase()),
         ];
-        let on_axis = |axis: &&str| {
-            let value = readings.iter().find(|value| self.has(axis, value))?;
-            Some(((*axis).to_owned(), value.clone()))
-        };
-        match axes
-            .iter()
-            .filter_map(on_axis)
-            .collect::<Vec<_>>()
-            .as_slice()
-        {
+        let mut matches = Vec::new();
+        for &axis in axes {
+            if let Some(value) = readings.iter().find(|value| self.has(axis, value)) {
+                matches.push((axis.to_owned(), value.clone()));
+            }
+        }
+
+        match matches.as_slice() {
             [only] => Ok(only.clone()),
             [(first, _), (second, _), ..] => self.problem(format!(
                 "`{text}` is ambiguous; write `{first}={text}` or `{second}={text}`"
             )),
             [] => {
-                let values = self
+                let values: BTreeSet<String> = self
                     .points
                     .iter()
                     .flat_map(Axes::iter)
-                    .filter(|(axis, _)| axes.contains(axis));
-                let values: BTreeSet<String> = values.map(|(_, value)| value.to_string()).collect();
-                Err(
-                    Problem::unknown(span, "axis value", text, values.iter().map(String::as_str))
-                        .into(),
-                )
+                    .filter(|(axis, _)| axes.contains(axis))
+                    .map(|(_, value)| value.to_string())
+                    .collect();
+                let known = values.iter().map(String::as_str);
+                Err(Problem::unknown(span, "axis value", text, known).into())
             }
         }
     }
 
+    /// Reads a value of any axis, or else `AXIS=VALUE`.
+    fn setting(&self, text: &str) -> Resolved<(String, Value)> {
+        let bare = self.value(&self.experiment.spec.axis_names(), text.trim(), self.span);
+        if bare.is_err()
+            && let Some((axis, value)) = text.split_once('=')
+        {
+            let axis = self.axis(axis.trim(), self.span)?;
+            return self.value(&[&axis], value.trim(), self.span);
+        }
+        bare
+    }
+
     /// Reads one side: values or `AXIS=VALUE`, separated by commas.
     fn side(&self, text: &str) -> Resolved<Axes> {
-        let all = self.experiment.spec.axis_names();
-        let one = |text: &str| match (
-            self.value(&all, text.trim(), self.span),
-            text.split_once('='),
-        ) {
-            (Err(_), Some((axis, value))) => self.value(
-                &[&self.axis(axis.trim(), self.span)?],
-                value.trim(),
-                self.span,
-            ),
-            (found, _) => found,
-        };
         // A value may itself contain commas.
-        let parts = if one(text).is_ok() {
+        let parts = if self.setting(text).is_ok() {
             vec![text]
         } else {
             text.split(',').collect()
         };
+
         let mut side = Axes::new();
         for part in parts.into_iter().filter(|part| !part.is_empty()) {
-            let (axis, value) = one(part)?;
+            let (axis, value) = self.setting(part)?;
             if side.get(&axis).is_some() {
                 return self.problem(format!(
                     "`{text}` has two values of `{axis}`; write one claim for each"
@@ -528,16 +515,16 @@ impl Names<'_> {
             let choice = if entry.value.is_table() {
                 axes::choice(entry)
             } else {
-                let given = axes::free_values(entry).unwrap_or_default();
-                let known = |value: &Value| {
-                    self.value(&[&axis], &value.to_string(), entry.span)
-                        .map(|found| found.1)
-                };
-                Some(Choice::Values(
-                    given.iter().map(known).collect::<Resolved<_>>()?,
-                ))
+                let mut values = Vec::new();
+                for given in axes::free_values(entry).unwrap_or_default() {
+                    let (_, value) = self.value(&[&axis], &given.to_string(), entry.span)?;
+                    values.push(value);
+                }
+                Some(Choice::Values(values))
             };
-            select.0.extend(choice.map(|choice| (axis, choice)));
+            if let Some(choice) = choice {
+                select.0.insert(axis, choice);
+            }
         }
         Ok(select)
     }

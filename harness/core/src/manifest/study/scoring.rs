@@ -24,6 +24,7 @@ pub(super) fn defaults(table: &Table<'_>, metrics: &[Field]) -> Scoring {
         let problem = Problem::new(at.span, "a study's `at` needs `best` or `last`");
         at.push(problem.note("such as { best = \"val_loss\" } or { last = 5 }"));
     }
+
     let mut defaults = scoring(table, metrics, Scoring::default());
     // A claim with its own `at` still tunes on the validation metric.
     defaults.tune_on = defaults.tuning_metric("").cloned();
@@ -37,21 +38,23 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
         is_literal: node.has("test") && !node.has("says"),
         ..Rules::default()
     };
+
     if let Some(study) = study {
         rules.scoring = scoring(table, &study.metrics, study.scoring.clone());
         let tuned = table.get("tune").map(Node::items).unwrap_or_default();
-        let axis = |item: &Node<'_>| find(&study.axes, item.value.as_str()?);
         rules.tuned = tuned
             .iter()
-            .filter_map(axis)
+            .filter_map(|item| find(&study.axes, item.value.as_str()?))
             .map(|axis| axis.name.clone())
             .collect();
+
         let words = Concern::ALL.map(|concern| (concern.name(), concern));
         let accepted = table.get("accept").map(Node::items).unwrap_or_default();
         rules.accepted = accepted
             .iter()
             .filter_map(|item| item.word(&words))
             .collect();
+
         rules.confirm = table.get("confirm").and_then(confirm);
         if study.is_imported() {
             forbid(node, &["confirm"], "needs a `command` to run new seeds");
@@ -60,6 +63,7 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
         forbid(node, &["tune-on", "confirm", "accept"], "needs a [study]");
         forbid(node.child("at"), &["best", "last"], "needs a [study]");
     }
+
     if !node.has("tune") {
         forbid(node, &["tune-on", "confirm"], "needs the axes in `tune`");
     }
@@ -76,7 +80,11 @@ fn confirm(node: Node<'_>) -> Option<u32> {
 
 fn scoring(table: &Table<'_>, metrics: &[Field], mut scoring: Scoring) -> Scoring {
     if let Some(at) = table.get("at") {
-        scoring.checkpoint = is_checkpoint(at).then(|| checkpoint(at, metrics)).flatten();
+        scoring.checkpoint = if is_checkpoint(at) {
+            checkpoint(at, metrics)
+        } else {
+            None
+        };
     }
     if let Some(node) = table.get("tune-on") {
         scoring.tune_on = metric(node, metrics);
@@ -92,7 +100,7 @@ fn checkpoint(at: Node<'_>, metrics: &[Field]) -> Option<Checkpoint> {
     match table.get("best") {
         Some(node) => metric(node, metrics).map(Checkpoint::Best),
         None => Some(Checkpoint::Last(
-            table.get("last")?.integer(1, i32::MAX.into())? as usize,
+            table.integer("last", 1, i32::MAX.into())? as usize
         )),
     }
 }
@@ -109,13 +117,13 @@ fn find<'a>(fields: &'a [Field], given: &str) -> Option<&'a Field> {
 
 fn metric(node: Node<'_>, metrics: &[Field]) -> Option<Field> {
     let given = node.line()?;
-    let found = find(metrics, given);
-    if found.is_none() {
+    let field = find(metrics, given);
+    if field.is_none() {
         let known = metrics.iter().map(|metric| metric.column.as_str());
         let problem = Problem::unknown(node.span, "metric", given, known);
         node.push(
             problem.note("list it in `metrics`, which says whether lower or higher is better"),
         );
     }
-    found.cloned()
+    field.cloned()
 }

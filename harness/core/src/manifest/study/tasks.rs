@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::field;
-use super::grid::flattened;
+use super::grid::flat_entries;
+use super::new_field;
 use crate::diagnostics::Problem;
 use crate::manifest::axes::free_values;
 use crate::manifest::reader::{Node, Table, forbid};
@@ -12,9 +12,9 @@ use crate::size::Size;
 
 /// Reads the roles, after the axes. A table's column becomes an axis if `axes` omits it.
 pub(super) fn read(table: &Table<'_>, study: &mut Study, spec: &ExperimentSpec) {
-    study.tasks = axis(table, "tasks", study);
-    study.folds = axis(table, "folds", study);
-    study.is_normalised = table.get("normalised").and_then(Node::flag) == Some(true);
+    study.tasks = read_role(table, "tasks", study);
+    study.folds = read_role(table, "folds", study);
+    study.is_normalised = table.flag("normalised");
     if !table.node.has("tasks") {
         forbid(
             table.node,
@@ -22,6 +22,7 @@ pub(super) fn read(table: &Table<'_>, study: &mut Study, spec: &ExperimentSpec) 
             "needs `tasks`",
         );
     }
+
     study.scale = table
         .get("differences")
         .and_then(|node| node.word(&Scale::WORDS));
@@ -29,21 +30,22 @@ pub(super) fn read(table: &Table<'_>, study: &mut Study, spec: &ExperimentSpec) 
         if study.is_normalised {
             node.problem("normalised scores have one direction; remove `normalised` or `reversed`");
         }
-        reversed(node, study, spec);
+        read_reversed(node, study, spec);
     }
 }
 
 /// Reads the tasks on which each metric has the opposite direction.
-fn reversed(node: Node<'_>, study: &mut Study, spec: &ExperimentSpec) {
+fn read_reversed(node: Node<'_>, study: &mut Study, spec: &ExperimentSpec) {
     let Some(axis) = study.task_axis().map(|axis| axis.name.clone()) else {
         return;
     };
-    // A table's tasks are unknown until it has been read.
-    let known = Size::ALL
+    let known: BTreeSet<String> = Size::ALL
         .into_iter()
-        .flat_map(|size| spec.axis_values(&axis, size));
-    let known: BTreeSet<String> = known.map(|task| task.to_string()).collect();
-    for (column, entry) in flattened(node) {
+        .flat_map(|size| spec.axis_values(&axis, size))
+        .map(|task| task.to_string())
+        .collect();
+
+    for (column, entry) in flat_entries(node) {
         let Some(metric) = study
             .metrics
             .iter_mut()
@@ -53,21 +55,24 @@ fn reversed(node: Node<'_>, study: &mut Study, spec: &ExperimentSpec) {
             node.push(Problem::unknown(entry.key_span, "metric", &column, known));
             continue;
         };
-        let tasks = free_values(entry).unwrap_or_default();
-        let tasks: BTreeSet<String> = tasks.iter().map(ToString::to_string).collect();
-        for task in tasks.difference(&known).filter(|_| !known.is_empty()) {
-            node.push(Problem::unknown(
-                entry.span,
-                "task",
-                task,
-                known.iter().map(String::as_str),
-            ));
+
+        let tasks: BTreeSet<String> = free_values(entry)
+            .unwrap_or_default()
+            .iter()
+            .map(ToString::to_string)
+            .collect();
+        // A table's tasks are unknown until it has been read.
+        if !known.is_empty() {
+            for task in tasks.difference(&known) {
+                entry.unknown("task", task, known.iter().map(String::as_str));
+            }
         }
         metric.reversed = Some((axis.clone(), tasks));
     }
 }
 
-fn axis(table: &Table<'_>, key: &str, study: &mut Study) -> Option<String> {
+/// Reads the column that `key` gives a role.
+fn read_role(table: &Table<'_>, key: &str, study: &mut Study) -> Option<String> {
     let node = table.get(key)?;
     let column = node.line()?;
     let roles = [
@@ -84,13 +89,14 @@ fn axis(table: &Table<'_>, key: &str, study: &mut Study) -> Option<String> {
         ));
         return None;
     }
+
     if !study.axes.iter().any(|axis| axis.column == column) {
         if !study.is_imported() {
             let known = study.axes.iter().map(|axis| axis.column.as_str());
-            node.push(Problem::unknown(node.span, "axis", column, known));
+            node.unknown("axis", column, known);
             return None;
         }
-        study.axes.push(field(column, &study.axes));
+        study.axes.push(new_field(column, &study.axes));
     }
     Some(column.to_owned())
 }

@@ -176,38 +176,39 @@ impl Study {
             .clone()
             .rfind(|line| line.contains("Error"))
             .or_else(|| lines.next_back());
-        Some(error.map_or_else(
-            || first.to_owned(),
-            |line| format!("{first}; it printed: {}", line.trim()),
-        ))
+        Some(match error {
+            Some(line) => format!("{first}; it printed: {}", line.trim()),
+            None => first.to_owned(),
+        })
     }
 
     /// Converts a column's name to the form of manifests: `params.weight_decay` gives `weight-decay`.
     pub fn name_of(column: &str) -> String {
-        let mut prefixes = ["params.", "metrics.", "config.", "summary."].into_iter();
-        let bare = prefixes.find_map(|prefix| column.strip_prefix(prefix));
-        let lower = bare.unwrap_or(column).to_lowercase();
-        let words = lower.split(|c: char| !c.is_alphanumeric());
-        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+        let lower = ["params.", "metrics.", "config.", "summary."]
+            .into_iter()
+            .find_map(|prefix| column.strip_prefix(prefix))
+            .unwrap_or(column)
+            .to_lowercase();
+        let words: Vec<&str> = lower
+            .split(|c: char| !c.is_alphanumeric())
+            .filter(|word| !word.is_empty())
+            .collect();
         words.join("-")
     }
 
     /// Replaces each `{name}` for which `value` returns a text. Other braces stay, as in JSON or Hydra's `${name}`.
     pub fn fill(template: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
-        let is_name = |name: &str| {
-            name.starts_with(char::is_alphabetic)
-                && name
-                    .chars()
-                    .all(|c| c.is_alphanumeric() || "_-./".contains(c))
-        };
         let mut parts = template.split('{');
         let mut filled = parts.next().unwrap_or_default().to_owned();
         for part in parts {
-            let found = part.split_once('}');
-            let found = found.filter(|(name, _)| is_name(name) && !filled.ends_with('$'));
-            match found.and_then(|(name, rest)| Some((value(name)?, rest))) {
-                Some((text, rest)) => filled.extend([text.as_str(), rest]),
-                None => filled.extend(["{", part]),
+            if !filled.ends_with('$')
+                && let Some((name, rest)) = part.split_once('}')
+                && is_placeholder_name(name)
+                && let Some(text) = value(name)
+            {
+                filled.extend([text.as_str(), rest]);
+            } else {
+                filled.extend(["{", part]);
             }
         }
         filled
@@ -233,6 +234,7 @@ impl Study {
     /// The command is empty, has an open quote or needs a shell.
     pub fn split(command: &str) -> Result<Vec<String>, String> {
         const OPERATORS: [&str; 10] = ["|", "||", "&", "&&", ";", "<", ">", ">>", "2>", "2>&1"];
+
         let mut words = shlex::split(&command.replace("\\\n", " "))
             .ok_or("the command has an unclosed quote")?;
         if let Some(word) = words.iter().find(|word| OPERATORS.contains(&word.as_str())) {
@@ -240,11 +242,19 @@ impl Study {
                 "`{word}` needs a shell, but the command is started directly; move it into a shell script"
             ));
         }
+
         if words.first().ok_or("the command is empty")?.contains('=') {
             words.insert(0, "env".to_owned());
         }
         Ok(words)
     }
+}
+
+fn is_placeholder_name(name: &str) -> bool {
+    name.starts_with(char::is_alphabetic)
+        && name
+            .chars()
+            .all(|c| c.is_alphanumeric() || "_-./".contains(c))
 }
 
 /// The runs that a study's table holds.

@@ -57,10 +57,12 @@ impl Sample {
         let min = finite().reduce(f64::min).unwrap_or(f64::NEG_INFINITY);
         let max = finite().fold(min, f64::max);
         let diverged = values.len() - finite().count();
-        values
-            .iter_mut()
-            .filter(|value| !value.is_finite())
-            .for_each(|value| *value = min);
+        for value in &mut values {
+            if !value.is_finite() {
+                *value = min;
+            }
+        }
+
         Self {
             replicates,
             mean: mean(&values),
@@ -86,6 +88,7 @@ impl Sample {
 
     /// Returns both values of each replicate that both samples have.
     pub(crate) fn shared<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (f64, f64)> + 'a {
+        // Both lists ascend, so one pass over each is enough.
         let mut next = 0;
         self.replicates
             .iter()
@@ -93,7 +96,7 @@ impl Sample {
             .filter_map(move |(replicate, value)| {
                 next += other.replicates[next..]
                     .iter()
-                    .take_while(|own| *own < replicate)
+                    .take_while(|candidate| *candidate < replicate)
                     .count();
                 (other.replicates.get(next) == Some(replicate))
                     .then(|| (*value, other.values[next]))
@@ -104,19 +107,24 @@ impl Sample {
     pub(crate) fn is_paired(&self, other: &Self) -> bool {
         let shared = self.shared(other).count();
         let all = self.values.len() + other.values.len() - shared;
-        self.must_pair || shared > 0 && 4 * shared >= 3 * all
+        self.must_pair || (shared > 0 && 4 * shared >= 3 * all)
     }
 
     /// Returns this mean minus the other.
     pub(crate) fn difference(&self, other: &Self) -> Difference {
         let is_paired = self.is_paired(other);
-        let pairs: (Vec<f64>, Vec<f64>) = self.shared(other).filter(|_| is_paired).unzip();
+        let (shared_a, shared_b): (Vec<f64>, Vec<f64>) = if is_paired {
+            self.shared(other).unzip()
+        } else {
+            (Vec::new(), Vec::new())
+        };
         let (a, b, centre) = if is_paired {
-            (&pairs.0, &pairs.1, mean(&pairs.0) - mean(&pairs.1))
+            (&shared_a, &shared_b, mean(&shared_a) - mean(&shared_b))
         } else {
             (&self.values, &other.values, self.mean - other.mean)
         };
-        let differences: Vec<f64> = pairs.0.iter().zip(&pairs.1).map(|(a, b)| a - b).collect();
+        let differences: Vec<f64> = shared_a.iter().zip(&shared_b).map(|(a, b)| a - b).collect();
+
         let (method, (error, degrees)) =
             if b.len() > 1 && self.is_constant() && !other.is_constant() {
                 (Method::ConstantSide, self.error_against(b))
@@ -129,16 +137,19 @@ impl Sample {
             } else {
                 (Method::Paired, standard_error(&differences))
             };
+
         let runs = [a.len(), b.len()]
             .into_iter()
             .filter(|n| *n > 0)
             .min()
             .unwrap_or(0);
-        let overlap = self.folds.into_iter().chain(other.folds).min();
-        let most = a.len().max(b.len());
+        let correction = match self.folds.into_iter().chain(other.folds).min() {
+            Some(folds) => fold_correction(a.len().max(b.len()), folds),
+            None => 1.0,
+        };
         Difference {
             mean: centre,
-            error: error * overlap.map_or(1.0, |folds| fold_correction(most, folds)),
+            error: error * correction,
             degrees,
             runs,
             method,
@@ -151,12 +162,12 @@ impl Sample {
         let is_exact = LIMITS
             .iter()
             .any(|limit| (self.max.abs() - limit).abs() < 1e-12);
-        let own = if is_exact {
+        let error_of_constant = if is_exact {
             0.0
         } else {
             standard_deviation(values)
         };
-        (libm::hypot(error, own), degrees)
+        (libm::hypot(error, error_of_constant), degrees)
     }
 
     /// Returns whether differences vary only by the rounding of this sample's values.
@@ -175,20 +186,19 @@ fn standard_error(values: &[f64]) -> (f64, f64) {
 
 /// Returns the standard error of the difference of two means, and the Welch–Satterthwaite degrees of freedom.
 fn welch(a: &[f64], b: &[f64]) -> (f64, f64) {
-    let errors = || {
-        [a, b]
-            .into_iter()
-            .filter(|values| !values.is_empty())
-            .map(standard_error)
+    let errors = [a, b]
+        .into_iter()
+        .filter(|values| !values.is_empty())
+        .map(standard_error);
+    let total = errors
+        .clone()
+        .fold(0.0, |total, (error, _)| libm::hypot(total, error));
+
+    let weights = errors.map(|(error, degrees)| libm::pow(error / total, 4.0) / degrees);
+    let degrees = if total > 0.0 {
+        weights.sum::<f64>().recip()
+    } else {
+        1.0
     };
-    let total = errors().fold(0.0, |total, (error, _)| libm::hypot(total, error));
-    let weights = errors().map(|(error, degrees)| libm::pow(error / total, 4.0) / degrees);
-    (
-        total,
-        if total > 0.0 {
-            weights.sum::<f64>().recip()
-        } else {
-            1.0
-        },
-    )
+    (total, degrees)
 }

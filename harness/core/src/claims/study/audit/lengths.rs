@@ -54,6 +54,10 @@ impl<'a> Unit<'a> {
         }
     }
 
+    fn is_epoch(self) -> bool {
+        matches!(self, Self::Counter(name) if name.eq_ignore_ascii_case("epoch"))
+    }
+
     /// Returns the keys that read all runs at a length, followed by "or"; empty if there are none. `place` says where
     /// `at` goes.
     pub(super) fn remedy(self, common: f64, place: &str) -> String {
@@ -93,32 +97,48 @@ impl<'a> Lengths<'a> {
             },
             values: runs.iter().map(|(_, end)| *end as f64).collect(),
         };
-        let keys = runs.iter().flat_map(|(run, _)| run.records.scalars.keys());
-        let keys: BTreeSet<&String> = keys.filter(|_| uses_counters).collect();
-        let counter = |key: &'a String| {
-            let name = key.strip_prefix(Study::LENGTH)?;
-            // A counter that was logged only once has not been recognised.
-            let length = |(run, end): &(&Run, u64)| {
-                run.records
-                    .scalars
-                    .get(key)
-                    .copied()
-                    .or((*end <= 1).then_some(*end as f64))
-            };
-            Some(Self {
-                unit: Unit::Counter(name),
-                values: runs.iter().map(length).collect::<Option<_>>()?,
-            })
+
+        let counter = if uses_counters {
+            Self::in_best_counter(runs)
+        } else {
+            None
         };
-        let is_epoch =
-            |unit| matches!(unit, Unit::Counter(name) if name.eq_ignore_ascii_case("epoch"));
-        let counters = keys.into_iter().filter_map(counter);
-        let best = counters.min_by_key(|lengths| (lengths.count_short(), !is_epoch(lengths.unit)));
-        let best = match best {
-            Some(best) if best.count_short() == 0 || !best.is_proportional(&steps) => best,
+        let best = match counter {
+            Some(counter) if counter.count_short() == 0 || !counter.is_proportional(&steps) => {
+                counter
+            }
             _ => steps,
         };
         (best.count_short() > 0).then_some(best)
+    }
+
+    /// Measures runs in the counter by which the fewest are short. Epochs win a tie.
+    fn in_best_counter(runs: &[(&'a Run, u64)]) -> Option<Self> {
+        let keys: BTreeSet<&String> = runs
+            .iter()
+            .flat_map(|(run, _)| run.records.scalars.keys())
+            .collect();
+        keys.into_iter()
+            .filter_map(|key| Self::in_counter(runs, key))
+            .min_by_key(|lengths| (lengths.count_short(), !lengths.unit.is_epoch()))
+    }
+
+    /// Measures runs by the scalar `key`; `None` unless it is a counter that all of them have.
+    fn in_counter(runs: &[(&Run, u64)], key: &'a str) -> Option<Self> {
+        let name = key.strip_prefix(Study::LENGTH)?;
+        let mut values = Vec::new();
+        for (run, end) in runs {
+            values.push(match run.records.scalars.get(key) {
+                Some(length) => *length,
+                // A counter that was logged only once has not been recognised.
+                None if *end <= 1 => *end as f64,
+                None => return None,
+            });
+        }
+        Some(Self {
+            unit: Unit::Counter(name),
+            values,
+        })
     }
 
     fn count_short(&self) -> usize {
@@ -132,9 +152,12 @@ impl<'a> Lengths<'a> {
     /// Returns whether two units differ by the same factor in all runs. Either may count from 0.
     fn is_proportional(&self, other: &Self) -> bool {
         let offsets = [(0.0, 0.0), (0.0, 1.0), (1.0, 0.0), (1.0, 1.0)];
-        offsets.into_iter().any(|(own, others)| {
-            let ratios = self.values.iter().zip(&other.values);
-            let ratios = ratios.map(|(a, b)| (a + own) / (b + others));
+        offsets.into_iter().any(|(offset_a, offset_b)| {
+            let ratios = self
+                .values
+                .iter()
+                .zip(&other.values)
+                .map(|(a, b)| (a + offset_a) / (b + offset_b));
             extremes(ratios).is_some_and(|(low, high)| !is_shorter(low, high) && high.is_finite())
         })
     }
@@ -142,22 +165,34 @@ impl<'a> Lengths<'a> {
 
 /// Returns whether an axis sets the length of every run, as `epochs = [10, 20]` does.
 pub(super) fn is_axis(runs: &[(&Run, u64)]) -> bool {
-    let mut axes = runs
-        .iter()
-        .take(1)
-        .flat_map(|(run, _)| run.cell.axes.names());
-    axes.any(|axis| {
-        runs.iter().all(|(run, end)| {
-            let counters = run.records.scalars.iter();
-            let counters = counters.filter(|(name, _)| name.starts_with(Study::LENGTH));
-            let mut own = counters.map(|(_, length)| *length).chain([*end as f64]);
-            let value = run.cell.axes.get(axis).and_then(Value::as_f64);
-            // A counter may start at 0.
-            value.is_some_and(|value| own.any(|length| (0.0..=1.0).contains(&(value - length))))
-        }) && runs
+    let Some((first, _)) = runs.first() else {
+        return false;
+    };
+
+    first.cell.axes.iter().any(|(axis, first_value)| {
+        let varies = runs
             .iter()
-            .any(|(run, _)| run.cell.axes.get(axis) != runs[0].0.cell.axes.get(axis))
+            .any(|(run, _)| run.cell.axes.get(axis) != Some(first_value));
+        varies && runs.iter().all(|(run, end)| ends_at_axis(run, *end, axis))
     })
+}
+
+/// Returns whether a run's last step, or one of its counters, ends at its value of an axis.
+fn ends_at_axis(run: &Run, end: u64, axis: &str) -> bool {
+    let Some(value) = run.cell.axes.get(axis).and_then(Value::as_f64) else {
+        return false;
+    };
+
+    let counters = run
+        .records
+        .scalars
+        .iter()
+        .filter(|(name, _)| name.starts_with(Study::LENGTH))
+        .map(|(_, length)| *length);
+    // A counter may start at 0.
+    counters
+        .chain([end as f64])
+        .any(|length| (0.0..=1.0).contains(&(value - length)))
 }
 
 /// How a run ended.
@@ -173,29 +208,32 @@ pub(in crate::claims) struct Ending {
 }
 
 impl Ending {
-    /// Describes a run by the curve that a rule for stopping would watch.
-    pub(super) fn new(length: f64, watched: Option<(&Curve, bool)>) -> Self {
-        let describe = |(curve, higher_is_better): (&Curve, bool)| {
-            let (best, count) = (best_step(curve, higher_is_better)?, curve.values.len());
-            let index = curve.steps.partition_point(|step| *step < best);
-            let distance = |value: &f64| (value - curve.values[index]).abs();
-            // A script may print each evaluation several times.
-            let equal = curve.values.chunk_by(|a, b| a.total_cmp(b).is_eq());
-            let repeats = equal.rev().skip(1).map(<[f64]>::len).min().unwrap_or(1);
-            let recent = (2 * repeats).max(count / 10);
-            let earlier = curve.values[..count.saturating_sub(recent)].iter();
-            let gain = earlier.map(distance).reduce(f64::min)?;
-            let patience = (count - 1 - index) / repeats;
-            Some(Self {
-                length,
-                patience,
-                is_flat: gain <= PLATEAU * distance(&curve.values[0]),
-                is_complete: patience >= 2 && 4 * patience * repeats >= count,
-            })
-        };
-        watched.and_then(describe).unwrap_or(Self {
+    /// Describes a run by the curve that a rule for stopping would watch; `None` if that is too short or never finite.
+    pub(super) fn of_curve(length: f64, curve: &Curve, higher_is_better: bool) -> Option<Self> {
+        let count = curve.values.len();
+        let best = best_step(curve, higher_is_better)?;
+        let best_index = curve.steps.partition_point(|step| *step < best);
+        let distance = |value: &f64| (value - curve.values[best_index]).abs();
+
+        // A script may print each evaluation several times.
+        let repeats = curve
+            .values
+            .chunk_by(|a, b| a.total_cmp(b).is_eq())
+            .rev()
+            .skip(1)
+            .map(<[f64]>::len)
+            .min()
+            .unwrap_or(1);
+        let recent = (2 * repeats).max(count / 10);
+        let earlier = &curve.values[..count.saturating_sub(recent)];
+        let recent_gain = earlier.iter().map(distance).reduce(f64::min)?;
+        let patience = (count - 1 - best_index) / repeats;
+
+        Some(Self {
             length,
-            ..Self::default()
+            patience,
+            is_flat: recent_gain <= PLATEAU * distance(&curve.values[0]),
+            is_complete: patience >= 2 && 4 * patience * repeats >= count,
         })
     }
 }
@@ -204,11 +242,15 @@ impl Ending {
 pub(super) fn is_by_design(settings: &[Vec<Ending>], is_table: bool) -> bool {
     let span = |runs: &[Ending]| extremes(runs.iter().map(|run| run.length)).unwrap_or_default();
     let all = settings.concat();
-    let longest = span(&all).1;
+    let (_, longest) = span(&all);
     let short: Vec<&Ending> = all
         .iter()
         .filter(|run| is_shorter(run.length, longest))
         .collect();
+    if short.iter().all(|run| run.is_complete) {
+        return true;
+    }
+
     let has_patience = short
         .iter()
         .all(|run| run.patience > 0 && run.patience == short[0].patience);
@@ -219,6 +261,6 @@ pub(super) fn is_by_design(settings: &[Vec<Ending>], is_table: bool) -> bool {
         .map(|runs| span(runs))
         .any(|(low, high)| is_shorter(low, high) && !(is_table && is_shorter(high, longest)));
     let is_flat = 2 * short.iter().filter(|run| run.is_flat).count() > short.len();
-    short.iter().all(|run| run.is_complete)
-        || short.len() >= MIN_STOPPED && (has_patience || varies && is_flat)
+
+    short.len() >= MIN_STOPPED && (has_patience || (varies && is_flat))
 }

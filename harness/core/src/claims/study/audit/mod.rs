@@ -13,7 +13,7 @@ pub(in crate::claims) mod statistic;
 pub(in crate::claims) use self::runs::Facts;
 pub(super) use self::runs::{Observation, Question, SettingRuns};
 use crate::claims::finding::{Part, PartState};
-use crate::model::{At, Concern, Field, Rules, Study, Test};
+use crate::model::{At, Concern, Rules, Study, Test};
 
 // The control names of the audit's rows in `claims.csv`.
 const MISSING: &str = "audit: missing run";
@@ -40,17 +40,27 @@ pub fn is_audit(control: &str) -> bool {
 
 /// Returns the ways to read a run that do not depend on its own peak, followed by "or". `place` says where `at` goes.
 fn peak_remedy(study: Option<&Study>, test: &Test, place: &str) -> String {
-    let is_validation = |metric: &&Field| {
-        let mut words = metric.name.split('-');
-        Some(metric.name.as_str()) != test.statistic.metric()
-            && words.any(|word| ["val", "valid", "validation", "dev", "eval"].contains(&word))
+    const VALIDATION: [&str; 5] = ["val", "valid", "validation", "dev", "eval"];
+
+    let validation_metric = study
+        .into_iter()
+        .flat_map(|study| &study.metrics)
+        .filter(|metric| Some(metric.name.as_str()) != test.statistic.metric())
+        .find(|metric| {
+            metric
+                .name
+                .split('-')
+                .any(|word| VALIDATION.contains(&word))
+        });
+    let at_best = match validation_metric {
+        Some(metric) => format!("`at = {{ best = {:?} }}` or ", metric.column),
+        None => String::new(),
     };
-    let best = study.and_then(|study| study.metrics.iter().find(is_validation));
-    let best = best.map(|metric| format!("`at = {{ best = {:?} }}` or ", metric.column));
-    format!(
-        "use {}`at = {{ last = 5 }}`{place}, or ",
-        best.unwrap_or_default()
-    )
+    format!("use {at_best}`at = {{ last = 5 }}`{place}, or ")
+}
+
+fn contains_any(text: &str, words: &[&str]) -> bool {
+    words.iter().any(|word| text.contains(word))
 }
 
 /// One judged part of a claim.
@@ -87,14 +97,18 @@ impl Comparison {
 
     fn leave_undecided(&mut self, cause: String) {
         self.cause = Some(cause);
-        (self.part.state, self.part.margin, self.part.needed) = (PartState::Undecided, 0.0, None);
+        self.part.state = PartState::Undecided;
+        self.part.margin = 0.0;
+        self.part.needed = None;
     }
 
     /// Records an irregularity. `survives` returns whether the given result holds without its possible effect.
     fn raise(
         &mut self,
         rules: &Rules,
-        (concern, fact, other_remedy): (Concern, String, &str),
+        concern: Concern,
+        fact: String,
+        other_remedy: &str,
         survives: impl FnOnce(PartState) -> bool,
     ) {
         if self.is_decided() && !rules.accepts(concern) && !survives(self.part.state) {
@@ -107,8 +121,10 @@ impl Comparison {
 
     /// Says what a claim's `step` means if it is not a value of the table's column.
     fn note_ranked_step(&mut self, study: &Study, test: &Test) {
-        let at = test.statistic.reading().map(|reading| &reading.at);
-        if let (Some(At::Step(step)), true) = (at, study.has_ranked_steps) {
+        if study.has_ranked_steps
+            && let Some(reading) = test.statistic.reading()
+            && let At::Step(step) = reading.at
+        {
             let column = study.step.as_deref().unwrap_or("step");
             self.notes.push(format!(
                 "step {step} is the {}, not {column} {step}, because that column has fractional or negative values",
@@ -122,20 +138,20 @@ impl Comparison {
     fn check_folds(&mut self, study: &Study) {
         // One cross-validation, whose test sets do not overlap, rarely has more folds.
         const MAX_FOLDS: usize = 10;
+
         let column = study.seed.as_deref().unwrap_or_default();
-        let names = |words: &[&str]| {
-            words
-                .iter()
-                .any(|word| column.to_lowercase().contains(word))
-        };
-        let is_resampled = names(&["resampl", "shuffle", "bootstrap"])
-            || names(&["fold", "split"]) && self.part.n > MAX_FOLDS;
+        let name = column.to_lowercase();
+        let is_resampled = contains_any(&name, &["resampl", "shuffle", "bootstrap"])
+            || (contains_any(&name, &["fold", "split"]) && self.part.n > MAX_FOLDS);
         if is_resampled && study.folds.is_none() {
             self.notes.push(format!(
                 "if each {column} draws on the same examples, the runs are not independent and the interval is too narrow"
             ));
         }
-        if let Some(column) = study.unused_folds.as_ref().filter(|_| self.is_decided()) {
+
+        if self.is_decided()
+            && let Some(column) = &study.unused_folds
+        {
             self.leave_undecided(format!(
                 "the repeats of a cross-validation use the same examples, so they are not independent{REMEDY}add \
                  `folds = {column:?}` to [study] and use a one-line claim"

@@ -12,8 +12,11 @@ use crate::axes::Axes;
 use crate::claims::finding::{Measured, NOT_A_NUMBER};
 use crate::claims::reduce::recorded;
 use crate::claims::study::score::{best_step, truncated, value_at};
-use crate::model::{At, Checkpoint, Scoring, Study};
+use crate::model::{At, Checkpoint, Field, Scoring, Study};
 use crate::run::{Curve, Run, RunTable};
+
+/// The reason that a run has no value at a claim's `step`.
+const ENDS_EARLY: &str = "no value at that step";
 
 /// Receives a row of `claims.csv`: its control name, grid point, replicate and value.
 pub(in crate::claims) type Sink<'s> = &'s mut dyn FnMut(Option<&str>, &Axes, u32, Measured);
@@ -28,6 +31,17 @@ pub(in crate::claims) struct Entry<'a> {
     pub(in crate::claims) run: Result<Cow<'a, Run>, Measured>,
 }
 
+impl Entry<'_> {
+    fn usable_run(&self) -> Option<&Run> {
+        self.run.as_deref().ok()
+    }
+
+    /// Passes a row about this run to `sink`.
+    fn record(&self, control: Option<&str>, value: Result<f64, Measured>, sink: Sink<'_>) {
+        sink(control, self.point, self.replicate, to_measured(value));
+    }
+}
+
 /// Reads one metric from the runs of a study.
 pub(in crate::claims) struct Reader<'a> {
     /// `None` for a paper's one-line claim, which is not audited.
@@ -37,7 +51,7 @@ pub(in crate::claims) struct Reader<'a> {
     pub(in crate::claims) at: At,
 }
 
-fn measured(value: Result<f64, Measured>) -> Measured {
+fn to_measured(value: Result<f64, Measured>) -> Measured {
     match value {
         Ok(number) if number.is_nan() => Measured::Worst(NOT_A_NUMBER.to_owned()),
         Ok(number) => Measured::Number(number),
@@ -57,26 +71,35 @@ impl Reader<'_> {
         self.scoring.read(run, self.metric, &self.at)
     }
 
+    /// Returns the study's declaration of the judged metric.
+    fn field(&self) -> Option<&Field> {
+        self.study?
+            .metrics
+            .iter()
+            .find(|field| field.name == self.metric)
+    }
+
     /// Returns the last step of a run that did not diverge.
     fn end(&self, run: &Run) -> Option<u64> {
-        let is_finite = self.study.is_some() && self.read(run).is_ok_and(f64::is_finite);
-        self.curve(run)?.steps.last().copied().filter(|_| is_finite)
+        if self.study.is_none() || !self.read(run).is_ok_and(f64::is_finite) {
+            return None;
+        }
+        self.curve(run)?.steps.last().copied()
     }
 
     /// Returns whether a table lists a run without the values that are read.
     pub(in crate::claims) fn is_blank(&self, run: &Run) -> bool {
-        let lacks_best = matches!(&self.scoring.checkpoint, Some(Checkpoint::Best(other)) if recorded(run, &other.name).is_empty());
+        let lacks_best = match &self.scoring.checkpoint {
+            Some(Checkpoint::Best(other)) => recorded(run, &other.name).is_empty(),
+            _ => false,
+        };
         self.study.is_some_and(Study::is_imported)
             && (recorded(run, self.metric).is_empty() || lacks_best)
     }
 
     /// Returns whether higher is better, if the judged metric itself chooses the step that is read.
     fn peak(&self, point: &Axes) -> Option<bool> {
-        let field = self
-            .study?
-            .metrics
-            .iter()
-            .find(|field| field.name == self.metric)?;
+        let field = self.field()?;
         let is_higher = field.is_higher_better_at(point);
         let is_peak = match (&self.scoring.checkpoint, &self.at) {
             (Some(Checkpoint::Best(other)), _) => other.name == field.name,
@@ -89,19 +112,22 @@ impl Reader<'_> {
 
     /// Reads each run of one setting at the peak of the next. That step is good, but independent of the run's noise.
     fn off_peak<'r>(&self, runs: &[&'r Run]) -> Vec<(&'r Run, f64)> {
-        let read = |(run, next): (&&'r Run, &&Run)| {
-            let curve = self.curve(run).filter(|curve| curve.values.len() > 1)?;
-            let step = self
-                .curve(next)
-                .and_then(|next| best_step(next, self.peak(&run.cell.axes)?));
-            let step = step.filter(|_| runs.len() > 1).unwrap_or(u64::MAX);
-            Some((*run, value_at(curve, step)))
-        };
-        let pairs = runs.iter().zip(runs.iter().cycle().skip(1));
-        pairs
-            .filter(|(run, _)| self.peak(&run.cell.axes).is_some())
-            .filter_map(read)
-            .collect()
+        let mut values = Vec::new();
+        for (index, &run) in runs.iter().enumerate() {
+            if let Some(higher_is_better) = self.peak(&run.cell.axes)
+                && let Some(curve) = self.curve(run)
+                && curve.values.len() > 1
+            {
+                let next = runs[(index + 1) % runs.len()];
+                let step = match self.curve(next) {
+                    Some(other) if runs.len() > 1 => best_step(other, higher_is_better),
+                    _ => None,
+                };
+                // Without another run's peak, the last value is read.
+                values.push((run, value_at(curve, step.unwrap_or(u64::MAX))));
+            }
+        }
+        values
     }
 
     /// Measures the runs of one part of a one-line claim, which are ordered by side, grid point and replicate.
@@ -109,98 +135,103 @@ impl Reader<'_> {
         // The counters of a run describe its end, not the step at which it is read.
         let uses_counters = !matches!(self.at, At::Step(_));
         self.stop_at_step(&mut entries);
-        entries.retain(|entry| {
-            let reason = match &entry.run {
-                Ok(run) if self.is_blank(run) => "no value",
-                Err(Measured::Absent(reason)) if reason == ENDS_EARLY => ENDS_EARLY,
-                _ => return true,
-            };
-            if !entry.is_confirmation {
-                sink(
-                    Some(MISSING),
-                    entry.point,
-                    entry.replicate,
-                    Measured::Absent(reason.to_owned()),
-                );
-            }
-            false
-        });
-        for entry in &entries {
-            let mut push =
-                |control, value| sink(control, entry.point, entry.replicate, measured(value));
-            let run = entry.run.as_deref().map_err(Clone::clone);
-            let value = run.clone().and_then(|run| self.read(run));
-            let is_finite = value.as_ref().is_ok_and(|value| value.is_finite());
-            push(entry.is_confirmation.then_some(CONFIRMATION), value);
-            let Ok(run) = run else { continue };
-            if let Some(value) = self.tuning(run) {
-                push(Some(TUNING), Ok(value));
-            }
-            if is_finite
-                && recorded(run, self.metric)
-                    .last()
-                    .is_some_and(|last| !last.is_finite())
-            {
-                push(Some(DIVERGED_LATER), Ok(f64::NAN));
+
+        let mut present = Vec::new();
+        for entry in entries {
+            match self.missing_reason(&entry) {
+                None => present.push(entry),
+                Some(_) if entry.is_confirmation => {}
+                Some(reason) => {
+                    let absent = Measured::Absent(reason.to_owned());
+                    entry.record(Some(MISSING), Err(absent), sink);
+                }
             }
         }
-        for setting in entries
-            .chunk_by(|a, b| a.point == b.point)
-            .filter(|setting| self.peak(setting[0].point).is_some())
-        {
-            let runs: Vec<&Run> = setting
-                .iter()
-                .filter_map(|entry| entry.run.as_deref().ok())
-                .collect();
-            for (run, value) in self.off_peak(&runs) {
-                sink(
-                    Some(OFF_PEAK),
-                    setting[0].point,
-                    run.cell.replicate,
-                    measured(Ok(value)),
-                );
-            }
+
+        for entry in &present {
+            self.record_value(entry, sink);
         }
+        for setting in present.chunk_by(|a, b| a.point == b.point) {
+            self.record_off_peak(setting, sink);
+        }
+
         // Tasks may differ in length.
+        let task_axis = self.study.and_then(Study::task_axis);
         let mut tasks: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for entry in &entries {
-            if let Some((run, end)) = entry
-                .run
-                .as_deref()
-                .ok()
-                .and_then(|run| Some((run, self.end(run)?)))
+        for entry in &present {
+            if let Some(run) = entry.usable_run()
+                && let Some(end) = self.end(run)
             {
-                let task = self
-                    .study
-                    .and_then(Study::task_axis)
-                    .and_then(|axis| entry.point.get(&axis.name));
+                let task = task_axis.and_then(|axis| entry.point.get(&axis.name));
                 tasks.entry(task).or_default().push((entry, run, end));
             }
         }
-        tasks
-            .values()
-            .for_each(|runs| self.record_lengths(runs, uses_counters, sink));
+        for runs in tasks.values() {
+            self.record_lengths(runs, uses_counters, sink);
+        }
+    }
+
+    /// Explains why a run that exists has no value; `None` for any other run.
+    fn missing_reason(&self, entry: &Entry<'_>) -> Option<&'static str> {
+        match &entry.run {
+            Ok(run) if self.is_blank(run) => Some("no value"),
+            Err(Measured::Absent(reason)) if reason == ENDS_EARLY => Some(ENDS_EARLY),
+            _ => None,
+        }
+    }
+
+    /// Records a run's value, its value of the metric that tunes, and whether it diverged after the step that is read.
+    fn record_value(&self, entry: &Entry<'_>, sink: Sink<'_>) {
+        let value = match &entry.run {
+            Ok(run) => self.read(run),
+            Err(reason) => Err(reason.clone()),
+        };
+        let is_finite = value.as_ref().is_ok_and(|value| value.is_finite());
+        entry.record(entry.is_confirmation.then_some(CONFIRMATION), value, sink);
+
+        let Ok(run) = &entry.run else { return };
+        if let Some(value) = self.tuning(run) {
+            entry.record(Some(TUNING), Ok(value), sink);
+        }
+
+        let last = recorded(run, self.metric).last();
+        if is_finite && last.is_some_and(|last| !last.is_finite()) {
+            entry.record(Some(DIVERGED_LATER), Ok(f64::NAN), sink);
+        }
+    }
+
+    /// Records the [`Self::off_peak`] values of one setting, if its runs are read at their peaks.
+    fn record_off_peak(&self, setting: &[Entry<'_>], sink: Sink<'_>) {
+        let point = setting[0].point;
+        if self.peak(point).is_none() {
+            return;
+        }
+
+        let runs: Vec<&Run> = setting.iter().filter_map(Entry::usable_run).collect();
+        for (run, value) in self.off_peak(&runs) {
+            let value = to_measured(Ok(value));
+            sink(Some(OFF_PEAK), point, run.cell.replicate, value);
+        }
     }
 
     /// Ends every run at the claim's `step`. Runs that log at other steps give their latest value.
     fn stop_at_step(&mut self, entries: &mut [Entry<'_>]) {
-        let (&At::Step(step), Some(_)) = (&self.at, self.study) else {
-            return;
-        };
-        let curve = |entry: &'_ Entry<'_>| Some(self.curve(entry.run.as_deref().ok()?)?.clone());
-        if !entries
+        let At::Step(step) = self.at else { return };
+        let is_logged = entries
             .iter()
-            .filter_map(curve)
-            .any(|curve| curve.steps.contains(&step))
-        {
+            .filter_map(|entry| self.curve(entry.usable_run()?))
+            .any(|curve| curve.steps.contains(&step));
+        if self.study.is_none() || !is_logged {
             return;
         }
+
         for entry in entries {
-            let (Some(curve), Ok(run)) = (curve(entry), &entry.run) else {
+            let Ok(run) = &entry.run else { continue };
+            let Some(curve) = self.curve(run) else {
                 continue;
             };
             let is_covered = (curve.steps[0]..=curve.steps[curve.steps.len() - 1]).contains(&step);
-            entry.run = if is_covered || !value_at(&curve, step).is_finite() {
+            entry.run = if is_covered || !value_at(curve, step).is_finite() {
                 Ok(Cow::Owned(truncated(run, step)))
             } else {
                 Err(Measured::Absent(ENDS_EARLY.to_owned()))
@@ -227,33 +258,29 @@ impl Reader<'_> {
 
     /// Describes how each run ended, by the metric that a rule for stopping would watch.
     fn endings(&self, runs: &[(&Run, u64)], lengths: &Lengths<'_>) -> Vec<Ending> {
-        let judged = || {
-            self.study?
-                .metrics
-                .iter()
-                .find(|field| field.name == self.metric)
-        };
         let watched = match &self.scoring.checkpoint {
             Some(Checkpoint::Best(metric)) => Some(metric),
-            _ => self.scoring.tune_on.as_ref().or_else(judged),
+            _ => self.scoring.tune_on.as_ref().or_else(|| self.field()),
         };
         let is_planned = is_axis(runs);
-        let describe = |((run, _), length): (&(&Run, u64), &f64)| {
-            let curve = watched.and_then(|metric| {
-                Some((
-                    run.records.curves.get(&metric.name)?,
-                    metric.is_higher_better_at(&run.cell.axes),
-                ))
+
+        let mut endings = Vec::new();
+        for ((run, _), &length) in runs.iter().zip(&lengths.values) {
+            let ending = watched.and_then(|metric| {
+                let curve = run.records.curves.get(&metric.name)?;
+                Ending::of_curve(length, curve, metric.is_higher_better_at(&run.cell.axes))
             });
-            let mut ending = Ending::new(*length, curve);
+            let mut ending = ending.unwrap_or(Ending {
+                length,
+                ..Ending::default()
+            });
             ending.is_complete |= is_planned;
-            ending
-        };
-        runs.iter().zip(&lengths.values).map(describe).collect()
+            endings.push(ending);
+        }
+        endings
     }
 
-    /// Records how each run ended and its value at the common length, if the lengths differ. The common length is the
-    /// greatest that all runs of some setting on each side reach, so that pruned settings do not count.
+    /// Records how each run ended and its value at the common length, if the lengths differ.
     fn record_lengths(
         &self,
         entries: &[(&Entry<'_>, &Run, u64)],
@@ -264,45 +291,38 @@ impl Reader<'_> {
         let Some(lengths) = Lengths::new(&runs, uses_counters) else {
             return;
         };
-        let ended: Vec<(&Entry<'_>, Ending)> = entries
+
+        let endings: Vec<(&Entry<'_>, Ending)> = entries
             .iter()
-            .map(|entry| entry.0)
+            .map(|(entry, ..)| *entry)
             .zip(self.endings(&runs, &lengths))
             .collect();
-        let sides = ended
-            .chunk_by(|a, b| a.0.side == b.0.side)
-            .filter_map(|side| {
-                let settings = side.chunk_by(|a, b| a.0.point == b.0.point);
-                let shortest = settings
-                    .filter_map(|setting| setting.iter().map(|run| run.1.length).reduce(f64::min));
-                shortest.reduce(f64::max)
-            });
-        let (common, control) = (sides.fold(f64::INFINITY, f64::min), lengths.unit.control());
-        for ((entry, ending), (run, end)) in ended.iter().zip(runs) {
-            let mut push = |control: &str, value: Result<f64, Measured>| {
-                sink(Some(control), entry.point, entry.replicate, measured(value));
-            };
-            push(&control, Ok(ending.length));
+        let common = common_length(&endings);
+        let length_control = lengths.unit.control();
+
+        for ((entry, ending), (run, end)) in endings.iter().zip(runs) {
+            entry.record(Some(&length_control), Ok(ending.length), sink);
             for (control, value) in [
                 (PATIENCE, ending.patience as f64),
                 (FLAT, f64::from(ending.is_flat)),
                 (COMPLETE, f64::from(ending.is_complete)),
             ] {
                 if value > 0.0 {
-                    push(control, Ok(value));
+                    entry.record(Some(control), Ok(value), sink);
                 }
             }
             if ending.length > common {
-                push(
-                    AT_COMMON_STEP,
-                    self.read(&shortened(run, end, ending.length, common)),
-                );
+                let value = self.read(&shorten(run, end, ending.length, common));
+                entry.record(Some(AT_COMMON_STEP), value, sink);
             }
         }
     }
 
     /// Returns copies of runs whose last value is the score.
-    pub(in crate::claims) fn scored<'r>(&self, runs: impl Iterator<Item = &'r Run>) -> RunTable {
+    pub(in crate::claims) fn score_runs<'r>(
+        &self,
+        runs: impl Iterator<Item = &'r Run>,
+    ) -> RunTable {
         let scored = runs.map(|run| self.with_last(run, self.read(run).unwrap_or(f64::NAN)));
         RunTable::new(scored.collect())
     }
@@ -320,42 +340,34 @@ impl Reader<'_> {
     /// replicate, and reads their last values if its flag is set.
     pub(in crate::claims) fn record_statistic(
         &self,
-        (group, runs): (&Axes, &[&Run]),
+        group: &Axes,
+        runs: &[&Run],
         evaluate: impl Fn(&RunTable, bool) -> Vec<Measured>,
         sink: Sink<'_>,
     ) {
         let mut push = |control: &str, values: Vec<Measured>| {
-            (0..)
-                .zip(values)
-                .for_each(|(replicate, value)| sink(Some(control), group, replicate, value));
+            for (replicate, value) in (0..).zip(values) {
+                sink(Some(control), group, replicate, value);
+            }
         };
+
         let finished: Vec<(&Run, u64)> = runs
             .iter()
             .filter_map(|run| Some((*run, self.end(run)?)))
             .collect();
-        let is_irregular = |lengths: &Lengths<'_>| {
-            let ended: Vec<_> = finished
-                .iter()
-                .zip(self.endings(&finished, lengths))
-                .collect();
-            let settings = ended.chunk_by(|a, b| a.0.0.cell.axes == b.0.0.cell.axes);
-            let settings: Vec<Vec<Ending>> = settings
-                .map(|runs| runs.iter().map(|run| run.1).collect())
-                .collect();
-            lengths.unit == Unit::Printed
-                || !is_by_design(&settings, self.study.is_some_and(Study::is_imported))
-        };
-        if let Some(lengths) = Lengths::new(&finished, true).filter(is_irregular)
+        if let Some(lengths) = Lengths::new(&finished, true)
+            && self.is_irregular(&finished, &lengths)
             && let Some((common, longest)) = extremes(lengths.values.iter().copied())
             && !matches!(self.at, At::Step(_))
         {
-            let cut = finished.iter().zip(&lengths.values);
-            let cut = cut.map(|((run, end), length)| shortened(run, *end, *length, common));
-            // Of two runs of one cell, a table keeps the first.
-            let mut table =
-                RunTable::new(cut.chain(runs.iter().map(|run| (*run).clone())).collect());
+            let shortened = finished
+                .iter()
+                .zip(&lengths.values)
+                .map(|((run, end), length)| shorten(run, *end, *length, common))
+                .collect();
+            let mut table = replace_runs(runs, shortened);
             if self.scoring.checkpoint.is_some() {
-                table = self.scored(table.runs().iter());
+                table = self.score_runs(table.runs().iter());
             }
             push(
                 &lengths.unit.control(),
@@ -363,26 +375,56 @@ impl Reader<'_> {
             );
             push(AT_COMMON_STEP, evaluate(&table, false));
         }
-        let settings = runs.chunk_by(|a, b| a.cell.axes == b.cell.axes);
-        let off_peak = settings.flat_map(|runs| self.off_peak(runs));
-        let off_peak: Vec<Run> = off_peak
+
+        let off_peak: Vec<Run> = runs
+            .chunk_by(|a, b| a.cell.axes == b.cell.axes)
+            .flat_map(|setting| self.off_peak(setting))
             .map(|(run, value)| self.with_last(run, value))
             .collect();
         if !off_peak.is_empty() {
-            // Of two runs of one cell, a table keeps the first.
-            let all = off_peak
-                .into_iter()
-                .chain(runs.iter().map(|run| (*run).clone()));
-            push(OFF_PEAK, evaluate(&RunTable::new(all.collect()), true));
+            push(OFF_PEAK, evaluate(&replace_runs(runs, off_peak), true));
         }
+    }
+
+    /// Returns whether the unequal lengths of some runs may be accidental.
+    fn is_irregular(&self, runs: &[(&Run, u64)], lengths: &Lengths<'_>) -> bool {
+        if lengths.unit == Unit::Printed {
+            return true;
+        }
+
+        let mut endings = self.endings(runs, lengths).into_iter();
+        let mut settings: Vec<Vec<Ending>> = Vec::new();
+        for setting in runs.chunk_by(|(a, _), (b, _)| a.cell.axes == b.cell.axes) {
+            settings.push(endings.by_ref().take(setting.len()).collect());
+        }
+        !is_by_design(&settings, self.study.is_some_and(Study::is_imported))
     }
 }
 
+/// Returns the greatest length that all runs of some setting on each side reach, so that pruned settings do not count.
+fn common_length(endings: &[(&Entry<'_>, Ending)]) -> f64 {
+    let mut common = f64::INFINITY;
+    for side in endings.chunk_by(|(a, _), (b, _)| a.side == b.side) {
+        let reached = side
+            .chunk_by(|(a, _), (b, _)| a.point == b.point)
+            .filter_map(|setting| setting.iter().map(|(_, end)| end.length).reduce(f64::min))
+            .reduce(f64::max);
+        if let Some(reached) = reached {
+            common = common.min(reached);
+        }
+    }
+    common
+}
+
+/// Returns a table of `runs` in which some are replaced by altered copies.
+fn replace_runs(runs: &[&Run], mut altered: Vec<Run>) -> RunTable {
+    // Of two runs of one cell, a table keeps the first.
+    altered.extend(runs.iter().map(|run| (*run).clone()));
+    RunTable::new(altered)
+}
+
 /// Returns a run whose last step is `end` as if its `length` had been `common`.
-fn shortened(run: &Run, end: u64, length: f64, common: f64) -> Run {
+fn shorten(run: &Run, end: u64, length: f64, common: f64) -> Run {
     let step = (end as f64 * common / length).round();
     truncated(run, if length > common { step as u64 } else { end })
 }
-
-/// The reason that a run has no value at a claim's `step`.
-const ENDS_EARLY: &str = "no value at that step";

@@ -3,7 +3,7 @@
 use super::lengths::{Ending, Unit};
 use super::{
     AT_COMMON_STEP, COMPLETE, CONFIRMATION, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK, PATIENCE,
-    TUNING,
+    TUNING, contains_any,
 };
 use crate::axes::Axes;
 use crate::claims::finding::{Measured, Measurement, Part};
@@ -31,10 +31,14 @@ impl<'a> Facts<'a> {
 
     /// Returns the lengths that were recorded for a grid point, with their unit.
     pub(super) fn lengths(&self, point: &Axes) -> (Unit<'a>, &[&'a Measurement]) {
+        // The unit is part of the control name, so each distinct name is tried.
         let mut rest = self.0.as_slice();
         while let Some(&first) = rest.first() {
             let control = first.control.as_deref().unwrap_or_default();
-            if let (Some(unit), rows @ [_, ..]) = (Unit::of(control), self.rows(control, point)) {
+            let rows = self.rows(control, point);
+            if let Some(unit) = Unit::of(control)
+                && !rows.is_empty()
+            {
                 return (unit, rows);
             }
             rest = &rest[rest.partition_point(|row| row.control == first.control)..];
@@ -44,11 +48,10 @@ impl<'a> Facts<'a> {
 
     /// Returns the grid points that lack a run, each once.
     pub(in crate::claims) fn incomplete(&self) -> impl Iterator<Item = &'a Axes> + '_ {
-        let settings = self
-            .0
-            .chunk_by(|a, b| (&a.control, &a.group) == (&b.control, &b.group));
-        let missing = settings.filter(|rows| rows[0].control.as_deref() == Some(MISSING));
-        missing.map(|rows| &rows[0].group)
+        self.0
+            .chunk_by(|a, b| a.control == b.control && a.group == b.group)
+            .filter(|rows| rows[0].control.as_deref() == Some(MISSING))
+            .map(|rows| &rows[0].group)
     }
 }
 
@@ -83,6 +86,43 @@ impl Observation {
     }
 }
 
+/// The audit's rows for one grid point, by control name. Each list is ordered by replicate.
+struct PointFacts<'a> {
+    lengths: &'a [&'a Measurement],
+    tuning: &'a [&'a Measurement],
+    at_common_step: &'a [&'a Measurement],
+    off_peak: &'a [&'a Measurement],
+    diverged_later: &'a [&'a Measurement],
+    patience: &'a [&'a Measurement],
+    flat: &'a [&'a Measurement],
+    complete: &'a [&'a Measurement],
+}
+
+impl PointFacts<'_> {
+    /// Joins a run's measurement with the facts about it; `None` if it is unusable.
+    fn observe(&self, row: &Measurement) -> Option<Observation> {
+        let find = |rows: &[&Measurement]| {
+            let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
+            number(rows[index.ok()?])
+        };
+
+        Some(Observation {
+            replicate: row.replicate,
+            value: number(row)?,
+            tuning: find(self.tuning),
+            ending: find(self.lengths).map(|length| Ending {
+                length,
+                patience: find(self.patience).unwrap_or_default() as usize,
+                is_flat: find(self.flat).is_some(),
+                is_complete: find(self.complete).is_some(),
+            }),
+            at_common_step: find(self.at_common_step),
+            off_peak: find(self.off_peak),
+            diverged_later: find(self.diverged_later).is_some(),
+        })
+    }
+}
+
 /// The runs of one grid point.
 #[derive(Clone, Debug)]
 pub(in crate::claims) struct SettingRuns<'a> {
@@ -108,53 +148,28 @@ impl<'a> SettingRuns<'a> {
         rows: &[&Measurement],
         facts: &Facts<'a>,
     ) -> Option<Self> {
-        let controls = [
-            TUNING,
-            AT_COMMON_STEP,
-            OFF_PEAK,
-            DIVERGED_LATER,
-            PATIENCE,
-            FLAT,
-            COMPLETE,
-        ];
-        let columns = controls.map(|control| facts.rows(control, point));
         let (unit, lengths) = facts.lengths(point);
-        let observe = |row: &&Measurement| {
-            let find = |rows: &[&Measurement]| {
-                let index = rows.binary_search_by_key(&row.replicate, |fact| fact.replicate);
-                number(rows[index.ok()?])
-            };
-            let [
-                tuning,
-                at_common_step,
-                off_peak,
-                later,
-                patience,
-                flat,
-                complete,
-            ] = columns.map(find);
-            Some(Observation {
-                replicate: row.replicate,
-                value: number(row)?,
-                tuning,
-                ending: find(lengths).map(|length| Ending {
-                    length,
-                    patience: patience.unwrap_or_default() as usize,
-                    is_flat: flat.is_some(),
-                    is_complete: complete.is_some(),
-                }),
-                at_common_step,
-                off_peak,
-                diverged_later: later.is_some(),
-            })
+        let point_facts = PointFacts {
+            lengths,
+            tuning: facts.rows(TUNING, point),
+            at_common_step: facts.rows(AT_COMMON_STEP, point),
+            off_peak: facts.rows(OFF_PEAK, point),
+            diverged_later: facts.rows(DIVERGED_LATER, point),
+            patience: facts.rows(PATIENCE, point),
+            flat: facts.rows(FLAT, point),
+            complete: facts.rows(COMPLETE, point),
         };
+
         Some(Self {
             point,
-            runs: rows.iter().map(observe).collect::<Option<_>>()?,
+            runs: rows
+                .iter()
+                .map(|row| point_facts.observe(row))
+                .collect::<Option<_>>()?,
             confirmation: facts
                 .rows(CONFIRMATION, point)
                 .iter()
-                .filter_map(observe)
+                .filter_map(|row| point_facts.observe(row))
                 .collect(),
             missing: facts
                 .rows(MISSING, point)
@@ -215,7 +230,8 @@ pub(in crate::claims) struct Question<'a> {
 impl<'a> Question<'a> {
     pub(in crate::claims) fn new(
         test: &'a Test,
-        (study, rules): (Option<&'a Study>, &'a Rules),
+        study: Option<&'a Study>,
+        rules: &'a Rules,
         group: Axes,
         levels: Levels,
     ) -> Self {
@@ -231,6 +247,7 @@ impl<'a> Question<'a> {
             .statistic
             .reading()
             .is_some_and(|reading| reading.combine == Combine::Max);
+
         Self {
             test,
             study,
@@ -247,10 +264,12 @@ impl<'a> Question<'a> {
 
     /// Returns the indices of the settings on one side.
     pub(in crate::claims) fn side(&self, settings: &[SettingRuns<'_>], side: usize) -> Vec<usize> {
-        let values = self.sides[side].as_ref();
-        let is_own =
-            |index: &usize| values.is_some_and(|values| grid::has(settings[*index].point, values));
-        (0..settings.len()).filter(is_own).collect()
+        let Some(values) = &self.sides[side] else {
+            return Vec::new();
+        };
+        (0..settings.len())
+            .filter(|index| grid::has(settings[*index].point, values))
+            .collect()
     }
 
     /// Returns the factor that makes higher values better on the task of a grid point.
@@ -281,12 +300,13 @@ impl<'a> Question<'a> {
     pub(in crate::claims) fn choose(
         &self,
         settings: &[SettingRuns<'_>],
-        indices: impl Iterator<Item = usize>,
+        indices: &[usize],
     ) -> Option<usize> {
-        let indices: Vec<usize> = indices.collect();
-        let score = |run: &Observation| run.tuning_score(self.sign);
-        let samples = indices.iter().map(|index| sample(&settings[*index], score));
-        Side::new(samples.collect()).map(|side| indices[side.chosen])
+        let samples = indices
+            .iter()
+            .map(|index| sample(&settings[*index], |run| run.tuning_score(self.sign)))
+            .collect();
+        Side::new(samples).map(|side| indices[side.chosen])
     }
 
     /// Returns whether the replicates of two settings are different problems, such as datasets, rather than seeds.
@@ -303,15 +323,15 @@ impl<'a> Question<'a> {
             "benchmark",
             "subject",
         ];
+
         let Some(column) = self.study.and_then(|study| study.seed.as_deref()) else {
             return false;
         };
-        let names = |words: &[&str]| {
-            words
-                .iter()
-                .any(|word| Study::name_of(column).contains(word))
-        };
-        !names(&SEEDS) && (names(&PROBLEMS) || a.shared(b).next().is_some())
+        let name = Study::name_of(column);
+        if contains_any(&name, &SEEDS) {
+            return false;
+        }
+        contains_any(&name, &PROBLEMS) || a.shared(b).next().is_some()
     }
 }
 

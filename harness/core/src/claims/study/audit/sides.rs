@@ -21,11 +21,12 @@ pub(in crate::claims) fn audit<'a>(
     mut rejected: Vec<SettingRuns<'a>>,
     estimator: Estimator,
 ) -> Comparison {
-    let settings = settings
+    let (lost, settings): (Vec<_>, Vec<_>) = settings
         .into_iter()
-        .map(|setting| setting.under(question.rules));
-    let (lost, settings): (Vec<_>, Vec<_>) = settings.partition(|setting| setting.runs.is_empty());
+        .map(|setting| setting.under(question.rules))
+        .partition(|setting| setting.runs.is_empty());
     rejected.extend(lost);
+
     let mut result = estimator(question, &settings);
     let sides = Sides {
         question,
@@ -33,6 +34,7 @@ pub(in crate::claims) fn audit<'a>(
         chosen: result.chosen.clone(),
         estimator,
     };
+
     if let Some(study) = question.study {
         result.check_folds(study);
         result.note_ranked_step(study, question.test);
@@ -51,10 +53,25 @@ pub(in crate::claims) fn audit<'a>(
     result
 }
 
+/// How many of a side's runs or tasks are missing.
+struct Shortfall {
+    missing: usize,
+    planned: usize,
+}
+
+impl Shortfall {
+    /// Returns whether at most a third is missing, beyond which no result is trusted.
+    const fn is_small(&self) -> bool {
+        3 * self.missing <= self.planned
+    }
+}
+
+/// The settings of a comparison, which can be judged again with other values.
 #[derive(Clone)]
 struct Sides<'a> {
     question: &'a Question<'a>,
     settings: Vec<SettingRuns<'a>>,
+    /// See [`Comparison::chosen`].
     chosen: Vec<[Option<usize>; 2]>,
     estimator: Estimator,
 }
@@ -67,14 +84,12 @@ impl<'a> Sides<'a> {
     /// Returns the result if the runs had these other values.
     fn state_with(&self, value: impl Fn(&Observation) -> Option<f64>) -> PartState {
         let mut other = self.clone();
-        for run in other
-            .settings
-            .iter_mut()
-            .flat_map(|setting| &mut setting.runs)
-        {
-            run.value = value(run)
-                .filter(|_| !run.value.is_nan())
-                .unwrap_or(run.value);
+        for setting in &mut other.settings {
+            for run in &mut setting.runs {
+                if !run.value.is_nan() {
+                    run.value = value(run).unwrap_or(run.value);
+                }
+            }
         }
         other.state()
     }
@@ -88,12 +103,12 @@ impl<'a> Sides<'a> {
 
     fn runs(&self, side: usize) -> impl Iterator<Item = &Observation> + use<'_, 'a> {
         self.pairs(side)
-            .flat_map(|(own, _)| &self.settings[own].runs)
+            .flat_map(|(index, _)| &self.settings[index].runs)
     }
 
     fn label(&self, side: usize) -> String {
         match (self.pairs(side).next(), &self.question.sides[side]) {
-            (Some((own, _)), _) if self.chosen.len() == 1 => self.settings[own].label(),
+            (Some((index, _)), _) if self.chosen.len() == 1 => self.settings[index].label(),
             (_, Some(values)) if !values.is_empty() => values.to_string(),
             _ => "the method".to_owned(),
         }
@@ -101,57 +116,72 @@ impl<'a> Sides<'a> {
 
     /// Returns the replicates that a setting lacks: those without a value, and those that only the other side has.
     /// Seeds of its own, or only the first few of the other side's, were evidently planned that way.
-    fn missing(&self, own: usize, other: Option<usize>) -> Vec<u32> {
-        let setting = &self.settings[own];
+    fn missing(&self, index: usize, other: Option<usize>) -> Vec<u32> {
+        let setting = &self.settings[index];
         let mut missing = setting.missing.clone();
         if let Some(other) = other {
-            let [a, b] = [own, other].map(|index| self.question.sample(&self.settings[index]));
+            let a = self.question.sample(setting);
+            let b = self.question.sample(&self.settings[other]);
             let is_planned = a.shared(&b).next().is_none()
-                || b.replicates.starts_with(&a.replicates) && !a.is_paired(&b);
+                || (b.replicates.starts_with(&a.replicates) && !a.is_paired(&b));
             if !is_planned || self.question.has_problems(&a, &b) {
-                let is_absent = |seed: &&u32| {
+                missing.extend(b.replicates.iter().filter(|seed| {
                     a.replicates.binary_search(seed).is_err() && !setting.dropped.contains(seed)
-                };
-                missing.extend(b.replicates.iter().filter(is_absent));
+                }));
             }
         }
+
         missing.sort_unstable();
         missing.dedup();
         missing
     }
 
-    /// Returns a side's missing and planned runs, and its missing and planned tasks.
-    fn counts(&self, side: usize) -> [(usize, usize); 2] {
-        let missing: usize = self
-            .pairs(side)
-            .map(|(own, other)| self.missing(own, other).len())
-            .sum();
-        let dropped: usize = self
-            .pairs(side)
-            .map(|(own, _)| self.settings[own].dropped.len())
-            .sum();
-        let tasks = self.question.sides[side]
-            .as_ref()
-            .map_or(0, |_| self.chosen.len());
-        [
-            (missing, missing + dropped + self.runs(side).count()),
-            (tasks - self.pairs(side).count(), tasks),
-        ]
+    fn missing_runs(&self, side: usize) -> Shortfall {
+        let mut missing = 0;
+        let mut present = 0;
+        for (index, other) in self.pairs(side) {
+            let setting = &self.settings[index];
+            missing += self.missing(index, other).len();
+            present += setting.runs.len() + setting.dropped.len();
+        }
+        Shortfall {
+            missing,
+            planned: missing + present,
+        }
+    }
+
+    fn missing_tasks(&self, side: usize) -> Shortfall {
+        let planned = match self.question.sides[side] {
+            Some(_) => self.chosen.len(),
+            None => 0,
+        };
+        Shortfall {
+            missing: planned - self.pairs(side).count(),
+            planned,
+        }
     }
 
     fn check_missing(&self, result: &mut Comparison) {
         for side in 0..2 {
-            let counts = self.counts(side).into_iter().zip(["runs", "tasks"]);
-            let counts = counts.filter(|((missing, _), _)| *missing > 0);
-            let counts: Vec<_> = counts
-                .map(|((missing, all), what)| format!("{missing} of {all} {what}"))
-                .collect();
+            let mut counts = Vec::new();
+            for (Shortfall { missing, planned }, what) in [
+                (self.missing_runs(side), "runs"),
+                (self.missing_tasks(side), "tasks"),
+            ] {
+                if missing > 0 {
+                    counts.push(format!("{missing} of {planned} {what}"));
+                }
+            }
+
             if !counts.is_empty() {
                 let fact = format!("{} is missing {}", self.label(side), counts.join(" and "));
-                let concern = (Concern::MissingRuns, fact, "supply them, or ");
-                result.raise(self.question.rules, concern, |state| {
-                    self.survives_missing(side, state)
-                });
+                result.raise(
+                    self.question.rules,
+                    Concern::MissingRuns,
+                    fact,
+                    "supply them, or ",
+                    |state| self.survives_missing(side, state),
+                );
             }
         }
     }
@@ -164,73 +194,81 @@ impl<'a> Sides<'a> {
             .filter(|limit| limit.is_finite());
         let direction = self.question.sign * if side == 0 { 1.0 } else { -1.0 };
         let leads: Vec<f64> = limits.map(|limit| direction * limit).collect();
+
+        // With a single limit, worse runs of the side that lost only strengthen the result.
         let favoured = usize::from(state == PartState::Missed);
         if leads.len() == 1 && side != favoured {
             return true;
         }
+
         // Across tasks, the criterion is not in the metric's units.
-        let lead = leads
-            .into_iter()
-            .reduce(f64::min)
-            .filter(|_| self.chosen.len() == 1);
+        let lead = if self.chosen.len() == 1 {
+            leads.into_iter().reduce(f64::min).unwrap_or(0.0)
+        } else {
+            0.0
+        };
         let mut filled = self.clone();
-        for (own, other) in self.pairs(side) {
-            let runs = &mut filled.settings[own].runs;
-            runs.extend(self.pessimistic(own, other, lead.unwrap_or(0.0)));
+        for (index, other) in self.pairs(side) {
+            let runs = &mut filled.settings[index].runs;
+            runs.extend(self.pessimistic_runs(index, other, lead));
             runs.sort_by_key(|run| run.replicate);
         }
-        self.counts(side)
-            .iter()
-            .all(|(missing, all)| 3 * missing <= *all)
+
+        self.missing_runs(side).is_small()
+            && self.missing_tasks(side).is_small()
             && filled.state() == state
             && tasks::survives_missing(self.question, &filled.settings, side, state)
     }
 
     /// Invents the missing runs of a setting: one standard deviation below its worst, and at most `lead` ahead.
-    fn pessimistic(&self, own: usize, other: Option<usize>, lead: f64) -> Vec<Observation> {
-        let a = self.question.sample(&self.settings[own]);
+    fn pessimistic_runs(&self, index: usize, other: Option<usize>, lead: f64) -> Vec<Observation> {
+        let setting = &self.settings[index];
+        let a = self.question.sample(setting);
         let b = other.map(|other| self.question.sample(&self.settings[other]));
-        let floor = |values: &[f64], limit: f64| {
-            let worst = values.iter().copied().fold(f64::INFINITY, f64::min);
-            // `max` replaces the NaN of a single run.
-            limit.min(worst - standard_deviation(values).max(0.0))
-        };
         let paired = b
             .as_ref()
             .filter(|b| a.is_paired(b) || self.question.has_problems(&a, b));
         let base = match paired {
-            Some(b) => floor(&a.shared(b).map(|(a, b)| a - b).collect::<Vec<_>>(), lead),
-            None => floor(&a.values, lead + b.as_ref().map_or(0.0, |b| b.mean)),
+            Some(b) => {
+                let differences: Vec<f64> = a.shared(b).map(|(a, b)| a - b).collect();
+                below_worst(&differences, lead)
+            }
+            None => below_worst(&a.values, lead + b.as_ref().map_or(0.0, |b| b.mean)),
         };
+
         // The choice of settings must not change.
-        let tuning = self.settings[own].runs.iter().filter_map(|run| run.tuning);
-        let tuning = tuning.reduce(f64::max);
-        let invent = |replicate: u32| {
+        let tuning = setting
+            .runs
+            .iter()
+            .filter_map(|run| run.tuning)
+            .reduce(f64::max);
+        let sign = self.question.sign_at(setting.point);
+
+        let mut invented = Vec::new();
+        for replicate in self.missing(index, other) {
             let offset = match paired {
-                Some(b) => b.values[b.replicates.binary_search(&replicate).ok()?],
+                Some(b) => match b.replicates.binary_search(&replicate) {
+                    Ok(position) => b.values[position],
+                    Err(_) => continue,
+                },
                 None => 0.0,
             };
-            let value = self.question.sign_at(self.settings[own].point) * (base + offset);
-            Some(Observation {
+            invented.push(Observation {
                 replicate,
-                value,
+                value: sign * (base + offset),
                 tuning,
                 ..Observation::default()
-            })
-        };
-        self.missing(own, other)
-            .into_iter()
-            .filter_map(invent)
-            .collect()
+            });
+        }
+        invented
     }
 
     /// Returns how the runs of each of some settings ended.
     fn endings(&self, settings: &[Option<usize>]) -> Vec<Vec<Ending>> {
-        let settings = settings
+        settings
             .iter()
             .flatten()
-            .map(|index| &self.settings[*index]);
-        settings
+            .map(|index| &self.settings[*index])
             .map(|setting| setting.runs.iter().filter_map(|run| run.ending).collect())
             .collect()
     }
@@ -245,62 +283,58 @@ impl<'a> Sides<'a> {
         )
     }
 
-    fn check_lengths(&self, result: &mut Comparison) {
-        let study = self.question.study;
-        let spans = self
-            .chosen
+    /// Returns the first task whose runs end at different steps by accident, or else the first where they do by design.
+    fn uneven_task(&self) -> Option<UnevenTask> {
+        let is_table = self.question.study.is_some_and(Study::is_imported);
+        self.chosen
             .iter()
-            .filter_map(|pair| Some((pair, self.span(pair)?)));
-        let uneven = spans.filter(|(_, (low, high))| is_shorter(*low, *high));
-        let judged = uneven.map(|(pair, (common, _))| {
-            (
-                is_by_design(&self.endings(pair), study.is_some_and(Study::is_imported)),
-                pair,
-                common,
-            )
-        });
-        let Some((is_designed, pair, common)) = judged.min_by_key(|(is_designed, ..)| *is_designed)
-        else {
+            .filter_map(|&pair| {
+                let (shortest, longest) = self.span(&pair)?;
+                is_shorter(shortest, longest).then(|| UnevenTask {
+                    pair,
+                    shortest,
+                    is_by_design: is_by_design(&self.endings(&pair), is_table),
+                })
+            })
+            .min_by_key(|task| task.is_by_design)
+    }
+
+    fn check_lengths(&self, result: &mut Comparison) {
+        let Some(task) = self.uneven_task() else {
             return;
         };
+
         let checkpoint = &self.question.rules.scoring.checkpoint;
         // Early stopping is the reason to read each run at its best validation step.
-        if is_designed && matches!(checkpoint, Some(Checkpoint::Best(_))) {
+        if task.is_by_design && matches!(checkpoint, Some(Checkpoint::Best(_))) {
             return;
         }
-        let unit = pair
-            .iter()
-            .flatten()
-            .next()
-            .map(|index| self.settings[*index].unit);
-        let unit = unit.unwrap_or_default();
-        let name = match unit {
-            Unit::Printed => return result.notes.push(PRINTED_NOTE.to_owned()),
-            Unit::Counter(name) => name.to_owned(),
-            Unit::Step => study.map_or_else(|| "step".to_owned(), Study::step_label),
+
+        let unit = match task.pair {
+            [Some(index), _] | [None, Some(index)] => self.settings[index].unit,
+            [None, None] => Unit::Step,
         };
-        let ends = pair.iter().filter_map(|index| {
-            let (low, high) = self.span(&[*index])?;
-            Some(format!(
-                "{} at {name} {}",
-                self.settings[(*index)?].label(),
-                range(low, high)
-            ))
-        });
-        let fact = format!(
-            "the runs end at different steps ({})",
-            ends.collect::<Vec<_>>().join(", ")
-        );
-        if is_designed {
-            return result.notes.push(fact);
+        let unit_name = match (unit, self.question.study) {
+            (Unit::Printed, _) => return result.notes.push(PRINTED_NOTE.to_owned()),
+            (Unit::Counter(name), _) => name.to_owned(),
+            (Unit::Step, Some(study)) => study.step_label(),
+            (Unit::Step, None) => "step".to_owned(),
+        };
+        let fact = self.describe_ends(task.pair, &unit_name);
+        if task.is_by_design {
+            result.notes.push(fact);
+            return;
         }
+
         let remedy = match checkpoint {
-            None if self.chosen.len() == 1 => unit.remedy(common, " in the claim"),
+            None if self.chosen.len() == 1 => unit.remedy(task.shortest, " in the claim"),
             _ => String::new(),
         };
         result.raise(
             self.question.rules,
-            (Concern::UnequalSteps, fact, remedy.as_str()),
+            Concern::UnequalSteps,
+            fact,
+            &remedy,
             |state| {
                 self.state_with(|run| run.at_common_step) == state
                     || self.survives_without_short_runs(state)
@@ -308,11 +342,22 @@ impl<'a> Sides<'a> {
         );
     }
 
+    fn describe_ends(&self, pair: [Option<usize>; 2], unit_name: &str) -> String {
+        let mut ends = Vec::new();
+        for index in pair.into_iter().flatten() {
+            if let Some((low, high)) = self.span(&[Some(index)]) {
+                let label = self.settings[index].label();
+                ends.push(format!("{label} at {unit_name} {}", range(low, high)));
+            }
+        }
+        format!("the runs end at different steps ({})", ends.join(", "))
+    }
+
     /// Returns whether a result holds if the few runs that end early count as missing.
     fn survives_without_short_runs(&self, state: PartState) -> bool {
         let mut long = self.clone();
         for pair in &self.chosen {
-            let longest = self.span(pair).unwrap_or_default().1;
+            let (_, longest) = self.span(pair).unwrap_or_default();
             for index in pair.iter().flatten() {
                 let SettingRuns { runs, missing, .. } = &mut long.settings[*index];
                 let short = runs.extract_if(.., |run| {
@@ -325,6 +370,7 @@ impl<'a> Sides<'a> {
                 }
             }
         }
+
         long.state() == state && (0..2).all(|side| long.survives_missing(side, state))
     }
 
@@ -334,10 +380,13 @@ impl<'a> Sides<'a> {
             .any(|run| run.off_peak.is_some())
         {
             let remedy = peak_remedy(self.question.study, self.question.test, "");
-            let concern = (Concern::Peak, PEAK.to_owned(), remedy.as_str());
-            result.raise(self.question.rules, concern, |state| {
-                self.state_with(|run| run.off_peak) == state
-            });
+            result.raise(
+                self.question.rules,
+                Concern::Peak,
+                PEAK.to_owned(),
+                &remedy,
+                |state| self.state_with(|run| run.off_peak) == state,
+            );
         }
     }
 
@@ -347,67 +396,106 @@ impl<'a> Sides<'a> {
         for side in 0..2 {
             let diverged: usize = self
                 .pairs(side)
-                .map(|(own, _)| self.settings[own].diverged())
+                .map(|(index, _)| self.settings[index].diverged())
                 .sum();
+            // If divergence is already the result's cause, a note would repeat it.
+            if diverged > 0 && !result.is_diverged {
+                let suffix = if is_accepted { " and are left out" } else { "" };
+                result
+                    .notes
+                    .push(self.describe_diverged(side, diverged) + suffix);
+            }
+
             let later = self.runs(side).filter(|run| run.diverged_later).count();
-            for (count, what) in [
-                (
-                    if result.is_diverged { 0 } else { diverged },
-                    if is_accepted { " and are left out" } else { "" },
-                ),
-                (later, " after the step that is read"),
-            ] {
-                if count > 0 {
-                    let (label, all) = (self.label(side), self.counts(side)[0].1);
-                    result.notes.push(format!(
-                        "{count} of the {all} runs of {label} diverged{what}"
-                    ));
-                }
+            if later > 0 {
+                result
+                    .notes
+                    .push(self.describe_diverged(side, later) + " after the step that is read");
             }
         }
+    }
+
+    fn describe_diverged(&self, side: usize, count: usize) -> String {
+        let planned = self.missing_runs(side).planned;
+        format!(
+            "{count} of the {planned} runs of {} diverged",
+            self.label(side)
+        )
     }
 
     /// Names the settings that were not chosen, but might have been if all their runs had finished.
     fn note_others(&self, lost: &[SettingRuns<'_>], result: &mut Comparison) {
         let mut is_chosen = vec![false; self.settings.len()];
-        self.chosen
-            .iter()
-            .flatten()
-            .flatten()
-            .for_each(|index| is_chosen[*index] = true);
+        for index in self.chosen.iter().flatten().flatten() {
+            is_chosen[*index] = true;
+        }
         let others = self
             .settings
             .iter()
             .zip(is_chosen)
-            .filter(|(_, is_chosen)| !is_chosen);
-        let others: Vec<&SettingRuns<'_>> =
-            others.map(|(setting, _)| setting).chain(lost).collect();
-        let chosen = (0..2).flat_map(|side| self.runs(side));
-        let shortest = chosen
+            .filter(|(_, is_chosen)| !is_chosen)
+            .map(|(setting, _)| setting)
+            .chain(lost);
+        let shortest_chosen = (0..2)
+            .flat_map(|side| self.runs(side))
             .filter_map(|run| Some(run.ending?.length))
             .reduce(f64::min);
-        let is_short = |run: &Observation| {
-            // A run that stopped after its best value could not have done better.
-            let cut_off = run
-                .ending
-                .filter(|ending| ending.patience == 0 && !ending.is_complete);
-            cut_off
-                .zip(shortest)
-                .is_some_and(|(ending, chosen)| is_shorter(ending.length, chosen))
-        };
-        let mut note = |what: &str, applies: &dyn Fn(&SettingRuns<'_>) -> bool| {
-            let labels = others.iter().filter(|setting| applies(setting));
-            let labels: Vec<String> = labels.map(|setting| setting.label()).collect();
+
+        let mut diverged = Vec::new();
+        let mut incomplete = Vec::new();
+        let mut cut_off = Vec::new();
+        for setting in others {
+            if setting.diverged() > 0 {
+                diverged.push(setting.label());
+            }
+            if !setting.missing.is_empty() {
+                incomplete.push(setting.label());
+            }
+            if shortest_chosen.is_some_and(|length| is_cut_off_before(setting, length)) {
+                cut_off.push(setting.label());
+            }
+        }
+
+        for (what, labels) in [
+            ("diverged", diverged),
+            ("are missing", incomplete),
+            ("end early", cut_off),
+        ] {
             if !labels.is_empty() {
                 result
                     .notes
                     .push(format!("runs {what} at {}", list_of(&labels, MAX_NAMED)));
             }
-        };
-        note("diverged", &|setting| setting.diverged() > 0);
-        note("are missing", &|setting| !setting.missing.is_empty());
-        note("end early", &|setting| {
-            setting.unit != Unit::Printed && setting.runs.iter().any(is_short)
-        });
+        }
     }
+}
+
+/// A task on which the chosen settings' runs differ in length.
+struct UnevenTask {
+    /// The index of each side's setting.
+    pair: [Option<usize>; 2],
+    shortest: f64,
+    is_by_design: bool,
+}
+
+/// Returns whether a run ended before `length` while it still improved. One that stopped after its best value could not
+/// have done better.
+fn is_cut_off_before(setting: &SettingRuns<'_>, length: f64) -> bool {
+    if setting.unit == Unit::Printed {
+        return false;
+    }
+    setting
+        .runs
+        .iter()
+        .filter_map(|run| run.ending)
+        .any(|ending| {
+            ending.patience == 0 && !ending.is_complete && is_shorter(ending.length, length)
+        })
+}
+
+/// Returns the value one standard deviation below the worst, but at most `limit`.
+fn below_worst(values: &[f64], limit: f64) -> f64 {
+    let worst = values.iter().copied().fold(f64::INFINITY, f64::min);
+    // `max` replaces the NaN of a single run.
+    limit.min(worst - standard_deviation(values).max(0.0))
 }

@@ -3,7 +3,7 @@
 use super::lengths::{PRINTED_NOTE, Unit};
 use super::runs::number;
 use super::{AT_COMMON_STEP, Comparison, Facts, OFF_PEAK, PEAK, peak_remedy, range};
-use crate::claims::finding::{Measured, Measurement, PartState};
+use crate::claims::finding::{Measured, Measurement, Part, PartState};
 use crate::claims::part::{self, Levels};
 use crate::model::{self, Concern, Estimand, Rules, Statistic, Study, Test};
 use crate::statistics::best::MIN_RUNS;
@@ -23,99 +23,164 @@ pub(in crate::claims) fn has_enough(rows: &[&Measurement]) -> bool {
 /// Judges one part from its replicates.
 pub(in crate::claims) fn audit(
     test: &Test,
-    (study, rules): (&Study, &Rules),
-    (rows, facts): (&[&Measurement], &Facts<'_>),
+    study: &Study,
+    rules: &Rules,
+    rows: &[&Measurement],
+    facts: &Facts<'_>,
     levels: Levels,
 ) -> Comparison {
-    let has_diverged = |row: &Measurement| number(row).is_some_and(f64::is_nan);
-    let drops_missing = has_enough(rows);
-    let drops_diverged = rules.accepts(Concern::DivergedRuns);
-    let judge = |others: &[&Measurement], drops_diverged: bool| {
-        let pairs = others.iter().zip(rows);
-        let kept = pairs.filter(|(_, own)| {
-            !(drops_missing && is_missing(own) || drops_diverged && has_diverged(own))
-        });
-        let kept: Vec<&Measurement> = kept.map(|(row, _)| *row).collect();
-        let mut part = part::judge(test, &kept, levels);
-        part.group.clone_from(&rows[0].group);
-        part
+    let audit = Audit {
+        test,
+        rules,
+        rows,
+        facts,
+        levels,
     };
-    let mut result = Comparison::new(judge(rows, drops_diverged), None);
-    let fact = |control| facts.rows(control, &rows[0].group);
-    let holds_with = |others: &[&Measurement], state| judge(others, drops_diverged).state == state;
-    let all = rows.len();
+    let part = audit.judge(rows, rules.accepts(Concern::DivergedRuns));
+    let mut result = Comparison::new(part, None);
+
     result.check_folds(study);
     result.note_ranked_step(study, test);
-    let missing = rows.iter().filter(|row| is_missing(row)).count();
-    if missing > 0 {
-        let text = format!("runs are missing in {missing} of {all} replicates");
-        result.raise(
-            rules,
-            (Concern::MissingRuns, text, "supply them, or "),
-            |state| survives_missing(test, rows, levels, state),
-        );
-    }
-    let diverged = rows.iter().filter(|row| has_diverged(row)).count();
-    if diverged > 0 {
-        let text = format!("{diverged} of {all} replicates diverged or have no finite statistic");
-        result.raise(rules, (Concern::DivergedRuns, text, ""), |state| {
-            state == PartState::Missed || judge(rows, true).state == state
-        });
-    }
-    let (unit, span) = facts.lengths(&rows[0].group);
-    if unit == Unit::Printed {
-        result.notes.push(PRINTED_NOTE.to_owned());
-    } else if let [Some(common), Some(longest)] =
-        span.iter().map(|row| number(row)).collect::<Vec<_>>()[..]
-    {
-        let text = format!(
-            "the runs end at different steps ({})",
-            range(common, longest)
-        );
-        let remedy = unit.remedy(common, " in the test");
-        result.raise(
-            rules,
-            (Concern::UnequalSteps, text, remedy.as_str()),
-            |state| holds_with(fact(AT_COMMON_STEP), state),
-        );
-    }
-    if !fact(OFF_PEAK).is_empty() {
-        let remedy = peak_remedy(Some(study), test, " in [study]");
-        result.raise(
-            rules,
-            (Concern::Peak, PEAK.to_owned(), remedy.as_str()),
-            |state| holds_with(fact(OFF_PEAK), state),
-        );
-    }
-    if is_constant(test, &result) {
-        let text =
-            "the sides differ by an identical amount in every replicate, which gives no interval"
-                .to_owned();
-        result.raise(
-            rules,
-            (Concern::ConstantDifference, text, "log more digits, or "),
-            |_| false,
-        );
-    }
+    audit.check_missing(&mut result);
+    audit.check_diverged(&mut result);
+    audit.check_lengths(&mut result);
+    audit.check_peak(study, &mut result);
+    audit.check_constant(&mut result);
     result
 }
 
-/// Returns whether a result holds wherever the missing replicates lie.
-fn survives_missing(test: &Test, rows: &[&Measurement], levels: Levels, state: PartState) -> bool {
-    [f64::NEG_INFINITY, f64::INFINITY]
-        .into_iter()
-        .all(|extreme| {
-            let fill = |row: &&Measurement| Measurement {
-                value: if is_missing(row) {
-                    Measured::Number(extreme)
-                } else {
-                    row.value.clone()
-                },
-                ..(*row).clone()
-            };
-            let filled: Vec<Measurement> = rows.iter().map(fill).collect();
-            part::judge(test, &filled.iter().collect::<Vec<_>>(), levels).state == state
-        })
+/// The replicates of one part, which can be judged again with other values.
+struct Audit<'a> {
+    test: &'a Test,
+    rules: &'a Rules,
+    rows: &'a [&'a Measurement],
+    facts: &'a Facts<'a>,
+    levels: Levels,
+}
+
+impl Audit<'_> {
+    /// Judges one value for each replicate. The original measurements decide which replicates are left out.
+    fn judge(&self, values: &[&Measurement], drops_diverged: bool) -> Part {
+        let drops_missing = has_enough(self.rows);
+        let mut kept = Vec::new();
+        for (value, original) in values.iter().zip(self.rows) {
+            let is_dropped = (drops_missing && is_missing(original))
+                || (drops_diverged && has_diverged(original));
+            if !is_dropped {
+                kept.push(*value);
+            }
+        }
+
+        Part {
+            group: self.rows[0].group.clone(),
+            ..part::judge(self.test, &kept, self.levels)
+        }
+    }
+
+    /// Returns the result for the values that the audit recorded under a control name.
+    fn state_under(&self, control: &str) -> PartState {
+        let values = self.facts.rows(control, &self.rows[0].group);
+        self.judge(values, self.rules.accepts(Concern::DivergedRuns))
+            .state
+    }
+
+    fn check_missing(&self, result: &mut Comparison) {
+        let missing = self.rows.iter().filter(|row| is_missing(row)).count();
+        if missing == 0 {
+            return;
+        }
+
+        let all = self.rows.len();
+        let fact = format!("runs are missing in {missing} of {all} replicates");
+        let remedy = "supply them, or ";
+        // The result must hold wherever the missing replicates lie.
+        result.raise(self.rules, Concern::MissingRuns, fact, remedy, |state| {
+            self.state_with_missing_at(f64::NEG_INFINITY) == state
+                && self.state_with_missing_at(f64::INFINITY) == state
+        });
+    }
+
+    fn state_with_missing_at(&self, value: f64) -> PartState {
+        let mut filled: Vec<Measurement> = self.rows.iter().map(|row| (*row).clone()).collect();
+        for row in &mut filled {
+            if is_missing(row) {
+                row.value = Measured::Number(value);
+            }
+        }
+
+        let filled: Vec<&Measurement> = filled.iter().collect();
+        part::judge(self.test, &filled, self.levels).state
+    }
+
+    fn check_diverged(&self, result: &mut Comparison) {
+        let diverged = self.rows.iter().filter(|row| has_diverged(row)).count();
+        if diverged == 0 {
+            return;
+        }
+
+        let all = self.rows.len();
+        let fact = format!("{diverged} of {all} replicates diverged or have no finite statistic");
+        result.raise(self.rules, Concern::DivergedRuns, fact, "", |state| {
+            state == PartState::Missed || self.judge(self.rows, true).state == state
+        });
+    }
+
+    fn check_lengths(&self, result: &mut Comparison) {
+        let (unit, span) = self.facts.lengths(&self.rows[0].group);
+        if unit == Unit::Printed {
+            result.notes.push(PRINTED_NOTE.to_owned());
+            return;
+        }
+
+        if let [common, longest] = span
+            && let Some(common) = number(common)
+            && let Some(longest) = number(longest)
+        {
+            let fact = format!(
+                "the runs end at different steps ({})",
+                range(common, longest)
+            );
+            let remedy = unit.remedy(common, " in the test");
+            result.raise(self.rules, Concern::UnequalSteps, fact, &remedy, |state| {
+                self.state_under(AT_COMMON_STEP) == state
+            });
+        }
+    }
+
+    fn check_peak(&self, study: &Study, result: &mut Comparison) {
+        if self.facts.rows(OFF_PEAK, &self.rows[0].group).is_empty() {
+            return;
+        }
+
+        let remedy = peak_remedy(Some(study), self.test, " in [study]");
+        result.raise(
+            self.rules,
+            Concern::Peak,
+            PEAK.to_owned(),
+            &remedy,
+            |state| self.state_under(OFF_PEAK) == state,
+        );
+    }
+
+    fn check_constant(&self, result: &mut Comparison) {
+        if !is_constant(self.test, result) {
+            return;
+        }
+
+        let fact =
+            "the sides differ by an identical amount in every replicate, which gives no interval";
+        result.raise(
+            self.rules,
+            Concern::ConstantDifference,
+            fact.to_owned(),
+            "log more digits, or ",
+            |_| false,
+        );
+    }
+}
+
+fn has_diverged(row: &Measurement) -> bool {
+    number(row).is_some_and(f64::is_nan)
 }
 
 /// Returns whether the mean of a comparison rests on replicates that differ only by rounding errors.
@@ -128,6 +193,7 @@ fn is_constant(test: &Test, result: &Comparison) -> bool {
         Statistic::Compare { .. } => 1e-12,
         _ => return false,
     };
+
     let part = &result.part;
     let is_flat = part.estimate.is_finite()
         && part.largest - part.smallest <= tolerance * part.estimate.abs();

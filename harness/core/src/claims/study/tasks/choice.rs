@@ -42,52 +42,76 @@ pub(super) fn choose(candidates: &[Candidate<'_>], has_folds: bool) -> Vec<Choic
     for (index, candidate) in candidates.iter().enumerate() {
         tasks.entry(candidate.task).or_default().push(index);
     }
-    let chosen = tasks
+
+    let chosen: Vec<(&Vec<usize>, usize)> = tasks
         .values()
-        .filter_map(|indices| Some((indices, best(candidates, indices, |_| true)?)));
-    let chosen: Vec<(&Vec<usize>, usize)> = chosen.collect();
+        .filter_map(|indices| Some((indices, best(candidates, indices, |_| true)?)))
+        .collect();
     let mut votes = BTreeMap::<&Axes, usize>::new();
     for (_, best) in &chosen {
         *votes.entry(&candidates[*best].name).or_default() += 1;
     }
-    let choice = |(indices, best): (&Vec<usize>, usize)| {
-        // Without independent seeds, the setting that is best on most other tasks is used.
-        let by_other_tasks = || {
-            let votes = |other: &&usize| {
-                let all = votes.get(&candidates[**other].name);
-                all.map_or(0, |all| all - usize::from(**other == best))
-            };
-            let index = *indices.iter().max_by_key(votes).unwrap_or(&best);
-            (0..candidates[index].runs.len())
-                .map(|run| (index, run))
-                .collect()
-        };
+
+    let mut choices = Vec::new();
+    for (indices, best) in chosen {
+        // Folds share their examples, so none can be held out.
         let groups = if has_folds {
             1
         } else {
             candidates[best].runs.len().min(MAX_GROUPS)
         };
-        let held_out = (indices.len() > 1)
-            .then(|| by_other_seeds(candidates, indices, groups).unwrap_or_else(by_other_tasks));
-        Choice { best, held_out }
-    };
-    chosen.into_iter().map(choice).collect()
+        let held_out = (indices.len() > 1).then(|| {
+            by_other_seeds(candidates, indices, groups)
+                .unwrap_or_else(|| by_other_tasks(candidates, indices, best, &votes))
+        });
+        choices.push(Choice { best, held_out });
+    }
+    choices
 }
 
 /// Returns the best of some candidates, by their runs at some positions.
 fn best(
     candidates: &[Candidate<'_>],
     indices: &[usize],
-    counts: impl Fn(usize) -> bool,
+    is_counted: impl Fn(usize) -> bool,
 ) -> Option<usize> {
-    let samples = indices.iter().filter_map(|index| {
-        let runs = candidates[*index].runs.iter().enumerate();
-        let (replicates, values): (Vec<u32>, Vec<f64>) =
-            runs.filter(|run| counts(run.0)).map(|run| *run.1).unzip();
-        (!values.is_empty()).then(|| (*index, Sample::new(replicates, values)))
-    });
-    let (indices, samples): (Vec<usize>, Vec<Sample>) = samples.unzip();
-    Side::new(samples).map(|side| indices[side.chosen])
+    let mut contenders = Vec::new();
+    let mut samples = Vec::new();
+    for &index in indices {
+        let (replicates, values): (Vec<u32>, Vec<f64>) = candidates[index]
+            .runs
+            .iter()
+            .enumerate()
+            .filter(|(position, _)| is_counted(*position))
+            .map(|(_, run)| *run)
+            .unzip();
+        if !values.is_empty() {
+            contenders.push(index);
+            samples.push(Sample::new(replicates, values));
+        }
+    }
+
+    Side::new(samples).map(|side| contenders[side.chosen])
+}
+
+/// Returns the runs of the setting that is best on most other tasks. `votes` includes this task's vote for `best`.
+fn by_other_tasks(
+    candidates: &[Candidate<'_>],
+    indices: &[usize],
+    best: usize,
+    votes: &BTreeMap<&Axes, usize>,
+) -> Vec<(usize, usize)> {
+    let index = indices
+        .iter()
+        .copied()
+        .max_by_key(|&index| match votes.get(&candidates[index].name) {
+            Some(count) => count - usize::from(index == best),
+            None => 0,
+        })
+        .unwrap_or(best);
+    (0..candidates[index].runs.len())
+        .map(|run| (index, run))
+        .collect()
 }
 
 /// Returns, for each group of seeds, the runs of the setting that the other groups choose.
@@ -105,6 +129,7 @@ fn by_other_seeds(
                 .map(|run| (index, run)),
         );
     }
+
     let replicate = |(index, run): (usize, usize)| candidates[index].runs[run].0;
     runs.sort_by_key(|run| replicate(*run));
     runs.dedup_by_key(|run| replicate(*run));

@@ -44,9 +44,27 @@ impl Unit {
         }
     }
 
+    /// Returns the first side's lead on each task, followed by the invented leads.
+    pub(super) fn leads(self, pairs: &[[&Score; 2]], invented: &[f64]) -> Vec<f64> {
+        pairs
+            .iter()
+            .map(|[a, b]| self.lead(a.best.mean, b.best.mean))
+            .chain(invented.iter().copied())
+            .collect()
+    }
+
+    /// Like [`Self::leads`], but without the advantage that tuning gives the first side.
+    fn cautious_leads(self, pairs: &[[&Score; 2]], invented: &[f64]) -> Vec<f64> {
+        pairs
+            .iter()
+            .map(|pair| self.cautious_lead(*pair))
+            .chain(invented.iter().copied())
+            .collect()
+    }
+
     /// Invents the first side's lead on a task that it lacks: one standard deviation below its worst, and below `limit`.
     pub(super) fn pessimistic_lead(self, pairs: &[[&Score; 2]], limit: f64) -> f64 {
-        let leads: Vec<f64> = pairs.iter().map(|pair| self.cautious_lead(*pair)).collect();
+        let leads = self.cautious_leads(pairs, &[]);
         let worst = leads.iter().copied().fold(f64::INFINITY, f64::min);
         // `max` replaces the NaN of a single task.
         limit
@@ -82,21 +100,17 @@ impl Estimate {
         unit: Unit,
         drops_ties: bool,
     ) -> Self {
-        let differences = |lead: &dyn Fn([&Score; 2]) -> f64| {
-            let leads = pairs
-                .iter()
-                .map(|pair| lead(*pair))
-                .chain(invented.iter().copied());
-            Differences::new(
-                &leads
-                    .filter(|lead| !drops_ties || *lead != 0.0)
-                    .collect::<Vec<_>>(),
-            )
-        };
+        let mut leads = unit.leads(pairs, invented);
+        let mut cautious_leads = unit.cautious_leads(pairs, invented);
+        if drops_ties {
+            leads.retain(|lead| *lead != 0.0);
+            cautious_leads.retain(|lead| *lead != 0.0);
+        }
+
         Self {
-            centre: differences(&|[a, b]| unit.lead(a.best.mean, b.best.mean)).estimate(),
+            centre: Differences::new(&leads).estimate(),
             uncertainty: Uncertainty::Tasks {
-                differences: differences(&|pair| unit.cautious_lead(pair)),
+                differences: Differences::new(&cautious_leads),
                 drops_ties,
             },
         }
@@ -104,7 +118,8 @@ impl Estimate {
 
     /// Treats the tasks as fixed and their runs as independent, by the Welch–Satterthwaite equation.
     pub(super) fn over_seeds(pairs: &[[&Score; 2]], invented: &[f64], unit: Unit) -> Self {
-        let (mut variance, mut weights) = (0.0, 0.0);
+        let mut variance = 0.0;
+        let mut weights = 0.0;
         for [a, b] in pairs {
             let (a, b) = (a.cautious(), &b.best);
             let difference = a.difference(b);
@@ -116,23 +131,14 @@ impl Estimate {
                 weights += libm::pow(error, 4.0) / difference.degrees;
             }
         }
-        let average = |lead: &dyn Fn([&Score; 2]) -> f64| {
-            mean(
-                &pairs
-                    .iter()
-                    .map(|pair| lead(*pair))
-                    .chain(invented.iter().copied())
-                    .collect::<Vec<_>>(),
-            )
-        };
+        let degrees = variance * variance / weights;
+
         Self {
-            centre: average(&|[a, b]| unit.lead(a.best.mean, b.best.mean)),
+            centre: mean(&unit.leads(pairs, invented)),
             uncertainty: Uncertainty::Seeds {
-                lead: average(&|pair| unit.cautious_lead(pair)),
+                lead: mean(&unit.cautious_leads(pairs, invented)),
                 error: variance.sqrt(),
-                degrees: Some(variance * variance / weights)
-                    .filter(|degrees| degrees.is_finite())
-                    .unwrap_or(1.0),
+                degrees: if degrees.is_finite() { degrees } else { 1.0 },
             },
         }
     }

@@ -39,24 +39,29 @@ fn compare_with_worst(
     settings: &[SettingRuns<'_>],
     side: Option<usize>,
 ) -> Option<Comparison> {
-    let (axis, scale) = (question.study?.task_axis()?, question.rules.scale?);
+    let axis = question.study?.task_axis()?;
+    let scale = question.rules.scale?;
+
     let tasks = scores::by_task(question, settings, &axis.name);
-    let pairs = tasks
+    let pairs: Vec<[&Score; 2]> = tasks
         .iter()
-        .filter_map(|[a, b]| Some([a.as_ref()?, b.as_ref()?]));
-    let pairs: Vec<[&Score; 2]> = pairs.collect();
-    let lacking = side.map_or((0, 0), |side| {
-        (
+        .filter_map(|[a, b]| Some([a.as_ref()?, b.as_ref()?]))
+        .collect();
+    let lacking = match side {
+        Some(side) => Lacking {
             side,
-            tasks.iter().filter(|task| task[side].is_none()).count(),
-        )
-    });
+            count: tasks.iter().filter(|task| task[side].is_none()).count(),
+        },
+        None => Lacking::default(),
+    };
+
     let result = if pairs.is_empty() {
         let cause = format!("the sides have no results for the same {}", axis.column);
         Comparison::new(question.empty.clone(), Some(cause))
     } else {
         judge(question, &pairs, scale, lacking)
     };
+
     let chosen = tasks
         .iter()
         .map(|sides| sides.each_ref().map(|side| Some(side.as_ref()?.index)));
@@ -72,20 +77,9 @@ fn judge(
     scale: Scale,
     lacking: Lacking,
 ) -> Comparison {
-    let on = |unit| {
-        let (mut result, p_value) = on_scale::judge(question, pairs, unit, lacking);
-        let name = if matches!(unit, Unit::Relative) {
-            "Relative"
-        } else {
-            "Absolute"
-        };
-        let p_value = p_value.map(|text| format!(" {name} differences give {text}."));
-        result.description.extend(p_value.clone());
-        (result, p_value)
-    };
     match (scale, has_ratios(pairs)) {
-        (Scale::Absolute, _) => on(Unit::Fixed(1.0)).0,
-        (Scale::Relative, true) => on(Unit::Relative).0,
+        (Scale::Absolute, _) => judge_in_unit(question, pairs, Unit::Fixed(1.0), lacking),
+        (Scale::Relative, true) => judge_in_unit(question, pairs, Unit::Relative, lacking),
         (Scale::Relative, false) => {
             let remedy = "give the claim a margin in the metric's units, such as `by 0`, and no `differences`";
             Comparison::new(
@@ -93,26 +87,18 @@ fn judge(
                 Some(format!("{NO_RATIOS}{REMEDY}{remedy}")),
             )
         }
-        (Scale::Both, true) => {
-            let ((mut result, _), (absolute, p_value)) = (on(Unit::Relative), on(Unit::Fixed(1.0)));
-            result.description.extend(p_value);
-            if result.part.state != absolute.part.state {
-                let [absolute, relative] =
-                    [&absolute, &result].map(|result| outcome(result.part.state));
-                result.cause = Some(format!(
-                    "the verdict depends on the scale: absolute differences {absolute} the claim, and relative ones {relative} \
-                     it{REMEDY}add `differences = \"absolute\"` to the claim if one unit of the metric is worth the same on \
-                     every task, and \"relative\" if not"
-                ));
-                (result.part.state, result.part.margin) = (PartState::Undecided, 0.0);
-            }
-            result
-        }
+        (Scale::Both, true) => judge_on_both_scales(question, pairs, lacking),
         (Scale::Both, false) => {
             // The test is reported in percent. A unit that all tasks share gives the verdict of absolute differences.
-            let sizes = pairs.iter().flatten().map(|score| score.best.mean.abs());
-            let size = mean(&sizes.filter(|size| size.is_finite()).collect::<Vec<_>>());
-            let (mut result, _) = on(Unit::Fixed(0.01 * size.max(f64::MIN_POSITIVE)));
+            let sizes: Vec<f64> = pairs
+                .iter()
+                .flatten()
+                .map(|score| score.best.mean.abs())
+                .filter(|size| size.is_finite())
+                .collect();
+            let unit = Unit::Fixed(0.01 * mean(&sizes).max(f64::MIN_POSITIVE));
+
+            let mut result = judge_in_unit(question, pairs, unit, lacking);
             result.notes.push(format!(
                 "{NO_RATIOS}, so the differences are absolute, and shown in percent of the mean size of all scores"
             ));
@@ -121,19 +107,54 @@ fn judge(
     }
 }
 
+fn judge_in_unit(
+    question: &Question<'_>,
+    pairs: &[[&Score; 2]],
+    unit: Unit,
+    lacking: Lacking,
+) -> Comparison {
+    let (mut result, p_sentence) = on_scale::judge(question, pairs, unit, lacking);
+    result.description.extend(p_sentence);
+    result
+}
+
+/// Returns the result of relative differences, which is undecided unless absolute differences agree.
+fn judge_on_both_scales(
+    question: &Question<'_>,
+    pairs: &[[&Score; 2]],
+    lacking: Lacking,
+) -> Comparison {
+    let mut result = judge_in_unit(question, pairs, Unit::Relative, lacking);
+    let (absolute, p_sentence) = on_scale::judge(question, pairs, Unit::Fixed(1.0), lacking);
+    result.description.extend(p_sentence);
+
+    if result.part.state != absolute.part.state {
+        let absolute = outcome(absolute.part.state);
+        let relative = outcome(result.part.state);
+        result.cause = Some(format!(
+            "the verdict depends on the scale: absolute differences {absolute} the claim, and relative ones {relative} \
+             it{REMEDY}add `differences = \"absolute\"` to the claim if one unit of the metric is worth the same on \
+             every task, and \"relative\" if not"
+        ));
+        result.part.state = PartState::Undecided;
+        result.part.margin = 0.0;
+    }
+    result
+}
+
 /// Returns whether relative differences have a meaning: all runs have one sign, and no mean is 0 unless both are.
 fn has_ratios(pairs: &[[&Score; 2]]) -> bool {
-    let scores = || {
-        pairs
-            .iter()
-            .flatten()
-            .filter(|score| score.best.mean.is_finite())
-    };
-    let ends =
-        || scores().flat_map(|score| [score.best.min, score.best.max].map(|end| score.sign * end));
-    let has_one_zero = |[a, b]: &[&Score; 2]| (a.best.mean == 0.0) != (b.best.mean == 0.0);
-    (ends().all(|end| end >= 0.0) || ends().all(|end| end <= 0.0))
-        && !pairs.iter().any(has_one_zero)
+    let ends: Vec<f64> = pairs
+        .iter()
+        .flatten()
+        .filter(|score| score.best.mean.is_finite())
+        .flat_map(|score| [score.sign * score.best.min, score.sign * score.best.max])
+        .collect();
+    let has_one_sign = ends.iter().all(|end| *end >= 0.0) || ends.iter().all(|end| *end <= 0.0);
+    let has_lone_zero = pairs
+        .iter()
+        .any(|[a, b]| (a.best.mean == 0.0) != (b.best.mean == 0.0));
+    has_one_sign && !has_lone_zero
 }
 
 const fn outcome(state: PartState) -> &'static str {

@@ -13,34 +13,41 @@ use crate::statistics::{Interval, sorted};
 const MIN_TASKS: usize = 6;
 
 /// A side, and the number of tasks that it lacks and that count as its worst.
-pub(super) type Lacking = (usize, usize);
+#[derive(Clone, Copy, Default)]
+pub(super) struct Lacking {
+    pub(super) side: usize,
+    pub(super) count: usize,
+}
 
 /// Estimates each side's lead over the other.
 fn estimates(
     question: &Question<'_>,
     pairs: &[[&Score; 2]],
     unit: Unit,
-    (side, count): Lacking,
+    lacking: Lacking,
 ) -> [Estimate; 2] {
     let swapped: Vec<[&Score; 2]> = pairs.iter().map(|[a, b]| [*b, *a]).collect();
-    let (sides, criterion) = ([pairs, &swapped[..]], question.empty.criterion);
-    let direction = if side == 0 {
+    let sides = [pairs, &swapped[..]];
+
+    let criterion = question.empty.criterion;
+    let direction = if lacking.side == 0 {
         question.sign
     } else {
         -question.sign
     };
-    let limits = [criterion.low, criterion.high]
+    let limit = [criterion.low, criterion.high]
         .into_iter()
-        .filter(|limit| limit.is_finite());
-    let limit = limits
+        .filter(|limit| limit.is_finite())
         .map(|limit| direction * limit)
         .fold(f64::INFINITY, f64::min);
-    let lead = unit.pessimistic_lead(sides[side], limit);
-    [0, 1].map(|own| {
-        let invented = vec![if own == side { lead } else { -lead }; count];
-        match pairs.len() {
-            MIN_TASKS.. => Estimate::over_tasks(sides[own], &invented, unit, drops_ties(question)),
-            _ => Estimate::over_seeds(sides[own], &invented, unit),
+    let lead = unit.pessimistic_lead(sides[lacking.side], limit);
+
+    [0, 1].map(|side| {
+        let invented = vec![if side == lacking.side { lead } else { -lead }; lacking.count];
+        if pairs.len() >= MIN_TASKS {
+            Estimate::over_tasks(sides[side], &invented, unit, drops_ties(question))
+        } else {
+            Estimate::over_seeds(sides[side], &invented, unit)
         }
     })
 }
@@ -51,7 +58,7 @@ fn drops_ties(question: &Question<'_>) -> bool {
     criterion.open && [criterion.low, criterion.high].contains(&0.0)
 }
 
-/// Returns the result, and its p-value as text if it has one. The description lacks that value.
+/// Returns the result, and a sentence on its p-value for the caller to append to a description.
 pub(super) fn judge(
     question: &Question<'_>,
     pairs: &[[&Score; 2]],
@@ -64,7 +71,9 @@ pub(super) fn judge(
         sign,
         ..
     } = question;
-    let (criterion, n) = (empty.criterion, pairs.len());
+    let criterion = empty.criterion;
+    let n = pairs.len();
+
     // Swapping the sides gives the upper limit.
     let [first, second] = estimates(question, pairs, unit, lacking);
     let (plus, minus) = if *sign > 0.0 {
@@ -79,52 +88,71 @@ pub(super) fn judge(
         coverage: level,
     };
     let inner = interval(levels.meet);
-    let leads = sorted(
-        &pairs
-            .iter()
-            .map(|[a, b]| unit.lead(a.best.mean, b.best.mean))
-            .collect::<Vec<_>>(),
-    );
-    let [wins, losses] =
-        [1.0, -1.0].map(|side| leads.iter().filter(|lead| side * **lead > 0.0).count());
+
+    let leads = sorted(&unit.leads(pairs, &[]));
+    let wins = leads.iter().filter(|lead| **lead > 0.0).count();
+    let losses = leads.iter().filter(|lead| **lead < 0.0).count();
     let ends = sorted(&[sign * leads[0], sign * leads[n - 1]]);
     let untied = (drops_ties(question) && n >= MIN_TASKS).then_some(wins + losses);
     let cause = obstacle(pairs, untied);
-    let state = match cause {
-        Some(_) => PartState::Undecided,
-        None => part::state(&criterion, &inner, &interval(levels.miss)),
-    };
-    let part = Part {
+
+    let mut part = Part {
         estimand: if n < MIN_TASKS {
             Estimand::Mean
         } else {
             Estimand::Median
         },
-        n: untied.filter(|_| cause.is_none()).unwrap_or(n),
+        n,
         estimate: plus.centre.max(inner.low).min(inner.high),
         low: inner.low,
         high: inner.high,
         coverage: inner.coverage,
         smallest: ends[0],
         largest: ends[1],
-        margin: if cause.is_some() {
-            0.0
-        } else {
-            part::margin(&criterion, &inner)
-        },
-        state,
+        margin: 0.0,
+        state: PartState::Undecided,
         ..empty.clone()
     };
-    let covered = if question.study.is_some_and(|study| study.folds.is_some()) {
-        "data"
-    } else {
-        "seeds"
+    let mut notes = Vec::new();
+    if cause.is_none() {
+        part.n = untied.unwrap_or(n);
+        part.margin = part::margin(&criterion, &inner);
+        part.state = part::state(&criterion, &inner, &interval(levels.miss));
+        notes.extend(caveat(question, n, n - part.n));
+    }
+
+    let result = Comparison {
+        notes,
+        description: describe(question, pairs, wins, losses),
+        ..Comparison::new(part, cause)
     };
-    let covered = format!("the interval covers new {covered} on these {n} tasks, not new tasks");
-    let method = match n {
-        MIN_TASKS.. => "Wilcoxon's interval covers new tasks",
-        _ => &covered,
-    };
+    (result, describe_p_value(&plus, &minus, unit))
+}
+
+/// Says what the interval from `n` tasks covers.
+fn describe_coverage(question: &Question<'_>, n: usize) -> String {
+    if n >= MIN_TASKS {
+        return "Wilcoxon's interval covers new tasks".to_owned();
+    }
+    let has_folds = question.study.is_some_and(|study| study.folds.is_some());
+    let covered = if has_folds { "data" } else { "seeds" };
+    format!("the interval covers new {covered} on these {n} tasks, not new tasks")
+}
+
+/// Returns a note if many of the `n` tasks are left out as ties, or if there are too few to generalise from.
+fn caveat(question: &Question<'_>, n: usize, ties: usize) -> Option<String> {
+    // A few ties are usual, and hardly change the estimate.
+    if 10 * ties > n {
+        return Some(format!(
+            "the sides tie on {ties} of {n} tasks, which the estimate leaves out"
+        ));
+    }
+    (n < MIN_TASKS).then(|| describe_coverage(question, n))
+}
+
+fn describe(question: &Question<'_>, pairs: &[[&Score; 2]], wins: usize, losses: usize) -> String {
+    let n = pairs.len();
+    let coverage = describe_coverage(question, n);
     let is_tuned = pairs.iter().flatten().any(|score| score.held_out.is_some());
     let widened = if is_tuned {
         " The counts use each side's best settings, and the interval is widened for that choice."
@@ -132,47 +160,41 @@ pub(super) fn judge(
         ""
     };
     let side = question.sides[0].clone().unwrap_or_default();
-    let note = match n - part.n {
-        // A few ties are usual, and hardly change the estimate.
-        ties if 10 * ties > n => Some(format!(
-            "the sides tie on {ties} of {n} tasks, which the estimate leaves out"
-        )),
-        _ => (n < MIN_TASKS && cause.is_none()).then(|| covered.clone()),
-    };
-    let result = Comparison {
-        notes: Vec::from_iter(note),
-        description: format!(
-            "{side} is better on {wins} and worse on {losses} of {n} tasks; {method}.{widened}"
-        ),
-        ..Comparison::new(part, cause)
-    };
-    let p_values = plus.p_value().zip(minus.p_value());
-    (result, p_values.map(|(a, b)| p_text(2.0 * a.min(b))))
+    format!("{side} is better on {wins} and worse on {losses} of {n} tasks; {coverage}.{widened}")
 }
 
 /// Explains why no interval can decide the claim. `untied` counts the tasks that remain if ties are dropped.
 fn obstacle(pairs: &[[&Score; 2]], untied: Option<usize>) -> Option<String> {
-    let (n, scores) = (pairs.len(), || pairs.iter().flatten());
+    let n = pairs.len();
+    let scores = pairs.as_flattened();
     if n >= MIN_TASKS {
         let untied = untied.filter(|untied| *untied < MIN_TASKS)?;
         Some(format!(
             "the sides differ on {untied} of {n} tasks, and at least {MIN_TASKS} are needed"
         ))
-    } else if scores().any(|score| score.best.has_fewer(MIN_RUNS)) {
+    } else if scores.iter().any(|score| score.best.has_fewer(MIN_RUNS)) {
         Some(format!(
             "the sides share {n} tasks{REMEDY}add tasks up to {MIN_TASKS}, or run {MIN_RUNS} seeds on each"
         ))
     } else {
-        scores()
+        scores
+            .iter()
             .all(|score| score.best.is_constant())
             .then(|| format!("all runs of a task give identical results; {IDENTICAL_CAUSE}"))
     }
 }
 
-fn p_text(p: f64) -> String {
-    match p {
+/// Returns the sentence on the two-sided p-value, with a leading space; `None` if there is no such value.
+fn describe_p_value(plus: &Estimate, minus: &Estimate, unit: Unit) -> Option<String> {
+    let p = 2.0 * plus.p_value()?.min(minus.p_value()?);
+    let text = match p {
         ..1e-4 => "p < 0.0001".to_owned(),
         ..0.1 => format!("p = {p:.4}"),
         _ => format!("p = {:.2}", p.min(1.0)),
-    }
+    };
+    let scale = match unit {
+        Unit::Relative => "Relative",
+        Unit::Fixed(_) => "Absolute",
+    };
+    Some(format!(" {scale} differences give {text}."))
 }

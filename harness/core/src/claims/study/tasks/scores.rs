@@ -21,12 +21,13 @@ pub(super) struct Score {
 impl Score {
     /// Returns runs whose mean is not biased upwards.
     pub(super) fn cautious(&self) -> &Sample {
-        let is_worse = |runs: &&Sample| runs.diverged > 0 || runs.mean < self.best.mean;
-        self.held_out
-            .as_ref()
-            .filter(is_worse)
-            .filter(|_| self.best.diverged == 0)
-            .unwrap_or(&self.best)
+        if self.best.diverged > 0 {
+            return &self.best;
+        }
+        match &self.held_out {
+            Some(runs) if runs.diverged > 0 || runs.mean < self.best.mean => runs,
+            _ => &self.best,
+        }
     }
 }
 
@@ -39,22 +40,28 @@ pub(super) fn by_task(
     let mut tasks = BTreeMap::<_, [Option<Score>; 2]>::new();
     for side in 0..2 {
         let indices = question.side(settings, side);
-        let own: Vec<&SettingRuns<'_>> = indices.iter().map(|index| &settings[*index]).collect();
-        let candidates = own.iter().map(|setting| {
-            let sign = question.sign_at(setting.point);
-            let runs = setting
-                .runs
-                .iter()
-                .map(|run| (run.replicate, run.tuning_score(sign)));
-            Candidate::new(setting.axes(), axis, runs)
-        });
-        let has_folds = own.iter().any(|setting| setting.folds().is_some());
-        for choice in choose(&candidates.collect::<Vec<_>>(), has_folds) {
-            let best = own[choice.best];
+        let side_settings: Vec<_> = indices.iter().map(|index| &settings[*index]).collect();
+        let candidates: Vec<_> = side_settings
+            .iter()
+            .map(|setting| {
+                let sign = question.sign_at(setting.point);
+                let runs = setting
+                    .runs
+                    .iter()
+                    .map(|run| (run.replicate, run.tuning_score(sign)));
+                Candidate::new(setting.axes(), axis, runs)
+            })
+            .collect();
+        let has_folds = side_settings
+            .iter()
+            .any(|setting| setting.folds().is_some());
+
+        for choice in choose(&candidates, has_folds) {
+            let best = side_settings[choice.best];
             let held_out = choice.held_out.map(|runs| SettingRuns {
                 runs: runs
                     .iter()
-                    .map(|(setting, run)| own[*setting].runs[*run])
+                    .map(|(setting, run)| side_settings[*setting].runs[*run])
                     .collect(),
                 ..best.clone()
             });

@@ -26,11 +26,13 @@ impl Tuning {
         let claim = model
             .typed_claims()
             .find(|claim| claim.rules.scale.is_some());
+
         let name = claim.and_then(|claim| claim.claim.tests.first()?.statistic.metric());
         let metric = study
             .metrics
             .iter()
             .find(|metric| name.is_none_or(|name| metric.name == name))?;
+
         let rules = claim.map(|claim| claim.rules.clone()).unwrap_or_default();
         let on = rules
             .scoring
@@ -52,17 +54,17 @@ impl Tuning {
         settings: &[(&Axes, Vec<&'r Run>)],
     ) -> Vec<(usize, Vec<&'r Run>)> {
         let axis = study.task_axis().map_or("", |axis| axis.name.as_str());
-        let candidates = settings.iter().map(|(point, runs)| {
-            let score =
-                |run: &Run| self.on.sign_at(point) * study.score(run, &self.on).unwrap_or(f64::NAN);
-            Candidate::new(
-                point,
-                axis,
-                runs.iter().map(|run| (run.cell.replicate, score(run))),
-            )
-        });
-        let choices = choose(&candidates.collect::<Vec<_>>(), study.folds.is_some());
-        let chosen = choices.into_iter().map(|choice| {
+        let mut candidates = Vec::new();
+        for (point, runs) in settings {
+            let scores = runs.iter().map(|run| {
+                let score = study.score(run, &self.on).unwrap_or(f64::NAN);
+                (run.cell.replicate, self.on.sign_at(point) * score)
+            });
+            candidates.push(Candidate::new(point, axis, scores));
+        }
+
+        let mut chosen = Vec::new();
+        for choice in choose(&candidates, study.folds.is_some()) {
             let runs = match choice.held_out {
                 Some(runs) => runs
                     .iter()
@@ -70,8 +72,8 @@ impl Tuning {
                     .collect(),
                 None => settings[choice.best].1.clone(),
             };
-            (choice.best, runs)
-        });
-        chosen.collect()
+            chosen.push((choice.best, runs));
+        }
+        chosen
     }
 }

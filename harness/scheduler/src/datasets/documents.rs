@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::user_file;
 use kit_files::plain::other_letter;
 
-use super::meta::DataFile;
+use super::meta::{DataFile, WORD_COUNT_COLUMNS};
 
 /// The contents of text files, keyed by their relative path `class/file`.
 pub(super) type Documents = BTreeMap<String, Vec<u8>>;
@@ -36,22 +36,19 @@ pub(super) fn parse(documents: &Documents, file: &DataFile) -> Result<Vec<f64>, 
             );
             user_file::remark(&file.path, &message);
         }
-        let words = words(text);
+
+        let words = count_words(text);
         for word in words.keys() {
             *documents_with.entry(word.clone()).or_default() += 1;
         }
         counts.push((path, class, words));
     }
-    let numbered = |(number, name)| (name, number as f64);
-    let terms: BTreeMap<&str, f64> = documents_with
-        .iter()
-        .filter(|(_, documents)| **documents >= MIN_DOCUMENTS)
-        .map(|(word, _)| word.as_str())
-        .enumerate()
-        .map(numbered)
-        .collect();
-    let classes: BTreeMap<&str, f64> = classes.into_iter().enumerate().map(numbered).collect();
-    let mut values = Vec::with_capacity(file.rows * 4);
+
+    documents_with.retain(|_, count| *count >= MIN_DOCUMENTS);
+    let terms = number_names(documents_with.keys().map(String::as_str));
+    let classes = number_names(classes.into_iter());
+
+    let mut values = Vec::with_capacity(file.rows * WORD_COUNT_COLUMNS);
     for (document, (path, class, words)) in counts.iter().enumerate() {
         let before = values.len();
         for (word, count) in words {
@@ -65,18 +62,23 @@ pub(super) fn parse(documents: &Documents, file: &DataFile) -> Result<Vec<f64>, 
             ));
         }
     }
-    if values.len() == file.rows * 4 {
-        Ok(values)
-    } else {
-        Err(format!(
-            "{} word counts, expected {}",
-            values.len() / 4,
-            file.rows
-        ))
+
+    let rows = values.len() / WORD_COUNT_COLUMNS;
+    if rows != file.rows {
+        return Err(format!("{rows} word counts, expected {}", file.rows));
     }
+    Ok(values)
 }
 
-fn words(text: &[u8]) -> BTreeMap<String, u32> {
+/// Numbers names in their order, from 0.
+fn number_names<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, f64> {
+    names
+        .enumerate()
+        .map(|(number, name)| (name, number as f64))
+        .collect()
+}
+
+fn count_words(text: &[u8]) -> BTreeMap<String, u32> {
     let mut counts = BTreeMap::new();
     for run in text.split(|byte| !byte.is_ascii_alphabetic()) {
         if run.len() >= 2 {

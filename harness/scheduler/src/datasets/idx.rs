@@ -14,6 +14,9 @@ use super::{check_digest, damaged, read_error};
 
 /// The type code of unsigned bytes, the only element type that is read.
 const UNSIGNED_BYTE: u8 = 0x08;
+/// The lengths of the headers: four bytes for the type, and four for each dimension.
+const IMAGES_HEADER_BYTES: u64 = 16;
+const LABELS_HEADER_BYTES: u64 = 8;
 
 /// A `meta.toml` with an `[idx]` table in place of `[fetch]` and `[[files]]`.
 #[derive(Deserialize)]
@@ -70,23 +73,13 @@ pub(super) fn is_declared(text: &str) -> bool {
 pub(super) fn parse(folder_name: &str, text: &str) -> Result<(Meta, Idx), String> {
     let declared: Declaration = toml::from_str(text).map_err(|error| error.to_string())?;
     let idx = declared.idx;
-    if !is_allowed(&idx.url) {
-        let url = &idx.url;
-        return Err(format!("`url = \"{url}\"` does not begin with https://"));
-    }
-    let mut paths = BTreeSet::new();
-    for (file, _) in idx.files() {
-        let path = &file.path;
-        if !paths.insert(path.to_lowercase()) {
-            return Err(format!("`{path}` appears twice in `[idx]`"));
-        }
-        let checked = file.as_table(1, 1).check(true, false);
-        checked.map_err(|problem| format!("`{path}`{problem}"))?;
-    }
-    if idx.pixels() == 0 {
-        return Err("`height` and `width` must be positive".to_owned());
-    }
-    let table = |part: &Part| part.images.as_table(part.rows as usize, idx.pixels() + 1);
+    idx.validate()?;
+
+    let files = idx
+        .parts
+        .iter()
+        .map(|part| part.images.as_table(part.rows as usize, idx.pixels() + 1))
+        .collect();
     let meta = Meta {
         remedy: Some(format!(
             "fetch it with `cargo reproduce data fetch {folder_name}`"
@@ -98,12 +91,22 @@ pub(super) fn parse(folder_name: &str, text: &str) -> Result<(Meta, Idx), String
         citation: declared.citation,
         optional: true,
         fetch: None,
-        files: idx.parts.iter().map(table).collect(),
+        files,
     };
-    Ok((meta.validated(folder_name)?, idx))
+    meta.validate(folder_name)?;
+    Ok((meta, idx))
 }
 
 impl IdxFile {
+    /// Verifies the file in `folder`, and returns its elements.
+    fn read(&self, meta: &Meta, folder: &Path, shape: &[u32]) -> Result<Vec<u8>, DatasetError> {
+        let path = folder.join(&self.path);
+        let bytes = std::fs::read(&path).map_err(|error| read_error(meta, &path, &error))?;
+        check_digest(meta, &self.as_table(1, 1), &path, || sha256_of(&bytes))?;
+        elements(bytes, shape)
+            .map_err(|problem| damaged(&meta.name, format!("`{}`: {problem}", path.display())))
+    }
+
     fn as_table(&self, rows: usize, columns: usize) -> DataFile {
         DataFile {
             path: self.path.clone(),
@@ -118,6 +121,29 @@ impl IdxFile {
 }
 
 impl Idx {
+    fn validate(&self) -> Result<(), String> {
+        let url = &self.url;
+        if !is_allowed(url) {
+            return Err(format!("`url = \"{url}\"` does not begin with https://"));
+        }
+
+        let mut paths = BTreeSet::new();
+        for (file, _) in self.files() {
+            let path = &file.path;
+            if !paths.insert(path.to_lowercase()) {
+                return Err(format!("`{path}` appears twice in `[idx]`"));
+            }
+            file.as_table(1, 1)
+                .check(true, false)
+                .map_err(|problem| format!("`{path}`{problem}"))?;
+        }
+
+        if self.pixels() == 0 {
+            return Err("`height` and `width` must be positive".to_owned());
+        }
+        Ok(())
+    }
+
     fn pixels(&self) -> usize {
         usize::from(self.height) * usize::from(self.width)
     }
@@ -126,34 +152,31 @@ impl Idx {
     pub(crate) fn files(&self) -> impl Iterator<Item = (&IdxFile, u64)> {
         self.parts.iter().flat_map(|part| {
             let rows = u64::from(part.rows);
-            let images = 16 + rows * self.pixels() as u64;
-            [(&part.images, images), (&part.labels, 8 + rows)]
+            let images = IMAGES_HEADER_BYTES + rows * self.pixels() as u64;
+            let labels = LABELS_HEADER_BYTES + rows;
+            [(&part.images, images), (&part.labels, labels)]
         })
     }
 
     /// Returns the digests and shapes that cache keys depend on.
     pub(super) fn key(&self) -> String {
-        let files = self.files();
-        let files = files.map(|(file, length)| format!(" {} {length}", file.sha256));
+        let files = self
+            .files()
+            .map(|(file, length)| format!(" {} {length}", file.sha256));
         format!("idx{}", files.collect::<String>())
     }
 
     /// Reads one row per image: the pixels divided by 255, then the label.
     pub(crate) fn read(&self, meta: &Meta, folder: &Path) -> Result<Vec<f64>, DatasetError> {
-        let read = |file: &IdxFile, shape: &[u32]| {
-            let path = folder.join(&file.path);
-            let bytes = std::fs::read(&path).map_err(|error| read_error(meta, &path, &error))?;
-            check_digest(meta, &file.as_table(1, 1), &path, || sha256_of(&bytes))?;
-            elements(bytes, shape)
-                .map_err(|problem| damaged(&meta.name, format!("`{}`: {problem}", path.display())))
-        };
         // Check every file before allocating for the declared shape.
         let mut parts = Vec::new();
         for part in &self.parts {
             let shape = [part.rows, self.height.into(), self.width.into()];
-            let images = read(&part.images, &shape)?;
-            parts.push((images, read(&part.labels, &shape[..1])?));
+            let images = part.images.read(meta, folder, &shape)?;
+            let labels = part.labels.read(meta, folder, &[part.rows])?;
+            parts.push((images, labels));
         }
+
         let mut values = Vec::with_capacity(meta.rows() * meta.columns());
         for (images, labels) in &parts {
             for (image, label) in images.chunks_exact(self.pixels()).zip(labels) {
@@ -174,6 +197,7 @@ fn elements(mut bytes: Vec<u8>, shape: &[u32]) -> Result<Vec<u8>, String> {
             "expected an IDX file of unsigned bytes with shape {shape:?}"
         ));
     }
+
     bytes.drain(..header.len());
     let expected: u64 = shape.iter().copied().map(u64::from).product();
     if bytes.len() as u64 != expected {

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::Deserialize;
 
-use super::origin::{Origin, is_sha256};
+use super::origin::{Archive, Origin, is_sha256};
+
+/// The columns of word counts: document, term, count and class.
+pub(super) const WORD_COUNT_COLUMNS: usize = 4;
 
 /// A whole `meta.toml`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -98,36 +101,24 @@ impl Meta {
     /// Parses and validates a `meta.toml`. `name` is the name of its folder.
     pub(crate) fn parse(name: &str, text: &str) -> Result<Self, String> {
         let meta: Self = toml::from_str(text).map_err(|error| error.to_string())?;
-        meta.validated(name)
+        meta.validate(name)?;
+        Ok(meta)
     }
 
-    pub(super) fn validated(self, name: &str) -> Result<Self, String> {
-        let meta = self;
-        if meta.name != name {
+    pub(super) fn validate(&self, name: &str) -> Result<(), String> {
+        if self.name != name {
             return Err(format!(
                 "says `name = \"{}\"` in the folder `{name}`",
-                meta.name
+                self.name
             ));
         }
-        let Some(first) = meta.files.first() else {
+        let Some(first) = self.files.first() else {
             return Err("`files` is empty".to_owned());
         };
-        if meta.optional && meta.remedy.is_none() && meta.fetch.is_none() {
-            return Err("optional data needs a `remedy` or a `[fetch]` table".to_owned());
-        }
-        if let Some(problem) = meta.fetch.as_ref().and_then(Origin::problem) {
-            return Err(problem);
-        }
-        if meta.fetch.is_some() && !meta.optional {
-            return Err("only optional data is fetched; add `optional = true`".to_owned());
-        }
-        let packed = meta.fetch.as_ref().and_then(|origin| origin.archive);
-        let has_members = packed.is_some_and(super::origin::Archive::has_members);
-        if meta.fetch.is_some() && !has_members && meta.files.len() > 1 {
-            return Err("the download is one file, so `files` must have one entry".to_owned());
-        }
+        self.validate_origin()?;
+
         let mut paths = BTreeSet::new();
-        for file in &meta.files {
+        for file in &self.files {
             let path = &file.path;
             if !paths.insert(path.to_lowercase()) {
                 return Err(format!("`{path}` appears twice in `files`"));
@@ -137,10 +128,39 @@ impl Meta {
                     "`{path}`: rows and columns must be positive and columns equal in all files"
                 ));
             }
-            file.check(meta.optional, has_members)
+            file.check(self.optional, self.has_members())
                 .map_err(|problem| format!("`{path}`{problem}"))?;
         }
-        Ok(meta)
+        Ok(())
+    }
+
+    /// Checks that optional data, and no other, says where it comes from.
+    fn validate_origin(&self) -> Result<(), String> {
+        let Some(origin) = &self.fetch else {
+            if self.optional && self.remedy.is_none() {
+                return Err("optional data needs a `remedy` or a `[fetch]` table".to_owned());
+            }
+            return Ok(());
+        };
+
+        if let Some(problem) = origin.problem() {
+            return Err(problem);
+        }
+        if !self.optional {
+            return Err("only optional data is fetched; add `optional = true`".to_owned());
+        }
+        if !self.has_members() && self.files.len() > 1 {
+            return Err("the download is one file, so `files` must have one entry".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Returns whether the download is an archive of named files.
+    fn has_members(&self) -> bool {
+        self.fetch
+            .as_ref()
+            .and_then(|origin| origin.archive)
+            .is_some_and(Archive::has_members)
     }
 
     /// Returns the total number of rows.
@@ -174,11 +194,13 @@ impl DataFile {
 
     /// Validates the entry. An error is a phrase that follows the file's name.
     pub(super) fn check(&self, optional: bool, has_members: bool) -> Result<(), String> {
-        let (path, format) = (&self.path, self.format);
+        let path = &self.path;
+        let format = self.format;
         // Names with a leading dot are reserved for auxiliary files.
         if path.contains(['/', '\\', ':']) || path.starts_with('.') || path == "meta.toml" {
             return Err(" is not a file of this folder".to_owned());
         }
+
         match &self.sha256 {
             Some(digits) if !is_sha256(digits) => {
                 return Err(": `sha256` must be 64 digits of 0-9 and a-f".to_owned());
@@ -188,13 +210,14 @@ impl DataFile {
             }
             _ => {}
         }
+
         if self.member.is_some() && !has_members {
             return Err(": `member` needs `archive = \"zip\"` or `\"tar.gz\"`".to_owned());
         }
         if self.label.is_some() && format != Format::Json {
             return Err(": `label` is for `format = \"json\"`".to_owned());
         }
-        if format.is_word_counts() && self.columns != 4 {
+        if format.is_word_counts() && self.columns != WORD_COUNT_COLUMNS {
             return Err(": texts have 4 columns: document, term, count, class".to_owned());
         }
         Ok(())

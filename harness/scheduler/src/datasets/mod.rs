@@ -28,14 +28,14 @@ use idx::Idx;
 #[derive(Debug)]
 pub struct Datasets {
     directory: PathBuf,
-    loaded: Mutex<Loaded>,
+    cache: Mutex<Cache>,
 }
 
 /// Datasets by name, in the form that a cell's context takes.
 pub(crate) type Group = BTreeMap<String, Dataset>;
 
 #[derive(Debug, Default)]
-struct Loaded {
+struct Cache {
     /// The metadata of each dataset. It is read once, so that cache keys and loaded data agree.
     metas: BTreeMap<String, Result<Meta, DatasetError>>,
     /// The `[idx]` tables of those that have one.
@@ -52,7 +52,7 @@ impl Datasets {
     pub fn new(directory: impl Into<PathBuf>) -> Self {
         Self {
             directory: directory.into(),
-            loaded: Mutex::default(),
+            cache: Mutex::default(),
         }
     }
 
@@ -78,43 +78,44 @@ impl Datasets {
     /// # Errors
     /// An unknown dataset, or a malformed `meta.toml`.
     pub fn meta(&self, name: &str) -> Result<Meta, DatasetError> {
-        self.meta_once(&mut self.loaded(), name)
+        self.meta_once(&mut self.cache(), name)
     }
 
-    fn loaded(&self) -> MutexGuard<'_, Loaded> {
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, Cache> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn meta_once(&self, loaded: &mut Loaded, name: &str) -> Result<Meta, DatasetError> {
-        let known = loaded.metas.get(name).cloned();
-        known.unwrap_or_else(|| {
-            let fresh = self.read_meta(loaded, name);
-            loaded.metas.insert(name.to_owned(), fresh.clone());
-            fresh
-        })
+    fn meta_once(&self, cache: &mut Cache, name: &str) -> Result<Meta, DatasetError> {
+        if let Some(known) = cache.metas.get(name) {
+            return known.clone();
+        }
+        let fresh = self.read_meta(cache, name);
+        cache.metas.insert(name.to_owned(), fresh.clone());
+        fresh
     }
 
-    fn read_meta(&self, loaded: &mut Loaded, name: &str) -> Result<Meta, DatasetError> {
+    fn read_meta(&self, cache: &mut Cache, name: &str) -> Result<Meta, DatasetError> {
         let path = self.directory.join(name).join("meta.toml");
         let text = std::fs::read_to_string(&path).map_err(|error| {
             let path = path.display();
             let known = self.names().join(", ");
             damaged(name, format!("`{path}`: {error}; there are: {known}"))
         })?;
+
         let invalid = |problem| damaged(name, format!("`{}`: {problem}", path.display()));
         if !idx::is_declared(&text) {
             return Meta::parse(name, &text).map_err(invalid);
         }
         let (meta, idx) = idx::parse(name, &text).map_err(invalid)?;
-        loaded.idx.insert(name.to_owned(), idx);
+        cache.idx.insert(name.to_owned(), idx);
         Ok(meta)
     }
 
     /// Returns the `[idx]` table of a dataset, if it has one.
     pub(crate) fn idx(&self, name: &str) -> Option<Idx> {
-        let mut loaded = self.loaded();
-        self.meta_once(&mut loaded, name).ok()?;
-        loaded.idx.get(name).cloned()
+        let mut cache = self.cache();
+        self.meta_once(&mut cache, name).ok()?;
+        cache.idx.get(name).cloned()
     }
 
     /// Returns whether a dataset consists of IDX image files.
@@ -128,59 +129,63 @@ impl Datasets {
     /// [`DatasetError::Absent`] for missing optional data; [`DatasetError::Damaged`] for a file that is missing or
     /// whose digest or layout differs from `meta.toml`.
     pub fn load(&self, name: &str) -> Result<Arc<Dataset>, DatasetError> {
-        self.load_once(&mut self.loaded(), name)
+        self.load_once(&mut self.cache(), name)
     }
 
-    fn load_once(&self, loaded: &mut Loaded, name: &str) -> Result<Arc<Dataset>, DatasetError> {
-        if let Some(known) = loaded.single.get(name) {
+    fn load_once(&self, cache: &mut Cache, name: &str) -> Result<Arc<Dataset>, DatasetError> {
+        if let Some(known) = cache.single.get(name) {
             return known.clone();
         }
-        let fresh = self.read(loaded, name).map(Arc::new);
-        loaded.single.insert(name.to_owned(), fresh.clone());
+        let fresh = self.read(cache, name).map(Arc::new);
+        cache.single.insert(name.to_owned(), fresh.clone());
         fresh
     }
 
     /// Clears the cache after the files have changed.
     pub(crate) fn clear_cache(&self) {
-        *self.loaded() = Loaded::default();
+        *self.cache() = Cache::default();
     }
 
     /// Loads several datasets as a group. Each combination is built once.
     pub(crate) fn group(&self, names: &[&'static str]) -> Result<Arc<Group>, DatasetError> {
-        let mut loaded = self.loaded();
-        if let Some(known) = loaded.groups.get(names) {
+        let mut cache = self.cache();
+        if let Some(known) = cache.groups.get(names) {
             return known.clone();
         }
-        let group = names
-            .iter()
-            .map(|name| {
-                self.meta_once(&mut loaded, name)?;
-                // IDX datasets are large and quick to read, so no second copy is kept.
-                let dataset = if loaded.idx.contains_key(*name) {
-                    self.read(&mut loaded, name)?
-                } else {
-                    (*self.load_once(&mut loaded, name)?).clone()
-                };
-                Ok(((*name).to_owned(), dataset))
-            })
-            .collect::<Result<Group, DatasetError>>()
-            .map(Arc::new);
-        loaded.groups.insert(names.to_vec(), group.clone());
+
+        let group = self.read_group(&mut cache, names).map(Arc::new);
+        cache.groups.insert(names.to_vec(), group.clone());
         group
+    }
+
+    fn read_group(&self, cache: &mut Cache, names: &[&str]) -> Result<Group, DatasetError> {
+        let mut group = Group::new();
+        for &name in names {
+            self.meta_once(cache, name)?;
+            // IDX datasets are large and quick to read, so no second copy is kept.
+            let dataset = if cache.idx.contains_key(name) {
+                self.read(cache, name)?
+            } else {
+                (*self.load_once(cache, name)?).clone()
+            };
+            group.insert(name.to_owned(), dataset);
+        }
+        Ok(group)
     }
 
     /// Returns the datasets' contribution to a cache key. It uses the declared digests and shapes, so cached cells
     /// need no data to be loaded.
     pub(crate) fn key_digest(&self, names: &[&'static str]) -> Digest {
         let mut texts = Vec::new();
-        let mut loaded = self.loaded();
+        let mut cache = self.cache();
         for name in names {
             texts.push((*name).to_owned());
-            match self.meta_once(&mut loaded, name) {
-                Ok(_) if loaded.idx.contains_key(*name) => texts.push(loaded.idx[*name].key()),
+            match self.meta_once(&mut cache, name) {
+                Ok(_) if cache.idx.contains_key(*name) => texts.push(cache.idx[*name].key()),
                 Ok(meta) => {
-                    let files = meta.files.iter();
-                    texts.extend(files.map(|file| self.file_key(&mut loaded, &meta, file)));
+                    for file in &meta.files {
+                        texts.push(self.file_key(&mut cache, &meta, file));
+                    }
                 }
                 // Loading reports the error, and a cell that reads this dataset is never cached.
                 Err(_) => texts.push("unreadable".to_owned()),
@@ -190,15 +195,18 @@ impl Datasets {
     }
 
     /// Returns a file's contribution to a cache key.
-    fn file_key(&self, loaded: &mut Loaded, meta: &Meta, file: &DataFile) -> String {
-        let content = file.sha256.clone().unwrap_or_else(|| {
+    fn file_key(&self, cache: &mut Cache, meta: &Meta, file: &DataFile) -> String {
+        let content = if let Some(declared) = &file.sha256 {
+            declared.clone()
+        } else {
             let key = (meta.name.clone(), file.path.clone());
-            let planned = loaded.planned.entry(key).or_insert_with(|| {
+            let planned = cache.planned.entry(key).or_insert_with(|| {
                 let path = self.directory.join(&meta.name).join(&file.path);
                 std::fs::read(path).ok().map(|bytes| sha256_of(&bytes))
             });
             planned.clone().unwrap_or_else(|| "absent".to_owned())
-        });
+        };
+
         let DataFile {
             format,
             rows,
@@ -209,7 +217,7 @@ impl Datasets {
             .label
             .map_or_else(String::new, |label| format!(" label {label}"));
         let numbers = if format.has_external_reader() {
-            self.numbers_digest(loaded, &meta.name)
+            self.numbers_digest(cache, &meta.name)
         } else {
             String::new()
         };
@@ -217,30 +225,35 @@ impl Datasets {
     }
 
     /// Returns a digest of a dataset's parsed numbers, which is independent of the reader.
-    fn numbers_digest(&self, loaded: &mut Loaded, name: &str) -> String {
-        self.load_once(loaded, name).map_or_else(
-            |_| " unreadable".to_owned(),
-            |data| {
-                let bytes = data.values.iter().flat_map(|value| value.to_le_bytes());
-                format!(" {}", sha256_of(&bytes.collect::<Vec<u8>>()))
-            },
-        )
+    fn numbers_digest(&self, cache: &mut Cache, name: &str) -> String {
+        let Ok(data) = self.load_once(cache, name) else {
+            return " unreadable".to_owned();
+        };
+        let bytes: Vec<u8> = data
+            .values
+            .iter()
+            .flat_map(|value| value.to_le_bytes())
+            .collect();
+        format!(" {}", sha256_of(&bytes))
     }
 
     /// Reads a dataset. A file without a declared digest must still match the digest that entered the cache keys.
-    fn read(&self, loaded: &mut Loaded, name: &str) -> Result<Dataset, DatasetError> {
-        let mut meta = self.meta_once(loaded, name)?;
-        if let Some(idx) = loaded.idx.get(name) {
+    fn read(&self, cache: &mut Cache, name: &str) -> Result<Dataset, DatasetError> {
+        let mut meta = self.meta_once(cache, name)?;
+        if let Some(idx) = cache.idx.get(name) {
             return Ok(dataset(&meta, idx.read(&meta, &self.directory.join(name))?));
         }
+
         for file in &mut meta.files {
             let key = (name.to_owned(), file.path.clone());
-            match loaded.planned.get(&key) {
+            match cache.planned.get(&key) {
                 None => {}
                 Some(Some(digest)) => file.sha256 = Some(digest.clone()),
                 Some(None) => {
-                    let (name, remedy) = (name.to_owned(), meta.remedy());
-                    return Err(DatasetError::Absent { name, remedy });
+                    return Err(DatasetError::Absent {
+                        name: name.to_owned(),
+                        remedy: meta.remedy(),
+                    });
                 }
             }
         }
@@ -252,29 +265,8 @@ impl Datasets {
 pub(crate) fn read_from(meta: &Meta, folder: &Path) -> Result<Dataset, DatasetError> {
     let mut values = Vec::new();
     for file in &meta.files {
-        let path = folder.join(&file.path);
-        let is_folder = path.is_dir() && file.format == Format::Texts;
-        let rows = if is_folder || file.format == Format::Documents {
-            let documents = documents_in(&path).map_err(|error| read_error(meta, &path, &error))?;
-            let files = documents.iter();
-            let files = files.map(|(path, bytes)| (path.as_str(), bytes.as_slice()));
-            check_digest(meta, file, &path, || sha256_of_files(files))?;
-            if is_folder {
-                user_formats::texts(&path, file)
-            } else {
-                documents::parse(&documents, file)
-            }
-        } else {
-            let bytes = std::fs::read(&path).map_err(|error| read_error(meta, &path, &error))?;
-            check_digest(meta, file, &path, || sha256_of(&bytes))?;
-            match file.format {
-                Format::Texts => user_formats::texts(&path, file),
-                Format::Table => user_formats::table(&path, &bytes, file),
-                _ => table::parse(&bytes, file),
-            }
-        };
-        let rows = rows
-            .map_err(|problem| damaged(&meta.name, format!("`{}`: {problem}", path.display())))?;
+        let rows = read_file(meta, file, folder)?;
+        // The first file is usually the only one, and need not be copied.
         if values.is_empty() {
             values = rows;
         } else {
@@ -282,6 +274,34 @@ pub(crate) fn read_from(meta: &Meta, folder: &Path) -> Result<Dataset, DatasetEr
         }
     }
     Ok(dataset(meta, values))
+}
+
+/// Verifies one file or folder of a dataset, and returns its values in row-major order.
+fn read_file(meta: &Meta, file: &DataFile, folder: &Path) -> Result<Vec<f64>, DatasetError> {
+    let path = folder.join(&file.path);
+    let is_folder = path.is_dir() && file.format == Format::Texts;
+
+    let rows = if is_folder || file.format == Format::Documents {
+        let documents = documents_in(&path).map_err(|error| read_error(meta, &path, &error))?;
+        let files = documents
+            .iter()
+            .map(|(path, bytes)| (path.as_str(), bytes.as_slice()));
+        check_digest(meta, file, &path, || sha256_of_files(files))?;
+        if is_folder {
+            user_formats::texts(&path, file)
+        } else {
+            documents::parse(&documents, file)
+        }
+    } else {
+        let bytes = std::fs::read(&path).map_err(|error| read_error(meta, &path, &error))?;
+        check_digest(meta, file, &path, || sha256_of(&bytes))?;
+        match file.format {
+            Format::Texts => user_formats::texts(&path, file),
+            Format::Table => user_formats::table(&path, &bytes, file),
+            _ => table::parse(&bytes, file),
+        }
+    };
+    rows.map_err(|problem| damaged(&meta.name, format!("`{}`: {problem}", path.display())))
 }
 
 /// Wraps values in the declared name and shape.
@@ -324,8 +344,8 @@ fn read_error(meta: &Meta, path: &Path, error: &io::Error) -> DatasetError {
             remedy: meta.remedy(),
         }
     } else {
-        let (path, remedy) = (path.display(), meta.remedy());
-        damaged(&meta.name, format!("`{path}`: {error}; {remedy}"))
+        let message = format!("`{}`: {error}; {}", path.display(), meta.remedy());
+        damaged(&meta.name, message)
     }
 }
 
@@ -342,8 +362,12 @@ fn check_digest(
     if actual == *expected {
         return Ok(());
     }
-    let (path, remedy) = (path.display(), meta.remedy());
-    let message = format!("`{path}` has SHA-256 {actual}, expected {expected}; {remedy}");
+
+    let message = format!(
+        "`{}` has SHA-256 {actual}, expected {expected}; {}",
+        path.display(),
+        meta.remedy()
+    );
     Err(damaged(&meta.name, message))
 }
 

@@ -86,6 +86,7 @@ impl Origin {
             (None, Some(_)) => {}
             _ => return Some("`[fetch]` needs either `package` or `url`".to_owned()),
         }
+
         if !is_sha256(&self.sha256) {
             return Some("`[fetch]`: `sha256` must be 64 digits of 0-9 and a-f".to_owned());
         }
@@ -100,34 +101,43 @@ impl Package {
     /// Validates the name and version. They become command-line arguments, so they must not parse as an option, a
     /// path or another download source.
     fn problem(&self) -> Option<String> {
-        let plain = |text: &str, extra: &[u8]| {
-            text.starts_with(|first: char| first.is_ascii_alphanumeric())
-                && text
-                    .bytes()
-                    .all(|byte| byte.is_ascii_alphanumeric() || extra.contains(&byte))
+        let is_valid_name = if self.manager == Manager::Npm
+            && let Some(scoped) = self.name.strip_prefix('@')
+            && let Some((scope, name)) = scoped.split_once('/')
+        {
+            is_plain(scope, b"-._") && is_plain(name, b"-._")
+        } else {
+            is_plain(&self.name, b"-._")
         };
-        let name = match self.name.strip_prefix('@').map(|rest| rest.split_once('/')) {
-            Some(Some((scope, name))) if self.manager == Manager::Npm => {
-                plain(scope, b"-._") && plain(name, b"-._")
-            }
-            Some(_) => false,
-            None => plain(&self.name, b"-._"),
-        };
-        if !name {
+
+        if !is_valid_name {
             return Some(format!(
                 "`{}` is not the name of a package of a registry",
                 self.name
             ));
         }
-        (!plain(&self.version, b"-._+!"))
-            .then(|| format!("`{}` is not the version of a package", self.version))
+        if !is_plain(&self.version, b"-._+!") {
+            return Some(format!(
+                "`{}` is not the version of a package",
+                self.version
+            ));
+        }
+        None
     }
+}
+
+/// Returns whether a text starts with a letter or digit, and has only these and the given punctuation.
+fn is_plain(text: &str, punctuation: &[u8]) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || punctuation.contains(&byte))
 }
 
 /// Returns whether a URL may be fetched. It must use TLS, except on the loopback interface, which the tests use.
 pub(crate) fn is_allowed(url: &str) -> bool {
     url.parse::<Uri>().is_ok_and(|uri| {
-        uri.scheme_str() == Some("https") && uri.host().is_some() || is_loopback(&uri)
+        (uri.scheme_str() == Some("https") && uri.host().is_some()) || is_loopback(&uri)
     })
 }
 

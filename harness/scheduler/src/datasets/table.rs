@@ -16,11 +16,11 @@ pub(super) fn parse(bytes: &[u8], file: &DataFile) -> Result<Vec<f64>, String> {
     match file.format {
         Format::Csv => {
             let text = decoded(bytes)?;
-            let values = numbers(text, 1, file);
-            let is_plain = values.and_then(|values| is_plain(text, &values).map(|()| values));
-            is_plain.map_err(|problem| {
-                format!("{problem}; `format = \"table\"` reads what other programs save")
-            })
+            numbers(text, 1, file)
+                .and_then(|values| is_plain(text, &values).map(|()| values))
+                .map_err(|problem| {
+                    format!("{problem}; `format = \"table\"` reads what other programs save")
+                })
         }
         Format::CsvGz => {
             let mut unpacked = Vec::new();
@@ -43,17 +43,20 @@ fn flat_list(bytes: &[u8], file: &DataFile) -> Result<Vec<f64>, String> {
     struct Flat {
         data: Vec<f64>,
     }
+
     let Flat { data } = serde_json::from_str(decoded(bytes)?).map_err(|error| error.to_string())?;
     let label = file.label.map(f64::from);
     let width = file.columns - usize::from(label.is_some());
     if width == 0 || data.len() != file.rows * width {
-        let (actual, rows) = (data.len(), file.rows);
         return Err(format!(
-            "{actual} numbers, expected {rows} rows of {width} numbers"
+            "{} numbers, expected {} rows of {width} numbers",
+            data.len(),
+            file.rows
         ));
     }
-    let rows = data.chunks_exact(width);
-    Ok(rows
+
+    Ok(data
+        .chunks_exact(width)
         .flat_map(|row| row.iter().copied().chain(label))
         .collect())
 }
@@ -64,22 +67,24 @@ fn numbers(text: &str, skipped: usize, file: &DataFile) -> Result<Vec<f64>, Stri
     if let Some(values) = body.and_then(|body| integers(body, file.rows, file.columns)) {
         return Ok(values);
     }
+
     let mut values = Vec::with_capacity(file.rows * file.columns);
     let mut rows = 0;
     for (index, line) in text.lines().enumerate().skip(skipped) {
         let before = values.len();
         for field in line.split(',') {
-            let number = field
-                .trim()
-                .parse::<f64>()
-                .ok()
-                .filter(|number| number.is_finite());
-            let number = number.ok_or_else(|| {
-                let (line, field) = (index + 1, excerpt(field));
-                format!("line {line}: `{field}` is not a finite number")
-            })?;
-            values.push(number);
+            match field.trim().parse::<f64>() {
+                Ok(number) if number.is_finite() => values.push(number),
+                _ => {
+                    return Err(format!(
+                        "line {}: `{}` is not a finite number",
+                        index + 1,
+                        excerpt(field)
+                    ));
+                }
+            }
         }
+
         let columns = values.len() - before;
         if columns != file.columns {
             let expected = file.columns;
@@ -90,6 +95,7 @@ fn numbers(text: &str, skipped: usize, file: &DataFile) -> Result<Vec<f64>, Stri
         }
         rows += 1;
     }
+
     if rows == file.rows {
         Ok(values)
     } else {

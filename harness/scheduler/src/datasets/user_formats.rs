@@ -10,7 +10,7 @@ use kit_files::text::decode;
 use kit_files::texts;
 use kit_files::words::count;
 
-use super::meta::DataFile;
+use super::meta::{DataFile, WORD_COUNT_COLUMNS};
 
 /// Returns a table's numbers in row-major order, with the class last. Class names are numbered in sorted order.
 ///
@@ -20,6 +20,7 @@ pub(super) fn table(path: &Path, bytes: &[u8], file: &DataFile) -> Result<Vec<f6
     let options = Options::default();
     let text = decode(bytes, &options)?;
     let table = Table::read(&text.text, &options)?;
+
     let class = table.class_column(None)?;
     let mut columns = Vec::new();
     for column in (0..table.columns.len()).filter(|column| *column != class) {
@@ -29,10 +30,10 @@ pub(super) fn table(path: &Path, bytes: &[u8], file: &DataFile) -> Result<Vec<f6
         Ok(numbers) => numbers.to_vec(),
         Err(_) => table.classes(class)?.0.into_iter().map(f64::from).collect(),
     });
+
     check_shape(table.rows(), columns.len(), file)?;
     print_notes(path, &table.remarks);
-    let rows = 0..table.rows();
-    Ok(rows
+    Ok((0..table.rows())
         .flat_map(|row| columns.iter().map(move |column| column[row]))
         .collect())
 }
@@ -45,7 +46,8 @@ pub(super) fn texts(path: &Path, file: &DataFile) -> Result<Vec<f64>, String> {
     let path_text = path.to_string_lossy();
     let (documents, mut remarks) = texts::read(&path_text, &Options::default(), [None, None])?;
     let counts = count(&documents);
-    check_shape(counts.rows.len(), 4, file)?;
+    check_shape(counts.rows.len(), WORD_COUNT_COLUMNS, file)?;
+
     if !counts.alone.is_empty() {
         let dropped = counts.alone.len();
         remarks.push(format!(

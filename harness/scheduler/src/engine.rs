@@ -69,15 +69,18 @@ impl<P> Engine<P> {
     where
         P: AsRef<Arc<Program>>,
     {
-        let inner = programs.iter().map(|program| P::as_ref(program));
-        self.programs = inner.cloned().collect();
+        self.programs = programs
+            .iter()
+            .map(|program| Arc::clone(P::as_ref(program)))
+            .collect();
         self.add_worker_facts();
         self
     }
 
     fn add_worker_facts(&mut self) {
-        let programs = self.programs.iter();
-        let worker_facts: Vec<PaperFacts> = programs
+        let worker_facts: Vec<PaperFacts> = self
+            .programs
+            .iter()
             .filter_map(|program| program.facts_in(&self.store))
             .collect();
         if !worker_facts.is_empty() {
@@ -121,6 +124,7 @@ impl<P> Engine<P> {
             .filter(|work| work.manifest.worker.is_some());
         let plan = self.plan(external)?;
         let _files = plan.files.enter();
+
         let mut warnings = Vec::new();
         for program in &self.programs {
             warnings.extend(program.recheck(&plan, &self.store, &self.datasets, repeats_sample)?);
@@ -224,11 +228,13 @@ impl<P> Engine<P> {
                 options.progress.warning(&text);
             }
         }
+
         let execution = if self.uses_temporary_store {
             self.execute_in_temporary_store(plan, options)
         } else {
             execute(plan, &self.store, &self.store, &self.datasets, options)
         };
+
         for program in programs {
             // Worker processes must not outlive the cells that they were started for.
             program.end_idle_processes();
@@ -245,9 +251,6 @@ impl<P> Engine<P> {
         plan: &Plan<'_>,
         options: &Options<'_>,
     ) -> Result<Execution, StoreError> {
-        let Self {
-            store, datasets, ..
-        } = self;
         // Keep the directory, so that its results can be merged manually if this process is killed.
         let folder = tempfile::tempdir()
             .map(TempDir::keep)
@@ -255,11 +258,13 @@ impl<P> Engine<P> {
         let path = folder.display();
         let notice = format!("results are kept in `{path}` until the end");
         options.progress.notice(&notice);
+
         let mut temporary = Store::open(&folder)?;
-        temporary.origin.clone_from(&store.origin);
-        let execution = execute(plan, store, &temporary, datasets, options);
+        temporary.origin.clone_from(&self.store.origin);
+        let execution = execute(plan, &self.store, &temporary, &self.datasets, options);
         drop(temporary);
-        store.merge(&folder, None)?;
+
+        self.store.merge(&folder, None)?;
         // A failure only leaves a stray directory.
         drop(std::fs::remove_dir_all(&folder));
         execution

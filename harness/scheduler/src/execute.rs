@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use harness_core::run::{Curve, Records, Run};
+use harness_core::run::{Records, Run};
 use harness_core::{Outcome, RunTable};
 
 use crate::datasets::Datasets;
@@ -16,7 +16,7 @@ use crate::fallback::FallbackStore;
 use crate::parallel::{on_threads, par_map};
 use crate::plan::{Job, Plan, Point};
 use crate::progress::{Finished, Progress, Quiet};
-use crate::run_cell::{Attempted, run_cell};
+use crate::run_cell::{Attempt, run_cell};
 use crate::sharing::Setups;
 use crate::snapshots::{CellSnapshots, SnapshotConfig};
 use crate::store::{Identity, Reader, Store, Stored};
@@ -92,6 +92,24 @@ pub struct Summary {
     pub cpu: Duration,
 }
 
+impl Summary {
+    /// Counts a cell that the store lacked. One that was read from a script's saved run still counts as cached.
+    fn count_miss(&mut self, job: &Job, outcome: &Outcome, duration: Duration) {
+        if job.saved.is_some() {
+            self.cached += 1;
+        } else {
+            self.ran += 1;
+        }
+        self.cpu += duration;
+
+        match outcome {
+            Outcome::Failed { .. } => self.failed += 1,
+            Outcome::Skipped { .. } => self.skipped += 1,
+            _ => {}
+        }
+    }
+}
+
 /// Reads cached results from `store` and writes new ones to `output`, which may be the same store.
 pub(crate) fn execute(
     plan: &Plan<'_>,
@@ -103,17 +121,19 @@ pub(crate) fn execute(
     let _files = plan.files.enter();
     let mut hits: Vec<&Job> = plan.hits().collect();
     hits.sort_unstable_by_key(|job| job.location);
-    let misses = in_order(plan, options.order);
+    let misses = ordered_misses(plan, options.order);
     if !misses.is_empty() {
         output.prepare_to_write()?;
     }
+
     let setups = Setups::default();
     if options.share {
         for job in &misses {
-            setups.expect(job, plan.point(job));
+            setups.register(job, plan.point(job));
         }
     }
-    let shared = Shared {
+
+    let executor = Executor {
         plan,
         setups: &setups,
         store,
@@ -130,21 +150,22 @@ pub(crate) fn execute(
         fallback: FallbackStore::default(),
     };
     let threads = options.threads.get().min(plan.jobs.len()).max(1);
-    let parts = on_threads(threads, || shared.work());
-    if let Some(text) = shared.fallback.notice() {
+    let results = on_threads(threads, || executor.work());
+
+    if let Some(text) = executor.fallback.notice() {
         options.progress.warning(&text);
     }
-    let failure = shared.failure.into_inner();
+    let failure = executor.failure.into_inner();
     if let Some(error) = failure.unwrap_or_else(PoisonError::into_inner) {
         return Err(error);
     }
     output.sync()?;
-    Ok(gather(plan, parts))
+    Ok(gather(plan, results))
 }
 
 /// Combines the threads' results into one table per paper.
-fn gather(plan: &Plan<'_>, parts: Vec<ThreadResults>) -> Execution {
-    let mut summary = Summary::default();
+fn gather(plan: &Plan<'_>, results: Vec<ThreadResults>) -> Execution {
+    // Every paper gets a table, even if none of its cells finished.
     let mut runs: BTreeMap<String, Vec<Run>> = BTreeMap::new();
     let mut rest = plan.jobs.as_slice();
     while let Some(job) = rest.first() {
@@ -152,20 +173,23 @@ fn gather(plan: &Plan<'_>, parts: Vec<ThreadResults>) -> Execution {
         runs.insert(job.cell.paper.to_string(), Vec::with_capacity(count));
         rest = &rest[count..];
     }
-    for part in parts {
-        summary.cached += part.summary.cached;
-        summary.ran += part.summary.ran;
-        summary.failed += part.summary.failed;
-        summary.skipped += part.summary.skipped;
-        summary.damaged += part.summary.damaged;
-        summary.cpu += part.summary.cpu;
-        for run in part.runs {
+
+    let mut summary = Summary::default();
+    for thread in results {
+        summary.cached += thread.summary.cached;
+        summary.ran += thread.summary.ran;
+        summary.failed += thread.summary.failed;
+        summary.skipped += thread.summary.skipped;
+        summary.damaged += thread.summary.damaged;
+        summary.cpu += thread.summary.cpu;
+        for run in thread.runs {
             if let Some(runs) = runs.get_mut(run.cell.paper.as_str()) {
                 runs.push(run);
             }
         }
     }
     summary.interrupted = plan.jobs.len() - summary.cached - summary.ran;
+
     let tables = par_map(runs, |(paper, runs)| (paper, RunTable::new(runs)));
     Execution {
         tables: tables.into_iter().collect(),
@@ -174,15 +198,16 @@ fn gather(plan: &Plan<'_>, parts: Vec<ThreadResults>) -> Execution {
 }
 
 /// Returns the cache misses in execution order. Cells of unknown duration count as long.
-fn in_order<'p>(plan: &'p Plan<'_>, order: Order) -> Vec<&'p Job> {
+fn ordered_misses<'p>(plan: &'p Plan<'_>, order: Order) -> Vec<&'p Job> {
     let mut misses: Vec<&Job> = plan.misses().collect();
-    let length = |job: &&Job| {
+    misses.sort_by_key(|job| {
         // A script's saved runs take no time. They come first, so that a wrong name is found before any training.
-        let estimate = job.estimate.filter(|time| !time.is_zero());
-        let estimate = estimate.unwrap_or(Duration::MAX);
-        (estimate, plan.point(job).work.last_step)
-    };
-    misses.sort_by_key(|job| std::cmp::Reverse(length(job)));
+        let estimate = job
+            .estimate
+            .filter(|time| !time.is_zero())
+            .unwrap_or(Duration::MAX);
+        std::cmp::Reverse((estimate, plan.point(job).work.last_step))
+    });
     if order == Order::ShortestFirst {
         misses.reverse();
     }
@@ -190,7 +215,7 @@ fn in_order<'p>(plan: &'p Plan<'_>, order: Order) -> Vec<&'p Job> {
 }
 
 /// The state that all threads of an execution share.
-struct Shared<'a> {
+struct Executor<'a> {
     plan: &'a Plan<'a>,
     setups: &'a Setups,
     store: &'a Store,
@@ -220,98 +245,95 @@ struct ThreadResults {
 /// The number of cache hits claimed at a time, so that a thread reads adjacent records.
 const BATCH: usize = 64;
 
-impl<'a> Shared<'a> {
+impl<'a> Executor<'a> {
     /// Reads cache hits, then runs misses, until none is left or the run stops.
     fn work(&self) -> ThreadResults {
-        let mut part = ThreadResults::default();
+        let mut results = ThreadResults::default();
         let mut reader = self.store.reader();
+
         loop {
             let begin = self.next_hit.fetch_add(BATCH, Ordering::Relaxed);
             let Some(rest) = self.hits.get(begin..) else {
                 break;
             };
             for job in rest.iter().take(BATCH) {
-                if self.stopped() {
-                    return part;
+                if self.is_stopped() {
+                    return results;
                 }
-                self.read(job, &mut reader, &mut part);
+                self.read(job, &mut reader, &mut results);
             }
         }
-        while let Some(job) = self.next() {
-            if self.stopped() {
+
+        while let Some(job) = self.next_job() {
+            if self.is_stopped() {
                 break;
             }
-            self.run(job, &mut part);
+            self.run(job, &mut results);
         }
-        part
+        results
     }
 
     /// Returns whether new cells must not start.
-    fn stopped(&self) -> bool {
+    fn is_stopped(&self) -> bool {
         self.options.stop.load(Ordering::Relaxed) || self.has_failed.load(Ordering::Relaxed)
     }
 
     /// Returns the next cell to run. A thread that finds a corrupt record keeps working until all
     /// such cells have been rerun, so none is missed.
-    fn next(&self) -> Option<&'a Job> {
+    fn next_job(&self) -> Option<&'a Job> {
         let index = self.next_miss.fetch_add(1, Ordering::Relaxed);
-        let planned = self.misses.get(index).copied();
-        planned.or_else(|| {
-            let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
-            corrupt.pop()
-        })
+        if let Some(job) = self.misses.get(index) {
+            return Some(job);
+        }
+        self.corrupt
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .pop()
     }
 
-    fn read(&self, job: &'a Job, reader: &mut Reader<'_>, part: &mut ThreadResults) {
+    /// Reads one cache hit. If its record is corrupt, the cell is queued to run again.
+    fn read(&self, job: &'a Job, reader: &mut Reader<'_>, results: &mut ThreadResults) {
         let Some(location) = job.location else {
-            return self.import(job, part);
+            return self.import(job, results);
         };
-        match reader.read(&job.key, location) {
-            Ok(stored) => {
-                part.summary.cached += 1;
-                self.options.progress.finished(&Finished {
-                    cell: &job.cell,
-                    outcome: &stored.outcome,
-                    duration: Duration::from_nanos(location.duration_ns),
-                    estimate: job.estimate,
-                    cached: true,
-                });
-                let run = with_requested_metrics(
-                    job,
-                    self.plan.point(job),
-                    stored.outcome,
-                    stored.records,
-                );
-                part.summary.failed += usize::from(matches!(run.outcome, Outcome::Failed { .. }));
-                part.runs.push(run);
-            }
+        let stored = match reader.read(&job.key, location) {
+            Ok(stored) => stored,
             Err(problem) => {
-                part.summary.damaged += 1;
+                results.summary.damaged += 1;
                 let message = format!("{problem}; {} is run again", job.cell);
                 self.options.progress.notice(&message);
                 let mut corrupt = self.corrupt.lock().unwrap_or_else(PoisonError::into_inner);
                 corrupt.push(job);
+                return;
             }
+        };
+
+        self.options.progress.finished(&Finished {
+            cell: &job.cell,
+            outcome: &stored.outcome,
+            duration: Duration::from_nanos(location.duration_ns),
+            estimate: job.estimate,
+            cached: true,
+        });
+
+        let run = with_requested_metrics(job, self.plan.point(job), stored.outcome, stored.records);
+        results.summary.cached += 1;
+        if matches!(run.outcome, Outcome::Failed { .. }) {
+            results.summary.failed += 1;
         }
+        results.runs.push(run);
     }
 
     /// Reads one run of a study's table. It may lack a metric, which the study's notes then say.
-    fn import(&self, job: &Job, part: &mut ThreadResults) {
+    fn import(&self, job: &Job, results: &mut ThreadResults) {
         let point = self.plan.point(job);
         let setups = self.setups.of_cell(job, point);
-        if let Some((outcome, records)) = run_cell(
-            job,
-            point,
-            self.datasets,
-            None,
-            &setups,
-            self.options.stop,
-            &Quiet,
-        )
-        .ending
-        {
-            part.summary.ran += 1;
-            part.runs.push(Run {
+        let stop = self.options.stop;
+        let attempt = run_cell(job, point, self.datasets, None, &setups, stop, &Quiet);
+
+        if let Some((outcome, records)) = attempt.ending {
+            results.summary.ran += 1;
+            results.runs.push(Run {
                 cell: job.cell.clone(),
                 outcome,
                 records,
@@ -319,56 +341,27 @@ impl<'a> Shared<'a> {
         }
     }
 
-    fn run(&self, job: &Job, part: &mut ThreadResults) {
-        let Options { stop, progress, .. } = *self.options;
-        progress.started(&job.cell);
-        let point = self.plan.point(job);
-        let config = SnapshotConfig {
-            folders: [self.output, self.store].map(Store::directory),
-            interval: self.options.snapshot_interval,
-        };
-        let setups = self.setups.of_cell(job, point);
-        let Attempted {
+    /// Runs one cell, caches its result and reports it.
+    fn run(&self, job: &Job, results: &mut ThreadResults) {
+        self.options.progress.started(&job.cell);
+        let Attempt {
             ending,
             duration,
             snapshots,
-        } = run_cell(
-            job,
-            point,
-            self.datasets,
-            Some(config),
-            &setups,
-            stop,
-            progress,
-        );
-        let duration = duration.saturating_sub(setups.waited());
-        drop(setups);
-        if let Some(error) = snapshots.as_ref().and_then(CellSnapshots::failure) {
-            progress.notice(&format!(
-                "{}: no more snapshots are kept: {error}",
-                job.cell
-            ));
-        }
+        } = self.attempt(job);
         let Some((outcome, records)) = ending else {
             return;
         };
+
         let stored = Stored {
             identity: Identity::from(&job.cell),
             parts: job.parts,
             outcome,
             records,
         };
-        // Later estimates need the time of a saved run, not that of reading it.
-        let cost = job.saved.unwrap_or(duration);
         if is_cacheable(&stored.outcome)
-            && let Err(error) = self.output.append(&job.key, point.work, cost, &stored)
+            && let Err(error) = self.cache(job, duration, &stored)
         {
-            self.has_failed.store(true, Ordering::Relaxed);
-            let fallback = &self.fallback;
-            if !fallback.keep(self.output, &job.key, point.work, duration, &stored) {
-                // The cells still running could not be stored either.
-                stop.store(true, Ordering::Relaxed);
-            }
             let mut failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
             failure.get_or_insert(error);
             return;
@@ -376,23 +369,59 @@ impl<'a> Shared<'a> {
         if let Some(snapshots) = snapshots {
             snapshots.remove();
         }
-        part.summary.cached += usize::from(job.saved.is_some());
-        part.summary.ran += usize::from(job.saved.is_none());
-        part.summary.cpu += duration;
-        let run = with_requested_metrics(job, point, stored.outcome, stored.records);
-        match run.outcome {
-            Outcome::Failed { .. } => part.summary.failed += 1,
-            Outcome::Skipped { .. } => part.summary.skipped += 1,
-            _ => {}
-        }
-        progress.finished(&Finished {
+
+        let run = with_requested_metrics(job, self.plan.point(job), stored.outcome, stored.records);
+        results.summary.count_miss(job, &run.outcome, duration);
+        self.options.progress.finished(&Finished {
             cell: &job.cell,
             outcome: &run.outcome,
             duration,
             estimate: job.estimate,
             cached: false,
         });
-        part.runs.push(run);
+        results.runs.push(run);
+    }
+
+    /// Runs one cell with snapshots and shared set-ups. Its duration excludes the time that it waited for other cells.
+    fn attempt(&self, job: &Job) -> Attempt<'a> {
+        let Options { stop, progress, .. } = *self.options;
+        let point = self.plan.point(job);
+        let config = Some(SnapshotConfig {
+            folders: [self.output, self.store].map(Store::directory),
+            interval: self.options.snapshot_interval,
+        });
+
+        let setups = self.setups.of_cell(job, point);
+        let mut attempt = run_cell(job, point, self.datasets, config, &setups, stop, progress);
+        attempt.duration = attempt.duration.saturating_sub(setups.waited());
+
+        if let Some(error) = attempt.snapshots.as_ref().and_then(CellSnapshots::failure) {
+            progress.notice(&format!(
+                "{}: no more snapshots are kept: {error}",
+                job.cell
+            ));
+        }
+        attempt
+    }
+
+    /// Writes a result to the store. If that fails, no further cell starts, and the result goes to the fallback store.
+    fn cache(&self, job: &Job, duration: Duration, stored: &Stored) -> Result<(), StoreError> {
+        let work = self.plan.point(job).work;
+        // Later estimates need the time of a saved run, not that of reading it.
+        let cost = job.saved.unwrap_or(duration);
+        let Err(error) = self.output.append(&job.key, work, cost, stored) else {
+            return Ok(());
+        };
+
+        self.has_failed.store(true, Ordering::Relaxed);
+        let is_kept = self
+            .fallback
+            .keep(self.output, &job.key, work, duration, stored);
+        if !is_kept {
+            // The cells still running could not be stored either.
+            self.options.stop.store(true, Ordering::Relaxed);
+        }
+        Err(error)
     }
 }
 
@@ -414,6 +443,7 @@ fn with_requested_metrics(
         Outcome::Done if point.program.is_some() => missing_step(point, &records),
         _ => None,
     };
+
     Run {
         cell: job.cell.clone(),
         outcome: problem.map_or(outcome, |message| Outcome::Failed { message }),
@@ -423,14 +453,12 @@ fn with_requested_metrics(
 
 /// Describes the first requested checkpoint that a curve lacks.
 fn missing_step(point: &Point<'_>, records: &Records) -> Option<String> {
-    let lacks = |(metric, curve): (&String, &Curve)| {
-        let mut requested = point.checkpoints.iter();
-        let step = requested.find(|step| curve.steps.binary_search(step).is_err())?;
+    records.curves.iter().find_map(|(metric, curve)| {
+let step = point.checkpoints.iter().find(|step| curve.steps.binary_search(step).is_err())?;
         Some(format!(
             "`{metric}` is not recorded at step {step}, which is a checkpoint; a worker that ends early must reply with an `outcome` other than `done`"
         ))
-    };
-    records.curves.iter().find_map(lacks)
+})
 }
 
 /// Returns whether an outcome is cached. Failures may be fixed and missing data may be fetched, so

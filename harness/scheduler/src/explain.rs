@@ -67,6 +67,7 @@ impl fmt::Display for Explanation {
         if !f.alternate() {
             write!(f, "{}: ", self.cell)?;
         }
+
         match &self.reason {
             Reason::NothingStored => f.write_str("no cell of this experiment is cached"),
             Reason::Changed { components } if components.is_empty() => {
@@ -74,7 +75,7 @@ impl fmt::Display for Explanation {
             }
             Reason::Changed { components } => {
                 write!(f, "cached, but with different inputs: ")?;
-                list(f, components)
+                write_list(f, components)
             }
             Reason::New {
                 nearest,
@@ -82,14 +83,14 @@ impl fmt::Display for Explanation {
                 components,
             } => {
                 f.write_str("not cached; the nearest cached cell has ")?;
-                list(f, axes)?;
+                write_list(f, axes)?;
                 if nearest.replicate != self.cell.replicate {
                     let comma = if axes.is_empty() { "" } else { ", " };
                     write!(f, "{comma}replicate={}", nearest.replicate)?;
                 }
                 if !components.is_empty() {
                     f.write_str(" and differs in ")?;
-                    list(f, components)?;
+                    write_list(f, components)?;
                 }
                 Ok(())
             }
@@ -97,7 +98,7 @@ impl fmt::Display for Explanation {
     }
 }
 
-fn list<T: fmt::Display>(f: &mut fmt::Formatter<'_>, items: &[T]) -> fmt::Result {
+fn write_list<T: fmt::Display>(f: &mut fmt::Formatter<'_>, items: &[T]) -> fmt::Result {
     for (index, item) in items.iter().enumerate() {
         if index > 0 {
             f.write_str(", ")?;
@@ -118,6 +119,7 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
     if plan.misses().next().is_none() {
         return Vec::new();
     }
+
     let stored = stored_cells(store);
     let empty = StoredPoints::new();
     let mut nearest_point: Option<(AxisTexts, Option<&AxisTexts>)> = None;
@@ -126,7 +128,7 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
         let identity = Identity::from(&job.cell);
         let experiment = (identity.paper.clone(), identity.experiment.clone());
         let points = stored.get(&experiment).unwrap_or(&empty);
-        let reason = changed(job, &identity, points).unwrap_or_else(|| {
+        let reason = compare_with_same_cell(job, &identity, points).unwrap_or_else(|| {
             // The replicates of a point are consecutive and share the same nearest point.
             let nearest = match &nearest_point {
                 Some((axes, nearest)) if *axes == identity.axes => *nearest,
@@ -135,7 +137,7 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
                     .min_by_key(|axes| differences(axes, &identity.axes).len()),
             };
             nearest_point = Some((identity.axes.clone(), nearest));
-            new(job, &identity, points, nearest)
+            compare_with_nearest(job, &identity, points, nearest).unwrap_or(Reason::NothingStored)
         });
         explanations.push(Explanation {
             cell: job.cell.clone(),
@@ -157,7 +159,7 @@ fn stored_cells(store: &Store) -> BTreeMap<(String, String), StoredPoints> {
 }
 
 /// Compares the job with stored versions of the same cell, if there are any.
-fn changed(job: &Job, identity: &Identity, points: &StoredPoints) -> Option<Reason> {
+fn compare_with_same_cell(job: &Job, identity: &Identity, points: &StoredPoints) -> Option<Reason> {
     let components = points
         .get(&identity.axes)?
         .iter()
@@ -168,25 +170,20 @@ fn changed(job: &Job, identity: &Identity, points: &StoredPoints) -> Option<Reas
 }
 
 /// Compares the job with the most similar stored cell at the `nearest` grid point.
-fn new(
+fn compare_with_nearest(
     job: &Job,
     identity: &Identity,
     points: &StoredPoints,
     nearest: Option<&AxisTexts>,
-) -> Reason {
-    let cells = nearest.and_then(|axes| Some((axes, points.get(axes)?)));
-    let closest = cells.and_then(|(axes, cells)| {
-        let distance = |(replicate, parts): &&(u32, KeyParts)| {
-            let same_replicate = *replicate == identity.replicate;
-            let changes = job.parts.differences(parts).len();
-            // The replicate breaks ties, because the storage order depends on the threads.
-            (!same_replicate, changes, *replicate)
-        };
-        Some((axes, cells.iter().min_by_key(distance)?))
-    });
-    let Some((axes, (replicate, parts))) = closest else {
-        return Reason::NothingStored;
-    };
+) -> Option<Reason> {
+    let axes = nearest?;
+    let (replicate, parts) = points.get(axes)?.iter().min_by_key(|(replicate, parts)| {
+        let same_replicate = *replicate == identity.replicate;
+        let changes = job.parts.differences(parts).len();
+        // The replicate breaks ties, because the storage order depends on the threads.
+        (!same_replicate, changes, *replicate)
+    })?;
+
     let mut components = job.parts.differences(parts);
     // Seed paths contain the replicate, so they always differ between replicates.
     let other_replicate = *replicate != identity.replicate;
@@ -195,7 +192,8 @@ fn new(
         Component::Seeds => !other_replicate,
         _ => true,
     });
-    Reason::New {
+
+    Some(Reason::New {
         axes: differences(axes, &identity.axes),
         nearest: Identity {
             axes: axes.clone(),
@@ -203,20 +201,24 @@ fn new(
             ..identity.clone()
         },
         components,
-    }
+    })
 }
 
 fn differences(stored: &AxisTexts, planned: &AxisTexts) -> Vec<AxisDifference> {
-    let [stored, planned] = [stored, planned].map(|axes| {
-        let axes = axes.iter().map(|(name, value)| (name, value));
-        axes.collect::<BTreeMap<&String, &String>>()
-    });
-    let names: BTreeSet<&String> = stored.keys().chain(planned.keys()).copied().collect();
-    let differ = |axis: &&String| stored.get(*axis) != planned.get(*axis);
-    let difference = |axis: &String| AxisDifference {
-        axis: axis.clone(),
-        stored: stored.get(axis).copied().cloned(),
-        planned: planned.get(axis).copied().cloned(),
-    };
-    names.into_iter().filter(differ).map(difference).collect()
+    let names: BTreeSet<&String> = stored.iter().chain(planned).map(|(name, _)| name).collect();
+    names
+        .into_iter()
+        .filter(|axis| value_of(stored, axis) != value_of(planned, axis))
+        .map(|axis| AxisDifference {
+            axis: axis.clone(),
+            stored: value_of(stored, axis).cloned(),
+            planned: value_of(planned, axis).cloned(),
+        })
+        .collect()
+}
+
+fn value_of<'a>(axes: &'a AxisTexts, axis: &str) -> Option<&'a String> {
+    axes.iter()
+        .find(|(name, _)| name == axis)
+        .map(|(_, value)| value)
 }

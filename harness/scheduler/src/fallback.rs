@@ -21,27 +21,30 @@ impl FallbackStore {
         duration: Duration,
         stored: &Stored,
     ) -> bool {
-        let open = || {
-            let folder = tempfile::Builder::new().prefix("cells-").tempdir().ok()?;
-            let mut store = Store::open(folder.keep()).ok()?;
-            store.origin.clone_from(&refused_by.origin);
-            Some(store)
-        };
-        let fallback = self.0.get_or_init(open).as_ref();
-        fallback.is_some_and(|fallback| fallback.append(key, work, duration, stored).is_ok())
+        match self.0.get_or_init(|| create(&refused_by.origin)) {
+            Some(store) => store.append(key, work, duration, stored).is_ok(),
+            None => false,
+        }
     }
 
     /// Returns a message with the location of the fallback store, unless it is empty.
     pub(crate) fn notice(&self) -> Option<String> {
-        let fallback = self
-            .0
-            .get()?
-            .as_ref()
-            .filter(|fallback| !fallback.is_empty())?;
+        let fallback = self.0.get()?.as_ref()?;
+        if fallback.is_empty() {
+            return None;
+        }
+
         let folder = fallback.directory().display();
         Some(format!(
             "{} finished cells could not be cached and are in `{folder}`; free some space, then import them with `reproduce merge {folder}`",
             fallback.len()
         ))
     }
+}
+
+fn create(origin: &str) -> Option<Store> {
+    let folder = tempfile::Builder::new().prefix("cells-").tempdir().ok()?;
+    let mut store = Store::open(folder.keep()).ok()?;
+    origin.clone_into(&mut store.origin);
+    Some(store)
 }

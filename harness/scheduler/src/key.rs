@@ -161,17 +161,19 @@ pub(crate) fn named_files(axes: &Axes, readers: Option<&str>) -> Option<Digest> 
     for (name, value) in axes.iter() {
         if let Some(path) = value.as_text().and_then(|text| text.strip_prefix("file:")) {
             // The cell reads these very bytes.
-            let content = user_file::bytes(kit_files::axis::path_of(path));
-            let content = content.map(|bytes| blake3::hash(&bytes).to_string());
-            contents.push(name.to_owned());
-            // The cell itself reports the error, and failed cells are never cached.
-            contents.push(content.unwrap_or_else(|_| "unreadable".to_owned()));
+            let content = match user_file::bytes(kit_files::axis::path_of(path)) {
+                Ok(bytes) => blake3::hash(&bytes).to_string(),
+                // The cell itself reports the error, and failed cells are never cached.
+                Err(_) => "unreadable".to_owned(),
+            };
+            contents.extend([name.to_owned(), content]);
         }
     }
-    (!contents.is_empty()).then(|| {
-        let contents = contents.iter().map(String::as_str);
-        digest(contents.chain(readers))
-    })
+
+    if contents.is_empty() {
+        return None;
+    }
+    Some(digest(contents.iter().map(String::as_str).chain(readers)))
 }
 
 /// Returns a 64-bit digest, short enough to store in every record.
@@ -198,12 +200,13 @@ pub(crate) struct KeyDigests {
 impl KeyDigests {
     /// Sets the build components, which all cells of a paper share. The caller sets the rest.
     pub(crate) fn of_build(build: &BuildFacts, paper: &PaperFacts) -> Self {
-        let mut shared = Self::default();
         let (toolchain, profile) = if paper.is_external() {
             ("", "")
         } else {
             (build.toolchain, build.profile)
         };
+
+        let mut shared = Self::default();
         for (component, text) in [
             (Component::PaperSources, paper.sources),
             (Component::SharedSources, paper.shared),

@@ -36,7 +36,7 @@ impl LastRun {
         writes: Vec<PathBuf>,
     ) -> Option<Self> {
         Some(Self {
-            files: files(reads.iter().chain(&writes))?,
+            files: hash_files(reads.iter().chain(&writes))?,
             record,
             facts,
             reads,
@@ -57,12 +57,17 @@ impl LastRun {
     /// command read.
     pub fn remember(mut self, segment: Option<PathBuf>, printed: &str) {
         self.writes.extend(segment);
-        let Some(now) = files(self.reads.iter().chain(&self.writes)) else {
+        let Some(now) = hash_files(self.reads.iter().chain(&self.writes)) else {
             return;
         };
-        let is_own = |path: &Path| self.writes.iter().any(|root| path.starts_with(root));
-        let mut paths = self.files.keys().chain(now.keys());
-        if paths.all(|path| self.files.get(path) == now.get(path) || is_own(path)) {
+
+        let only_outputs_changed = self
+            .files
+            .keys()
+            .chain(now.keys())
+            .filter(|path| self.files.get(*path) != now.get(*path))
+            .all(|path| self.writes.iter().any(|root| path.starts_with(root)));
+        if only_outputs_changed {
             let record = format!("{}\n{printed}", self.state(&now));
             // If this fails, the command simply runs again next time.
             drop(snapshots::write(&self.record, record.as_bytes()));
@@ -83,27 +88,27 @@ impl LastRun {
     }
 }
 
-fn files<'a>(roots: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
+fn hash_files<'a>(roots: impl Iterator<Item = &'a PathBuf>) -> Option<Files> {
     let mut paths = BTreeSet::new();
     for root in roots {
         list(root, &mut paths)?;
     }
-    let digest = |path: PathBuf| {
-        let digest = match fs::metadata(&path) {
-            Ok(metadata) if metadata.is_file() => {
-                let mut hasher = Hasher::new();
-                hasher
-                    .update_reader(File::open(&path).ok()?)
-                    .ok()?
-                    .finalize()
-            }
-            Err(error) if error.kind() == ErrorKind::NotFound => Hash::from_bytes([0; 32]),
-            // A symlink to a directory may point anywhere, and a pipe may never end.
-            _ => return None,
-        };
-        Some((path, digest))
-    };
-    par_map(paths, digest).into_iter().collect()
+    par_map(paths, |path| hash_file(&path).map(|digest| (path, digest)))
+        .into_iter()
+        .collect()
+}
+
+/// Hashes a regular file. A missing one has the digest 0.
+fn hash_file(path: &Path) -> Option<Hash> {
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_file() => {
+            let file = File::open(path).ok()?;
+            Some(Hasher::new().update_reader(file).ok()?.finalize())
+        }
+        Err(error) if error.kind() == ErrorKind::NotFound => Some(Hash::from_bytes([0; 32])),
+        // A symlink to a directory may point anywhere, and a pipe may never end.
+        _ => None,
+    }
 }
 
 /// Adds a file, or all files under a directory, to `paths`.

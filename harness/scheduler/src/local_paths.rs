@@ -9,34 +9,40 @@ pub(crate) fn strip_local_paths(message: &str, folder: &Path) -> String {
     let real = folder.canonicalize().ok();
     let given = std::path::absolute(folder).ok();
     let folders: Vec<PathBuf> = real.into_iter().chain(given).collect();
-    let ancestors = folders.iter().flat_map(|folder| folder.ancestors().skip(1));
+
     let home = std::env::home_dir();
-    let mut ancestors: Vec<&Path> = ancestors.chain(home.as_deref()).collect();
+    let mut ancestors: Vec<&Path> = folders
+        .iter()
+        .flat_map(|folder| folder.ancestors().skip(1))
+        .chain(home.as_deref())
+        .collect();
     // Replace the longest paths first.
     ancestors.sort_by_key(|folder| std::cmp::Reverse(folder.as_os_str().len()));
+
     let mut message = message.to_owned();
     for folder in &folders {
-        message = replaced(&message, folder, "", ".");
+        message = replace_folder(&message, folder, "", ".");
     }
     for folder in ancestors {
-        message = replaced(&message, folder, "…/", "…");
+        message = replace_folder(&message, folder, "…/", "…");
     }
     message
 }
 
 /// Replaces the path of `folder` with `prefix` where it starts a longer path, and with `alone`
 /// where it appears by itself.
-fn replaced(text: &str, folder: &Path, prefix: &str, alone: &str) -> String {
+fn replace_folder(text: &str, folder: &Path, prefix: &str, alone: &str) -> String {
     let Some(path) = folder.to_str().filter(|path| path.len() > 1) else {
         return text.to_owned();
     };
     let is_path_char = |c: char| c.is_alphanumeric() || "._-…/".contains(c);
+
     let mut parts = text.split(path);
     let mut result = parts.next().unwrap_or_default().to_owned();
     for rest in parts {
         // A full stop may end the sentence.
         let continues = rest.trim_start_matches('.').starts_with(is_path_char);
-        if result.ends_with(is_path_char) || continues && !rest.starts_with('/') {
+        if result.ends_with(is_path_char) || (continues && !rest.starts_with('/')) {
             // The match is only part of another name.
             result.push_str(path);
             result.push_str(rest);

@@ -3,7 +3,7 @@
 use std::num::NonZeroUsize;
 use std::panic::resume_unwind;
 use std::sync::{Mutex, PoisonError};
-use std::thread::{self, ScopedJoinHandle};
+use std::thread;
 
 use harness_core::user_file::FileScope;
 
@@ -18,16 +18,19 @@ pub fn par_map<T: Send, R: Send>(
     let items: Vec<T> = items.into_iter().collect();
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = cores.min(items.len());
+
     let rest = Mutex::new(items.into_iter().enumerate());
+    // As a closure, this releases the lock before the task runs.
     let next = || rest.lock().unwrap_or_else(PoisonError::into_inner).next();
-    let work = || {
+    let by_thread = on_threads(threads, || {
         let mut done = Vec::new();
         while let Some((index, item)) = next() {
             done.push((index, task(item)));
         }
         done
-    };
-    let mut done: Vec<(usize, R)> = on_threads(threads, work).into_iter().flatten().collect();
+    });
+
+    let mut done: Vec<(usize, R)> = by_thread.into_iter().flatten().collect();
     done.sort_by_key(|(index, _)| *index);
     done.into_iter().map(|(_, result)| result).collect()
 }
@@ -42,10 +45,12 @@ pub(crate) fn on_threads<R: Send>(threads: usize, work: impl Fn() -> R + Sync) -
                     .ok()
             })
             .collect();
-        let local = work();
-        let others = handles.into_iter().map(ScopedJoinHandle::join);
-        let others = others.map(|other| other.unwrap_or_else(|panic| resume_unwind(panic)));
-        std::iter::once(local).chain(others).collect()
+
+        let mut results = vec![work()];
+        for handle in handles {
+            results.push(handle.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        }
+        results
     })
 }
 

@@ -103,6 +103,13 @@ impl Job {
     pub const fn is_reused(&self) -> bool {
         self.is_hit() || self.saved.is_some()
     }
+
+    /// Takes a stored result of another build or processor as this job's.
+    pub(crate) const fn adopt(&mut self, key: Key, location: Location) {
+        self.key = key;
+        self.location = Some(location);
+        self.is_adopted = true;
+    }
 }
 
 /// The estimated time to run the uncached cells.
@@ -166,6 +173,7 @@ impl<'a> Plan<'a> {
                 None => estimate.unknown += 1,
             }
         }
+
         let threads = u32::try_from(threads.max(1)).unwrap_or(u32::MAX);
         estimate.wall = longest.max(estimate.cpu / threads);
         estimate
@@ -173,10 +181,11 @@ impl<'a> Plan<'a> {
 
     /// Supplies fallback durations for the cells that have no estimate.
     pub fn assume(&mut self, duration: impl Fn(&Cell) -> Option<Duration>) {
-        let jobs = self.jobs.iter_mut();
-        for job in jobs.filter(|job| job.estimate.is_none()) {
-            job.estimate = duration(&job.cell);
-            job.is_assumed = job.estimate.is_some();
+        for job in &mut self.jobs {
+            if job.estimate.is_none() {
+                job.estimate = duration(&job.cell);
+                job.is_assumed = job.estimate.is_some();
+            }
         }
     }
 
@@ -201,6 +210,7 @@ impl<'a> Plan<'a> {
         let _files = FileScope::current().unwrap_or_default().enter();
         let mut parts =
             par_map(work, |work| Self::of_work(work, build, datasets, index)).into_iter();
+
         // Reuse the first plan, so that a single paper needs no copying.
         let mut plan = parts.next().unwrap_or_else(|| Ok(Self::empty()))?;
         for part in parts {
@@ -211,6 +221,7 @@ impl<'a> Plan<'a> {
             plan.points.append(&mut part.points);
             plan.jobs.append(&mut part.jobs);
         }
+
         if !plan.jobs.is_sorted_by(|a, b| a.cell < b.cell) {
             plan.jobs.sort_by(|a, b| a.cell.cmp(&b.cell));
             plan.jobs.dedup_by(|a, b| a.cell == b.cell);
@@ -227,6 +238,7 @@ impl<'a> Plan<'a> {
         }
     }
 
+    /// Plans the cells of one paper.
     fn of_work(
         work: Work<'a>,
         build: BuildInfo<'_>,
@@ -240,37 +252,46 @@ impl<'a> Plan<'a> {
             cells.sort_unstable();
             cells.dedup();
         }
+
         let mut plan = Self::empty();
         plan.jobs.reserve_exact(cells.len());
-        for cells in cells.chunk_by(|a, b| a.experiment == b.experiment && a.axes == b.axes) {
-            let point = builder.point(&cells[0])?;
-            let digests = point.digests(&cells[0]);
-            let keyed = |replicate| {
-                let digests = digests(replicate);
-                (digests.key(), digests.parts())
-            };
-            // Imported runs need no keys of their own, which would take longer than reading them.
-            let imported = point.is_imported().then(|| keyed(u32::MAX));
-            plan.jobs.extend(cells.iter().map(|cell| {
-                let (key, parts) = imported.unwrap_or_else(|| keyed(cell.replicate));
-                let location = index.locations.get(&key).copied();
-                let known = location.map(|location| Duration::from_nanos(location.duration_ns));
-                Job {
-                    cell: cell.clone(),
-                    key,
-                    parts,
-                    point: plan.points.len(),
-                    location,
-                    estimate: known.or_else(|| index.estimate(point.work)),
-                    is_assumed: false,
-                    is_adopted: false,
-                    saved: None,
-                    is_imported: imported.is_some(),
-                }
-            }));
-            drop(digests);
+        for replicates in cells.chunk_by(|a, b| a.experiment == b.experiment && a.axes == b.axes) {
+            let point = builder.point(&replicates[0])?;
+            plan.add_jobs(&point, replicates, index);
             plan.points.push(point);
         }
         Ok(plan)
+    }
+
+    /// Adds a job for each replicate of `point`, which must be the next point to be added.
+    fn add_jobs(&mut self, point: &Point<'_>, replicates: &[Cell], index: &Index) {
+        let digests = point.digests(&replicates[0]);
+        let key_of = |replicate| {
+            let digests = digests(replicate);
+            (digests.key(), digests.parts())
+        };
+        // Imported runs need no keys of their own, which would take longer than reading them.
+        let common_key = point.is_imported().then(|| key_of(u32::MAX));
+
+        for cell in replicates {
+            let (key, parts) = common_key.unwrap_or_else(|| key_of(cell.replicate));
+            let location = index.locations.get(&key).copied();
+            let estimate = match location {
+                Some(location) => Some(Duration::from_nanos(location.duration_ns)),
+                None => index.estimate(point.work),
+            };
+            self.jobs.push(Job {
+                cell: cell.clone(),
+                key,
+                parts,
+                point: self.points.len(),
+                location,
+                estimate,
+                is_assumed: false,
+                is_adopted: false,
+                saved: None,
+                is_imported: common_key.is_some(),
+            });
+        }
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;
-use crate::plan::{Job, Plan};
+use crate::plan::Plan;
 use crate::store::{Identity, Store, Stored};
 
 const SCHEMA: u32 = 1;
@@ -30,14 +30,17 @@ impl Recorded {
     /// Collects the cached results of a plan; `None` if a cell is not cached or cannot be read.
     pub(crate) fn collect(store: &Store, plan: &Plan<'_>, sources: String) -> Option<Self> {
         let mut reader = store.reader();
-        let cells = plan.jobs().iter().map(|job| {
-            let stored = reader.read(&job.key, job.location?).ok()?;
-            Some((job.location?.duration_ns, stored.encode().ok()?))
-        });
+        let mut cells = Vec::new();
+        for job in plan.jobs() {
+            let location = job.location?;
+            let stored = reader.read(&job.key, location).ok()?;
+            cells.push((location.duration_ns, stored.encode().ok()?));
+        }
+
         Some(Self {
             schema: SCHEMA,
             sources,
-            cells: cells.collect::<Option<_>>()?,
+            cells,
         })
     }
 
@@ -58,8 +61,7 @@ impl Recorded {
 
     /// Returns the duration of each cell on the machine that recorded it.
     pub fn durations(&self) -> BTreeMap<Identity, Duration> {
-        let results = self.results();
-        results
+        self.results()
             .map(|(duration, stored)| (stored.identity, duration))
             .collect()
     }
@@ -87,9 +89,13 @@ impl Recorded {
         let Some((_, first)) = self.results().next() else {
             return Ok(());
         };
-        let is_missing = |job: &&mut Job| !job.is_hit() && *job.cell.paper == *first.identity.paper;
-        let missing = plan.jobs.iter_mut().filter(is_missing);
-        let mut missing: BTreeMap<_, _> = missing.map(|job| (job.parts.of_cell(), job)).collect();
+        let mut missing: BTreeMap<_, _> = plan
+            .jobs
+            .iter_mut()
+            .filter(|job| !job.is_hit() && *job.cell.paper == *first.identity.paper)
+            .map(|job| (job.parts.of_cell(), job))
+            .collect();
+
         for (duration, mut stored) in self.results() {
             if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
                 stored.parts = job.parts;

@@ -12,7 +12,6 @@ use harness_core::dataset::DatasetError;
 use harness_core::manifest::Study;
 use harness_core::run::Records;
 use harness_core::running::{CellContext, CellInputs};
-use harness_core::seeds::Streams;
 use harness_core::setup::Sharing;
 use harness_core::snapshots::NoSnapshots;
 use harness_core::{CellError, Outcome, Recorder};
@@ -28,7 +27,7 @@ use crate::snapshots::{CellSnapshots, SnapshotConfig};
 type Ending = Option<(Outcome, Records)>;
 
 /// The result of one attempt to run a cell.
-pub(crate) struct Attempted<'a> {
+pub(crate) struct Attempt<'a> {
     pub(crate) ending: Ending,
     pub(crate) duration: Duration,
     /// The cell's snapshots, to be removed once its outcome is stored.
@@ -44,18 +43,15 @@ pub(crate) fn run_cell<'a>(
     sharing: &dyn Sharing,
     stop: &'a AtomicBool,
     progress: &dyn Progress,
-) -> Attempted<'a> {
+) -> Attempt<'a> {
     let begin = clock::now();
     let snapshots = snapshots.map(|config| CellSnapshots::new(config, job.key, stop));
+
     let mut ending = match datasets.group(&point.datasets) {
-        Err(error) => Some((without_data(&error), Records::default())),
+        Err(error) => Some((outcome_without_data(&error), Records::default())),
         Ok(group) => {
             let inputs = CellInputs {
-                streams: Streams {
-                    root: point.root_seed,
-                    cell: &job.cell,
-                    scopes: &point.experiment.streams,
-                },
+                streams: point.streams(&job.cell),
                 schedule_axis: point.experiment.schedule_axis(),
                 checkpoints: &point.checkpoints,
                 datasets: &group,
@@ -66,30 +62,34 @@ pub(crate) fn run_cell<'a>(
                 sharing,
                 shares: &point.runner.shares,
             };
-            let folder = datasets.directory();
-            attempt(job, point, inputs, folder, stop, progress)
+            call(job, point, inputs, datasets.directory(), stop, progress)
         }
     };
+
     if let Some((outcome, _)) = &mut ending
         && let Outcome::Failed { message: text } | Outcome::Skipped { reason: text } = outcome
     {
-        let project = datasets.directory().parent().unwrap_or(Path::new("."));
-        let folder = point
-            .program
-            .as_ref()
-            .map_or(project, |program| program.folder());
-        // The command that repeats a script's run must stay usable.
-        let (error, command) = text.split_at(text.rfind(Study::REPEAT_WITH).unwrap_or(text.len()));
-        *text = strip_local_paths(error, folder) + command;
+        *text = portable_message(text, point, datasets);
     }
-    Attempted {
+    Attempt {
         ending,
         duration: begin.elapsed(),
         snapshots,
     }
 }
 
-fn without_data(error: &DatasetError) -> Outcome {
+/// Removes this machine's paths from a cell's message.
+fn portable_message(text: &str, point: &Point<'_>, datasets: &Datasets) -> String {
+    let folder = match &point.program {
+        Some(program) => program.folder(),
+        None => datasets.directory().parent().unwrap_or(Path::new(".")),
+    };
+    // The command that repeats a script's run must stay usable.
+    let (error, command) = text.split_at(text.rfind(Study::REPEAT_WITH).unwrap_or(text.len()));
+    strip_local_paths(error, folder) + command
+}
+
+fn outcome_without_data(error: &DatasetError) -> Outcome {
     match error {
         DatasetError::Absent { .. } => Outcome::Skipped {
             reason: error.to_string(),
@@ -101,7 +101,7 @@ fn without_data(error: &DatasetError) -> Outcome {
 }
 
 /// Runs the cell's code or its external worker.
-fn attempt(
+fn call(
     job: &Job,
     point: &Point<'_>,
     inputs: CellInputs<'_>,
@@ -110,19 +110,17 @@ fn attempt(
     progress: &dyn Progress,
 ) -> Ending {
     let context = CellContext::new(inputs, Recorder::new(stop));
-    let run = || match &point.program {
+    let result = catch(|| match &point.program {
         Some(program) => program.run(&job.cell, point, datasets, progress, &context),
         None => (point.runner.run)(&job.cell.axes, &context),
-    };
-    let message = match catch(run) {
-        Ok(Ok(Outcome::Failed { message }) | Err(CellError::Bug(message))) | Err(message) => {
-            message
-        }
-        Ok(Ok(outcome)) => return Some((outcome, context.finish())),
-        Ok(Err(CellError::Interrupted)) if stop.load(Ordering::Relaxed) => {
-            return None;
-        }
-        Ok(Err(CellError::Interrupted)) => {
+    })
+    .unwrap_or_else(|panic| Err(CellError::Bug(panic)));
+
+    let message = match result {
+        Ok(Outcome::Failed { message }) | Err(CellError::Bug(message)) => message,
+        Ok(outcome) => return Some((outcome, context.finish())),
+        Err(CellError::Interrupted) if stop.load(Ordering::Relaxed) => return None,
+        Err(CellError::Interrupted) => {
             "the cell reported an interruption, but the run was not interrupted".to_owned()
         }
     };
@@ -137,32 +135,37 @@ thread_local! {
 /// Calls a cell's code. A panic is returned as a message with its location, and printed only if `RUST_BACKTRACE` is set.
 pub(crate) fn catch<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
-    HOOK.call_once(|| {
-        let previous = panic::take_hook();
-        panic::set_hook(Box::new(move |info| {
-            let is_caught = INSIDE_A_CELL.get();
-            if is_caught {
-                let location = info.location().map(|location| format!(" at {location}"));
-                let message = format!(
-                    "panic{}: {}",
-                    location.unwrap_or_default(),
-                    text_of(info.payload())
-                );
-                LAST_PANIC.set(Some(message));
-            }
-            if !is_caught || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
-                previous(info);
-            }
-        }));
-    });
-    let outside = INSIDE_A_CELL.replace(true);
+    HOOK.call_once(install_panic_hook);
+
+    let was_inside = INSIDE_A_CELL.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(run));
-    INSIDE_A_CELL.set(outside);
+    INSIDE_A_CELL.set(was_inside);
+
     result.map_err(|payload| {
         LAST_PANIC
             .take()
             .unwrap_or_else(|| format!("panic: {}", text_of(&*payload)))
     })
+}
+
+/// Makes a panic inside a cell record its message and location, which only a hook can see.
+fn install_panic_hook() {
+    let previous = panic::take_hook();
+    panic::set_hook(Box::new(move |info| {
+        let is_caught = INSIDE_A_CELL.get();
+        if is_caught {
+            let location = info.location().map(|location| format!(" at {location}"));
+            let message = format!(
+                "panic{}: {}",
+                location.unwrap_or_default(),
+                text_of(info.payload())
+            );
+            LAST_PANIC.set(Some(message));
+        }
+        if !is_caught || std::env::var_os("RUST_BACKTRACE").is_some_and(|value| value != "0") {
+            previous(info);
+        }
+    }));
 }
 
 fn text_of(payload: &(dyn Any + Send)) -> &str {

@@ -41,7 +41,7 @@ struct Entry {
 
 impl Setups {
     /// Registers a cell as a user of each set-up that it may request.
-    pub(crate) fn expect(&self, job: &Job, point: &Point<'_>) {
+    pub(crate) fn register(&self, job: &Job, point: &Point<'_>) {
         let mut cache = self.lock();
         for key in point.setup_keys(job) {
             cache.entries.entry(key).or_default().users += 1;
@@ -69,12 +69,13 @@ impl Setups {
     }
 
     /// Charges a new value to the capacity, or evicts it if it does not fit.
-    fn count(&self, key: &SetupKey, bytes: usize) {
+    fn charge(&self, key: &SetupKey, bytes: usize) {
         let mut cache = self.lock();
         let fits = bytes <= MAX_BYTES.saturating_sub(cache.bytes);
         let Some(entry) = cache.entries.get_mut(key) else {
             return;
         };
+
         if fits {
             entry.bytes = bytes;
             cache.bytes += bytes;
@@ -109,14 +110,16 @@ impl Sharing for CellSetups<'_> {
         let Some(slot) = self.setups.slot(&key) else {
             return make().map(|(value, _)| value);
         };
+
         let mut is_builder = false;
         let value = slot.get_or_init(|| {
             is_builder = true;
             let built = catch(make).unwrap_or_else(|panic| Err(CellError::Bug(panic)));
             let bytes = built.as_ref().map_or(0, |(_, bytes)| *bytes);
-            self.setups.count(&key, bytes);
+            self.setups.charge(&key, bytes);
             built.map(|(value, _)| value)
         });
+
         if !is_builder {
             self.waited.set(self.waited.get() + begin.elapsed());
         }

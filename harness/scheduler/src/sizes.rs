@@ -35,10 +35,13 @@ impl Datasets {
     /// Describes the shapes of those of `names` that the user replaced with `--data`, or returns an
     /// empty string. Duration estimates are kept separately for each description.
     pub(crate) fn user_data_sizes(&self, names: &[&str]) -> String {
-        let metas = names.iter().filter_map(|name| self.meta(name).ok());
-        let own = metas.filter(|meta| meta.source == Self::OWN);
-        let sizes = own.map(|meta| format!("{} {}x{} ", meta.name, meta.rows(), meta.columns()));
-        sizes.collect()
+        names
+            .iter()
+            .filter_map(|name| self.meta(name).ok())
+            .filter(|meta| meta.source == Self::OWN)
+            .map(|meta| format!("{} {}x{} ", meta.name, meta.rows(), meta.columns()))
+            .collect::<Vec<_>>()
+            .concat()
     }
 }
 
@@ -49,7 +52,8 @@ pub(crate) fn check_size(meta: &Meta, folder: &Path) -> Result<(), DatasetError>
         let numbers = rows.checked_mul(columns);
         let capacity = length(&folder.join(&file.path)).saturating_mul(max_values_per_byte(file));
         if numbers.is_none_or(|numbers| numbers > capacity.max(ALWAYS_ACCEPTED)) {
-            let (name, path) = (meta.name.clone(), &file.path);
+            let name = meta.name.clone();
+            let path = &file.path;
             let message = format!(
                 "`{name}/meta.toml`: `rows = {rows}` and `columns = {columns}` are more numbers than \
                  `{path}` can hold"
@@ -77,10 +81,13 @@ const fn max_values_per_byte(file: &DataFile) -> u64 {
 /// Returns the size in bytes of everything below a folder. Links are not followed.
 #[doc(hidden)]
 pub fn folder_size(folder: &Path) -> u64 {
-    let entries = WalkDir::new(folder).min_depth(1).into_iter().flatten();
-    let files = entries.filter(|entry| !entry.file_type().is_dir());
-    let sizes = files.map(|file| file.metadata().map_or(0, |metadata| metadata.len()));
-    sizes.sum()
+    WalkDir::new(folder)
+        .min_depth(1)
+        .into_iter()
+        .flatten()
+        .filter(|entry| !entry.file_type().is_dir())
+        .map(|file| file.metadata().map_or(0, |metadata| metadata.len()))
+        .sum()
 }
 
 /// Returns the size in bytes of a file or directory tree. A missing path gives `u64::MAX`, since

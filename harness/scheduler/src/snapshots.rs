@@ -23,7 +23,8 @@ use crate::key::Key;
 use crate::store::entries;
 
 const MAGIC: [u8; 8] = *b"snapshot";
-const HEADER_LENGTH: usize = 8 + 32 + 32;
+const KEY_END: usize = MAGIC.len() + size_of::<Key>();
+const HEADER_LENGTH: usize = KEY_END + blake3::OUT_LEN;
 
 /// The location and interval of snapshots.
 #[derive(Clone, Copy, Debug)]
@@ -76,6 +77,7 @@ impl Throttle {
         if polls < self.stride.get() {
             return false;
         }
+
         let now = clock::now();
         let stride = self.stride.get();
         if now - self.last_read.get() < interval / 1000 {
@@ -155,9 +157,9 @@ fn encode(key: &Key, state: &[u8]) -> Vec<u8> {
 /// Returns the state if the file is intact and belongs to `key`.
 fn decode(mut bytes: Vec<u8>, key: &Key) -> Option<Vec<u8>> {
     let header = bytes.get(..HEADER_LENGTH)?;
-    let is_intact = header[..8] == MAGIC
-        && header[8..40] == key.0
-        && header[40..] == checksum(key, &bytes[HEADER_LENGTH..]);
+    let is_intact = header.starts_with(&MAGIC)
+        && header[MAGIC.len()..KEY_END] == key.0
+        && header[KEY_END..] == checksum(key, &bytes[HEADER_LENGTH..]);
     is_intact.then(|| bytes.split_off(HEADER_LENGTH))
 }
 
@@ -180,10 +182,10 @@ impl Snapshots for CellSnapshots<'_> {
     fn due(&self) -> bool {
         let interval = self.config.interval;
         let is_last = self.stop.load(Ordering::Relaxed) && !self.saved_since_stop.get();
+        let is_due = is_last
+            || (self.throttle.should_read_clock(interval) && self.last.get().elapsed() >= interval);
         // After a failure, stop saving snapshots. The cell itself can still finish.
-        (is_last
-            || self.throttle.should_read_clock(interval) && self.last.get().elapsed() >= interval)
-            && self.failure.borrow().is_none()
+        is_due && self.failure.borrow().is_none()
     }
 
     fn save(&self, bytes: &[u8]) {
@@ -209,21 +211,21 @@ pub(crate) fn copy(
         let Some(key) = read_key(&file).filter(|key| !is_finished(key)) else {
             continue;
         };
-        let (destination, time) = (path(to, &key), modification_time(&file));
+        let destination = path(to, &key);
+        let time = modification_time(&file);
         if read_key(&destination).is_some() && modification_time(&destination) >= time {
             continue;
         }
+
         let bytes = std::fs::read(&file).map_err(|error| StoreError::read(&file, &error))?;
         write(&destination, &bytes)?;
         copied += 1;
+
         // Preserve the modification time. If that fails, the copy merely looks newer.
-        if let Some(time) = time {
-            drop(
-                File::options()
-                    .write(true)
-                    .open(&destination)
-                    .map(|file| file.set_modified(time)),
-            );
+        if let Some(time) = time
+            && let Ok(file) = File::options().write(true).open(&destination)
+        {
+            drop(file.set_modified(time));
         }
     }
     Ok(copied)
@@ -240,26 +242,35 @@ fn modification_time(path: &Path) -> Option<SystemTime> {
 pub(crate) fn clean(directory: &Path, is_live: impl Fn(&Key) -> bool) -> Result<usize, StoreError> {
     let mut removed = 0;
     for path in entries(&directory.join("snapshots"))? {
-        // The name is `KEY`, or `KEY.PID.tmp` while being written or if the writer was killed.
-        let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
-        let (key, rest) = name.split_at_checked(64).unwrap_or_default();
-        let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
-        if key.is_empty() || !key.bytes().all(is_digit) {
-            continue;
-        }
-        let temporary = rest
-            .strip_prefix('.')
-            .and_then(|rest| rest.strip_suffix(".tmp"));
-        let is_dead = match temporary.map(str::parse) {
-            Some(process) => process.is_ok_and(|process| !is_alive(process)),
-            None => rest.is_empty() && !read_key(&path).is_some_and(|key| is_live(&key)),
-        };
-        if is_dead && has_magic_prefix(&path) {
+        if is_abandoned(&path, &is_live) && has_magic_prefix(&path) {
             std::fs::remove_file(&path).map_err(|error| StoreError::write(&path, &error))?;
             removed += 1;
         }
     }
     Ok(removed)
+}
+
+/// Returns whether a file has a snapshot's name, and neither a live cell nor a running process needs it.
+fn is_abandoned(path: &Path, is_live: impl Fn(&Key) -> bool) -> bool {
+    const KEY_DIGITS: usize = 2 * size_of::<Key>();
+
+    // The name is `KEY`, or `KEY.PID.tmp` while being written or if the writer was killed.
+    let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
+    let Some((key, suffix)) = name.split_at_checked(KEY_DIGITS) else {
+        return false;
+    };
+    if !key.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f')) {
+        return false;
+    }
+
+    if suffix.is_empty() {
+        return !read_key(path).is_some_and(|key| is_live(&key));
+    }
+    let writer = suffix
+        .strip_prefix('.')
+        .and_then(|rest| rest.strip_suffix(".tmp"))
+        .and_then(|process| process.parse().ok());
+    writer.is_some_and(|process| !is_alive(process))
 }
 
 /// Returns whether the process exists, even if it belongs to another user.
@@ -279,7 +290,7 @@ fn has_magic_prefix(path: &Path) -> bool {
 /// Returns the key of an intact snapshot.
 fn read_key(path: &Path) -> Option<Key> {
     let bytes = std::fs::read(path).ok()?;
-    let key = Key(bytes.get(8..40)?.try_into().ok()?);
+    let key = Key(bytes.get(MAGIC.len()..KEY_END)?.try_into().ok()?);
     decode(bytes, &key).map(|_| key)
 }
 

@@ -129,41 +129,52 @@ impl Plan<'_> {
     #[doc(hidden)]
     pub fn look_up_saved_runs(&mut self, checks_hits: bool) -> BTreeMap<usize, String> {
         self.reasons.clear();
-        let (mut new, mut outdated, mut unlisted) = (0, BTreeMap::new(), BTreeMap::new());
-        let jobs = self.jobs.iter_mut().enumerate();
-        for (index, job) in jobs.filter(|(_, job)| checks_hits || !job.is_hit()) {
+        let mut new_runs = 0;
+        let mut outdated = BTreeMap::new();
+        let mut changed_files = BTreeMap::new();
+
+        for (index, job) in self.jobs.iter_mut().enumerate() {
+            if job.is_hit() && !checks_hits {
+                continue;
+            }
             let point = &self.points[job.point];
             let Some(program) = &point.program else {
                 continue;
             };
-            let outlook = match program.source() {
-                Some(source) => Some(source.outlook(&point.task(&job.cell))),
-                None if job.is_hit() => unlisted
+
+            let outlook = if let Some(source) = program.source() {
+                source.outlook(&point.task(&job.cell))
+            } else if job.is_hit()
+                && let Some(names) = changed_files
                     .entry(program.slug())
                     .or_insert_with(|| program.changed_unlisted(&point.store))
-                    .as_ref()
-                    .map(|names| Outlook::Outdated(format!("{names} changed"), None)),
-                None => None,
+            {
+                Outlook::Outdated(format!("{names} changed"), None)
+            } else {
+                continue;
             };
-            if matches!(outlook, Some(Outlook::SetAside(_) | Outlook::Outdated(..))) {
+
+            if matches!(outlook, Outlook::SetAside(_) | Outlook::Outdated(..)) {
                 job.location = None;
             }
             match outlook {
-                Some(Outlook::Saved(duration) | Outlook::SetAside(duration)) => {
-                    (job.saved, job.estimate) = (Some(duration), Some(Duration::ZERO));
+                Outlook::Saved(duration) | Outlook::SetAside(duration) => {
+                    job.saved = Some(duration);
+                    job.estimate = Some(Duration::ZERO);
                 }
-                Some(Outlook::Outdated(reason, duration)) => {
+                Outlook::Outdated(reason, duration) => {
                     *self.reasons.entry(reason.clone()).or_default() += 1;
                     job.estimate = duration.or(job.estimate);
                     outdated.insert(index, reason);
                 }
-                Some(Outlook::New) if !job.is_hit() => new += 1,
-                _ => {}
+                Outlook::New if job.is_hit() => {}
+                Outlook::New => new_runs += 1,
             }
         }
-        if new > 0 && new < self.jobs.len() {
-            self.reasons
-                .insert("the setting or seed has no finished run".to_owned(), new);
+
+        if new_runs > 0 && new_runs < self.jobs.len() {
+            let reason = "the setting or seed has no finished run";
+            self.reasons.insert(reason.to_owned(), new_runs);
         }
         outdated
     }

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use super::{FetchError, read};
 use crate::datasets::origin::is_loopback;
@@ -38,7 +38,8 @@ pub(super) fn package(
     clients: &Clients,
     folder: &Path,
 ) -> Result<File, FetchError> {
-    let (package_name, version) = (&package.name, &package.version);
+    let package_name = &package.name;
+    let version = &package.version;
     let (programs, options, requirement) = match package.manager {
         Manager::Npm => (
             &clients.npm,
@@ -53,6 +54,7 @@ pub(super) fn package(
             format!("{package_name}=={version}"),
         ),
     };
+
     for program in programs {
         let failed = |message: String| {
             let command = format!("{} {options} {requirement}", program.display());
@@ -68,6 +70,7 @@ pub(super) fn package(
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             other => other.map_err(|error| failed(error.to_string()))?,
         };
+
         if !output.status.success() {
             let stderr = last_lines(&output.stderr);
             return Err(failed(format!("{}; {stderr}", output.status)));
@@ -75,6 +78,7 @@ pub(super) fn package(
         return only_file(folder)
             .ok_or_else(|| failed("it did not produce exactly one file".to_owned()));
     }
+
     let names: Vec<String> = programs
         .iter()
         .map(|program| format!("`{}`", program.display()))
@@ -96,13 +100,46 @@ pub(super) fn file(
     let failed = |message: String| {
         FetchError::Refused(format!("dataset `{name}`: cannot fetch {url}: {message}"))
     };
+    let mut curl = start_curl(&clients.curl, url).map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound => failed(format!(
+            "`{}` is not installed: install it, or get the file in another way and run \
+             `cargo reproduce data import {name} FILE`",
+            clients.curl.display()
+        )),
+        _ => failed(error.to_string()),
+    })?;
+
+    let content = match curl.stdout.take() {
+        Some(output) => read(output, limit).map_err(|error| failed(error.to_string()))?,
+        None => Vec::new(),
+    };
+    if content.len() as u64 > limit {
+        // Discard the rest. `curl` may have exited already.
+        let _ = curl.kill();
+        let _ = curl.wait();
+        return Ok(content);
+    }
+
+    let finished = curl
+        .wait_with_output()
+        .map_err(|error| failed(error.to_string()))?;
+    if finished.status.success() {
+        Ok(content)
+    } else {
+        Err(failed(last_lines(&finished.stderr)))
+    }
+}
+
+/// Starts a download to a pipe.
+fn start_curl(curl: &Path, url: &str) -> io::Result<Child> {
     let options = if url.parse().is_ok_and(|uri| is_loopback(&uri)) {
         // Plain HTTP must stay on this machine, so allow neither redirects nor a proxy.
         "--proto =http --max-redirs 0 --noproxy *"
     } else {
         "--proto =https --max-redirs 5"
     };
-    let mut curl = Command::new(&clients.curl)
+
+    Command::new(curl)
         .args(["--silent", "--show-error", "--fail", "--location"])
         // Do not expand brackets in the URL.
         .arg("--globoff")
@@ -114,32 +151,6 @@ pub(super) fn file(
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
-        .map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => failed(format!(
-                "`{}` is not installed: install it, or get the file in another way and run \
-                 `cargo reproduce data import {name} FILE`",
-                clients.curl.display()
-            )),
-            _ => failed(error.to_string()),
-        })?;
-    let content = match curl.stdout.take() {
-        Some(output) => read(output, limit).map_err(|error| failed(error.to_string()))?,
-        None => Vec::new(),
-    };
-    if content.len() as u64 > limit {
-        // Discard the rest. `curl` may have exited already.
-        let _ = curl.kill();
-        let _ = curl.wait();
-        return Ok(content);
-    }
-    let finished = curl
-        .wait_with_output()
-        .map_err(|error| failed(error.to_string()))?;
-    if finished.status.success() {
-        Ok(content)
-    } else {
-        Err(failed(last_lines(&finished.stderr)))
-    }
 }
 
 fn only_file(folder: &Path) -> Option<File> {

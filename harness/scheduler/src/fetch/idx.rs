@@ -18,6 +18,7 @@ use crate::datasets::{Datasets, Meta, dataset};
 
 /// Bytes that a compressed file or a package may have beyond the uncompressed data.
 const OVERHEAD: u64 = 1 << 20;
+const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 impl Datasets {
     /// Takes the files from the system package if it is installed, and downloads them otherwise.
@@ -27,15 +28,17 @@ impl Datasets {
         idx: &Idx,
         clients: &Clients,
     ) -> Result<Dataset, FetchError> {
-        let installed = idx.installed.as_deref().map(Path::new);
-        if let Some(Ok(files)) = installed.map(|folder| from_folder(meta, idx, folder)) {
+        if let Some(folder) = &idx.installed
+            && let Ok(files) = from_folder(meta, idx, Path::new(folder))
+        {
             return self.install_idx(meta, idx, &files);
         }
+
         let mut files = Files::new();
         for (file, length) in idx.files() {
             let url = format!("{}/{}.gz", idx.url.trim_end_matches('/'), file.path);
             let content = client::file(&meta.name, &url, clients, length + OVERHEAD)?;
-            let content = verified(meta, file, length, &url, content.as_slice())?;
+            let content = read_verified(meta, file, length, &url, content.as_slice())?;
             files.insert(file.path.clone(), content);
         }
         self.install_idx(meta, idx, &files)
@@ -48,8 +51,8 @@ impl Datasets {
         idx: &Idx,
         path: &Path,
     ) -> Result<Dataset, FetchError> {
-        let found = std::fs::metadata(path).map_err(|error| FetchError::read(path, &error))?;
-        let files = if found.is_dir() {
+        let metadata = std::fs::metadata(path).map_err(|error| FetchError::read(path, &error))?;
+        let files = if metadata.is_dir() {
             from_folder(meta, idx, path)
         } else if path.extension().is_some_and(|extension| extension == "deb") {
             from_package(meta, idx, path)
@@ -77,13 +80,13 @@ fn from_folder(meta: &Meta, idx: &Idx, folder: &Path) -> Result<Files, FetchErro
         }
         let opened = File::open(&path).map_err(|error| FetchError::read(&path, &error))?;
         let source = format!("`{}`", path.display());
-        let content = verified(meta, file, length, &source, opened)?;
+        let content = read_verified(meta, file, length, &source, opened)?;
         files.insert(file.path.clone(), content);
     }
     Ok(files)
 }
 
-/// Reads a Debian package through `dpkg-deb`, which writes nothing to disk and runs no script.
+/// Takes the files from a Debian package.
 fn from_package(meta: &Meta, idx: &Idx, package: &Path) -> Result<Files, FetchError> {
     let failed = |problem: String| {
         FetchError::Refused(format!(
@@ -93,6 +96,28 @@ fn from_package(meta: &Meta, idx: &Idx, package: &Path) -> Result<Files, FetchEr
             package.display()
         ))
     };
+    let limit = idx.files().map(|(_, length)| length + OVERHEAD).sum();
+    let tar = package_contents(package, limit).map_err(failed)?;
+
+    let mut files = Files::new();
+    for (file, length) in idx.files() {
+        let name = format!("{}.gz", file.path);
+        let mut archive = tar::Archive::new(tar.as_slice());
+        let entry = archive
+            .entries()
+            .into_iter()
+            .flatten()
+            .map_while(Result::ok)
+            .find(|entry| entry.path().is_ok_and(|path| path.ends_with(&name)))
+            .ok_or_else(|| failed(format!("found no `{name}` in it")))?;
+        let content = read_verified(meta, file, length, &format!("`{name}`"), entry)?;
+        files.insert(file.path.clone(), content);
+    }
+    Ok(files)
+}
+
+/// Returns a Debian package's files as a tar archive. `dpkg-deb` writes nothing to disk and runs no script.
+fn package_contents(package: &Path, limit: u64) -> Result<Vec<u8>, String> {
     let mut child = Command::new("dpkg-deb")
         .args(["--fsys-tarfile", "--"])
         .arg(package)
@@ -100,30 +125,19 @@ fn from_package(meta: &Meta, idx: &Idx, package: &Path) -> Result<Files, FetchEr
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .spawn()
-        .map_err(|error| failed(format!("`dpkg-deb`: {error}")))?;
-    let limit = idx.files().map(|(_, length)| length + OVERHEAD).sum();
-    let tar = child.stdout.take().map(|output| read(output, limit));
+        .map_err(|error| format!("`dpkg-deb`: {error}"))?;
+
+    let tar = match child.stdout.take() {
+        Some(output) => read(output, limit),
+        None => Ok(Vec::new()),
+    };
     // The output is closed by now, so the program ends. The digests decide whether it succeeded.
     let _ = child.wait();
-    let tar = tar.transpose().map_err(|error| failed(error.to_string()))?;
-    let tar = tar.unwrap_or_default();
-    let mut files = Files::new();
-    for (file, length) in idx.files() {
-        let name = format!("{}.gz", file.path);
-        let mut archive = tar::Archive::new(tar.as_slice());
-        let entries = archive.entries().into_iter().flatten();
-        let entry = entries
-            .map_while(Result::ok)
-            .find(|entry| entry.path().is_ok_and(|path| path.ends_with(&name)))
-            .ok_or_else(|| failed(format!("found no `{name}` in it")))?;
-        let content = verified(meta, file, length, &format!("`{name}`"), entry)?;
-        files.insert(file.path.clone(), content);
-    }
-    Ok(files)
+    tar.map_err(|error| error.to_string())
 }
 
 /// Returns the uncompressed content if it has the declared digest.
-fn verified(
+fn read_verified(
     meta: &Meta,
     file: &IdxFile,
     length: u64,
@@ -137,14 +151,17 @@ fn verified(
         ))
     };
     let unreadable = |error: io::Error| refused(format!("cannot be read: {error}"));
+
     let mut content = read(content, length + OVERHEAD).map_err(unreadable)?;
-    if content.starts_with(&[0x1f, 0x8b]) {
+    if content.starts_with(&GZIP_MAGIC) {
         content = read(MultiGzDecoder::new(content.as_slice()), length).map_err(unreadable)?;
     }
+
     if content.len() as u64 != length {
         return Err(refused(format!("does not unpack to {length} bytes")));
     }
-    let (digest, expected) = (sha256_of(&content), &file.sha256);
+    let digest = sha256_of(&content);
+    let expected = &file.sha256;
     if digest != *expected {
         return Err(refused(format!(
             "unpacks to SHA-256 {digest}, expected {expected}"

@@ -38,13 +38,14 @@ impl Datasets {
     /// # Errors
     /// See [`FetchError`]. The folder is then unchanged.
     pub fn fetch(&self, name: &str, clients: &Clients) -> Result<Dataset, FetchError> {
-        let meta = self.optional(name)?;
+        let meta = self.optional_meta(name)?;
         if let Some(idx) = self.idx(name) {
             return self.fetch_idx(&meta, &idx, clients);
         }
         let Some(origin) = &meta.fetch else {
             return Err(no_origin(&meta));
         };
+
         let staging = Staging::open(&self.directory().join(name), name)?;
         let (what, content) = if let Some(package) = &origin.package {
             let scratch = staging.scratch()?;
@@ -63,8 +64,9 @@ impl Datasets {
             }
             (url, content)
         };
-        check(name, origin, &what, &content)?;
-        self.finish(&meta, content, staging)
+
+        check_download(name, origin, &what, &content)?;
+        self.install(&meta, content, staging)
     }
 
     /// Verifies and installs an optional dataset from a local file, which must be identical to the download.
@@ -73,10 +75,11 @@ impl Datasets {
     /// # Errors
     /// See [`FetchError`]. The folder is then unchanged.
     pub fn import(&self, name: &str, file: &Path) -> Result<Dataset, FetchError> {
-        let meta = self.optional(name)?;
+        let meta = self.optional_meta(name)?;
         if let Some(idx) = self.idx(name) {
             return self.import_idx(&meta, &idx, file);
         }
+
         // Without a download source, a single file is verified by its own digest, or else by its shape.
         if meta.fetch.is_none() && meta.files.len() > 1 {
             return Err(no_origin(&meta));
@@ -84,18 +87,21 @@ impl Datasets {
         if file.is_dir() {
             return Err(not_a_file(&meta, file));
         }
+
         let limit = meta.fetch.as_ref().map_or(u64::MAX, |origin| origin.bytes);
         let content = File::open(file)
             .and_then(|file| read(file, limit))
             .map_err(|error| FetchError::read(file, &error))?;
         if let Some(origin) = &meta.fetch {
-            check(name, origin, &format!("`{}`", file.display()), &content)?;
+            check_download(name, origin, &format!("`{}`", file.display()), &content)?;
         }
+
         let staging = Staging::open(&self.directory().join(name), name)?;
-        self.finish(&meta, content, staging)
+        self.install(&meta, content, staging)
     }
 
-    fn optional(&self, name: &str) -> Result<Meta, FetchError> {
+    /// Returns the metadata of a dataset, which must be optional.
+    fn optional_meta(&self, name: &str) -> Result<Meta, FetchError> {
         let meta = self.meta(name)?;
         if meta.optional {
             return Ok(meta);
@@ -107,7 +113,7 @@ impl Datasets {
     }
 
     /// Unpacks the download, loads it as a cell would, and only then installs it.
-    fn finish(
+    fn install(
         &self,
         meta: &Meta,
         content: Vec<u8>,
@@ -129,9 +135,11 @@ impl Datasets {
             }
             None => single(meta, content),
         };
+
         let folder = staging.write(&files)?;
         check_size(meta, &folder)?;
         let dataset = read_from(meta, &folder)?;
+
         staging.install(meta.files.iter().map(|file| file.path.as_str()))?;
         self.clear_cache();
         Ok(dataset)
@@ -140,17 +148,24 @@ impl Datasets {
 
 /// Expands a list in braces, as curl does: `a/{b,c}` stands for `a/b` and `a/c`.
 fn expand(url: &str) -> Vec<String> {
-    let parts = url.split_once('{').and_then(|(start, rest)| {
-        let (list, end) = rest.split_once('}')?;
-        let urls = list.split(',').map(|item| format!("{start}{item}{end}"));
-        list.contains(',').then(|| urls.collect())
-    });
-    parts.unwrap_or_else(|| vec![url.to_owned()])
+    if let Some((start, rest)) = url.split_once('{')
+        && let Some((list, end)) = rest.split_once('}')
+        && list.contains(',')
+    {
+        list.split(',')
+            .map(|item| format!("{start}{item}{end}"))
+            .collect()
+    } else {
+        vec![url.to_owned()]
+    }
 }
 
 fn no_origin(meta: &Meta) -> FetchError {
-    let (name, remedy) = (&meta.name, meta.remedy());
-    FetchError::NoOrigin(format!("dataset `{name}` cannot be fetched; {remedy}"))
+    FetchError::NoOrigin(format!(
+        "dataset `{}` cannot be fetched; {}",
+        meta.name,
+        meta.remedy()
+    ))
 }
 
 fn not_a_file(meta: &Meta, folder: &Path) -> FetchError {
@@ -160,9 +175,10 @@ fn not_a_file(meta: &Meta, folder: &Path) -> FetchError {
         }
         _ => "import the downloaded file itself".to_owned(),
     };
-    let (name, folder) = (&meta.name, folder.display());
     FetchError::Refused(format!(
-        "dataset `{name}`: `{folder}` is a folder; {remedy}"
+        "dataset `{}`: `{}` is a folder; {remedy}",
+        meta.name,
+        folder.display()
     ))
 }
 
@@ -176,8 +192,14 @@ fn read(content: impl Read, limit: u64) -> io::Result<Vec<u8>> {
 }
 
 /// Rejects a download whose size or digest differs from the declared one.
-fn check(name: &str, origin: &Origin, what: &str, content: &[u8]) -> Result<(), FetchError> {
-    let (size, bytes) = (content.len() as u64, origin.bytes);
+fn check_download(
+    name: &str,
+    origin: &Origin,
+    what: &str,
+    content: &[u8],
+) -> Result<(), FetchError> {
+    let size = content.len() as u64;
+    let bytes = origin.bytes;
     let digest = sha256_of(content);
     let (actual, expected) = match size.cmp(&bytes) {
         Ordering::Greater => (format!("more than {bytes} bytes"), format!("{bytes} bytes")),

@@ -9,7 +9,11 @@ use kit_files::sparse::{SparseRows, is_sparse};
 pub(super) fn entries(content: &[u8]) -> Option<Vec<u8>> {
     let lines = str::from_utf8(content).ok()?.lines();
     let text: String = lines.map(without_namespace).collect();
-    let rows = is_sparse(&text).then(|| SparseRows::read(&text).ok())??;
+    if !is_sparse(&text) {
+        return None;
+    }
+    let rows = SparseRows::read(&text).ok()?;
+
     let mut table = "row,column,value,label\n".to_owned();
     for (row, (entries, label)) in rows.rows().zip(&rows.labels).enumerate() {
         let lines = entries

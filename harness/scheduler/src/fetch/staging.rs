@@ -29,10 +29,11 @@ impl Staging {
     pub(super) fn open(target: &Path, name: &str) -> Result<Self, FetchError> {
         // Lock the permanent folder, because the staging folder is removed by its owner.
         let lock = File::open(target).map_err(|error| FetchError::write(target, &error))?;
-        let mut polls = 0..MAX_POLLS;
+        let mut polls = 0;
         while let Err(error) = lock.try_lock() {
             match error {
-                TryLockError::WouldBlock if polls.next().is_some() => {
+                TryLockError::WouldBlock if polls < MAX_POLLS => {
+                    polls += 1;
                     std::thread::sleep(POLL_INTERVAL);
                 }
                 TryLockError::WouldBlock => {
@@ -42,12 +43,12 @@ impl Staging {
                 TryLockError::Error(error) => return Err(FetchError::write(target, &error)),
             }
         }
+
         let folder = target.join(".incoming");
-        match fs::remove_dir_all(&folder) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                return Err(FetchError::write(&folder, &error));
-            }
-            _ => {}
+        if let Err(error) = fs::remove_dir_all(&folder)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(FetchError::write(&folder, &error));
         }
         Ok(Self {
             target: target.to_owned(),
@@ -70,17 +71,12 @@ impl Staging {
     /// Writes and syncs the files, and returns their folder.
     pub(super) fn write(&self, files: &Files) -> Result<PathBuf, FetchError> {
         let folder = self.subfolder("whole")?;
-        let write = |path: &Path, content: &[u8]| {
-            path.parent().map_or(Ok(()), fs::create_dir_all)?;
-            let mut file = File::create_new(path)?;
-            file.write_all(content)?;
-            file.sync_all()
-        };
         let written = par_map(files, |(path, content)| {
             let path = folder.join(path);
-            write(&path, content).map_err(|error| FetchError::write(&path, &error))
+            write_new(&path, content).map_err(|error| FetchError::write(&path, &error))
         });
         written.into_iter().collect::<Result<(), _>>()?;
+
         let folders: BTreeSet<PathBuf> = files
             .keys()
             .filter_map(|path| Some(folder.join(path).parent()?.to_owned()))
@@ -97,17 +93,12 @@ impl Staging {
         self,
         paths: impl Iterator<Item = &'a str>,
     ) -> Result<(), FetchError> {
-        let (staged, replaced) = (self.subfolder("whole")?, self.subfolder("replaced")?);
+        let staged = self.subfolder("whole")?;
+        let replaced = self.subfolder("replaced")?;
         for path in paths {
             let to = self.target.join(path);
-            // A rename replaces a file, but an existing folder must be moved away first.
-            let replace = || {
-                if fs::symlink_metadata(&to).is_ok_and(|existing| existing.is_dir()) {
-                    fs::rename(&to, replaced.join(path))?;
-                }
-                fs::rename(staged.join(path), &to)
-            };
-            replace().map_err(|error| FetchError::write(&to, &error))?;
+            replace(&staged.join(path), &to, &replaced.join(path))
+                .map_err(|error| FetchError::write(&to, &error))?;
         }
         sync_folder(&self.target);
         Ok(())
@@ -119,6 +110,24 @@ impl Drop for Staging {
         // What cannot be removed now is cleared by the next fetch.
         let _ = fs::remove_dir_all(&self.folder);
     }
+}
+
+/// Creates a file with its folders, and syncs it.
+fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+    let mut file = File::create_new(path)?;
+    file.write_all(content)?;
+    file.sync_all()
+}
+
+/// Renames `from` to `to`. That replaces a file, but an existing folder must first be moved `aside`.
+fn replace(from: &Path, to: &Path, aside: &Path) -> io::Result<()> {
+    if fs::symlink_metadata(to).is_ok_and(|existing| existing.is_dir()) {
+        fs::rename(to, aside)?;
+    }
+    fs::rename(from, to)
 }
 
 /// Syncs a folder's entries to disk. Some file systems cannot; the digests then detect any loss at the next load.

@@ -14,6 +14,11 @@ use tar::EntryType;
 
 use crate::datasets::{Archive, DataFile, Format, Meta};
 
+// The type bits of a Unix file mode, as a zip archive stores them.
+const TYPE_MASK: u32 = 0o170_000;
+const SYMLINK: u32 = 0o120_000;
+const REGULAR_FILE: u32 = 0o100_000;
+
 /// File contents by path in the dataset's folder.
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
@@ -27,73 +32,87 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// Extracts the files that `meta.toml` declares. Fails if the archive unpacks to more than `limit` bytes.
 pub(super) fn unpack(meta: &Meta, archive: Archive, packed: &[u8], limit: u64) -> Result<Files> {
-    let mut files = Files::new();
-    let mut add = |path: &str, content| match files.insert(path.to_owned(), content) {
-        None => Ok(()),
-        Some(_) => Err(format!("it holds `{path}` twice")),
+    let files = match archive {
+        Archive::Gz => return Ok(single(meta, read_all(MultiGzDecoder::new(packed), limit)?)),
+        Archive::Bz2 => return Ok(single(meta, read_all(MultiBzDecoder::new(packed), limit)?)),
+        Archive::TarGz => unpack_tar(meta, packed, limit)?,
+        Archive::Zip => unpack_zip(meta, packed, limit)?,
     };
-    match archive {
-        Archive::Gz => return Ok(single(meta, unpacked(MultiGzDecoder::new(packed), limit)?)),
-        Archive::Bz2 => return Ok(single(meta, unpacked(MultiBzDecoder::new(packed), limit)?)),
-        Archive::TarGz => {
-            let tar = unpacked(MultiGzDecoder::new(packed), limit)?;
-            for entry in tar::Archive::new(tar.as_slice()).entries()? {
-                let entry = entry?;
-                let kind = match entry.header().entry_type() {
-                    EntryType::Regular | EntryType::Continuous => Kind::File,
-                    EntryType::Directory => Kind::Folder,
-                    // Attributes of the archive, not an entry.
-                    EntryType::XGlobalHeader => continue,
-                    _ => Kind::Other,
-                };
-                if let Some(path) = declared(meta, &entry.path_bytes(), kind)? {
-                    add(&path, unpacked(entry, limit)?)?;
-                }
-            }
-        }
-        Archive::Zip => {
-            let zip = ZipArchive::from_slice(packed)?;
-            let mut remaining = limit;
-            for header in zip.entries() {
-                let header = header?;
-                let kind = match header.mode().value() & 0o170_000 {
-                    0o120_000 => Kind::Other,
-                    _ if header.is_dir() => Kind::Folder,
-                    0 | 0o100_000 => Kind::File,
-                    _ => Kind::Other,
-                };
-                let Some(path) = declared(meta, header.file_path().as_bytes(), kind)? else {
-                    continue;
-                };
-                let entry = zip.get_entry(header.wayfinder())?;
-                let content: Box<dyn Read> = match header.compression_method() {
-                    CompressionMethod::STORE => Box::new(entry.data()),
-                    CompressionMethod::DEFLATE => Box::new(DeflateDecoder::new(entry.data())),
-                    other => {
-                        return Err(
-                            format!("`{path}` uses the unsupported compression {other:?}").into(),
-                        );
-                    }
-                };
-                let content = unpacked(entry.verifying_reader(content), remaining)?;
-                remaining -= content.len() as u64;
-                add(&path, content)?;
-            }
+
+    for file in &meta.files {
+        // A folder is present if it contains a file.
+        let is_present = files
+            .keys()
+            .filter_map(|path| path.split('/').next())
+            .any(|name| name == file.path);
+        if !is_present {
+            return Err(format!("it holds no `{}`", file.member()).into());
         }
     }
-    // A folder is present if it contains a file.
-    let is_missing = |file: &&DataFile| {
-        let mut names = files.keys().filter_map(|path| path.split('/').next());
-        !names.any(|name| name == file.path)
-    };
-    match meta.files.iter().find(is_missing) {
-        None => Ok(files),
-        Some(missing) => Err(format!("it holds no `{}`", missing.member()).into()),
+    Ok(files)
+}
+
+fn unpack_tar(meta: &Meta, packed: &[u8], limit: u64) -> Result<Files> {
+    let tar = read_all(MultiGzDecoder::new(packed), limit)?;
+
+    let mut files = Files::new();
+    for entry in tar::Archive::new(tar.as_slice()).entries()? {
+        let entry = entry?;
+        let kind = match entry.header().entry_type() {
+            EntryType::Regular | EntryType::Continuous => Kind::File,
+            EntryType::Directory => Kind::Folder,
+            // Attributes of the archive, not an entry.
+            EntryType::XGlobalHeader => continue,
+            _ => Kind::Other,
+        };
+        if let Some(path) = check_entry(meta, &entry.path_bytes(), kind)? {
+            add_file(&mut files, &path, read_all(entry, limit)?)?;
+        }
+    }
+    Ok(files)
+}
+
+fn unpack_zip(meta: &Meta, packed: &[u8], limit: u64) -> Result<Files> {
+    let zip = ZipArchive::from_slice(packed)?;
+
+    let mut files = Files::new();
+    let mut remaining = limit;
+    for header in zip.entries() {
+        let header = header?;
+        let kind = match header.mode().value() & TYPE_MASK {
+            SYMLINK => Kind::Other,
+            _ if header.is_dir() => Kind::Folder,
+            0 | REGULAR_FILE => Kind::File,
+            _ => Kind::Other,
+        };
+        let Some(path) = check_entry(meta, header.file_path().as_bytes(), kind)? else {
+            continue;
+        };
+
+        let entry = zip.get_entry(header.wayfinder())?;
+        let content: Box<dyn Read> = match header.compression_method() {
+            CompressionMethod::STORE => Box::new(entry.data()),
+            CompressionMethod::DEFLATE => Box::new(DeflateDecoder::new(entry.data())),
+            other => {
+                return Err(format!("`{path}` uses the unsupported compression {other:?}").into());
+            }
+        };
+        let content = read_all(entry.verifying_reader(content), remaining)?;
+        remaining -= content.len() as u64;
+        add_file(&mut files, &path, content)?;
+    }
+    Ok(files)
+}
+
+fn add_file(files: &mut Files, path: &str, content: Vec<u8>) -> Result<()> {
+    match files.insert(path.to_owned(), content) {
+        None => Ok(()),
+        Some(_) => Err(format!("it holds `{path}` twice").into()),
     }
 }
 
 /// Reads to the end, and fails after `limit` bytes.
-fn unpacked(content: impl Read, limit: u64) -> Result<Vec<u8>> {
+fn read_all(content: impl Read, limit: u64) -> Result<Vec<u8>> {
     let bytes = super::read(content, limit)?;
     if bytes.len() as u64 > limit {
         return Err("it unpacks to more than its `unpacked-bytes`".into());
@@ -110,7 +129,7 @@ enum Kind {
 }
 
 /// Checks one entry, and returns its destination if it belongs to a declared file.
-fn declared(meta: &Meta, path: &[u8], kind: Kind) -> Result<Option<String>> {
+fn check_entry(meta: &Meta, path: &[u8], kind: Kind) -> Result<Option<String>> {
     let shown = String::from_utf8_lossy(path);
     let Some(path) = normalised_path(path) else {
         return Err(format!("the path `{shown}` leaves its folder").into());

@@ -25,6 +25,7 @@ pub fn check_data(
     let Some(check) = paper.runner(DATA_CHECK) else {
         return Ok(());
     };
+
     let inputs = CellInputs {
         streams: Streams {
             root: ROOT_SEED,
@@ -40,6 +41,7 @@ pub fn check_data(
     };
     let stop = AtomicBool::new(false);
     let context = CellContext::new(inputs, Recorder::new(&stop));
+
     match catch(|| (check.run)(&cell.axes, &context))? {
         Ok(Outcome::Skipped { reason } | Outcome::Failed { message: reason }) => Err(reason),
         Ok(_) => Ok(()),

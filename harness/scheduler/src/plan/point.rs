@@ -62,15 +62,23 @@ impl Point<'_> {
         self.digests.processor.is_some()
     }
 
+    /// Returns the random streams of one of the point's cells.
+    pub(crate) const fn streams<'s>(&'s self, cell: &'s Cell) -> Streams<'s> {
+        Streams {
+            root: self.root_seed,
+            cell,
+            scopes: &self.experiment.streams,
+        }
+    }
+
     /// Returns the keys of the set-ups that a cell of this point may share.
     pub(crate) fn setup_keys<'b>(&'b self, job: &'b Job) -> impl Iterator<Item = SetupKey> + 'b {
-        let streams = Streams {
-            root: self.root_seed,
-            cell: &job.cell,
-            scopes: &self.experiment.streams,
-        };
-        let shares = self.runner.shares.iter().flatten();
-        shares.map(move |setup| (setup.key)(&job.cell.axes, &streams))
+        let streams = self.streams(&job.cell);
+        self.runner
+            .shares
+            .iter()
+            .flatten()
+            .map(move |setup| (setup.key)(&job.cell.axes, &streams))
     }
 
     /// Returns a function from replicate to key components. The common parts are formatted and
@@ -82,14 +90,14 @@ impl Point<'_> {
         for text in [&*first.paper, &*first.experiment, &first.axes.to_string()] {
             hash_text(&mut identity, text);
         }
-        let streams = Streams {
-            root: self.root_seed,
-            cell: first,
-            scopes: &experiment.streams,
-        };
-        // Each path ends with the replicate index.
-        let (paths, number) = (streams.paths() + "\n", format!("#{}\n", first.replicate));
-        let paths: Vec<String> = paths.split(&number).map(str::to_owned).collect();
+
+        // Each seed path ends with the replicate index. Only the text between these indices is kept.
+        let paths = self.streams(first).paths() + "\n";
+        let stems: Vec<String> = paths
+            .split(&format!("#{}\n", first.replicate))
+            .map(str::to_owned)
+            .collect();
+
         move |replicate| {
             let mut identity = identity.clone();
             identity.update(&replicate.to_le_bytes());
@@ -99,14 +107,25 @@ impl Point<'_> {
             } else {
                 digest([experiment.runs.as_str(), &id.to_string()])
             };
+
+            let paths = stems.join(&format!("#{replicate}\n"));
+            let paths = paths.strip_suffix('\n').unwrap_or(&paths);
+
             let mut digests = self.digests;
             digests.set(Component::Parameters, parameters);
-            let paths = paths.join(&format!("#{replicate}\n"));
-            let paths = paths.strip_suffix('\n').unwrap_or(&paths);
             digests.set(Component::Seeds, digest([paths]));
             digests
         }
     }
+}
+
+/// What all points of an experiment share.
+#[derive(Clone, Copy)]
+struct ExperimentParts<'a> {
+    runner: &'a Runner,
+    experiment: &'a ExperimentSpec,
+    /// The key components that describe the build.
+    digests: KeyDigests,
 }
 
 /// A builder of one paper's points that caches what the points of an experiment share.
@@ -121,7 +140,7 @@ pub(super) struct PointBuilder<'a, 'b> {
     study: Option<Arc<Study>>,
     datasets: &'b Datasets,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
-    current: Option<(&'a Runner, &'a ExperimentSpec, KeyDigests)>,
+    current: Option<ExperimentParts<'a>>,
     /// The current experiment's checkpoints, by last step.
     schedules: BTreeMap<u64, (Arc<[u64]>, Digest)>,
 }
@@ -133,7 +152,11 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         datasets: &'b Datasets,
     ) -> Result<Self, PlanError> {
         let program = Program::of(work, build.programs)?;
-        let source = program.as_ref().and_then(|program| program.source());
+        let study = match &program {
+            Some(program) if program.source().is_some() => work.manifest.study(),
+            _ => None,
+        };
+
         Ok(Self {
             paper: work.paper,
             manifest: work.manifest,
@@ -141,7 +164,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             facts: build.facts,
             processor: digest([build.processor]),
             store: build.store.into(),
-            study: source.and_then(|_| work.manifest.study()).map(Arc::new),
+            study: study.map(Arc::new),
             program,
             datasets,
             data_digests: BTreeMap::new(),
@@ -152,13 +175,18 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
 
     /// Builds the point of which `cell` is a replicate.
     pub(super) fn point(&mut self, cell: &Cell) -> Result<Point<'a>, PlanError> {
-        let (runner, experiment, mut digests) = self.experiment(cell)?;
+        let ExperimentParts {
+            runner,
+            experiment,
+            mut digests,
+        } = self.experiment(cell)?;
         (runner.validate)(&cell.axes, experiment.schedule_axis()).map_err(|problem| {
             PlanError::Axes {
                 cell: Box::new(cell.clone()),
                 problem,
             }
         })?;
+
         let last_step = last_step(experiment, cell);
         let requested = checkpoint_count(experiment, last_step);
         if requested > MAX_CHECKPOINTS {
@@ -174,39 +202,19 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
                 .reading(experiment, &cell.axes, self.study.as_deref())
         });
         digests.set(Component::Schedule, reading.unwrap_or(schedule));
+
         let datasets = match &self.program {
             // A worker may read any declared dataset.
             Some(program) => program.datasets(&experiment.datasets),
             None => datasets_of(runner, experiment, cell)?,
         };
-        let data = if let Some(known) = self.data_digests.get(&datasets) {
-            *known
-        } else {
-            for name in &datasets {
-                self.datasets.check_size(name)?;
-            }
-            let data = self.datasets.key_digest(&datasets);
-            self.data_digests.insert(datasets.clone(), data);
-            data
-        };
-        // An external worker reads the files without our readers.
-        let readers = self.program.is_none().then_some(self.facts.files);
-        let data = match named_files(&cell.axes, readers) {
-            None => data,
-            Some(own) => *blake3::hash(&[data, own].concat()).as_bytes(),
-        };
-        digests.set(Component::Datasets, data);
+        digests.set(Component::Datasets, self.data_digest(cell, &datasets)?);
+
         let user_data = self.datasets.user_data_sizes(&datasets);
-        if !user_data.is_empty() && self.paper.runner(DATA_CHECK).is_some() {
-            let group = self.datasets.group(&datasets)?;
-            check_data(self.paper, experiment, cell, &group).map_err(|reason| {
-                PlanError::Mismatch(format!(
-                    "{}/{} cannot use the table given with --data: {reason}; nothing was run, and other \
-                     experiments can be named as PAPER/EXPERIMENT",
-                    cell.paper, cell.experiment
-                ))
-            })?;
+        if !user_data.is_empty() {
+            self.check_user_data(experiment, cell, &datasets)?;
         }
+
         Ok(Point {
             runner,
             program: self.program.clone(),
@@ -221,61 +229,134 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         })
     }
 
-    /// Returns the runner, specification and key components shared by all points of an experiment.
-    fn experiment(
-        &mut self,
+    /// Returns the digest of the datasets that a cell reads, and of the files that its axes name.
+    fn data_digest(&mut self, cell: &Cell, names: &[&'static str]) -> Result<Digest, PlanError> {
+        let datasets = if let Some(known) = self.data_digests.get(names) {
+            *known
+        } else {
+            for name in names {
+                self.datasets.check_size(name)?;
+            }
+            let digest = self.datasets.key_digest(names);
+            self.data_digests.insert(names.to_vec(), digest);
+            digest
+        };
+
+        // An external worker reads the files without our readers.
+        let readers = self.program.is_none().then_some(self.facts.files);
+        Ok(match named_files(&cell.axes, readers) {
+            Some(files) => *blake3::hash(&[datasets, files].concat()).as_bytes(),
+            None => datasets,
+        })
+    }
+
+    /// Lets the paper refuse a user's table.
+    fn check_user_data(
+        &self,
+        experiment: &ExperimentSpec,
         cell: &Cell,
-    ) -> Result<(&'a Runner, &'a ExperimentSpec, KeyDigests), PlanError> {
+        names: &[&'static str],
+    ) -> Result<(), PlanError> {
+        if self.paper.runner(DATA_CHECK).is_none() {
+            return Ok(());
+        }
+
+        let group = self.datasets.group(names)?;
+        check_data(self.paper, experiment, cell, &group).map_err(|reason| {
+            PlanError::Mismatch(format!(
+                "{}/{} cannot use the table given with --data: {reason}; nothing was run, and other \
+                 experiments can be named as PAPER/EXPERIMENT",
+                cell.paper, cell.experiment
+            ))
+        })
+    }
+
+    /// Returns what the points of a cell's experiment share. Cells are sorted, so only the latest experiment is kept.
+    fn experiment(&mut self, cell: &Cell) -> Result<ExperimentParts<'a>, PlanError> {
         if let Some(current) = self.current
-            && current.1.name == cell.experiment
+            && current.experiment.name == cell.experiment
         {
             return Ok(current);
         }
-        let (paper, name) = (&cell.paper, &cell.experiment);
-        let Some(experiment) = self.manifest.experiment(name) else {
-            let known = self.manifest.experiments.iter();
-            let known: Vec<&str> = known.map(|spec| spec.name.as_str()).collect();
-            return Err(PlanError::Mismatch(format!(
-                "paper `{paper}` has no experiment `{name}`; it has {}",
-                known.join(", ")
-            )));
-        };
-        let runner = match self.program {
-            Some(_) => Some(&EXTERNAL_RUNNER),
-            None => self.paper.runner(&experiment.runs),
-        };
-        let Some(runner) = runner else {
-            let known = self.paper.experiments.iter();
-            let known: Vec<&str> = known.map(|runner| runner.name).collect();
-            return Err(PlanError::Mismatch(format!(
-                "paper `{paper}`: experiment `{name}` is in paper.toml but not in the code; the code \
-                 has {}",
-                known.join(", ")
-            )));
-        };
-        let facts = match self.facts.of_paper(self.paper.slug) {
-            Some(facts) => *facts,
-            None if self.facts.is_unstated() => PaperFacts::UNSTATED,
-            None => {
-                let slugs = self.facts.papers.iter();
-                let slugs: Vec<&str> = slugs.map(|paper| paper.slug).collect();
-                return Err(PlanError::Mismatch(format!(
-                    "the build has no source digest for paper `{paper}`, so its results cannot be cached; its build script states {}",
-                    slugs.join(", ")
-                )));
-            }
-        };
-        let mut shared = KeyDigests::of_build(self.facts, &facts);
+
+        let experiment = self.find_experiment(cell)?;
+        let runner = self.find_runner(experiment, cell)?;
+        let mut digests = KeyDigests::of_build(self.facts, &self.paper_facts(cell)?);
+
         // An experiment that enters no committed report may call faer in any paper.
-        let may_call_faer = self.program.is_none() && self.manifest.is_on_request(name);
-        let is_native = self.manifest.has_native_arithmetic() || may_call_faer;
-        shared.processor = is_native.then_some(self.processor);
-        self.schedules.clear();
-        let current = (runner, experiment, shared);
+        let may_call_faer = self.program.is_none() && self.manifest.is_on_request(&experiment.name);
+        if self.manifest.has_native_arithmetic() || may_call_faer {
+            digests.processor = Some(self.processor);
+        }
+
+        let current = ExperimentParts {
+            runner,
+            experiment,
+            digests,
+        };
         self.current = Some(current);
+        self.schedules.clear();
         Ok(current)
     }
 
+    fn find_experiment(&self, cell: &Cell) -> Result<&'a ExperimentSpec, PlanError> {
+        if let Some(experiment) = self.manifest.experiment(&cell.experiment) {
+            return Ok(experiment);
+        }
+
+        let known: Vec<&str> = self
+            .manifest
+            .experiments
+            .iter()
+            .map(|spec| spec.name.as_str())
+            .collect();
+        Err(PlanError::Mismatch(format!(
+            "paper `{}` has no experiment `{}`; it has {}",
+            cell.paper,
+            cell.experiment,
+            known.join(", ")
+        )))
+    }
+
+    fn find_runner(&self, spec: &ExperimentSpec, cell: &Cell) -> Result<&'a Runner, PlanError> {
+        if self.program.is_some() {
+            return Ok(&EXTERNAL_RUNNER);
+        }
+        if let Some(runner) = self.paper.runner(&spec.runs) {
+            return Ok(runner);
+        }
+
+        let known: Vec<&str> = self
+            .paper
+            .experiments
+            .iter()
+            .map(|runner| runner.name)
+            .collect();
+        Err(PlanError::Mismatch(format!(
+            "paper `{}`: experiment `{}` is in paper.toml but not in the code; the code has {}",
+            cell.paper,
+            cell.experiment,
+            known.join(", ")
+        )))
+    }
+
+    fn paper_facts(&self, cell: &Cell) -> Result<PaperFacts, PlanError> {
+        if let Some(facts) = self.facts.of_paper(self.paper.slug) {
+            return Ok(*facts);
+        }
+        if self.facts.is_unstated() {
+            return Ok(PaperFacts::UNSTATED);
+        }
+
+        let slugs: Vec<&str> = self.facts.papers.iter().map(|paper| paper.slug).collect();
+        Err(PlanError::Mismatch(format!(
+            "the build has no source digest for paper `{}`, so its results cannot be cached; its build script states {}",
+            cell.paper,
+            slugs.join(", ")
+        )))
+    }
+
+    /// Returns the recorded steps of a run of this length, and their digest.
     fn schedule(&mut self, experiment: &ExperimentSpec, last_step: u64) -> (Arc<[u64]>, Digest) {
         let cached = self.schedules.entry(last_step).or_insert_with(|| {
             let steps: Arc<[u64]> = match &experiment.record {
@@ -299,6 +380,7 @@ fn datasets_of(
     let mut names = (runner.datasets)(&cell.axes, experiment.schedule_axis());
     names.sort_unstable();
     names.dedup();
+
     let declared = &experiment.datasets;
     match names
         .iter()
@@ -321,8 +403,10 @@ fn describe_point(cell: &Cell) -> String {
 /// Returns the last step of a cell's schedule, or 0 if it records no curves. Manifest validation
 /// ensures that the last step is a positive integer.
 fn last_step(experiment: &ExperimentSpec, cell: &Cell) -> u64 {
-    let until = experiment.record.as_ref().map(|record| &record.until);
-    match until.and_then(|axis| cell.axes.get(axis)) {
+    match experiment
+        .schedule_axis()
+        .and_then(|axis| cell.axes.get(axis))
+    {
         Some(Value::Int(last)) => *last as u64,
         _ => 0,
     }
@@ -352,6 +436,7 @@ fn work_class(
         None => cell.axes.clone(),
     };
     let family = family.to_string();
+
     WorkClass {
         experiment: short_digest(names.clone()),
         family: short_digest(names.chain([family.as_str()])),

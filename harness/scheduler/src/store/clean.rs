@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 
 use super::lock::Unlocking;
 use super::payload::{Identity, Stored};
-use super::record::{HEADER_LENGTH, ORIGIN, SCHEMA, origin_text};
+use super::record::{HEADER_LENGTH, Header, ORIGIN, SCHEMA, origin_text};
 use super::scan::{SEGMENT_HEADER, has_segment_header, scan};
-use super::writer::{Writer, claimed};
+use super::writer::{Writer, get_or_claim};
 use super::{Store, segments};
 use crate::error::StoreError;
 use crate::key::Key;
@@ -67,7 +67,6 @@ impl Store {
         unfinished: &BTreeSet<Identity>,
         is_unknown: Option<&dyn Fn(&Identity) -> bool>,
     ) -> Result<Cleaned, StoreError> {
-        let mut has_unknown = false;
         let mut cleaned = Cleaned::default();
         let mut old = Vec::new();
         for path in segments(directory)? {
@@ -78,54 +77,28 @@ impl Store {
                 Lock::Held(_) | Lock::Refused => cleaned.foreign += 1,
             }
         }
-        let mut seen = BTreeSet::new();
-        let mut rewritten: Option<Writer> = None;
-        let mut failure = None;
-        for (path, file) in &old {
-            let mut origin = String::new();
-            let keep = |_, header: &super::record::Header, record: &[u8]| {
-                if header.schema == ORIGIN {
-                    origin = origin_text(record);
-                    return;
-                }
-                let mut is_needed = || {
-                    let stored = record.get(HEADER_LENGTH..).and_then(Stored::decode);
-                    stored.is_some_and(|stored| {
-                        let is_unknown = is_unknown.is_some_and(|test| test(&stored.identity));
-                        has_unknown |= is_unknown;
-                        is_unknown || unfinished.contains(&stored.identity)
-                    })
-                };
-                let may_be_needed = !unfinished.is_empty() || is_unknown.is_some();
-                let keep = header.schema == SCHEMA
-                    && (is_live(&header.key) || may_be_needed && is_needed());
-                if failure.is_some() || !keep || !seen.insert(header.key) {
-                    cleaned.removed += 1;
-                    return;
-                }
-                cleaned.kept += 1;
-                let writer = claimed(&mut rewritten, directory);
-                failure = writer
-                    .and_then(|writer| writer.append(&origin, record))
-                    .err();
-            };
-            scan(path, &file.0, keep).map_err(|error| StoreError::read(path, &error))?;
-        }
-        let finished = match (failure, &rewritten) {
-            (Some(error), _) => Err(error),
-            (None, Some(writer)) => writer.sync().and_then(|()| sync_folder(directory)),
-            (None, None) => Ok(()),
-        };
-        if let Err(error) = finished {
-            if let Some(writer) = &rewritten {
-                // Discard the partial copy; the originals are intact.
-                let _ = std::fs::remove_file(writer.path());
+
+        let mut has_unknown = false;
+        let may_need_others = !unfinished.is_empty() || is_unknown.is_some();
+        let rewritten = rewrite(directory, &old, &mut cleaned, |header, record| {
+            if is_live(&header.key) {
+                return true;
             }
-            return Err(error);
-        }
-        let written = rewritten
-            .as_ref()
-            .map_or(Ok(0), |writer| size(writer.path()))?;
+            if !may_need_others {
+                return false;
+            }
+            let Some(stored) = record.get(HEADER_LENGTH..).and_then(Stored::decode) else {
+                return false;
+            };
+            let is_unknown = is_unknown.is_some_and(|test| test(&stored.identity));
+            has_unknown |= is_unknown;
+            is_unknown || unfinished.contains(&stored.identity)
+        })?;
+
+        let written = match &rewritten {
+            Some(writer) => size(writer.path())?,
+            None => 0,
+        };
         for (path, _) in &old {
             cleaned.bytes += size(path)?;
             std::fs::remove_file(path).map_err(|error| StoreError::write(path, &error))?;
@@ -136,6 +109,50 @@ impl Store {
     }
 }
 
+/// Copies the results that `is_needed` accepts into a new segment, once each, and syncs it. Returns `None` if there are
+/// none.
+fn rewrite(
+    directory: &Path,
+    old: &[(PathBuf, Unlocking)],
+    cleaned: &mut Cleaned,
+    mut is_needed: impl FnMut(&Header, &[u8]) -> bool,
+) -> Result<Option<Writer>, StoreError> {
+    let mut seen = BTreeSet::new();
+    let mut writer = None;
+    let mut failure = None;
+    for (path, file) in old {
+        let mut origin = String::new();
+        scan(path, file, |_, header, record| {
+            if header.schema == ORIGIN {
+                origin = origin_text(record);
+                return;
+            }
+
+            let is_kept = header.schema == SCHEMA && is_needed(header, record);
+            if is_kept && failure.is_none() && seen.insert(header.key) {
+                cleaned.kept += 1;
+                failure = get_or_claim(&mut writer, directory)
+                    .and_then(|writer| writer.append(&origin, record))
+                    .err();
+            } else {
+                cleaned.removed += 1;
+            }
+        })
+        .map_err(|error| StoreError::read(path, &error))?;
+    }
+
+    if let Some(writer) = &writer {
+        if failure.is_none() {
+            failure = writer.sync().and_then(|()| sync_folder(directory)).err();
+        }
+        if failure.is_some() {
+            // Discard the partial copy; the originals are intact.
+            let _ = std::fs::remove_file(writer.path());
+        }
+    }
+    failure.map_or(Ok(writer), Err)
+}
+
 /// Returns whether a segment has our header or contains at least one of our records.
 fn is_ours(path: &Path, mut file: &File) -> Result<bool, StoreError> {
     let fail = |error| StoreError::read(path, &error);
@@ -143,6 +160,7 @@ fn is_ours(path: &Path, mut file: &File) -> Result<bool, StoreError> {
     if has_segment_header(file, length).map_err(fail)? {
         return Ok(true);
     }
+
     let mut records = 0;
     scan(path, file, |_, _, _| records += 1).map_err(fail)?;
     file.rewind().map_err(fail)?;
@@ -159,7 +177,7 @@ enum Lock {
 }
 
 /// Locks a segment so that no other process appends to it or cleans it.
-fn lock(path: &PathBuf) -> Result<Lock, StoreError> {
+fn lock(path: &Path) -> Result<Lock, StoreError> {
     let file = match OpenOptions::new().read(true).append(true).open(path) {
         Ok(file) => Unlocking(file),
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return Ok(Lock::Refused),
@@ -170,6 +188,7 @@ fn lock(path: &PathBuf) -> Result<Lock, StoreError> {
         Err(TryLockError::WouldBlock) => return Ok(Lock::InUse),
         Err(TryLockError::Error(error)) => return Err(StoreError::lock(path, &error)),
     }
+
     let length = file
         .metadata()
         .map_err(|error| StoreError::read(path, &error))?

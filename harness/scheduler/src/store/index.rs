@@ -28,11 +28,17 @@ pub(crate) struct Location {
     pub(crate) duration_ns: u64,
 }
 
+/// Consecutive records of one segment that share an origin.
+#[derive(Debug)]
+pub(crate) struct Span {
+    pub(crate) segment: PathBuf,
+    pub(crate) origin: String,
+}
+
 /// The record location of each key, and the durations of stored cells.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// Spans of records that share an origin, as (segment path, origin) pairs.
-    pub(crate) spans: Vec<(PathBuf, String)>,
+    pub(crate) spans: Vec<Span>,
     pub(crate) locations: Map<Key, Location>,
     durations: Vec<(WorkClass, u64)>,
     /// The durations aggregated by class. Computed lazily, because most commands have no cache
@@ -44,10 +50,17 @@ impl Index {
     /// Returns the index of a span, appending it unless it is already the last.
     pub(crate) fn span(&mut self, path: &Path, origin: &str) -> u32 {
         let last = self.spans.last();
-        if last.is_none_or(|last| last.0 != path || last.1 != origin) {
-            self.spans.push((path.to_owned(), origin.to_owned()));
+        if last.is_none_or(|last| last.segment != path || last.origin != origin) {
+            self.spans.push(Span {
+                segment: path.to_owned(),
+                origin: origin.to_owned(),
+            });
         }
         self.spans.len() as u32 - 1
+    }
+
+    pub(crate) fn span_of(&self, location: Location) -> &Span {
+        &self.spans[location.span as usize]
     }
 
     /// Adds a record. For a duplicate key the first record wins, since both hold the same result.
@@ -127,14 +140,18 @@ impl Times {
     /// Uses other replicates of the same point if possible, then the same point with a different
     /// last step, then the entire experiment. The last two are scaled by the number of steps.
     fn estimate(&self, work: WorkClass) -> Option<Duration> {
+        if let Some(sum) = self.points.get(&work) {
+            return Some(sum.scaled_to(work.last_step));
+        }
+
         let similar = [
             self.families.get(&work.family),
             self.experiments.get(&work.experiment),
         ];
-        let mut similar = similar.into_iter().flatten();
-        self.points
-            .get(&work)
-            .or_else(|| similar.find(|sum| sum.nanoseconds >= MIN_EVIDENCE.as_nanos()))
+        similar
+            .into_iter()
+            .flatten()
+            .find(|sum| sum.nanoseconds >= MIN_EVIDENCE.as_nanos())
             .map(|sum| sum.scaled_to(work.last_step))
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
-use super::record::{HEADER_LENGTH, Header, ORIGIN, SCHEMA, origin_text};
+use super::record::{HEADER_LENGTH, ORIGIN, SCHEMA, origin_text};
 use super::scan::{Damage, scan};
 use super::{Identity, Store, segments};
 use crate::error::StoreError;
@@ -40,55 +40,72 @@ impl Store {
     ) -> Result<Merged, StoreError> {
         let mut merged = Merged::default();
         for path in segments(other)? {
-            let (mut origin, mut failure) = (String::new(), None);
-            let visit = |_, header: &Header, record: &[u8]| {
-                if header.schema == ORIGIN {
-                    origin = origin_text(record);
-                }
-                if failure.is_some() || header.schema != SCHEMA {
-                    return;
-                }
-                let payload = &record[HEADER_LENGTH..];
-                if let Some(component) = facts.and_then(|facts| foreign(payload, facts)) {
-                    let kind = (origin_name(&origin), component);
-                    *merged.foreign.entry(kind).or_default() += 1;
-                } else if self.index().locations.contains_key(&header.key) {
-                    merged.known += 1;
-                } else if let Err(error) = self.keep(&origin, record) {
-                    failure = Some(error);
-                } else {
-                    merged.taken += 1;
-                }
-            };
-            let file = File::open(&path).map_err(|error| StoreError::read(&path, &error))?;
-            let damages = scan(&path, &file, visit);
-            if let Some(error) = failure {
-                return Err(error);
-            }
-            merged
-                .damages
-                .extend(damages.map_err(|error| StoreError::read(&path, &error))?);
+            self.merge_segment(&path, facts, &mut merged)?;
         }
         self.sync()?;
+
         let is_finished = |key: &Key| self.index().locations.contains_key(key);
         merged.snapshots = crate::snapshots::copy(other, &self.directory, is_finished)?;
         Ok(merged)
     }
 
+    /// Copies the missing results of one segment, and counts all of its results in `merged`.
+    fn merge_segment(
+        &self,
+        path: &Path,
+        facts: Option<&BuildFacts>,
+        merged: &mut Merged,
+    ) -> Result<(), StoreError> {
+        let file = File::open(path).map_err(|error| StoreError::read(path, &error))?;
+
+        let mut origin = String::new();
+        let mut failure = None;
+        let damages = scan(path, &file, |_, header, record| {
+            if header.schema == ORIGIN {
+                origin = origin_text(record);
+            }
+            if failure.is_some() || header.schema != SCHEMA {
+                return;
+            }
+
+            let payload = &record[HEADER_LENGTH..];
+            if let Some(component) = facts.and_then(|facts| foreign_component(payload, facts)) {
+                let kind = (origin_name(&origin), component);
+                *merged.foreign.entry(kind).or_default() += 1;
+            } else if self.index().locations.contains_key(&header.key) {
+                merged.known += 1;
+            } else if let Err(error) = self.append_record(&origin, record) {
+                failure = Some(error);
+            } else {
+                merged.taken += 1;
+            }
+        });
+
+        if let Some(error) = failure {
+            return Err(error);
+        }
+        let damages = damages.map_err(|error| StoreError::read(path, &error))?;
+        merged.damages.extend(damages);
+        Ok(())
+    }
+
     /// Assigns to each uncached job the latest result that another build stored for the same cell.
     /// Returns the number of adopted results per origin.
     pub(crate) fn adopt(&self, jobs: &mut [Job]) -> BTreeMap<String, usize> {
-        let missing = jobs.iter_mut().filter(|job| !job.is_hit());
-        let mut missing: BTreeMap<_, &mut Job> =
-            missing.map(|job| (job.parts.of_cell(), job)).collect();
+        let mut missing: BTreeMap<_, &mut Job> = jobs
+            .iter_mut()
+            .filter(|job| !job.is_hit())
+            .map(|job| (job.parts.of_cell(), job))
+            .collect();
         self.visit(|key, location, stored| {
             if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
-                (job.key, job.location, job.is_adopted) = (key, Some(location), true);
+                job.adopt(key, location);
             }
         });
+
         let mut origins = BTreeMap::new();
         for location in missing.values().filter_map(|job| job.location) {
-            let origin = origin_name(&self.index().spans[location.span as usize].1);
+            let origin = origin_name(&self.index().span_of(location).origin);
             *origins.entry(origin).or_default() += 1;
         }
         origins
@@ -102,16 +119,24 @@ impl Store {
         processor: &str,
         adopt: bool,
     ) -> BTreeMap<String, usize> {
-        let is_wanted = |job: &&mut Job| !job.is_hit() && plan.points[job.point].is_native();
-        let missing = plan.jobs.iter_mut().filter(is_wanted);
-        let mut missing: BTreeMap<_, &mut Job> =
-            missing.map(|job| (job.parts.of_cell(), job)).collect();
-        let mut origins = BTreeMap::new();
+        let mut missing: BTreeMap<_, &mut Job> = plan
+            .jobs
+            .iter_mut()
+            .filter(|job| !job.is_hit() && plan.points[job.point].is_native())
+            .map(|job| (job.parts.of_cell(), job))
+            .collect();
+
         // Visiting decodes the whole store, which is wasted if only this processor has written to it.
-        let is_own = |origin: &str| origin.ends_with(processor);
-        if missing.is_empty() || self.index().spans.iter().all(|span| is_own(&span.1)) {
-            return origins;
+        let has_other_writers = self
+            .index()
+            .spans
+            .iter()
+            .any(|span| !span.origin.ends_with(processor));
+        if missing.is_empty() || !has_other_writers {
+            return BTreeMap::new();
         }
+
+        let mut origins = BTreeMap::new();
         self.visit(|key, location, stored| {
             let cell = stored.parts.of_cell();
             if missing
@@ -119,10 +144,10 @@ impl Store {
                 .is_some_and(|job| job.parts == stored.parts)
                 && let Some(job) = missing.remove(&cell)
             {
-                let origin = origin_name(&self.index().spans[location.span as usize].1);
+                let origin = origin_name(&self.index().span_of(location).origin);
                 *origins.entry(origin).or_default() += 1;
                 if adopt {
-                    (job.key, job.location, job.is_adopted) = (key, Some(location), true);
+                    job.adopt(key, location);
                 }
             }
         });
@@ -139,16 +164,17 @@ fn origin_name(origin: &str) -> String {
 }
 
 /// Returns a build component in which a result differs from this build, if there is one.
-fn foreign(payload: &[u8], facts: &BuildFacts) -> Option<Component> {
+fn foreign_component(payload: &[u8], facts: &BuildFacts) -> Option<Component> {
     // A payload starts with these two fields.
-    let read = postcard::take_from_bytes::<(Identity, KeyParts)>(payload);
-    let ((identity, parts), _) = read.ok()?;
+    let ((identity, parts), _) = postcard::take_from_bytes::<(Identity, KeyParts)>(payload).ok()?;
     let Some(paper) = facts.of_paper(&identity.paper) else {
         return Some(Component::PaperSources);
     };
-    let own = KeyDigests::of_build(facts, paper).parts();
-    let differences = parts.differences(&own).into_iter();
-    differences
+
+    let this_build = KeyDigests::of_build(facts, paper).parts();
+    parts
+        .differences(&this_build)
+        .into_iter()
         .rev()
         .find(|component| component.describes_build())
 }

@@ -32,7 +32,7 @@ use crate::error::StoreError;
 use crate::key::Key;
 use record::Header;
 pub use writer::dead_link;
-use writer::{Writer, claimed};
+use writer::{Writer, get_or_claim};
 
 /// The cache of cell results in one directory.
 #[derive(Debug)]
@@ -71,8 +71,7 @@ impl Store {
 
     /// Returns whether a directory holds a run store, even an empty one.
     pub fn is_in(directory: &Path) -> bool {
-        let mut folders = ["segments", "snapshots"].iter();
-        folders.any(|name| directory.join(name).is_dir())
+        directory.join("segments").is_dir() || directory.join("snapshots").is_dir()
     }
 
     /// Returns whether a directory holds segments, which identifies it unambiguously as a store.
@@ -88,20 +87,15 @@ impl Store {
     pub fn open(directory: impl Into<PathBuf>) -> Result<Self, StoreError> {
         let directory = directory.into();
         let mut index = Index::default();
-        let (mut damages, mut unread) = (Vec::new(), Vec::new());
+        let mut damages = Vec::new();
+        let mut unread = Vec::new();
         for path in segments(&directory)? {
-            let mut span = index.span(&path, "");
-            // Ignore records of other schemas, which belong to other versions.
-            let visit = |offset, header: &Header, bytes: &[u8]| match header.schema {
-                record::SCHEMA => index.add(span, offset, header),
-                record::ORIGIN => span = index.span(&path, &record::origin_text(bytes)),
-                _ => {}
-            };
-            match File::open(&path).and_then(|file| scan::scan(&path, &file, visit)) {
-                Ok(found) => damages.extend(found),
+            match index_segment(&path, &mut index) {
+                Ok(ranges) => damages.extend(ranges),
                 Err(error) => unread.push(StoreError::read(&path, &error)),
             }
         }
+
         Ok(Self {
             directory,
             index: RwLock::new(index),
@@ -151,7 +145,8 @@ impl Store {
     /// Fails if the store cannot be written.
     pub fn prepare_to_write(&self) -> Result<(), StoreError> {
         let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
-        claimed(&mut writer, &self.directory).map(|_| ())
+        get_or_claim(&mut writer, &self.directory)?;
+        Ok(())
     }
 
     /// Like [`Store::prepare_to_write`], for one of several machines that share the directory. Each
@@ -182,14 +177,15 @@ impl Store {
         let duration_ns = u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
         let record = record::encode(record::SCHEMA, key, work, duration_ns, &payload)
             .ok_or_else(|| invalid(format!("{} recorded more than 4 GB", stored.identity)))?;
-        self.keep(&self.origin, &record)
+        self.append_record(&self.origin, &record)
     }
 
     /// Appends an encoded record with the given origin.
-    fn keep(&self, origin: &str, record: &[u8]) -> Result<(), StoreError> {
+    fn append_record(&self, origin: &str, record: &[u8]) -> Result<(), StoreError> {
         let mut writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let writer = claimed(&mut writer, &self.directory)?;
+        let writer = get_or_claim(&mut writer, &self.directory)?;
         let offset = writer.append(origin, record)?;
+
         let Some(header) = Header::parse(record) else {
             return Ok(());
         };
@@ -217,7 +213,9 @@ impl Store {
     /// Returns the paper of every readable result, by its key.
     pub fn papers_by_key(&self) -> BTreeMap<Key, String> {
         let mut papers = BTreeMap::new();
-        self.visit(|key, _, stored| drop(papers.insert(key, stored.identity.paper)));
+        self.visit(|key, _, stored| {
+            papers.insert(key, stored.identity.paper);
+        });
         papers
     }
 
@@ -232,6 +230,7 @@ impl Store {
             .collect();
         drop(index);
         locations.sort_unstable();
+
         let mut reader = self.reader();
         for (location, key) in locations {
             if let Ok(stored) = reader.read(&key, location) {
@@ -254,6 +253,7 @@ impl Store {
 #[derive(Debug)]
 pub(crate) struct Reader<'a> {
     store: &'a Store,
+    /// The span that was read last, with the path and file of its segment.
     open: Option<(u32, PathBuf, File)>,
     buffer: Vec<u8>,
 }
@@ -265,34 +265,44 @@ impl Reader<'_> {
     /// Fails with the location and cause if the record is no longer valid. The cell must then be
     /// run again.
     pub(crate) fn read(&mut self, key: &Key, location: Location) -> Result<Stored, String> {
-        if self
-            .open
-            .as_ref()
-            .is_none_or(|open| open.0 != location.span)
-        {
-            let path = self.store.index().spans[location.span as usize].0.clone();
-            let file =
-                File::open(&path).map_err(|error| format!("`{}`: {error}", path.display()))?;
-            self.open = Some((location.span, path, file));
-        }
-        let Some((_, path, file)) = &mut self.open else {
-            return Err("no segment is open".to_owned());
+        let (_, path, file) = match &mut self.open {
+            Some(open) if open.0 == location.span => open,
+            slot => {
+                let path = self.store.index().span_of(location).segment.clone();
+                let file =
+                    File::open(&path).map_err(|error| format!("`{}`: {error}", path.display()))?;
+                slot.insert((location.span, path, file))
+            }
         };
-        let at = |problem: &str| {
+
+        let describe = |problem: &str| {
             let offset = location.offset;
             format!("`{}`: the record at {offset} {problem}", path.display())
         };
         self.buffer.resize(location.length as usize, 0);
         file.seek(SeekFrom::Start(location.offset))
             .and_then(|_| file.read_exact(&mut self.buffer))
-            .map_err(|error| at(&format!("cannot be read: {error}")))?;
+            .map_err(|error| describe(&format!("cannot be read: {error}")))?;
+
         let right_key = Header::parse(&self.buffer).is_some_and(|header| header.key == *key);
         if !right_key || !record::is_intact(&self.buffer) {
-            return Err(at("has been damaged since the cache was opened"));
+            return Err(describe("has been damaged since the cache was opened"));
         }
         Stored::decode(&self.buffer[record::HEADER_LENGTH..])
-            .ok_or_else(|| at("is not laid out as this version expects"))
+            .ok_or_else(|| describe("is not laid out as this version expects"))
     }
+}
+
+/// Adds a segment's results to the index, and returns its corrupt ranges.
+fn index_segment(path: &Path, index: &mut Index) -> io::Result<Vec<Damage>> {
+    let mut span = index.span(path, "");
+    let file = File::open(path)?;
+    scan::scan(path, &file, |offset, header, bytes| match header.schema {
+        record::SCHEMA => index.add(span, offset, header),
+        record::ORIGIN => span = index.span(path, &record::origin_text(bytes)),
+        // Records of other schemas belong to other versions.
+        _ => {}
+    })
 }
 
 /// Lists a store's segments in numerical order.

@@ -90,12 +90,13 @@ impl Stored {
             let index = step_lists
                 .iter()
                 .position(|steps| *steps == curve.steps)
-                .unwrap_or_else(|| {
-                    step_lists.push(&curve.steps);
-                    step_lists.len() - 1
-                });
+                .unwrap_or(step_lists.len());
+            if index == step_lists.len() {
+                step_lists.push(&curve.steps);
+            }
             curves.push((name.as_str(), index as u32, curve.values.as_slice()));
         }
+
         postcard::to_allocvec(&LayoutOf {
             identity: &self.identity,
             parts: self.parts,
@@ -112,8 +113,9 @@ impl Stored {
         let step_lists = layout
             .step_increments
             .into_iter()
-            .map(sums)
+            .map(running_sums)
             .collect::<Option<Vec<Vec<u64>>>>()?;
+
         let mut curves = BTreeMap::new();
         for (name, index, values) in layout.curves {
             let steps = step_lists.get(index as usize)?.clone();
@@ -122,6 +124,7 @@ impl Stored {
             }
             curves.insert(name, Curve { steps, values });
         }
+
         Some(Self {
             identity: layout.identity,
             parts: layout.parts,
@@ -136,22 +139,23 @@ impl Stored {
 
 /// Delta-encodes increasing steps, which makes them more compact.
 fn increments(steps: &[u64]) -> Vec<u64> {
-    let mut last = 0;
-    let difference = |step: &u64| {
-        let difference = step.wrapping_sub(last);
-        last = *step;
-        difference
-    };
-    steps.iter().map(difference).collect()
+    let mut increments = Vec::with_capacity(steps.len());
+    let mut previous = 0;
+    for &step in steps {
+        increments.push(step.wrapping_sub(previous));
+        previous = step;
+    }
+    increments
 }
 
-fn sums(increments: Vec<u64>) -> Option<Vec<u64>> {
-    let mut last = 0_u64;
-    let sum = |increment: u64| {
-        last = last.checked_add(increment)?;
-        Some(last)
-    };
-    increments.into_iter().map(sum).collect()
+/// Inverts [`increments`]; `None` on overflow.
+fn running_sums(mut values: Vec<u64>) -> Option<Vec<u64>> {
+    let mut sum = 0_u64;
+    for value in &mut values {
+        sum = sum.checked_add(*value)?;
+        *value = sum;
+    }
+    Some(values)
 }
 
 #[cfg(test)]

@@ -60,6 +60,7 @@ impl Header {
         if bytes[..8] != MAGIC {
             return None;
         }
+
         let word = |at: usize| u64::from_le_bytes(array(bytes, at));
         Some(Self {
             schema: u32::from_le_bytes(array(bytes, 8)),
@@ -104,6 +105,7 @@ pub(crate) fn encode(
     for word in [work.experiment, work.family, work.last_step, duration_ns] {
         bytes.extend_from_slice(&word.to_le_bytes());
     }
+
     let checksum = checksum(&bytes, payload);
     bytes.extend_from_slice(&checksum);
     bytes.extend_from_slice(payload);

@@ -41,15 +41,37 @@ pub struct Damage {
 
 impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (path, offset, length) = (self.path.display(), self.offset, self.length);
-        let (what, who) = if self.torn_tail {
-            let text = format!("ends in an unfinished record ({length} bytes at {offset})");
-            (text, "it")
+        let Self { offset, length, .. } = self;
+        let path = self.path.display();
+        if self.torn_tail {
+            write!(
+                f,
+                "`{path}` ends in an unfinished record ({length} bytes at {offset}); what it held is run again"
+            )
         } else {
-            let text = format!("is damaged: {length} bytes at {offset} hold no intact record");
-            (text, "they")
-        };
-        write!(f, "`{path}` {what}; what {who} held is run again")
+            write!(
+                f,
+                "`{path}` is damaged: {length} bytes at {offset} hold no intact record; what they held is run again"
+            )
+        }
+    }
+}
+
+/// The start of a corrupt range whose end is not yet known.
+struct DamageStart {
+    offset: u64,
+    /// Whether it begins with an unfinished record.
+    is_unfinished: bool,
+}
+
+impl DamageStart {
+    fn until(self, path: &Path, end: u64, is_end_of_file: bool) -> Damage {
+        Damage {
+            path: path.to_owned(),
+            offset: self.offset,
+            length: end - self.offset,
+            torn_tail: self.is_unfinished && is_end_of_file,
+        }
     }
 }
 
@@ -69,45 +91,42 @@ pub(crate) fn scan(
     };
     let mut window = Window::new(file.take(length));
     let mut damages = Vec::new();
-    // The start of the current corrupt range, and whether it begins with an unfinished record.
-    let mut bad: Option<(u64, bool)> = None;
-    let mut end_damaged_range = |bad: &mut Option<(u64, bool)>, end: u64, at_end: bool| {
-        if let Some((offset, unfinished)) = bad.take() {
-            damages.push(Damage {
-                path: path.to_owned(),
-                offset,
-                length: end - offset,
-                torn_tail: unfinished && at_end,
-            });
-        }
-    };
+    let mut current_damage = None;
 
     let start = window.peek(SEGMENT_HEADER.len())?;
     if start == SEGMENT_HEADER {
         window.advance(SEGMENT_HEADER.len());
     } else if !start.is_empty() {
-        bad = Some((0, SEGMENT_HEADER.starts_with(start)));
+        current_damage = Some(DamageStart {
+            offset: 0,
+            is_unfinished: SEGMENT_HEADER.starts_with(start),
+        });
     }
+
     loop {
+        let offset = window.offset;
         match inspect(&mut window, length)? {
             Next::End => break,
             Next::Record(header) => {
-                end_damaged_range(&mut bad, window.offset, false);
-                let offset = window.offset;
+                if let Some(damage) = current_damage.take() {
+                    damages.push(damage.until(path, offset, false));
+                }
                 visit(offset, &header, window.peek(header.record_length())?);
                 window.advance(header.record_length());
             }
-            Next::Unfinished => {
-                bad.get_or_insert((window.offset, true));
-                window.skip_to_magic()?;
-            }
-            Next::Damaged => {
-                bad.get_or_insert((window.offset, false));
+            next @ (Next::Unfinished | Next::Damaged) => {
+                current_damage.get_or_insert(DamageStart {
+                    offset,
+                    is_unfinished: matches!(next, Next::Unfinished),
+                });
                 window.skip_to_magic()?;
             }
         }
     }
-    end_damaged_range(&mut bad, window.offset, true);
+
+    if let Some(damage) = current_damage {
+        damages.push(damage.until(path, window.offset, true));
+    }
     Ok(damages)
 }
 
@@ -126,6 +145,7 @@ fn inspect(window: &mut Window<'_>, file_length: u64) -> io::Result<Next> {
     if bytes.is_empty() {
         return Ok(Next::End);
     }
+
     let known = bytes.len().min(MAGIC.len());
     if bytes[..known] != MAGIC[..known] {
         return Ok(Next::Damaged);
@@ -136,6 +156,7 @@ fn inspect(window: &mut Window<'_>, file_length: u64) -> io::Result<Next> {
     if header.record_length() as u64 > remaining {
         return Ok(Next::Unfinished);
     }
+
     let record = window.peek(header.record_length())?;
     Ok(if is_intact(record) {
         Next::Record(header)

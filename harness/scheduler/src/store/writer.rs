@@ -48,6 +48,7 @@ impl Writer {
     /// segments with records, so it cannot delete the one claimed here.
     pub(crate) fn claim(directory: &Path) -> Result<Self, StoreError> {
         make_folder(directory)?;
+
         let mut number = 1;
         loop {
             let path = segment_path(directory, number);
@@ -56,7 +57,7 @@ impl Writer {
                 number += 1;
                 continue;
             }
-            match take(&path) {
+            match lock_if_empty(&path) {
                 Ok(Some(file)) => return Self::start(path, file),
                 Ok(None) => number += 1,
                 // The segment belongs to another user.
@@ -72,6 +73,7 @@ impl Writer {
         make_folder(directory)?;
         let mut options = OpenOptions::new();
         options.read(true).append(true).create_new(true);
+
         let mut number =
             FIRST_MACHINE_NUMBER.saturating_add(machine.saturating_mul(NUMBERS_PER_MACHINE));
         loop {
@@ -129,6 +131,7 @@ impl Writer {
             let _ = self.file.set_len(self.length);
             return Err(StoreError::write(&self.path, &error));
         }
+
         let offset = self.length;
         self.length += record.len() as u64;
         self.syncer.dirty.store(true, Ordering::Release);
@@ -152,15 +155,14 @@ impl Drop for Writer {
 }
 
 /// Returns the current writer, claiming a segment if there is none.
-pub(super) fn claimed<'w>(
+pub(super) fn get_or_claim<'w>(
     writer: &'w mut Option<Writer>,
     directory: &Path,
 ) -> Result<&'w mut Writer, StoreError> {
-    let claimed = match writer.take() {
-        Some(claimed) => claimed,
-        None => Writer::claim(directory)?,
-    };
-    Ok(writer.insert(claimed))
+    match writer {
+        Some(writer) => Ok(writer),
+        None => Ok(writer.insert(Writer::claim(directory)?)),
+    }
 }
 
 fn make_folder(directory: &Path) -> Result<(), StoreError> {
@@ -183,7 +185,7 @@ pub fn dead_link(path: &Path) -> Option<&Path> {
 
 /// Opens and locks an empty segment. Returns `None` if it has records, is in use, or is not in our
 /// format.
-fn take(path: &Path) -> Result<Option<Unlocking>, StoreError> {
+fn lock_if_empty(path: &Path) -> Result<Option<Unlocking>, StoreError> {
     let fail = |error| StoreError::write(path, &error);
     let mut options = OpenOptions::new();
     options.read(true).append(true).create(true);
@@ -193,9 +195,10 @@ fn take(path: &Path) -> Result<Option<Unlocking>, StoreError> {
         Err(TryLockError::WouldBlock) => return Ok(None),
         Err(TryLockError::Error(error)) => return Err(StoreError::lock(path, &error)),
     }
+
     let length = file.metadata().map_err(fail)?.len();
-    let taken = length > SEGMENT_HEADER.len() as u64;
-    if taken || !has_segment_header(&file, length).map_err(fail)? {
+    let has_records = length > SEGMENT_HEADER.len() as u64;
+    if has_records || !has_segment_header(&file, length).map_err(fail)? {
         return Ok(None);
     }
     if length > 0 {
@@ -217,8 +220,10 @@ impl Syncer {
         let dirty = Arc::new(AtomicBool::new(true));
         let failure = Arc::new(Mutex::new(None));
         let (sender, receiver) = mpsc::channel();
-        let (thread_dirty, thread_failure) = (Arc::clone(&dirty), Arc::clone(&failure));
-        let work = move || {
+
+        let thread_dirty = Arc::clone(&dirty);
+        let thread_failure = Arc::clone(&failure);
+        let thread = std::thread::Builder::new().spawn(move || {
             while receiver.recv_timeout(SYNC_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 if thread_dirty.swap(false, Ordering::AcqRel)
                     && let Err(error) = file.sync_data()
@@ -228,13 +233,13 @@ impl Syncer {
                         .unwrap_or_else(PoisonError::into_inner) = Some(error);
                 }
             }
-        };
-        // If the thread cannot be spawned, records are still synced at the end of the run.
-        let thread = std::thread::Builder::new().spawn(work).ok();
+        });
+
         Self {
             dirty,
             failure,
-            thread: thread.map(|thread| (sender, thread)),
+            // If the thread cannot be spawned, records are still synced at the end of the run.
+            thread: thread.ok().map(|thread| (sender, thread)),
         }
     }
 

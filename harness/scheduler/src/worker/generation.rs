@@ -15,7 +15,7 @@ fn path(store: &Store, slug: &str) -> PathBuf {
 }
 
 /// Returns a worker's facts with the store's token, if it has one.
-pub(crate) fn applied(store: &Store, mut facts: PaperFacts) -> PaperFacts {
+pub(crate) fn apply(store: &Store, mut facts: PaperFacts) -> PaperFacts {
     if let Ok(token) = fs::read_to_string(path(store, facts.slug)) {
         facts.packages = format!("{}\ngeneration {token}", facts.packages).leak();
     }
@@ -27,6 +27,7 @@ pub(crate) fn advance(store: &Store, slug: &str, result: &str) -> Result<(), Sto
     let path = path(store, slug);
     let previous = fs::read_to_string(&path).unwrap_or_default();
     let token = format!("{:016x}\n", short_digest([previous.as_str(), result]));
+
     let folder = path.parent().unwrap_or(&path);
     fs::create_dir_all(folder)
         .and_then(|()| fs::write(&path, token))

@@ -30,6 +30,7 @@ use self::protocol::{Reply, Request};
 use self::recheck::{Recheck, recheck};
 use self::sources::Sources;
 use self::unlisted::Unlisted;
+use self::watch::Watch;
 use crate::datasets::Datasets;
 use crate::error::{PlanError, StoreError};
 use crate::key::PaperFacts;
@@ -142,8 +143,10 @@ impl Program {
     /// # Errors
     /// The sources or versions could not be read.
     pub fn facts(&self) -> Result<&PaperFacts, &str> {
-        let sources = self.sources.as_ref();
-        sources.map(|(_, facts)| facts).map_err(String::as_str)
+        match &self.sources {
+            Ok((_, facts)) => Ok(facts),
+            Err(problem) => Err(problem),
+        }
     }
 
     /// Returns the runs of a study's table, if it could be read.
@@ -165,7 +168,7 @@ impl Program {
 
     /// Returns the digests under which this store holds the paper's current results.
     pub(crate) fn facts_in(&self, store: &Store) -> Option<PaperFacts> {
-        Some(generation::applied(store, *self.facts().ok()?))
+        Some(generation::apply(store, *self.facts().ok()?))
     }
 
     /// Changes [`Self::facts_in`] if the inputs of the plan's cached cells have changed, or if a repeated sample of them
@@ -178,45 +181,37 @@ impl Program {
         repeats_sample: bool,
     ) -> Result<Vec<String>, StoreError> {
         let jobs = plan.of_paper(self.slug);
-        let (Ok((sources, _)), false) = (&self.sources, jobs.is_empty()) else {
-            return Ok(Vec::new());
+        let sources = match &self.sources {
+            Ok((sources, _)) if !jobs.is_empty() => sources,
+            _ => return Ok(Vec::new()),
         };
-        let Recheck {
-            changed,
-            mut warnings,
-        } = match &self.study {
-            Some(study) => {
-                let candidates = if repeats_sample { jobs } else { &[] };
-                let tasks = candidates.iter().map(|job| plan.point(job).task(&job.cell));
-                study.recheck(
-                    store.directory(),
-                    &tasks.collect::<Vec<_>>(),
-                    jobs.iter().any(Job::is_hit),
-                )
+
+        let mut result = Recheck::default();
+        if let Some(study) = &self.study {
+            let candidates = if repeats_sample { jobs } else { &[] };
+            let tasks: Vec<_> = candidates
+                .iter()
+                .map(|job| plan.point(job).task(&job.cell))
+                .collect();
+            result = study.recheck(store.directory(), &tasks, jobs.iter().any(Job::is_hit));
+        } else if repeats_sample {
+            // Unlike a study, a worker cannot restore its results when an edit is undone, so only a run discards them.
+            result.changed = unlisted::changed(store, self.slug, &self.folder, sources);
+            if result.changed.is_none() {
+                result = recheck(self, plan, store, datasets);
             }
-            // Unlike a study, a worker cannot restore its results when an edit is undone.
-            None if !repeats_sample => Recheck::default(),
-            None => match unlisted::changed(store, self.slug, &self.folder, sources) {
-                None => recheck(self, plan, store, datasets),
-                changed => Recheck {
-                    changed,
-                    warnings: Vec::new(),
-                },
-            },
-        };
+        }
+
         // The run's own first cells must load the worker's code, so that their reads are seen.
         self.end_idle_processes();
         self.unlisted.reset();
-        if let Some(digest) = changed {
-            generation::advance(store, self.slug, &digest)?;
-            warnings.extend(unlisted::take_changed(
-                store,
-                self.slug,
-                &self.folder,
-                sources,
-            ));
+
+        if let Some(digest) = &result.changed {
+            generation::advance(store, self.slug, digest)?;
+            let warning = unlisted::take_changed(store, self.slug, &self.folder, sources);
+            result.warnings.extend(warning);
         }
-        Ok(warnings)
+        Ok(result.warnings)
     }
 
     /// Returns the worker's version output for reports; empty if it is unavailable.
@@ -238,18 +233,19 @@ impl Program {
         if work.manifest.worker.is_none() {
             return Ok(None);
         }
+
         let slug = work.paper.slug;
-        let program = programs.iter().find(|program| program.slug == slug);
-        let is_imported = program.is_some_and(|program| program.imported().is_some());
-        let problem = match program.map(|program| program.facts()) {
-            _ if is_imported && work.root_seed != ROOT_SEED => {
-                "its results are imported, so other seeds cannot be run"
-            }
-            Some(Ok(_)) => return Ok(program.cloned()),
-            Some(Err(problem)) => problem,
-            None => "its worker is not registered",
+        let mismatch = |problem: &str| PlanError::Mismatch(format!("paper `{slug}`: {problem}"));
+        let Some(program) = programs.iter().find(|program| program.slug == slug) else {
+            return Err(mismatch("its worker is not registered"));
         };
-        Err(PlanError::Mismatch(format!("paper `{slug}`: {problem}")))
+        if program.imported().is_some() && work.root_seed != ROOT_SEED {
+            return Err(mismatch(
+                "its results are imported, so other seeds cannot be run",
+            ));
+        }
+        program.facts().map_err(mismatch)?;
+        Ok(Some(Arc::clone(program)))
     }
 
     /// Interns dataset names, because plans need `'static` strings.
@@ -260,10 +256,10 @@ impl Program {
             let index = known
                 .iter()
                 .position(|other| other == name)
-                .unwrap_or_else(|| {
-                    known.push(name.clone().leak());
-                    known.len() - 1
-                });
+                .unwrap_or(known.len());
+            if index == known.len() {
+                known.push(name.clone().leak());
+            }
             names.push(known[index]);
         }
         names.sort_unstable();
@@ -286,34 +282,16 @@ impl Program {
             };
             return study.run(&task, context);
         }
+
         let line = Request::new(cell, point, datasets, context)?.line()?;
-        let id = cell.id().short();
-        let is_excluded = |path: &Path| {
-            // Cache keys already cover the datasets, and a folder with a manifest is another paper.
-            path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
-        };
-        // Each method or dataset may have files of its own.
-        let names = cell.axes.iter().filter_map(|(_, value)| value.as_text());
-        let kind = names.fold(point.experiment.runs.clone(), |kind, name| {
-            kind + " " + name
-        });
-        let watch = self.unlisted.watch(kind, &self.folder, is_excluded);
-        let mut idle = self.idle();
-        let waiting = idle.pop();
-        drop(idle);
-        let mut answer = match waiting {
-            // A reused process may fail because of earlier cells, so retry in a new one.
-            Some(process) => self.send_request(process, &line, &id, context),
-            None => Err(RequestError::Lost(String::new())),
-        };
-        if matches!(answer, Err(RequestError::Lost(_))) {
-            answer = self
-                .start()
-                .and_then(|new| self.send_request(new, &line, &id, context));
-        }
-        if let (Some(watch), Ok((sources, _))) = (watch, &self.sources) {
+        let watch = self.watch_files(cell, point, datasets);
+        let answer = self.request(&line, &cell.id().short(), context);
+        if let Some(watch) = watch
+            && let Ok((sources, _)) = &self.sources
+        {
             self.unlisted.note(watch, &self.folder, sources);
         }
+
         match answer {
             Ok(reply) => reply.record(context),
             Err(RequestError::Lost(message) | RequestError::Fatal(message)) => {
@@ -321,6 +299,39 @@ impl Program {
             }
             Err(RequestError::Stopped(error)) => Err(error),
         }
+    }
+
+    /// Starts to watch which files the worker reads, if this is the first cell of its kind.
+    fn watch_files(&self, cell: &Cell, point: &Point<'_>, datasets: &Path) -> Option<Watch> {
+        // Each method or dataset may have files of its own.
+        let mut kind = point.experiment.runs.clone();
+        for name in cell.axes.iter().filter_map(|(_, value)| value.as_text()) {
+            kind.extend([" ", name]);
+        }
+
+        self.unlisted.watch(kind, &self.folder, |path| {
+            // Cache keys already cover the datasets, and a folder with a manifest is another paper.
+            path == datasets || path.join("paper.toml").is_file() || (self.is_output.0)(path)
+        })
+    }
+
+    /// Sends a request to an idle process, or else to a new one.
+    fn request(
+        &self,
+        line: &[u8],
+        id: &str,
+        context: &CellContext<'_>,
+    ) -> Result<Reply, RequestError> {
+        // This statement releases the lock, which `send_request` takes again.
+        let idle = self.idle().pop();
+        if let Some(process) = idle {
+            match self.send_request(process, line, id, context) {
+                // A reused process may fail because of earlier cells, so retry in a new one.
+                Err(RequestError::Lost(_)) => {}
+                answer => return answer,
+            }
+        }
+        self.send_request(self.start()?, line, id, context)
     }
 
     /// Returns a warning, before cells run, about files outside `sources` that cached cells read and that have
@@ -370,6 +381,7 @@ impl Program {
                  remove the program's output files from `sources`"
             )));
         }
+
         Process::start(&self.worker.command, &self.folder)
     }
 

@@ -1,5 +1,6 @@
 //! One worker process: line-based requests and replies, with guaranteed termination.
 
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::Path;
 use std::process::{ChildStderr, ChildStdin, ChildStdout, ExitStatus, Stdio};
@@ -63,6 +64,7 @@ impl Process {
             leader.stdout.take(),
             leader.stderr.take(),
         );
+
         let (requests, inbox) = channel();
         let (outbox, answers) = channel();
         let (alive, errors_end) = channel();
@@ -75,18 +77,22 @@ impl Process {
             is_used: false,
             errors_end,
         };
+
         // From here on, any failure kills the process.
         let (Some(input), Some(output), Some(error_output)) = pipes else {
             return Err(failed(io::Error::other("it has no pipes")));
         };
+
         // These threads are never joined, because a child of the process may keep a pipe open.
-        let exchange = move || exchange_lines(&inbox, &outbox, input, output);
-        thread::Builder::new().spawn(exchange).map_err(failed)?;
-        let read_errors = move || {
-            read_errors(error_output, &errors);
-            drop(alive);
-        };
-        thread::Builder::new().spawn(read_errors).map_err(failed)?;
+        thread::Builder::new()
+            .spawn(move || exchange_lines(&inbox, &outbox, input, output))
+            .map_err(failed)?;
+        thread::Builder::new()
+            .spawn(move || {
+                read_errors(error_output, &errors);
+                drop(alive);
+            })
+            .map_err(failed)?;
         Ok(process)
     }
 
@@ -97,15 +103,19 @@ impl Process {
         timeout: Duration,
         check_stop: impl Fn() -> Result<(), CellError>,
     ) -> Result<Vec<u8>, RequestError> {
-        if std::mem::replace(&mut self.is_used, true) {
+        // Errors from the start of the process belong to its first request.
+        if self.is_used {
             self.errors
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .clear();
         }
+        self.is_used = true;
+
         if self.requests.send(line.to_owned()).is_err() {
             return Err(self.lost(None));
         }
+
         let mut remaining = polls(timeout);
         loop {
             match self.answers.recv_timeout(POLL_INTERVAL) {
@@ -115,6 +125,7 @@ impl Process {
                 Err(RecvTimeoutError::Timeout) => {}
             }
             check_stop().map_err(RequestError::Stopped)?;
+
             let has_ended = self.group.ended().is_some();
             if has_ended {
                 // A child may keep the output open, and the reply may still be in transit.
@@ -123,6 +134,7 @@ impl Process {
             if !self.group.is_stopped() {
                 remaining = remaining.saturating_sub(1);
             }
+
             if remaining == 0 && has_ended {
                 return Err(self.lost(None));
             }
@@ -141,10 +153,10 @@ impl Process {
     fn lost(&mut self, error: Option<io::Error>) -> RequestError {
         let cause = match error {
             Some(error) if error.kind() == io::ErrorKind::InvalidData => error.to_string(),
-            _ => self.group.wait(GRACE).map_or_else(
-                || "it closed its output without an answer".to_owned(),
-                |status| format!("it ended ({status}) without an answer"),
-            ),
+            _ => match self.group.wait(GRACE) {
+                Some(status) => format!("it ended ({status}) without an answer"),
+                None => "it closed its output without an answer".to_owned(),
+            },
         };
         RequestError::Lost(format!("{cause}{}", self.last_errors()))
     }
@@ -177,7 +189,7 @@ fn exchange_lines(
     for request in inbox {
         // If the process no longer reads its input, reading its output reports that.
         let _ = input.write_all(&request).and_then(|()| input.flush());
-        let answer = line(&mut output);
+        let answer = read_line(&mut output);
         let is_over = answer.is_err();
         if outbox.send(answer).is_err() || is_over {
             break;
@@ -185,12 +197,13 @@ fn exchange_lines(
     }
 }
 
-fn line(output: &mut impl BufRead) -> io::Result<Vec<u8>> {
+fn read_line(output: &mut impl BufRead) -> io::Result<Vec<u8>> {
     let mut line = Vec::new();
     output
         .by_ref()
         .take(MAX_LINE_BYTES)
         .read_until(b'\n', &mut line)?;
+
     if line.pop_if(|last| *last == b'\n').is_some() {
         return Ok(line);
     }
@@ -211,6 +224,7 @@ fn read_errors(mut output: ChildStderr, errors: &Mutex<Vec<u8>>) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             Err(_) => break,
         };
+
         let mut errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
         errors.extend_from_slice(&buffer[..length]);
         let excess = errors.len().saturating_sub(MAX_STDERR_BYTES);
@@ -221,7 +235,20 @@ fn read_errors(mut output: ChildStderr, errors: &Mutex<Vec<u8>>) {
 /// Runs a command and returns its output.
 pub fn output_of(command: &[String], folder: &Path) -> Result<String, String> {
     // Use a file instead of a pipe, so that nothing can block.
-    let mut file = tempfile::tempfile().map_err(|error| {
+    let file = temporary_file()?;
+    let (status, text) =
+        capture(command, folder, file).map_err(|error| cannot_start(command, folder, &error))?;
+
+    let cause = match status {
+        Some(status) if status.success() => return Ok(text),
+        Some(status) => format!("fails ({status})"),
+        None => "does not end".to_owned(),
+    };
+    Err(format!("`{}` {cause}: {text}", command.join(" ")))
+}
+
+fn temporary_file() -> Result<File, String> {
+    tempfile::tempfile().map_err(|error| {
         let folder = std::env::temp_dir();
         let reason = if folder.is_dir() {
             format!("cannot be written ({error})")
@@ -230,36 +257,32 @@ pub fn output_of(command: &[String], folder: &Path) -> Result<String, String> {
         };
         let folder = folder.display();
         format!("the temporary folder `{folder}` {reason}; set `TMPDIR` to another")
-    })?;
-    let mut run = || -> io::Result<(Option<ExitStatus>, String)> {
-        let mut prepared = prepared(command, folder);
-        prepared
-            .stdin(Stdio::null())
-            .stdout(file.try_clone()?)
-            .stderr(file.try_clone()?);
-        let mut group = Group::start(&mut prepared)?;
-        let status = group.wait(VERSION_TIMEOUT);
-        drop(group);
-        file.rewind()?;
-        let mut text = Vec::new();
-        (&file).take(MAX_LINE_BYTES).read_to_end(&mut text)?;
-        if text.len() > MAX_STDERR_BYTES {
-            // The rest is not shown, but its digest still enters the cache key.
-            let all = blake3::hash(&text).to_hex();
-            text.truncate(MAX_STDERR_BYTES);
-            text.extend_from_slice(format!(" … {all}").as_bytes());
-        }
-        Ok((status, String::from_utf8_lossy(&text).trim().to_owned()))
-    };
-    match run() {
-        Ok((Some(status), text)) if status.success() => Ok(text),
-        Ok((status, text)) => {
-            let cause = status.map_or_else(
-                || "does not end".to_owned(),
-                |status| format!("fails ({status})"),
-            );
-            Err(format!("`{}` {cause}: {text}", command.join(" ")))
-        }
-        Err(error) => Err(cannot_start(command, folder, &error)),
+    })
+}
+
+/// Runs a command with its output in `file`. Returns its status, unless it timed out, and the start of that output.
+fn capture(
+    command: &[String],
+    folder: &Path,
+    mut file: File,
+) -> io::Result<(Option<ExitStatus>, String)> {
+    let mut prepared = prepared(command, folder);
+    prepared
+        .stdin(Stdio::null())
+        .stdout(file.try_clone()?)
+        .stderr(file.try_clone()?);
+    let mut group = Group::start(&mut prepared)?;
+    let status = group.wait(VERSION_TIMEOUT);
+    drop(group);
+
+    file.rewind()?;
+    let mut text = Vec::new();
+    (&file).take(MAX_LINE_BYTES).read_to_end(&mut text)?;
+    if text.len() > MAX_STDERR_BYTES {
+        // The rest is not shown, but its digest still enters the cache key.
+        let all = blake3::hash(&text).to_hex();
+        text.truncate(MAX_STDERR_BYTES);
+        text.extend_from_slice(format!(" … {all}").as_bytes());
     }
+    Ok((status, String::from_utf8_lossy(&text).trim().to_owned()))
 }

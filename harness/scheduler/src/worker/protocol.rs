@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use harness_core::running::CellContext;
-use harness_core::{Axes, Cell, CellError, CellResult, Outcome, Value};
+use harness_core::{Cell, CellError, CellResult, Outcome, Value};
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -35,18 +35,28 @@ impl<'a> Request<'a> {
         datasets: &Path,
         context: &'a CellContext<'_>,
     ) -> Result<Self, CellError> {
-        let streams = point.experiment.streams.keys();
-        let seeds = streams.map(|label| Ok((label.as_str(), seed(context, label)?)));
+        let mut seeds = BTreeMap::new();
+        for label in point.experiment.streams.keys() {
+            seeds.insert(label.as_str(), seed_from(context.stream(label)?.get_seed()));
+        }
         let datasets = std::path::absolute(datasets).unwrap_or_else(|_| datasets.to_owned());
-        let with_path = |name: &&'static str| (*name, datasets.join(name));
+
         Ok(Self {
             cell: cell.id().short(),
             experiment: &point.experiment.runs,
-            axes: values(&cell.axes),
+            axes: cell
+                .axes
+                .iter()
+                .map(|(name, value)| (name, to_json(value)))
+                .collect(),
             replicate: cell.replicate,
-            seeds: seeds.collect::<Result<_, CellError>>()?,
+            seeds,
             checkpoints: context.checkpoints(),
-            datasets: point.datasets.iter().map(with_path).collect(),
+            datasets: point
+                .datasets
+                .iter()
+                .map(|name| (*name, datasets.join(name)))
+                .collect(),
         })
     }
 
@@ -59,18 +69,14 @@ impl<'a> Request<'a> {
 }
 
 /// Derives from a stream's seed an integer that every language represents exactly.
-fn seed(context: &CellContext<'_>, label: &str) -> Result<u64, CellError> {
-    Ok(seed_from(context.stream(label)?.get_seed()))
-}
-
 pub(crate) fn seed_from(stream: [u8; 32]) -> u64 {
     let mut first = [0; 8];
     first.copy_from_slice(&stream[..8]);
-    u64::from_le_bytes(first) >> 11
+    u64::from_le_bytes(first) >> (u64::BITS - f64::MANTISSA_DIGITS)
 }
 
-fn values(axes: &Axes) -> BTreeMap<&str, serde_json::Value> {
-    let value = |value: &Value| match value {
+fn to_json(value: &Value) -> serde_json::Value {
+    match value {
         Value::Bool(flag) => (*flag).into(),
         Value::Int(integer) => (*integer).into(),
         Value::Float(number) => (*number).into(),
@@ -79,10 +85,7 @@ fn values(axes: &Axes) -> BTreeMap<&str, serde_json::Value> {
             Some(Ok(path)) => format!("file:{}", path.display()).into(),
             _ => word.as_str().into(),
         },
-    };
-    axes.iter()
-        .map(|(name, given)| (name, value(given)))
-        .collect()
+    }
 }
 
 /// The reply to a request.
@@ -123,6 +126,7 @@ impl Reply {
                  each on a line of its own"
             )
         })?;
+
         if reply.cell == cell {
             Ok(reply)
         } else {
@@ -136,6 +140,7 @@ impl Reply {
         if let Some(error) = self.error {
             return Err(CellError::Bug(error));
         }
+
         for (metric, value) in &self.scalars {
             context.scalar(metric, value.0)?;
         }
@@ -144,6 +149,7 @@ impl Reply {
                 context.at(*step, &[(metric, value.0)])?;
             }
         }
+
         let step = self.step;
         Ok(match self.outcome {
             ReplyOutcome::Done => Outcome::Done,
@@ -182,8 +188,9 @@ impl<'de> Deserialize<'de> for Number {
             }
 
             fn visit_str<E: Error>(self, word: &str) -> Result<Number, E> {
-                let invalid = |_| E::invalid_value(serde::de::Unexpected::Str(word), &self);
-                word.parse().map(Number).map_err(invalid)
+                word.parse()
+                    .map(Number)
+                    .map_err(|_| E::invalid_value(serde::de::Unexpected::Str(word), &self))
             }
         }
 

@@ -41,9 +41,15 @@ pub(crate) fn recheck(
     datasets: &Datasets,
 ) -> Recheck {
     let slug = program.slug();
-    let jobs = plan.of_paper(slug).iter();
-    let (sample, too_slow) = sample(jobs.filter_map(|job| Some((job, job.location?))).collect());
-    let (mut reader, mut warnings) = (store.reader(), Vec::new());
+    let hits = plan
+        .of_paper(slug)
+        .iter()
+        .filter_map(|job| Some((job, job.location?)))
+        .collect();
+    let (sample, too_slow) = sample(hits);
+
+    let mut reader = store.reader();
+    let mut warnings = Vec::new();
     let mut unchecked = BTreeSet::new();
     for (job, location) in sample {
         let cell = &job.cell;
@@ -56,43 +62,67 @@ pub(crate) fn recheck(
         };
         // Like `verify`, compare only the declared metrics.
         plan.point(job).experiment.metrics.pick(&mut cached.records);
-        let problem = match rerun(job, plan, datasets) {
-            Ok(digest) if digest == cached.records.digest(&cached.outcome) => continue,
-            Ok(digest) => {
-                // A worker that records a time differs in every run, and would never keep its cache.
-                program.end_idle_processes();
-                if rerun(job, plan, datasets).as_ref() == Ok(&digest) {
-                    let warning = format!(
-                        "{cell} no longer gives its cached result, so all cells of {slug} run again; something outside `sources` and `version` has changed, such as an environment variable, a file or a package; `--allow-mixed` accepts the earlier results"
-                    );
-                    return Recheck {
-                        changed: Some(digest),
-                        warnings: vec![warning],
-                    };
-                }
-                "gives a different result in every run; record no times, and take all seeds from the request".to_owned()
+        let expected = cached.records.digest(&cached.outcome);
+
+        match changed_digest(program, job, plan, datasets, &expected) {
+            Ok(None) => {}
+            Ok(Some(digest)) => {
+                let warning = format!(
+                    "{cell} no longer gives its cached result, so all cells of {slug} run again; something outside `sources` and `version` has changed, such as an environment variable, a file or a package; `--allow-mixed` accepts the earlier results"
+                );
+                return Recheck {
+                    changed: Some(digest),
+                    warnings: vec![warning],
+                };
             }
-            Err(message) => format!("no longer runs: {message}"),
-        };
-        unchecked.insert(&cell.experiment);
+            Err(problem) => {
+                unchecked.insert(&cell.experiment);
+                warnings.push(format!(
+                    "cached results are used unchecked, because {cell} {problem}"
+                ));
+            }
+        }
+    }
+
+    for experiment in too_slow {
         warnings.push(format!(
-            "cached results are used unchecked, because {cell} {problem}"
+            "cached results of {slug}/{experiment} are used unchecked, because even one cell is slow to repeat; `verify` compares them"
         ));
     }
-    warnings.extend(too_slow.into_iter().map(|experiment| {
-        format!(
-            "cached results of {slug}/{experiment} are used unchecked, because even one cell is slow to repeat; `verify` compares them"
-        )
-    }));
     Recheck {
         changed: None,
         warnings,
     }
 }
 
+/// Runs a cell again, and returns its digest if that is not the `expected` one. An error says why it cannot be checked.
+fn changed_digest(
+    program: &Program,
+    job: &Job,
+    plan: &Plan<'_>,
+    datasets: &Datasets,
+    expected: &str,
+) -> Result<Option<String>, String> {
+    let digest =
+        rerun(job, plan, datasets).map_err(|message| format!("no longer runs: {message}"))?;
+    if digest == expected {
+        return Ok(None);
+    }
+
+    // A worker that records a time differs in every run, and would never keep its cache.
+    program.end_idle_processes();
+    if rerun(job, plan, datasets).as_ref() != Ok(&digest) {
+        let problem = "gives a different result in every run; record no times, and take all seeds from the request";
+        return Err(problem.to_owned());
+    }
+    Ok(Some(digest))
+}
+
 /// Runs a cell without the cache, and returns the digest of its result or the reason why it has none.
 fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, String> {
-    let (point, setups, stop) = (plan.point(job), Setups::default(), AtomicBool::new(false));
+    let point = plan.point(job);
+    let setups = Setups::default();
+    let stop = AtomicBool::new(false);
     let attempt = run_cell(
         job,
         point,
@@ -102,6 +132,7 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
         &stop,
         &Quiet,
     );
+
     match attempt.ending {
         Some((Outcome::Failed { message: text } | Outcome::Skipped { reason: text }, _)) => {
             Err(text)
@@ -128,25 +159,26 @@ pub const fn is_neutral(value: &Value) -> bool {
 /// A cached cell.
 type Hit<'p> = (&'p Job, Location);
 
+const fn duration((_, location): &Hit<'_>) -> Duration {
+    Duration::from_nanos(location.duration_ns)
+}
+
 /// Chooses the cells to run again, and returns them with the experiments that the budget leaves out.
 ///
 /// The cheapest cell of each experiment comes first. Then come those of each named axis value, since a change may
 /// affect one method only, and of each segment, since earlier runs may have had different environments.
 fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
-    let duration = |(_, location): &Hit<'_>| Duration::from_nanos(location.duration_ns);
-    hits.sort_by_cached_key(|hit| {
-        let neutral = hit
-            .0
-            .cell
-            .axes
-            .iter()
-            .filter(|(_, value)| is_neutral(value));
+    hits.sort_by_cached_key(|hit @ (job, _)| {
+        let neutral = job.cell.axes.iter().filter(|(_, value)| is_neutral(value));
         (duration(hit).max(CHEAP), neutral.count(), duration(hit))
     });
-    let total: Duration = hits.iter().map(duration).sum();
-    let mut budget = budget(total);
-    let (mut chosen, mut experiments) = (Vec::new(), BTreeSet::new());
-    let (mut values, mut spans) = (BTreeSet::new(), BTreeSet::new());
+    let mut budget = budget(hits.iter().map(duration).sum());
+
+    let mut chosen = Vec::new();
+    // What the chosen cells cover so far.
+    let mut experiments = BTreeSet::new();
+    let mut values = BTreeSet::new();
+    let mut spans = BTreeSet::new();
     for is_first_pass in [true, false] {
         for hit @ &(job, location) in &hits {
             let experiment = job.cell.experiment.as_str();
@@ -165,15 +197,20 @@ fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
             }
         }
     }
-    let all = hits.iter().map(|(job, _)| job.cell.experiment.as_str());
-    (
-        chosen,
-        all.filter(|name| !experiments.contains(name)).collect(),
-    )
+
+    let left_out = hits
+        .iter()
+        .map(|(job, _)| job.cell.experiment.as_str())
+        .filter(|name| !experiments.contains(name))
+        .collect();
+    (chosen, left_out)
 }
 
 /// Returns the experiment, axis and value for each of a cell's axes whose value is a name.
 fn named_values(job: &Job) -> impl Iterator<Item = (&str, &str, &str)> {
-    let (experiment, axes) = (job.cell.experiment.as_str(), job.cell.axes.iter());
-    axes.filter_map(move |(axis, value)| Some((experiment, axis, value.as_text()?)))
+    let experiment = job.cell.experiment.as_str();
+    job.cell
+        .axes
+        .iter()
+        .filter_map(move |(axis, value)| Some((experiment, axis, value.as_text()?)))
 }

@@ -44,26 +44,25 @@ impl Sources {
         is_output: &dyn Fn(&Path) -> bool,
     ) -> Result<Self, String> {
         let mut hasher = blake3::Hasher::new();
-        let mut add = |bytes: &[u8]| {
-            hasher.update(&(bytes.len() as u64).to_le_bytes());
-            hasher.update(bytes);
-        };
         for word in &worker.command {
-            add(word.as_bytes());
+            hash_with_length(&mut hasher, word.as_bytes());
         }
-        let mut read = BTreeMap::new();
-        for (name, path) in files(folder, worker, is_output)? {
+
+        let mut files = BTreeMap::new();
+        for (name, path) in list_sources(folder, worker, is_output)? {
             let fail = |error| format!("`{}`: {error}", path.display());
             let bytes = fs::read(&path).map_err(fail)?;
-            add(name.as_bytes());
-            add(&bytes);
-            let changed = path.metadata().and_then(|file| file.modified()).ok();
-            let real = path.canonicalize().map_err(fail)?;
-            read.insert(real, (bytes.len() as u64, changed));
+            hash_with_length(&mut hasher, name.as_bytes());
+            hash_with_length(&mut hasher, &bytes);
+
+            let modified = path.metadata().and_then(|file| file.modified()).ok();
+            let canonical = path.canonicalize().map_err(fail)?;
+            files.insert(canonical, (bytes.len() as u64, modified));
         }
+
         Ok(Self {
             digest: hasher.finalize().to_hex()[..32].to_owned(),
-            files: read,
+            files,
         })
     }
 
@@ -74,18 +73,22 @@ impl Sources {
 
     /// Returns a file that was added, changed or removed since this snapshot.
     pub(super) fn changed<'a>(&'a self, now: &'a Self) -> Option<&'a Path> {
-        let differs = |one: &'a Self, other: &Self| {
-            let mut files = one.files.iter();
-            files.find(|(path, stamp)| other.files.get(*path) != Some(stamp))
-        };
-        let found = differs(now, self).or_else(|| differs(self, now));
-        found.map(|(path, _)| path.as_path())
+        now.files
+            .keys()
+            .chain(self.files.keys())
+            .find(|path| now.files.get(*path) != self.files.get(*path))
+            .map(PathBuf::as_path)
     }
+}
+
+fn hash_with_length(hasher: &mut blake3::Hasher, bytes: &[u8]) {
+    hasher.update(&(bytes.len() as u64).to_le_bytes());
+    hasher.update(bytes);
 }
 
 /// Lists all sources by name. Files named in the command are always included, and `*` never matches the harness's
 /// own output.
-fn files(
+fn list_sources(
     folder: &Path,
     worker: &Worker,
     is_output: &dyn Fn(&Path) -> bool,
@@ -96,24 +99,16 @@ fn files(
             files.insert(name.clone(), folder.join(name));
         }
     }
+
     for pattern in &worker.sources {
         let before = files.len();
         let (parent, last) = pattern.rsplit_once('/').unwrap_or(("", pattern));
-        let is_excluded = |path: &Path| last.contains('*') && is_output(path);
-        let mut found = Vec::new();
-        for name in names(&folder.join(parent)) {
-            if matches_pattern(&name, last) {
-                found.push(if parent.is_empty() {
-                    name
-                } else {
-                    format!("{parent}/{name}")
-                });
-            }
-        }
-        let is_known = found.iter().any(|name| files.contains_key(name));
-        while let Some(name) = found.pop() {
+        let mut pending = matching_names(folder, parent, last);
+        let is_known = pending.iter().any(|name| files.contains_key(name));
+
+        while let Some(name) = pending.pop() {
             let path = folder.join(&name);
-            if is_excluded(&path) {
+            if last.contains('*') && is_output(&path) {
                 continue;
             }
             if path.is_dir() && path.is_symlink() {
@@ -122,12 +117,12 @@ fn files(
                 ));
             }
             if path.is_dir() {
-                let below = names(&path).into_iter();
-                found.extend(below.map(|below| format!("{name}/{below}")));
+                pending.extend(names(&path).iter().map(|child| format!("{name}/{child}")));
             } else {
                 files.insert(name, path);
             }
         }
+
         if files.len() == before && !is_known {
             let folder = folder.display();
             return Err(format!("`sources`: {folder} holds no `{pattern}`"));
@@ -136,11 +131,26 @@ fn files(
     Ok(files)
 }
 
+/// Returns the entries of the subfolder `parent` that match a pattern, relative to `folder`.
+fn matching_names(folder: &Path, parent: &str, pattern: &str) -> Vec<String> {
+    names(&folder.join(parent))
+        .into_iter()
+        .filter(|name| matches_pattern(name, pattern))
+        .map(|name| match parent {
+            "" => name,
+            _ => format!("{parent}/{name}"),
+        })
+        .collect()
+}
+
 /// Lists a folder, without hidden and generated files.
 pub fn names(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    names
+    let Ok(entries) = fs::read_dir(folder) else {
+        return Vec::new();
+    };
+    entries
+        .flatten()
+        .filter_map(|entry| entry.file_name().into_string().ok())
         .filter(|name| !name.starts_with('.') && name != "__pycache__")
         .collect()
 }

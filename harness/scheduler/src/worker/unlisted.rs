@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
@@ -42,7 +42,11 @@ impl Unlisted {
         let mut begun = self.begun.lock().unwrap_or_else(PoisonError::into_inner);
         let is_first = begun.insert(kind);
         drop(begun);
-        is_first.then(|| Watch::start(folder, is_excluded))?
+        if is_first {
+            Watch::start(folder, is_excluded)
+        } else {
+            None
+        }
     }
 
     /// Forgets the cells that have run.
@@ -61,9 +65,11 @@ impl Unlisted {
             let name = path.strip_prefix(&folder).unwrap_or(path);
             name.display().to_string()
         };
+
         let [mut read, mut written] = watch.end();
         read.retain(|path| !sources.contains(path) && *path != folder.join("paper.toml"));
         written.retain(|path| sources.contains(path));
+
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.extend(read.iter().map(|path| (name(path), digest(path))));
         let mut names = self.written.lock().unwrap_or_else(PoisonError::into_inner);
@@ -84,6 +90,7 @@ impl Unlisted {
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         let files = std::mem::take(&mut *files);
         let names = name_list(files.keys())?;
+
         let store = store.directory();
         Record::open(store, slug, sources).add(store, slug, files);
         Some(format!(
@@ -152,13 +159,13 @@ impl Record {
     /// Loads the record for these sources; empty if there is none.
     fn open(store: &Path, slug: &str, sources: &Sources) -> Self {
         let text = fs::read(Self::path(store, slug)).unwrap_or_default();
-        let record: Option<Self> = serde_json::from_slice(&text).ok();
-        record
-            .filter(|record| record.sources == sources.digest)
-            .unwrap_or_else(|| Self {
+        match serde_json::from_slice::<Self>(&text) {
+            Ok(record) if record.sources == sources.digest => record,
+            _ => Self {
                 sources: sources.digest.clone(),
                 files: BTreeMap::new(),
-            })
+            },
+        }
     }
 
     /// Saves the record. If the store is not writable, later warnings are lost.
@@ -167,6 +174,7 @@ impl Record {
         for (name, digest) in files {
             self.files.entry(name).or_insert(digest);
         }
+
         if let Ok(text) = serde_json::to_vec(&self)
             && let Some(folder) = path.parent()
         {
@@ -182,15 +190,14 @@ fn name_list<'a>(names: impl Iterator<Item = &'a String>) -> Option<String> {
 }
 
 /// Fingerprints a file by its length and the digest of its beginning; empty if it is missing.
-fn digest(file: &Path) -> String {
+fn digest(path: &Path) -> String {
+    try_digest(path).unwrap_or_default()
+}
+
+fn try_digest(path: &Path) -> io::Result<String> {
+    let file = File::open(path)?;
+    let length = file.metadata()?.len();
     let mut bytes = Vec::new();
-    let read = File::open(file).and_then(|file| {
-        let length = file.metadata()?.len();
-        file.take(MAX_HASHED_BYTES).read_to_end(&mut bytes)?;
-        Ok(length)
-    });
-    read.map_or_else(
-        |_| String::new(),
-        |length| format!("{length} {}", blake3::hash(&bytes).to_hex()),
-    )
+    file.take(MAX_HASHED_BYTES).read_to_end(&mut bytes)?;
+    Ok(format!("{length} {}", blake3::hash(&bytes).to_hex()))
 }

@@ -22,22 +22,25 @@ impl Watch {
     /// Starts watching; `None` if the system allows no more watches.
     pub(super) fn start(folder: &Path, is_excluded: impl Fn(&Path) -> bool) -> Option<Self> {
         use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
+
         let written = WatchFlags::CREATE | WatchFlags::MODIFY | WatchFlags::MOVED_TO;
         let inotify = init(CreateFlags::NONBLOCK | CreateFlags::CLOEXEC).ok()?;
+
         let mut folders = BTreeMap::new();
-        let mut found = vec![folder.to_owned()];
-        while let Some(folder) = found.pop().filter(|_| folders.len() < MAX_FOLDERS) {
-            let Ok(number) = add_watch(&inotify, &folder, WatchFlags::OPEN | written) else {
+        let mut pending = vec![folder.to_owned()];
+        while folders.len() < MAX_FOLDERS
+            && let Some(folder) = pending.pop()
+        {
+            let Ok(descriptor) = add_watch(&inotify, &folder, WatchFlags::OPEN | written) else {
                 continue;
             };
-            let below = names(&folder)
+            let subfolders = names(&folder)
                 .into_iter()
                 .chain([CACHE.to_owned()])
-                .map(|name| folder.join(name));
-            found.extend(
-                below.filter(|path| path.is_dir() && !path.is_symlink() && !is_excluded(path)),
-            );
-            folders.insert(number, folder);
+                .map(|name| folder.join(name))
+                .filter(|path| path.is_dir() && !path.is_symlink() && !is_excluded(path));
+            pending.extend(subfolders);
+            folders.insert(descriptor, folder);
         }
         Some(Self { inotify, folders })
     }
@@ -45,9 +48,12 @@ impl Watch {
     /// Returns the canonical paths of the files that were read, and of those that were written.
     pub(super) fn end(self) -> [BTreeSet<PathBuf>; 2] {
         use rustix::fs::inotify::{ReadFlags, Reader};
+
         let mut buffer = [std::mem::MaybeUninit::uninit(); 4096];
         let mut events = Reader::new(&self.inotify, &mut buffer);
-        let (mut opened, mut written) = (BTreeSet::new(), BTreeSet::new());
+
+        let mut opened = BTreeSet::new();
+        let mut written = BTreeSet::new();
         while let Ok(event) = events.next() {
             let (Some(folder), Some(name)) = (self.folders.get(&event.wd()), event.file_name())
             else {
@@ -75,6 +81,8 @@ fn source(folder: &Path, name: &str) -> Option<PathBuf> {
     } else {
         folder.join(name)
     };
-    let is_edited = !name.starts_with('.') && path.is_file();
-    is_edited.then(|| path.canonicalize().ok()).flatten()
+    if name.starts_with('.') || !path.is_file() {
+        return None;
+    }
+    path.canonicalize().ok()
 }

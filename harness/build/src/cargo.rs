@@ -7,8 +7,9 @@ use std::process::Command;
 /// Returns the words of the parent process's command line; empty if the system does not report it.
 pub fn cargo_arguments() -> Vec<String> {
     // macOS has no `/proc`, and small Linux containers have no `ps`.
-    let words = from_proc(parent_id()).or_else(|| from_ps(parent_id()));
-    words.unwrap_or_default()
+    from_proc(parent_id())
+        .or_else(|| from_ps(parent_id()))
+        .unwrap_or_default()
 }
 
 fn from_proc(process: u32) -> Option<Vec<String>> {
@@ -19,9 +20,10 @@ fn from_proc(process: u32) -> Option<Vec<String>> {
 
 /// Unlike [`from_proc`], also splits an argument that contains a space.
 fn from_ps(process: u32) -> Option<Vec<String>> {
-    let mut command = Command::new("ps");
-    command.args(["-ww", "-o", "args=", "-p", &process.to_string()]);
-    let output = command.output().ok()?;
+    let output = Command::new("ps")
+        .args(["-ww", "-o", "args=", "-p", &process.to_string()])
+        .output()
+        .ok()?;
     let line = String::from_utf8_lossy(&output.stdout);
     Some(line.split_whitespace().map(str::to_owned).collect())
 }

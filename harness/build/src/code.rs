@@ -4,6 +4,25 @@ use proc_macro2::{Delimiter, Group, Spacing, TokenStream, TokenTree};
 
 use crate::error::BuildError;
 
+/// The words with which an item can start, after its attributes and visibility.
+const ITEM_KEYWORDS: [&str; 15] = [
+    "mod",
+    "fn",
+    "use",
+    "impl",
+    "const",
+    "static",
+    "struct",
+    "enum",
+    "type",
+    "trait",
+    "extern",
+    "unsafe",
+    "async",
+    "union",
+    "macro_rules",
+];
+
 /// The tokens of one file that can affect a result.
 #[derive(Debug)]
 pub(crate) struct TokenisedFile {
@@ -46,6 +65,7 @@ fn strip(stream: TokenStream, test_modules: &mut Vec<String>) -> Vec<TokenTree> 
                 continue;
             }
         }
+
         kept_trees.push(match tree {
             TokenTree::Group(group) => {
                 // Test modules nested inside inline modules are not resolved to files.
@@ -92,54 +112,43 @@ fn is_test_only(attribute: &Group) -> bool {
 
 /// Returns the index after the item that starts at `index`, or `None` for a non-item such as a
 /// field. The end is never overestimated, so tokens outside the item are never dropped.
-fn end_of_item(trees: &[TokenTree], mut index: usize) -> Option<usize> {
+fn end_of_item(trees: &[TokenTree], index: usize) -> Option<usize> {
+    let start = skip_attributes_and_visibility(trees, index)?;
+    let keyword = ITEM_KEYWORDS
+        .into_iter()
+        .find(|word| is_ident(&trees[start], word))?;
+
+    // These items can contain braces that do not end them.
+    let only_semicolon = match keyword {
+        "use" | "static" | "type" => true,
+        "const" => !trees.get(start + 1).is_some_and(starts_function),
+        _ => false,
+    };
+
+    let length = trees[start..].iter().position(|tree| match tree {
+        TokenTree::Group(group) => !only_semicolon && group.delimiter() == Delimiter::Brace,
+        other => is_punct(other, ';'),
+    })?;
+    Some(start + length + 1)
+}
+
+fn skip_attributes_and_visibility(trees: &[TokenTree], mut index: usize) -> Option<usize> {
     while let Some((_, after)) = attribute(trees, index) {
         index = after;
     }
-    if is_ident(trees.get(index)?, "pub") {
-        index += 1;
-        if matches!(trees.get(index)?, TokenTree::Group(group) if group.delimiter() == Delimiter::Parenthesis)
-        {
-            index += 1;
-        }
+    if !is_ident(trees.get(index)?, "pub") {
+        return Some(index);
     }
-    let words = [
-        "mod",
-        "fn",
-        "use",
-        "impl",
-        "const",
-        "static",
-        "struct",
-        "enum",
-        "type",
-        "trait",
-        "extern",
-        "unsafe",
-        "async",
-        "union",
-        "macro_rules",
-    ];
-    let word = words
-        .into_iter()
-        .find(|word| is_ident(&trees[index], word))?;
-    let starts_a_function = trees.get(index + 1).is_some_and(|next| {
-        ["fn", "unsafe", "async", "extern"]
-            .iter()
-            .any(|w| is_ident(next, w))
-    });
-    // These items can contain braces that do not end them.
-    let only_semicolon = match word {
-        "use" | "static" | "type" => true,
-        "const" => !starts_a_function,
-        _ => false,
-    };
-    let is_end = |tree: &TokenTree| match tree {
-        TokenTree::Group(group) => !only_semicolon && group.delimiter() == Delimiter::Brace,
-        other => is_punct(other, ';'),
-    };
-    let length = trees[index..].iter().position(is_end)?;
-    Some(index + length + 1)
+    match trees.get(index + 1)? {
+        TokenTree::Group(scope) if scope.delimiter() == Delimiter::Parenthesis => Some(index + 2),
+        _ => Some(index + 1),
+    }
+}
+
+fn starts_function(tree: &TokenTree) -> bool {
+    ["fn", "unsafe", "async", "extern"]
+        .iter()
+        .any(|word| is_ident(tree, word))
 }
 
 /// Returns the module name if the item ends in `mod name;`.
@@ -187,27 +196,44 @@ pub(crate) fn visit_token_lists(
 
 /// Counts the occurrences of an identifier, including inside groups.
 pub(crate) fn count(trees: &[TokenTree], word: &str) -> usize {
-    let in_tree = |tree: &TokenTree| match tree {
-        TokenTree::Group(group) => count(&tokens_of(group), word),
-        other => usize::from(is_ident(other, word)),
-    };
-    trees.iter().map(in_tree).sum()
+    trees
+        .iter()
+        .map(|tree| match tree {
+            TokenTree::Group(group) => count(&tokens_of(group), word),
+            other => usize::from(is_ident(other, word)),
+        })
+        .sum()
+}
+
+/// The byte that precedes each kind of token in a hash.
+#[derive(Clone, Copy)]
+enum Tag {
+    Ident = 0,
+    Literal = 1,
+    Punct = 2,
+    JointPunct = 3,
+    GroupStart = 4,
+    GroupEnd = 5,
+}
+
+fn hash_token(hasher: &mut blake3::Hasher, tag: Tag, text: &str) {
+    hasher.update(&[tag as u8]);
+    hasher.update(&(text.len() as u64).to_le_bytes());
+    hasher.update(text.as_bytes());
 }
 
 /// Hashes tokens with an encoding that is unique to each token list.
 pub(crate) fn hash(trees: &[TokenTree], hasher: &mut blake3::Hasher) {
     for tree in trees {
-        let mut write = |kind: u8, text: &str| {
-            hasher.update(&[kind]);
-            hasher.update(&(text.len() as u64).to_le_bytes());
-            hasher.update(text.as_bytes());
-        };
         match tree {
-            TokenTree::Ident(ident) => write(0, &ident.to_string()),
-            TokenTree::Literal(literal) => write(1, &literal.to_string()),
+            TokenTree::Ident(ident) => hash_token(hasher, Tag::Ident, &ident.to_string()),
+            TokenTree::Literal(literal) => hash_token(hasher, Tag::Literal, &literal.to_string()),
             TokenTree::Punct(punct) => {
-                let joint = u8::from(punct.spacing() == Spacing::Joint);
-                write(2 + joint, punct.as_char().encode_utf8(&mut [0; 4]));
+                let tag = match punct.spacing() {
+                    Spacing::Alone => Tag::Punct,
+                    Spacing::Joint => Tag::JointPunct,
+                };
+                hash_token(hasher, tag, punct.as_char().encode_utf8(&mut [0; 4]));
             }
             TokenTree::Group(group) => {
                 let delimiter = match group.delimiter() {
@@ -216,9 +242,9 @@ pub(crate) fn hash(trees: &[TokenTree], hasher: &mut blake3::Hasher) {
                     Delimiter::Bracket => "[",
                     Delimiter::None => "",
                 };
-                write(4, delimiter);
+                hash_token(hasher, Tag::GroupStart, delimiter);
                 hash(&tokens_of(group), hasher);
-                hasher.update(&[5]);
+                hasher.update(&[Tag::GroupEnd as u8]);
             }
         }
     }

@@ -12,7 +12,8 @@ const CORE_CRATE: &str = "harness-core";
 /// The crate on which every cell depends.
 const CELL_CRATE: &str = "harness-cell";
 /// The crate and directory of the dataset readers.
-const DATASET_READERS: (&str, &str) = ("harness-scheduler", "src/datasets");
+const READERS_CRATE: &str = "harness-scheduler";
+const READERS_FOLDER: &str = "src/datasets";
 /// The crate that reads data files whose path is an axis value. Only cells with such an axis call it.
 const FILES_CRATE: &str = "kit-files";
 
@@ -52,38 +53,9 @@ pub struct PaperSources {
 /// named by a literal.
 pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, BuildError> {
     let metadata = Metadata::read(cargo, manifest, target)?;
-    let canonical = manifest
-        .canonicalize()
-        .map_err(|error| path_error(manifest, error))?;
-    let program = metadata
-        .find(|package| {
-            package
-                .manifest_path
-                .canonicalize()
-                .is_ok_and(|path| path == canonical)
-        })
-        .ok_or_else(|| path_error(manifest, "not a package of its workspace"))?;
-    let mut builder = FactsBuilder {
-        metadata: &metadata,
-        cache: BTreeMap::new(),
-        watched: vec![
-            metadata.workspace_root.join("Cargo.toml"),
-            metadata.workspace_root.join("Cargo.lock"),
-        ],
-        readers: String::new(),
-        reexports: BTreeSet::new(),
-    };
-    if let Some(core) = metadata.find(|package| package.name == CORE_CRATE) {
-        builder.reexports = reexports(core, &CELL_CRATE.replace('-', "_"))?;
-        builder
-            .watched
-            .extend(core.root_file("lib").map(Path::to_owned));
-    }
-    if let Some(scheduler) = metadata.find(|package| package.name == DATASET_READERS.0) {
-        let folder = scheduler.folder().join(DATASET_READERS.1);
-        builder.readers = folder_digest(scheduler.folder(), &folder)?;
-        builder.watched.push(folder);
-    }
+    let program = find_program(&metadata, manifest)?;
+    let mut builder = FactsBuilder::new(&metadata)?;
+
     let mut papers = Vec::new();
     for (edge, package) in metadata.dependencies(program) {
         if edge.is_normal() && package.folder().join("paper.toml").is_file() {
@@ -91,6 +63,7 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
         }
     }
     papers.sort_by(|a, b| a.slug.cmp(&b.slug));
+
     let files = match metadata.find(|package| package.name == FILES_CRATE) {
         Some(package) => {
             let digests = builder.paper(package)?;
@@ -98,6 +71,7 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
         }
         None => String::new(),
     };
+
     let mut watched = builder.watched;
     // Cargo unifies features, so any member can change how the others are built.
     let members = metadata
@@ -114,50 +88,99 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
     })
 }
 
+/// Returns the package with this `Cargo.toml`.
+fn find_program<'a>(metadata: &'a Metadata, manifest: &Path) -> Result<&'a Package, BuildError> {
+    let canonical = manifest
+        .canonicalize()
+        .map_err(|error| path_error(manifest, error))?;
+    metadata
+        .find(|package| {
+            package
+                .manifest_path
+                .canonicalize()
+                .is_ok_and(|path| path == canonical)
+        })
+        .ok_or_else(|| path_error(manifest, "not a package of its workspace"))
+}
+
+/// Computes the digests of papers, and reads each local crate only once.
 struct FactsBuilder<'a> {
     metadata: &'a Metadata,
     cache: BTreeMap<&'a str, Sources>,
     watched: Vec<PathBuf>,
+    /// The digest of the dataset readers.
     readers: String,
     /// The names that `harness-core` merely re-exports for experiments.
     reexports: BTreeSet<String>,
 }
 
 impl<'a> FactsBuilder<'a> {
+    fn new(metadata: &'a Metadata) -> Result<Self, BuildError> {
+        let root = &metadata.workspace_root;
+        let mut builder = Self {
+            metadata,
+            cache: BTreeMap::new(),
+            watched: vec![root.join("Cargo.toml"), root.join("Cargo.lock")],
+            readers: String::new(),
+            reexports: BTreeSet::new(),
+        };
+
+        if let Some(core) = metadata.find(|package| package.name == CORE_CRATE) {
+            builder.reexports = reexports(core, &CELL_CRATE.replace('-', "_"))?;
+            builder
+                .watched
+                .extend(core.root_file("lib").map(Path::to_owned));
+        }
+        if let Some(scheduler) = metadata.find(|package| package.name == READERS_CRATE) {
+            let folder = scheduler.folder().join(READERS_FOLDER);
+            builder.readers = folder_digest(scheduler.folder(), &folder)?;
+            builder.watched.push(folder);
+        }
+        Ok(builder)
+    }
+
     fn paper(&mut self, paper: &'a Package) -> Result<PaperSources, BuildError> {
         let dependencies = self.transitive_dependencies(paper)?;
-        let mut own = Vec::new();
+
+        let mut sources = Vec::new();
         let mut shared = vec![self.readers.clone()];
         let mut packages = Vec::new();
-        let mut names = Vec::new();
+        let mut reached = Vec::new();
         for package in dependencies.into_values() {
-            let identity = self.metadata.identity(package);
-            let parts = if package.name == paper.name {
-                &mut own
+            let description = self.describe(package);
+            if package.name == paper.name {
+                sources.extend(description);
             } else if package.is_local() {
-                names.push(package.name.clone());
-                &mut shared
+                shared.extend(description);
+                reached.push(package.name.clone());
             } else {
-                &mut packages
-            };
-            parts.push(identity);
-            if let Some(sources) = self.cache.get(&*package.name) {
-                parts.push(sources.digest.clone());
-                let edges = self.metadata.dependencies(package).into_iter();
-                parts.extend(edges.map(|(edge, other)| format!("{} = {}", edge.name, other.name)));
+                packages.extend(description);
             }
         }
+
         Ok(PaperSources {
             slug: paper.name.clone(),
-            sources: digest(&own),
+            sources: digest(&sources),
             shared: digest(&shared),
             packages: digest(&packages),
-            reached: names,
+            reached,
             left_out: self
                 .cache
                 .get(&*paper.name)
                 .map_or(Vec::new(), |sources| sources.left_out.clone()),
         })
+    }
+
+    /// Returns the texts by which a package enters a digest: its identity and, if it is local, its sources and imports.
+    fn describe(&self, package: &Package) -> Vec<String> {
+        let mut texts = vec![self.metadata.identity(package)];
+        if let Some(sources) = self.cache.get(&*package.name) {
+            texts.push(sources.digest.clone());
+            for (edge, dependency) in self.metadata.dependencies(package) {
+                texts.push(format!("{} = {}", edge.name, dependency.name));
+            }
+        }
+        texts
     }
 
     /// Returns the packages on which a paper's cells depend, keyed by their identity string.
@@ -173,6 +196,7 @@ impl<'a> FactsBuilder<'a> {
             if visited.insert(identity, package).is_some() {
                 continue;
             }
+
             let evaluates_claims = !package.is_local() || self.sources(package)?.evaluates_claims;
             for (_, dependency) in self.metadata.dependencies(package) {
                 if dependency.name != FILES_CRATE

@@ -20,28 +20,15 @@ pub(crate) fn included(
     let parent = file.parent().unwrap_or(Path::new(""));
     let mut files = Vec::new();
     visit_token_lists(trees, &mut |list| {
-        for (index, tree) in list.iter().enumerate() {
-            let after = &list[index + 1..];
-            if let Some((attribute, _)) = attribute(list, index)
-                && let [word, symbol, literal] = tokens_of(attribute).as_slice()
-                && is_ident(word, "path")
-                && is_punct(symbol, '=')
-            {
-                files.extend(string_literal(literal).map(|name| parent.join(name)));
+        for index in 0..list.len() {
+            if let Some(path) = path_attribute(list, index) {
+                files.push(parent.join(path));
             }
-            let Some(name) = ["include", "include_str", "include_bytes"]
-                .into_iter()
-                .find(|name| is_ident(tree, name))
-            else {
+
+            let Some((name, arguments)) = include_macro(&list[index..]) else {
                 continue;
             };
-            let [symbol, TokenTree::Group(arguments), ..] = after else {
-                continue;
-            };
-            if !is_punct(symbol, '!') {
-                continue;
-            }
-            match included_path(&tokens_of(arguments), folder) {
+            match included_path(&arguments, folder) {
                 Some(IncludedPath::File(path)) => files.push(parent.join(path)),
                 // The build script generates this file, and all of the script's possible inputs are
                 // hashed.
@@ -58,6 +45,28 @@ pub(crate) fn included(
     Ok(files)
 }
 
+/// Parses `#[path = "file"]` at `index`.
+fn path_attribute(trees: &[TokenTree], index: usize) -> Option<String> {
+    let (attribute, _) = attribute(trees, index)?;
+    match tokens_of(attribute).as_slice() {
+        [word, symbol, literal] if is_ident(word, "path") && is_punct(symbol, '=') => {
+            string_literal(literal)
+        }
+        _ => None,
+    }
+}
+
+/// Returns the name and arguments of the macro with which the tokens start, if it includes a file.
+fn include_macro(trees: &[TokenTree]) -> Option<(&'static str, Vec<TokenTree>)> {
+    let [word, symbol, TokenTree::Group(arguments), ..] = trees else {
+        return None;
+    };
+    let name = ["include", "include_str", "include_bytes"]
+        .into_iter()
+        .find(|name| is_ident(word, name))?;
+    is_punct(symbol, '!').then(|| (name, tokens_of(arguments)))
+}
+
 enum IncludedPath {
     File(PathBuf),
     Generated,
@@ -72,27 +81,32 @@ fn included_path(arguments: &[TokenTree], folder: &Path) -> Option<IncludedPath>
         [word, symbol, TokenTree::Group(parts)]
             if is_ident(word, "concat") && is_punct(symbol, '!') =>
         {
-            let mut path = String::new();
-            for part in tokens_of(parts).split(|tree| is_punct(tree, ',')) {
-                match part {
-                    [] => {}
-                    [literal] => path.push_str(&string_literal(literal)?),
-                    [env, symbol, TokenTree::Group(variable)]
-                        if is_ident(env, "env") && is_punct(symbol, '!') =>
-                    {
-                        match string_literal(tokens_of(variable).first()?)?.as_str() {
-                            "CARGO_MANIFEST_DIR" => path.push_str(folder.to_str()?),
-                            "OUT_DIR" => return Some(IncludedPath::Generated),
-                            _ => return None,
-                        }
-                    }
-                    _ => return None,
-                }
-            }
-            Some(IncludedPath::File(path.into()))
+            concatenated_path(&tokens_of(parts), folder)
         }
         _ => None,
     }
+}
+
+/// Evaluates the arguments of `concat!`.
+fn concatenated_path(arguments: &[TokenTree], folder: &Path) -> Option<IncludedPath> {
+    let mut path = String::new();
+    for part in arguments.split(|tree| is_punct(tree, ',')) {
+        match part {
+            [] => {}
+            [literal] => path.push_str(&string_literal(literal)?),
+            [env, symbol, TokenTree::Group(variable)]
+                if is_ident(env, "env") && is_punct(symbol, '!') =>
+            {
+                match string_literal(tokens_of(variable).first()?)?.as_str() {
+                    "CARGO_MANIFEST_DIR" => path.push_str(folder.to_str()?),
+                    "OUT_DIR" => return Some(IncludedPath::Generated),
+                    _ => return None,
+                }
+            }
+            _ => return None,
+        }
+    }
+    Some(IncludedPath::File(path.into()))
 }
 
 /// Returns the contents of a string literal, or `None` if it contains escapes.

@@ -25,16 +25,14 @@ pub(crate) fn reexported_names(lib: &[TokenTree], cell: &str) -> BTreeSet<String
 
 /// Returns the first segment of each path in `{a, b::c}` or `a::b`.
 fn entries(path: &[TokenTree]) -> Vec<String> {
-    let name = |tree: Option<&TokenTree>| tree.map_or(String::new(), ToString::to_string);
     match path.first() {
-        Some(TokenTree::Group(group)) => {
-            let inner = tokens_of(group);
-            let all = inner
-                .split(|tree| is_punct(tree, ','))
-                .filter(|entry| !entry.is_empty());
-            all.map(|entry| name(entry.first())).collect()
-        }
-        first => vec![name(first)],
+        Some(TokenTree::Group(group)) => tokens_of(group)
+            .split(|tree| is_punct(tree, ','))
+            .filter_map(|entry| entry.first())
+            .map(ToString::to_string)
+            .collect(),
+        Some(first) => vec![first.to_string()],
+        None => vec![String::new()],
     }
 }
 
@@ -45,7 +43,7 @@ pub(crate) fn uses_claim_evaluation(
     core: &str,
     reexports: &BTreeSet<String>,
 ) -> bool {
-    let mut found = false;
+    let mut is_used = false;
     let visited = visit_token_lists(trees, &mut |list| {
         for (index, tree) in list.iter().enumerate() {
             if !is_ident(tree, core) {
@@ -56,11 +54,11 @@ pub(crate) fn uses_claim_evaluation(
                 && entries(&after[2..])
                     .iter()
                     .all(|name| reexports.contains(name));
-            found |= !is_reexport;
+            is_used |= !is_reexport;
         }
         Ok(())
     });
-    found || visited.is_err()
+    is_used || visited.is_err()
 }
 
 /// Returns the modules that `lib.rs` names in the `checks` field of its `Paper`. Each comes with
@@ -68,29 +66,33 @@ pub(crate) fn uses_claim_evaluation(
 pub(crate) fn statistics_modules(lib: &[TokenTree]) -> Vec<(String, usize)> {
     let mut modules: Vec<(String, usize)> = Vec::new();
     let _ = visit_token_lists(lib, &mut |list| {
-        for (index, tree) in list.iter().enumerate() {
-            let [symbol, value @ ..] = &list[index + 1..] else {
+        for index in 0..list.len() {
+            let Some(value) = checks_field(&list[index..]) else {
                 continue;
             };
-            if !is_ident(tree, "checks")
-                || !is_punct(symbol, ':')
-                || is_path_separator(&list[index + 1..])
-            {
-                continue;
-            }
-            let end = value.iter().position(|tree| is_punct(tree, ','));
-            let value = &value[..end.unwrap_or(value.len())];
             for name in first_segments(value) {
-                let own = usize::from(name == "checks");
-                let known = modules.iter().any(|(other, _)| *other == name);
-                if !known {
-                    modules.push((name.clone(), 1 + own + count(value, &name)));
+                if modules.iter().any(|(other, _)| *other == name) {
+                    continue;
                 }
+                // The name appears in `mod NAME;`, in the value, and perhaps as the field's own name.
+                let occurrences = 1 + count(value, &name) + usize::from(name == "checks");
+                modules.push((name, occurrences));
             }
         }
         Ok(())
     });
     modules
+}
+
+/// Returns the value of the field `checks: VALUE`, if the tokens start with it.
+fn checks_field(trees: &[TokenTree]) -> Option<&[TokenTree]> {
+    let [name, colon, rest @ ..] = trees else {
+        return None;
+    };
+    if !is_ident(name, "checks") || !is_punct(colon, ':') || is_path_separator(&trees[1..]) {
+        return None;
+    }
+    rest.split(|tree| is_punct(tree, ',')).next()
 }
 
 /// Returns the first segment of every path.
@@ -101,7 +103,7 @@ fn first_segments(trees: &[TokenTree]) -> Vec<String> {
             TokenTree::Group(group) => names.extend(first_segments(&tokens_of(group))),
             TokenTree::Ident(name)
                 if is_path_separator(&trees[index + 1..])
-                    && !(index >= 2 && is_path_separator(&trees[index - 2..])) =>
+                    && prefix_of(trees, index) == Prefix::Absent =>
             {
                 names.push(name.to_string());
             }
@@ -118,20 +120,34 @@ pub(crate) fn uses_own_module(trees: &[TokenTree], name: &str) -> bool {
     has_local_use(trees, name, imported)
 }
 
-/// Classifies the path prefix of the token at `index`: `Some(true)` for this crate, `Some(false)`
-/// for any other path, and `None` if there is no prefix.
-fn path_before(trees: &[TokenTree], index: usize) -> Option<bool> {
+/// The path that precedes a token.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Prefix {
+    Absent,
+    /// `crate::`, `self::` or `super::`.
+    ThisCrate,
+    Other,
+}
+
+fn prefix_of(trees: &[TokenTree], index: usize) -> Prefix {
     if index < 2 || !is_path_separator(&trees[index - 2..]) {
-        return None;
+        return Prefix::Absent;
     }
-    let own = ["crate", "self", "super"];
-    let before = index.checked_sub(3).map(|index| &trees[index]);
-    Some(before.is_some_and(|tree| own.iter().any(|word| is_ident(tree, word))))
+
+    let is_this_crate = index >= 3
+        && ["crate", "self", "super"]
+            .iter()
+            .any(|word| is_ident(&trees[index - 3], word));
+    if is_this_crate {
+        Prefix::ThisCrate
+    } else {
+        Prefix::Other
+    }
 }
 
 fn is_imported(trees: &[TokenTree], name: &str) -> bool {
     trees.iter().enumerate().any(|(index, tree)| {
-        let is_external = path_before(trees, index) == Some(false);
+        let is_external = prefix_of(trees, index) == Prefix::Other;
         match tree {
             TokenTree::Group(group) if is_external => count(&tokens_of(group), name) > 0,
             TokenTree::Group(group) => is_imported(&tokens_of(group), name),
@@ -141,14 +157,16 @@ fn is_imported(trees: &[TokenTree], name: &str) -> bool {
 }
 
 fn has_local_use(trees: &[TokenTree], name: &str, imported: bool) -> bool {
-    trees.iter().enumerate().any(|(index, tree)| {
-        let own = path_before(trees, index);
-        match tree {
-            TokenTree::Group(group) if own.is_some() => {
-                own == Some(true) && count(&tokens_of(group), name) > 0
+    trees
+        .iter()
+        .enumerate()
+        .any(|(index, tree)| match (prefix_of(trees, index), tree) {
+            (Prefix::Other, _) => false,
+            (Prefix::ThisCrate, TokenTree::Group(group)) => count(&tokens_of(group), name) > 0,
+            (Prefix::ThisCrate, _) => is_ident(tree, name),
+            (Prefix::Absent, TokenTree::Group(group)) => {
+                has_local_use(&tokens_of(group), name, imported)
             }
-            TokenTree::Group(group) => has_local_use(&tokens_of(group), name, imported),
-            other => is_ident(other, name) && own.unwrap_or(!imported),
-        }
-    })
+            (Prefix::Absent, _) => !imported && is_ident(tree, name),
+        })
 }

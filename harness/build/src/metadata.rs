@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Command;
 
 use serde::Deserialize;
 
@@ -66,8 +66,9 @@ struct DependencyKind {
 
 impl Edge {
     fn is_test_only(&self) -> bool {
-        let is_dev = |kind: &DependencyKind| kind.kind.as_deref() == Some("dev");
-        self.dep_kinds.iter().all(is_dev)
+        self.dep_kinds
+            .iter()
+            .all(|kind| kind.kind.as_deref() == Some("dev"))
     }
 
     pub(crate) fn is_normal(&self) -> bool {
@@ -88,9 +89,10 @@ impl Package {
 
     /// Returns the root source file of the target of the given kind.
     pub(crate) fn root_file(&self, kind: &str) -> Option<&Path> {
-        let has_kind = |target: &&Target| target.kind.iter().any(|other| other == kind);
-        let found = self.targets.iter().find(has_kind);
-        found.map(|target| target.src_path.as_path())
+        self.targets
+            .iter()
+            .find(|target| target.kind.iter().any(|other| other == kind))
+            .map(|target| target.src_path.as_path())
     }
 }
 
@@ -99,19 +101,15 @@ impl Metadata {
     ///
     /// Only packages for `target` are requested, because others may never have been fetched.
     pub(crate) fn read(cargo: &Path, manifest: &Path, target: &str) -> Result<Self, BuildError> {
-        let run_cargo = |extra: &[&str]| -> Result<Output, BuildError> {
-            let mut command = Command::new(cargo);
-            command.args(["metadata", "--format-version=1", "--locked"]);
-            command.args(["--filter-platform", target, "--manifest-path"]);
-            command.arg(manifest).args(extra);
-            // Cargo looks for its configuration relative to the working directory.
-            command.current_dir(manifest.parent().unwrap_or(Path::new(".")));
-            command.output().map_err(|error| path_error(cargo, error))
-        };
-        let mut output = run_cargo(&["--offline"])?;
+        let mut output = metadata_command(cargo, manifest, target)
+            .arg("--offline")
+            .output()
+            .map_err(|error| path_error(cargo, error))?;
         if !output.status.success() {
             // A partial build may not have fetched everything that the workspace needs.
-            output = run_cargo(&[])?;
+            output = metadata_command(cargo, manifest, target)
+                .output()
+                .map_err(|error| path_error(cargo, error))?;
         }
         if !output.status.success() {
             let message = String::from_utf8_lossy(&output.stderr);
@@ -120,6 +118,7 @@ impl Metadata {
                 format!("cargo metadata: {}", message.trim()),
             ));
         }
+
         let mut metadata: Self = serde_json::from_slice(&output.stdout)
             .map_err(|error| path_error(manifest, format!("cargo metadata: {error}")))?;
         let lock = metadata.workspace_root.join("Cargo.lock");
@@ -139,12 +138,11 @@ impl Metadata {
 
     /// Returns a package's normal and build dependencies.
     pub(crate) fn dependencies(&self, package: &Package) -> Vec<(&Edge, &Package)> {
-        let edges = self
-            .node(package)
-            .map(|node| node.deps.as_slice())
-            .unwrap_or_default()
-            .iter();
-        edges
+        let Some(node) = self.node(package) else {
+            return Vec::new();
+        };
+        node.deps
+            .iter()
             .filter(|edge| !edge.is_test_only())
             .filter_map(|edge| Some((edge, self.find(|other| other.id == edge.pkg)?)))
             .collect()
@@ -153,37 +151,47 @@ impl Metadata {
     /// Returns a string that changes whenever a registry package does. For a local package, it
     /// covers what the sources do not: edition and features.
     pub(crate) fn identity(&self, package: &Package) -> String {
-        let source = package.source.clone().unwrap_or_default();
-        let entry = [package.name.clone(), package.version.clone(), source];
-        let checksum = self.checksums.get(&entry).map_or("", String::as_str);
-        let [name, version, source] = entry;
+        let Package { name, version, .. } = package;
         let mut features = self
             .node(package)
             .map_or(Vec::new(), |node| node.features.clone());
         features.sort_unstable();
         let features = features.join(",");
-        if package.is_local() {
+
+        let Some(source) = &package.source else {
             // A local package's version does not identify its contents.
             return format!("{name} {} [{features}]", package.edition);
-        }
+        };
+        let entry = [name.clone(), version.clone(), source.clone()];
+        let checksum = self.checksums.get(&entry).map_or("", String::as_str);
         format!("{name} {version} {source} {checksum} [{features}]")
     }
+}
+
+fn metadata_command(cargo: &Path, manifest: &Path, target: &str) -> Command {
+    let mut command = Command::new(cargo);
+    command.args(["metadata", "--format-version=1", "--locked"]);
+    command.args(["--filter-platform", target, "--manifest-path"]);
+    command.arg(manifest);
+    // Cargo looks for its configuration relative to the working directory.
+    command.current_dir(manifest.parent().unwrap_or(Path::new(".")));
+    command
 }
 
 /// Parses the checksums of a lock file.
 fn checksums(text: &str) -> BTreeMap<[String; 3], String> {
     let mut all = BTreeMap::new();
     for entry in text.split("[[package]]").skip(1) {
-        let value = |key: &str| {
-            let line = entry.lines().find_map(|line| line.strip_prefix(key))?;
-            Some(line.strip_prefix(" = ")?.trim_matches('"').to_owned())
-        };
-        let names = ["name", "version", "source"].map(value);
-        if let ([Some(name), Some(version), Some(source)], Some(checksum)) =
-            (names, value("checksum"))
-        {
+        let values = ["name", "version", "source", "checksum"].map(|key| lock_value(entry, key));
+        if let [Some(name), Some(version), Some(source), Some(checksum)] = values {
             all.insert([name, version, source], checksum);
         }
     }
     all
+}
+
+/// Returns the string under a key in one entry of a lock file.
+fn lock_value(entry: &str, key: &str) -> Option<String> {
+    let line = entry.lines().find_map(|line| line.strip_prefix(key))?;
+    Some(line.strip_prefix(" = ")?.trim_matches('"').to_owned())
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use crate::error::{BuildError, path_error};
-use crate::facts::facts_of;
+use crate::facts::{Facts, facts_of};
 use crate::lock::unlocked_marker;
 
 /// Writes `$OUT_DIR/build_facts.rs`, which `harness_cli::facts!()` reads, and tells cargo when to
@@ -25,6 +25,7 @@ pub fn state_facts() -> Result<(), BuildError> {
     for path in &facts.watched {
         println!("cargo::rerun-if-changed={}", path.display());
     }
+
     let file = PathBuf::from(variable("OUT_DIR")?).join("build_facts.rs");
     let unlocked_marker = unlocked_marker();
     if !unlocked_marker.is_empty() {
@@ -38,6 +39,17 @@ pub fn state_facts() -> Result<(), BuildError> {
             file.with_extension("never").display()
         );
     }
+
+    let text = facts_expression(&facts, &target, &unlocked_marker)?;
+    fs::write(&file, text).map_err(|error| path_error(&file, error))
+}
+
+/// Returns the Rust expression of the `BuildFacts`.
+fn facts_expression(
+    facts: &Facts,
+    target: &str,
+    unlocked_marker: &str,
+) -> Result<String, BuildError> {
     let mut papers = String::new();
     for paper in &facts.papers {
         // Writing to a string cannot fail.
@@ -47,25 +59,14 @@ pub fn state_facts() -> Result<(), BuildError> {
             paper.slug,
             paper.sources,
             paper.shared,
-            paper.packages.clone() + &unlocked_marker
+            paper.packages.clone() + unlocked_marker
         );
     }
-    let rustc = variable("RUSTC")?;
-    let version = Command::new(&rustc)
-        .arg("--version")
-        .output()
-        .map_err(|error| path_error(Path::new(&rustc), error))?;
-    let toolchain = String::from_utf8_lossy(&version.stdout).trim().to_owned();
-    let optional = |name: &str| variable(name).unwrap_or_default();
-    let profile = format!(
-        "{} opt-level={} target={target} features={} flags={}",
-        optional("PROFILE"),
-        optional("OPT_LEVEL"),
-        optional("CARGO_CFG_TARGET_FEATURE"),
-        optional("CARGO_ENCODED_RUSTFLAGS").replace('\u{1f}', " "),
-    );
+
     let files = &facts.files;
-    let text = format!(
+    let toolchain = toolchain()?;
+    let profile = profile(target);
+    Ok(format!(
         "::harness_cli::BuildFacts {{\n    \
          papers: &[\n        {papers}],\n    \
          files: {files:?},\n    \
@@ -73,8 +74,29 @@ pub fn state_facts() -> Result<(), BuildError> {
          profile: {profile:?},\n    \
          target: {target:?},\n\
          }}\n"
-    );
-    fs::write(&file, text).map_err(|error| path_error(&file, error))
+    ))
+}
+
+/// Returns the compiler's version.
+fn toolchain() -> Result<String, BuildError> {
+    let rustc = variable("RUSTC")?;
+    let version = Command::new(&rustc)
+        .arg("--version")
+        .output()
+        .map_err(|error| path_error(Path::new(&rustc), error))?;
+    Ok(String::from_utf8_lossy(&version.stdout).trim().to_owned())
+}
+
+/// Describes the profile and the compiler's flags.
+fn profile(target: &str) -> String {
+    let optional = |name: &str| variable(name).unwrap_or_default();
+    format!(
+        "{} opt-level={} target={target} features={} flags={}",
+        optional("PROFILE"),
+        optional("OPT_LEVEL"),
+        optional("CARGO_CFG_TARGET_FEATURE"),
+        optional("CARGO_ENCODED_RUSTFLAGS").replace('\u{1f}', " "),
+    )
 }
 
 #[expect(

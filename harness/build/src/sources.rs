@@ -41,6 +41,7 @@ pub(crate) fn sources(
         .or_else(|| package.root_file("bin"))
         .ok_or_else(|| path_error(&package.manifest_path, "it has neither lib nor bin"))?;
     let source_folder = root_file.parent().unwrap_or(folder);
+
     let mut files = Files::default();
     let only_rust = true;
     files.add_folder(source_folder, only_rust)?;
@@ -51,12 +52,17 @@ pub(crate) fn sources(
         files.add_folder(folder, only_rust)?;
         watched.push(folder.to_owned());
     }
+
     files.remove_tests();
     let left_out = files.remove_statistics(root_file);
     watched.extend(files.add_included(folder)?);
+
     let evaluates_claims = core.is_some_and(|(name, reexports)| {
-        let mut rust = files.0.values().filter_map(File::code);
-        rust.any(|code| uses_claim_evaluation(&code.tokens, name, reexports))
+        files
+            .0
+            .values()
+            .filter_map(File::code)
+            .any(|code| uses_claim_evaluation(&code.tokens, name, reexports))
     });
     Ok(Sources {
         digest: files.digest(folder),
@@ -83,6 +89,13 @@ pub(crate) fn folder_digest(base: &Path, folder: &Path) -> Result<String, BuildE
     Ok(files.digest(base))
 }
 
+/// Returns a file's path inside a folder; `None` if it lies outside.
+fn relative_name(file: &Path, folder: &Path) -> Option<String> {
+    let parent = file.parent()?.canonicalize().ok()?;
+    let inside = parent.strip_prefix(folder.canonicalize().ok()?).ok()?;
+    Some(inside.join(file.file_name()?).to_str()?.to_owned())
+}
+
 /// Returns whether the `paper.toml` in a folder lists a file under `include`.
 fn is_in_manifest(folder: &Path, name: &str) -> bool {
     let text = fs::read_to_string(folder.join("paper.toml")).unwrap_or_default();
@@ -90,6 +103,7 @@ fn is_in_manifest(folder: &Path, name: &str) -> bool {
         .lines()
         .take_while(|line| !line.trim_start().starts_with('['));
     let code: String = head.filter_map(|line| line.split('#').next()).collect();
+
     let names = code.split_once("include").map_or("", |(_, rest)| rest);
     let names = names.split(']').next().unwrap_or_default();
     names.split(['"', '\'']).any(|word| word == name)
@@ -138,7 +152,7 @@ impl Files {
                 if only_rust || !(is_excluded || name.starts_with('.')) {
                     self.add_folder(&path, only_rust)?;
                 }
-            } else if is_rust || !only_rust && !NOT_SOURCES.contains(&&*name) {
+            } else if is_rust || (!only_rust && !NOT_SOURCES.contains(&&*name)) {
                 let file = File::read(&path)?;
                 self.0.insert(path, file);
             }
@@ -150,9 +164,10 @@ impl Files {
     fn remove_tests(&mut self) {
         let mut modules = Vec::new();
         for (path, file) in &self.0 {
-            let code = file.code().map(|code| code.test_modules.as_slice());
-            let names = code.unwrap_or_default().iter();
-            modules.extend(names.map(|name| module_folder(path).join(name)));
+            let Some(code) = file.code() else { continue };
+            for name in &code.test_modules {
+                modules.push(module_folder(path).join(name));
+            }
         }
         self.0
             .retain(|path, _| !modules.iter().any(|module| is_in_module(path, module)));
@@ -164,6 +179,7 @@ impl Files {
             Some(code) => statistics_modules(&code.tokens),
             None => Vec::new(),
         };
+
         let mut left_out = Vec::new();
         for (name, expected) in modules {
             let module = module_folder(lib).join(&name);
@@ -189,17 +205,13 @@ impl Files {
             let Some(code) = self.0[&path].code() else {
                 continue;
             };
+
             let mut referenced = included(&code.tokens, &path, folder)?;
             if added.contains(&path) {
                 referenced.extend(declared_module_files(code, &path));
             }
             for file in referenced {
-                let relative = || {
-                    let parent = file.parent()?.canonicalize().ok()?;
-                    let inside = parent.strip_prefix(folder.canonicalize().ok()?).ok()?;
-                    Some(inside.join(file.file_name()?).to_str()?.to_owned())
-                };
-                let is_excluded = relative().is_some_and(|name| {
+                let is_excluded = relative_name(&file, folder).is_some_and(|name| {
                     NOT_SOURCES.contains(&&*name) || is_in_manifest(folder, &name)
                 });
                 if !is_excluded && !self.0.contains_key(&file) {
@@ -221,6 +233,7 @@ impl Files {
                 .replace('\\', "/");
             hasher.update(&(name.len() as u64).to_le_bytes());
             hasher.update(name.as_bytes());
+
             match file {
                 File::Rust(code) => {
                     code::hash(&code.tokens, &mut hasher);
@@ -253,16 +266,13 @@ fn is_in_module(path: &Path, module: &Path) -> bool {
 /// Returns the files of the modules that an included file declares.
 fn declared_module_files(code: &TokenisedFile, path: &Path) -> Vec<PathBuf> {
     let parent = path.parent().unwrap_or(Path::new(""));
-    let names = code.tokens.windows(3).filter_map(code::declared_module);
-    let candidates = names.flat_map(|name| {
-        [parent.to_owned(), module_folder(path)]
-            .into_iter()
-            .flat_map(move |folder| {
-                [
-                    folder.join(&name).with_extension("rs"),
-                    folder.join(&name).join("mod.rs"),
-                ]
-            })
-    });
-    candidates.filter(|candidate| candidate.is_file()).collect()
+    let mut files = Vec::new();
+    for name in code.tokens.windows(3).filter_map(code::declared_module) {
+        for module in [parent.join(&name), module_folder(path).join(&name)] {
+            files.push(module.with_extension("rs"));
+            files.push(module.join("mod.rs"));
+        }
+    }
+    files.retain(|file| file.is_file());
+    files
 }

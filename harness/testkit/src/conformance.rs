@@ -55,13 +55,12 @@ pub fn smoke_table(paper: &Paper, manifest: &Manifest, threads: usize, order: Or
     let plan = engine
         .plan([Work::whole(paper, manifest, Size::Smoke, ROOT_SEED)])
         .expect("a checked manifest can be planned");
+
     let stop = AtomicBool::new(false);
-    let threads = NonZeroUsize::new(threads).unwrap_or(NonZeroUsize::MIN);
-    let interval = Duration::from_hours(1);
     let options = Options {
-        threads,
+        threads: NonZeroUsize::new(threads).unwrap_or(NonZeroUsize::MIN),
         order,
-        snapshot_interval: interval,
+        snapshot_interval: Duration::from_hours(1),
         ..Options::new(&stop)
     };
     let mut execution = engine
@@ -128,35 +127,44 @@ fn no_cell_fails(table: &RunTable) {
 
 /// Prints the metrics that each runner records at its first grid point but that no experiment declares.
 fn warn_about_undeclared_metrics(paper: &Paper, manifest: &Manifest) {
+    // Runners share code, and each experiment selects only the metrics that it needs.
     let on_own_data = manifest::own_experiment(paper, None);
+    let declared: BTreeSet<&String> = manifest
+        .experiments
+        .iter()
+        .chain(&on_own_data)
+        .flat_map(|spec| spec.metrics.scalars.iter().chain(&spec.metrics.curves))
+        .collect();
+
     for runner in paper.experiments {
-        let mut specs = manifest.experiments.iter();
-        let Some(first) = specs.find(|spec| spec.runs == runner.name) else {
+        let Some(first) = manifest
+            .experiments
+            .iter()
+            .find(|spec| spec.runs == runner.name)
+        else {
             continue;
         };
         let points = grid::points(first, Size::Smoke);
-        let mut datasets = (runner.datasets)(&points[0], first.schedule_axis()).into_iter();
-        if !datasets.all(is_available) {
+        let datasets = (runner.datasets)(&points[0], first.schedule_axis());
+        if !datasets.into_iter().all(is_available) {
             continue;
         }
+
         let records = one::run_at(paper, &first.name, &points[0]).records;
-        let is_declared = |name: &String| {
-            // Runners share code, and each experiment selects only the metrics that it needs.
-            let specs = manifest.experiments.iter().chain(&on_own_data);
-            let mut declared = specs.map(|spec| &spec.metrics);
-            declared.any(|metrics| metrics.scalars.contains(name) || metrics.curves.contains(name))
-        };
-        let recorded = records.scalars.keys().chain(records.curves.keys());
-        let undeclared: Vec<&str> = recorded
-            .filter(|name| !is_declared(name))
+        let undeclared: Vec<&str> = records
+            .scalars
+            .keys()
+            .chain(records.curves.keys())
+            .filter(|name| !declared.contains(name))
             .map(String::as_str)
             .collect();
         if !undeclared.is_empty() {
-            let (slug, name) = (paper.slug, runner.name);
             // `eprintln` would be captured by a passing test.
             drop(writeln!(
                 std::io::stderr(),
-                "warning: {slug}: `{name}` records metrics that no experiment declares: {}",
+                "warning: {}: `{}` records metrics that no experiment declares: {}",
+                paper.slug,
+                runner.name,
                 undeclared.join(", ")
             ));
         }
@@ -169,7 +177,6 @@ fn is_available(dataset: &str) -> bool {
 
 /// Asserts that adding a value to any axis changes no existing cell's identity or streams.
 fn assert_identities_are_stable(manifest: &Manifest) {
-    let cells = grid::cells(manifest, Size::Smoke);
     for (index, experiment) in manifest.experiments.iter().enumerate() {
         for name in experiment.axes.keys() {
             let mut wider = manifest.clone();
@@ -177,11 +184,13 @@ fn assert_identities_are_stable(manifest: &Manifest) {
             let mut more = values.at(Size::Smoke).clone();
             more.insert(0, Value::from("one more value"));
             values.set(Size::Smoke, more);
-            let more = grid::experiment_cells(&wider, &wider.experiments[index], Size::Smoke);
-            let own = grid::experiment_cells(manifest, experiment, Size::Smoke);
-            for cell in &own {
-                let same = more.get(cell);
-                let same = same.unwrap_or_else(|| panic!("{cell} is gone when {name} grows"));
+
+            let wider_cells =
+                grid::experiment_cells(&wider, &wider.experiments[index], Size::Smoke);
+            for cell in &grid::experiment_cells(manifest, experiment, Size::Smoke) {
+                let Some(same) = wider_cells.get(cell) else {
+                    panic!("{cell} is gone when {name} grows");
+                };
                 assert_eq!(
                     identity_and_streams(manifest, cell),
                     identity_and_streams(&wider, same)
@@ -189,6 +198,8 @@ fn assert_identities_are_stable(manifest: &Manifest) {
             }
         }
     }
+
+    let cells = grid::cells(manifest, Size::Smoke);
     let identities: BTreeSet<_> = cells.iter().map(Cell::id).collect();
     assert_eq!(
         identities.len(),
@@ -216,13 +227,12 @@ fn claims_can_be_evaluated(paper: &Paper, manifest: &Manifest, table: &RunTable)
         .iter()
         .filter(|claim| claim.untested.is_none())
     {
-        let own = measurements.iter().filter(|row| row.claim == claim.id);
-        assert!(
-            own.clone().count() > 0,
-            "claim {} gives no measurement",
-            claim.id
-        );
-        for row in own {
+        let rows: Vec<_> = measurements
+            .iter()
+            .filter(|row| row.claim == claim.id)
+            .collect();
+        assert!(!rows.is_empty(), "claim {} gives no measurement", claim.id);
+        for row in rows {
             let value = &row.value;
             assert!(
                 !matches!(value, Measured::Failed(_) | Measured::NotComputable(_)),
@@ -231,6 +241,7 @@ fn claims_can_be_evaluated(paper: &Paper, manifest: &Manifest, table: &RunTable)
             );
         }
     }
+
     let findings = claims::judge(manifest, &measurements);
     assert_eq!(
         findings.len(),

@@ -26,6 +26,14 @@ pub struct Identical {
     pub reason: &'static str,
 }
 
+impl Identical {
+    fn covers(&self, experiment: &str, axis: &str, pair: [&str; 2]) -> bool {
+        self.experiment == experiment
+            && self.axis == axis
+            && pair.iter().all(|value| self.values.contains(value))
+    }
+}
+
 /// The results for one paper.
 #[derive(Default)]
 struct Findings {
@@ -43,14 +51,15 @@ struct Findings {
 /// and every declaration that is not needed; also if nothing was compared.
 pub fn named_values_run(papers: &[&Paper], declared: &[Identical]) {
     let all = par_map(papers, |paper| check_paper(paper, declared));
-    let mut faults: Vec<String> = all.iter().flat_map(|found| found.faults.clone()).collect();
+    let mut faults: Vec<String> = all.iter().flat_map(|paper| paper.faults.clone()).collect();
     for (index, identical) in declared.iter().enumerate() {
-        if identical.reason.is_empty() || !all.iter().any(|found| found.used.contains(&index)) {
+        if identical.reason.is_empty() || !all.iter().any(|paper| paper.used.contains(&index)) {
             faults.push(format!("{identical:?} has no reason, or its values differ"));
         }
     }
+
     assert!(faults.is_empty(), "{}", faults.join("\n"));
-    let compared: usize = all.iter().map(|found| found.compared).sum();
+    let compared: usize = all.iter().map(|paper| paper.compared).sum();
     assert!(compared > 0, "no axis has two named values");
 }
 
@@ -59,58 +68,58 @@ fn check_paper(paper: &Paper, declared: &[Identical]) -> Findings {
     let [smoke, quick] = [Size::Smoke, Size::Quick].map(|size| points(paper, &manifest, size));
     let mut axes = BTreeSet::new();
     for point in &smoke {
-        axes.extend(
-            point
-                .named_axes()
-                .map(|axis| (point.spec.runs.as_str(), axis)),
-        );
+        for axis in point.named_axes() {
+            axes.insert((point.spec.runs.as_str(), axis));
+        }
     }
+
     let mut runs = Runs {
         library: Datasets::new(datasets_folder()),
         setups: SetupCache::default(),
         digests: BTreeMap::new(),
     };
-    let mut found = Findings::default();
+    let mut findings = Findings::default();
     for (code, axis) in axes {
-        let [smoke, quick] = [&smoke, &quick].map(|points| {
-            let has_axis = |point: &&Point<'_>| point.axes.get(axis).is_some();
-            let own = points.iter().filter(|point| point.spec.runs == code);
-            own.filter(has_axis).collect::<Vec<_>>()
-        });
-        let offered: BTreeSet<String> =
-            smoke.iter().flat_map(|point| point.offered(axis)).collect();
-        // A value that no point accepts is refused with a reason, which is fine.
-        let runs_cleanly = |value: &&String| {
-            let point = smoke.iter().find_map(|point| point.with(axis, value));
-            point.is_some_and(|point| runs.digest(&point, 0).is_some())
-        };
-        let values: Vec<&String> = offered.iter().filter(runs_cleanly).collect();
+        let smoke = points_with_axis(&smoke, code, axis);
+        let quick = points_with_axis(&quick, code, axis);
+        let values = runs.runnable_values(&smoke, axis);
+
         let experiment = format!("{}/{code}", paper.slug);
         for (index, first) in values.iter().enumerate() {
             for second in &values[..index] {
                 let pair = [first.as_str(), second.as_str()];
-                let declaration = declared.iter().position(|known| {
-                    (known.experiment, known.axis) == (experiment.as_str(), axis)
-                        && pair.iter().all(|value| known.values.contains(value))
-                });
+                let declaration = declared
+                    .iter()
+                    .position(|known| known.covers(&experiment, axis, pair));
                 if !runs.are_identical(&smoke, SMOKE_POINTS, 0, axis, pair) {
-                    found.compared += 1;
+                    findings.compared += 1;
                 } else if let Some(declaration) = declaration {
-                    found.used.insert(declaration);
+                    findings.used.insert(declaration);
                 } else if (0..QUICK_REPLICATES)
                     .all(|replicate| runs.are_identical(&quick, 1, replicate, axis, pair))
                 {
                     let fault =
                         format!("{experiment}: {axis}={second} and {first} give identical results");
-                    found.faults.push(fault);
+                    findings.faults.push(fault);
                 }
             }
         }
     }
-    let failed = runs.digests.into_iter();
-    let failed = failed.filter_map(|(label, run)| Some(format!("{label}: {}", run.err()?)));
-    found.faults.extend(failed);
-    found
+
+    for (label, result) in runs.digests {
+        if let Err(problem) = result {
+            findings.faults.push(format!("{label}: {problem}"));
+        }
+    }
+    findings
+}
+
+/// Returns the points that run this code and have this axis.
+fn points_with_axis<'p, 'a>(points: &'p [Point<'a>], code: &str, axis: &str) -> Vec<&'p Point<'a>> {
+    points
+        .iter()
+        .filter(|point| point.spec.runs == code && point.axes.get(axis).is_some())
+        .collect()
 }
 
 /// Runs each point once.
@@ -121,6 +130,25 @@ struct Runs {
 }
 
 impl Runs {
+    /// Runs each value that an axis offers at the first point that accepts it, and returns those that do not fail.
+    fn runnable_values(&mut self, points: &[&Point<'_>], axis: &str) -> Vec<String> {
+        let offered: BTreeSet<String> = points
+            .iter()
+            .flat_map(|point| point.offered(axis))
+            .collect();
+
+        let mut values = Vec::new();
+        for value in offered {
+            // A value that no point accepts is refused with a reason, which is fine.
+            if let Some(point) = points.iter().find_map(|point| point.with(axis, &value))
+                && self.digest(&point, 0).is_some()
+            {
+                values.push(value);
+            }
+        }
+        values
+    }
+
     /// Returns the digest of one replicate of a point, or `None` if it fails.
     fn digest(&mut self, point: &Point<'_>, replicate: u32) -> Option<String> {
         let label = format!("{} #{replicate}", point.label());
@@ -143,14 +171,16 @@ impl Runs {
 
     /// Loads a point's datasets. Optional ones are generated, so that every machine tests the same.
     fn datasets(&self, point: &Point<'_>) -> Group {
-        let load = |name: &str| {
-            if self.is_optional(name) {
-                return tables_for(name)[0].table.clone();
-            }
-            (*self.library.load(name).expect("a shipped dataset")).clone()
-        };
-        let names = point.datasets().into_iter();
-        names.map(|name| (name.to_owned(), load(name))).collect()
+        let mut group = Group::new();
+        for name in point.datasets() {
+            let dataset = if self.is_optional(name) {
+                tables_for(name)[0].table.clone()
+            } else {
+                (*self.library.load(name).expect("a shipped dataset")).clone()
+            };
+            group.insert(name.to_owned(), dataset);
+        }
+        group
     }
 
     /// Returns whether two values agree at up to `max_points` points, spread over those that accept both.
@@ -168,10 +198,13 @@ impl Runs {
             .filter(|point| seen.insert(point.axes.without(&[axis.to_owned()]).to_string()))
             .filter_map(|point| Some([point.with(axis, first)?, point.with(axis, second)?]))
             .collect();
-        let mut spread = pairs
+        if pairs.is_empty() {
+            return false;
+        }
+
+        pairs
             .iter()
-            .step_by(pairs.len().div_ceil(max_points).max(1));
-        !pairs.is_empty()
-            && spread.all(|[a, b]| self.digest(a, replicate) == self.digest(b, replicate))
+            .step_by(pairs.len().div_ceil(max_points))
+            .all(|[a, b]| self.digest(a, replicate) == self.digest(b, replicate))
     }
 }

@@ -13,7 +13,7 @@ use harness_core::{Axes, Cell, CellError, Outcome, Paper, Recorder, Run, Size, V
 use harness_scheduler::Datasets;
 
 use crate::conformance::datasets_folder;
-use crate::probe::SetupCache;
+use crate::probe::{SetupCache, checkpoints, digest};
 
 /// Returns an experiment's first smoke point with some of its axes replaced.
 ///
@@ -58,6 +58,7 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
         kept: RefCell::default(),
         stop: &stop,
     };
+
     let mut stops = 0;
     loop {
         stop.store(false, Ordering::Relaxed);
@@ -79,9 +80,15 @@ pub fn run_stopping(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u3
 pub fn repeatable(paper: &Paper, cell: &str, keep_setups: bool) -> impl Fn() -> Run {
     let mut words = cell.split(' ');
     let experiment = words.next().unwrap_or_default();
-    let axis = |word| str::split_once(word, '=').expect("an axis is written as NAME=VALUE");
-    let axes = point(paper, experiment, &words.map(axis).collect::<Vec<_>>());
-    let (attempt, setups) = (prepare(paper, experiment, axes), SetupCache::default());
+    let changes: Vec<_> = words
+        .map(|word| {
+            word.split_once('=')
+                .expect("an axis is written as NAME=VALUE")
+        })
+        .collect();
+
+    let attempt = prepare(paper, experiment, point(paper, experiment, &changes));
+    let setups = SetupCache::default();
     move || {
         let sharing: &dyn Sharing = if keep_setups { &setups } else { &Unshared };
         attempt(&NoSnapshots, sharing, &AtomicBool::new(false)).expect("nothing stops it")
@@ -98,25 +105,22 @@ fn prepare(
     let spec = manifest.experiment(experiment).expect("it is declared");
     let runner = *paper.runner(&spec.runs).expect("the code has it");
     let spec = spec.clone();
+
     let library = Datasets::new(datasets_folder());
-    let names = (runner.datasets)(&axes, spec.schedule_axis()).into_iter();
-    let datasets: BTreeMap<_, _> = names
-        .map(|name| {
-            let data = library.load(name).expect("the dataset is available");
-            (name.to_owned(), (*data).clone())
-        })
-        .collect();
-    let checkpoints = spec.record.as_ref().map(|schedule| {
-        let last = axes.get(&schedule.until).and_then(Value::as_f64);
-        schedule.steps(last.expect("the last step is a number") as u64)
-    });
-    let checkpoints = checkpoints.unwrap_or_default();
+    let mut datasets = BTreeMap::new();
+    for name in (runner.datasets)(&axes, spec.schedule_axis()) {
+        let data = library.load(name).expect("the dataset is available");
+        datasets.insert(name.to_owned(), (*data).clone());
+    }
+
+    let checkpoints = checkpoints(&spec, &axes);
     let cell = Cell {
         paper: paper.slug.into(),
         experiment: experiment.into(),
         axes,
         replicate: 0,
     };
+
     move |snapshots, sharing, stop| {
         let inputs = CellInputs {
             streams: Streams {
@@ -156,7 +160,7 @@ pub fn continues(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u32, 
         "{}: only {stopped} stops",
         uninterrupted.cell
     );
-    let digest = |run: &Run| run.records.digest(&run.outcome);
+
     assert_eq!(
         digest(&resumed),
         digest(&uninterrupted),
@@ -213,20 +217,10 @@ pub fn refuses_nonsense(paper: &Paper, table: &[(&str, &[f64])]) {
     let mut faults = Vec::new();
     for spec in &manifest.experiments {
         let runner = paper.runner(&spec.runs).expect("the code has it");
-        let own = &grid::points(spec, Size::Smoke)[0];
-        for (axis, value) in own.iter() {
-            let invalid: Vec<Value> = match value {
-                Value::Bool(_) => vec![Value::from(2), Value::from("maybe")],
-                Value::Text(_) => vec![Value::from("no-such-word"), Value::from(-1)],
-                Value::Int(_) | Value::Float(_) => {
-                    let row = table.iter().find(|(name, _)| *name == axis);
-                    let row = row.unwrap_or_else(|| panic!("`{axis}` is missing from the table"));
-                    let values = row.1.iter().map(|value| Value::from(*value));
-                    values.chain([Value::from("many")]).collect()
-                }
-            };
-            for value in invalid {
-                let point = own.clone().with(axis, value.clone());
+        let valid = &grid::points(spec, Size::Smoke)[0];
+        for (axis, valid_value) in valid.iter() {
+            for value in invalid_values(axis, valid_value, table) {
+                let point = valid.clone().with(axis, value.clone());
                 let refusal = (runner.validate)(&point, spec.schedule_axis()).err();
                 if refusal.as_ref().and_then(|error| error.axis.as_deref()) != Some(axis) {
                     faults.push(format!("{} {axis}={value}: {refusal:?}", spec.name));
@@ -235,4 +229,22 @@ pub fn refuses_nonsense(paper: &Paper, table: &[(&str, &[f64])]) {
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
+}
+
+/// Returns values that an axis must reject, given one that it accepts.
+fn invalid_values(axis: &str, valid: &Value, table: &[(&str, &[f64])]) -> Vec<Value> {
+    match valid {
+        Value::Bool(_) => vec![Value::from(2), Value::from("maybe")],
+        Value::Text(_) => vec![Value::from("no-such-word"), Value::from(-1)],
+        Value::Int(_) | Value::Float(_) => {
+            let Some((_, numbers)) = table.iter().find(|(name, _)| *name == axis) else {
+                panic!("`{axis}` is missing from the table");
+            };
+            numbers
+                .iter()
+                .map(|number| Value::from(*number))
+                .chain([Value::from("many")])
+                .collect()
+        }
+    }
 }

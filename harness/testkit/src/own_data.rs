@@ -37,6 +37,7 @@ pub fn all_rows_are_used(papers: &[&Paper]) {
 /// Returns the number of accepted tables, and the faults.
 fn check_paper(paper: &Paper) -> (usize, Vec<String>) {
     let manifest = valid_manifest(paper);
+
     // Experiments that run the same code on the same dataset are checked once.
     let mut readers: Readers<'_> = BTreeMap::new();
     for size in [Size::Smoke, Size::Quick] {
@@ -45,16 +46,22 @@ fn check_paper(paper: &Paper) -> (usize, Vec<String>) {
             readers.entry(key).or_default().extend(spread.cloned());
         }
     }
-    let (mut checked, mut faults) = (0, Vec::new());
+
+    let mut faults = Vec::new();
     for point in points(paper, &manifest, Size::Paper) {
-        let mut names = point.datasets().into_iter();
-        if let Some(name) = names.find(|name| !readers.contains_key(&(&point.spec.runs, name))) {
+        let unchecked = point
+            .datasets()
+            .into_iter()
+            .find(|name| !readers.contains_key(&(&point.spec.runs, name)));
+        if let Some(name) = unchecked {
             faults.push(format!(
                 "{}: no smaller point reads `{name}`",
                 point.label()
             ));
         }
     }
+
+    let mut checked = 0;
     for ((_, name), points) in &readers {
         let mut accepted = 0;
         for generated in tables_for(name).iter() {
@@ -92,6 +99,7 @@ fn find_readers<'a>(points: &[Point<'a>]) -> Readers<'a> {
             let others = values.iter().filter_map(|value| point.with(axis, value));
             variants.extend(others.filter(|other| other.datasets() != point.datasets()));
         }
+
         for variant in variants {
             for name in variant.datasets() {
                 let key = (point.spec.runs.as_str(), name);
@@ -107,22 +115,26 @@ fn find_readers<'a>(points: &[Point<'a>]) -> Readers<'a> {
 fn check_table(points: &[Point<'_>], generated: &Generated) -> Result<bool, String> {
     let mut is_accepted = false;
     for point in points {
-        let groups = [&generated.table, &generated.changed].map(|table| group(point, table));
-        let check = |group| check_data(point.paper, point.spec, &point.cell(0), group);
-        if let Some(reason) = groups.iter().find_map(|group| check(group).err()) {
+        let original = datasets_with(point, &generated.table);
+        let changed = datasets_with(point, &generated.changed);
+        let refusal = [&original, &changed]
+            .into_iter()
+            .find_map(|group| check_data(point.paper, point.spec, &point.cell(0), group).err());
+        if let Some(reason) = refusal {
             if reason.is_empty() || reason.contains("panic") {
                 return Err(format!("is refused without a reason: {reason}"));
             }
             continue;
         }
+
         is_accepted = true;
         for replicate in 0..REPLICATES {
-            let run = |group| point.run(replicate, group, &SetupCache::default());
-            let first = match groups[0].len() {
-                1 => point.run_on(replicate, generated, &SetupCache::default())?,
-                _ => run(&groups[0])?,
+            let first = if original.len() == 1 {
+                point.run_on(replicate, generated, &SetupCache::default())?
+            } else {
+                point.run(replicate, &original, &SetupCache::default())?
             };
-            let second = run(&groups[1])?;
+            let second = point.run(replicate, &changed, &SetupCache::default())?;
             if let Some(metric) = new_nan(point, &first) {
                 return Err(format!("`{metric}` is NaN"));
             }
@@ -131,6 +143,7 @@ fn check_table(points: &[Point<'_>], generated: &Generated) -> Result<bool, Stri
             }
         }
     }
+
     if is_accepted {
         return Err("changing the last rows does not change the result".to_owned());
     }
@@ -138,36 +151,55 @@ fn check_table(points: &[Point<'_>], generated: &Generated) -> Result<bool, Stri
 }
 
 /// Returns a point's datasets with one replaced.
-fn group(point: &Point<'_>, table: &Dataset) -> Group {
-    let others = point
+fn datasets_with(point: &Point<'_>, table: &Dataset) -> Group {
+    point
         .datasets()
         .into_iter()
-        .filter(|name| *name != table.name);
-    let all = others.map(dataset).chain([table.clone()]);
-    all.map(|data| (data.name.clone(), data)).collect()
+        .filter(|name| *name != table.name)
+        .map(dataset)
+        .chain([table.clone()])
+        .map(|data| (data.name.clone(), data))
+        .collect()
 }
 
 /// Returns a metric that is NaN in a run, but not on the shipped data.
 fn new_nan(point: &Point<'_>, run: &Run) -> Option<String> {
-    let nans = |run: &Run| -> Vec<String> {
-        let scalars = run.records.scalars.iter();
-        let curves = run.records.curves.iter();
-        let ends = curves.filter_map(|(name, curve)| Some((name, curve.values.last()?)));
-        let nans = scalars.chain(ends).filter(|(_, value)| value.is_nan());
-        nans.map(|(name, _)| name.clone()).collect()
-    };
-    let library = Datasets::new(datasets_folder());
-    let names = point.datasets();
-    let is_shipped = |name: &&str| library.meta(name).is_ok_and(|meta| !meta.optional);
-    if nans(run).is_empty() || !names.iter().all(is_shipped) {
+    let nans = nan_metrics(run);
+    if nans.is_empty() {
         return None;
     }
+
+    let library = Datasets::new(datasets_folder());
+    let names = point.datasets();
+    let are_shipped = names
+        .iter()
+        .all(|name| library.meta(name).is_ok_and(|meta| !meta.optional));
+    if !are_shipped {
+        return None;
+    }
+
     let shipped = names.iter().map(|name| ((*name).to_owned(), dataset(name)));
     let baseline = point.run(
         run.cell.replicate,
         &shipped.collect(),
         &SetupCache::default(),
     );
-    let expected = nans(&baseline.ok()?);
-    nans(run).into_iter().find(|name| !expected.contains(name))
+    let expected = nan_metrics(&baseline.ok()?);
+    nans.into_iter().find(|name| !expected.contains(name))
+}
+
+/// Returns the metrics whose last value is NaN.
+fn nan_metrics(run: &Run) -> Vec<String> {
+    let ends = run
+        .records
+        .curves
+        .iter()
+        .filter_map(|(name, curve)| Some((name, curve.values.last()?)));
+    run.records
+        .scalars
+        .iter()
+        .chain(ends)
+        .filter(|(_, value)| value.is_nan())
+        .map(|(name, _)| name.clone())
+        .collect()
 }

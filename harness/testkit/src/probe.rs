@@ -25,7 +25,7 @@ pub(crate) type Group = BTreeMap<String, Dataset>;
 /// Values that are computed once. A thread waits only for the value that it needs.
 type Memo<K, V> = Mutex<BTreeMap<K, Arc<OnceLock<V>>>>;
 
-fn remembered<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -> V) -> V {
+fn memoise<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -> V) -> V {
     let mut slots = memo.lock().unwrap_or_else(PoisonError::into_inner);
     let slot = Arc::clone(slots.entry(key).or_default());
     drop(slots);
@@ -35,7 +35,7 @@ fn remembered<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -
 /// Returns the generated tables for a dataset, which all papers and checks share.
 pub(crate) fn tables_for(name: &str) -> Arc<[Generated]> {
     static TABLES: Memo<String, Arc<[Generated]>> = Mutex::new(BTreeMap::new());
-    remembered(&TABLES, name.to_owned(), || replacements(name).into())
+    memoise(&TABLES, name.to_owned(), || replacements(name).into())
 }
 
 /// Keeps shared set-ups. Their keys do not cover the data, so one cache serves one choice of tables.
@@ -67,15 +67,22 @@ pub(crate) struct Point<'a> {
 
 /// Returns the grid points of all experiments at a size.
 pub(crate) fn points<'a>(paper: &'a Paper, manifest: &'a Manifest, size: Size) -> Vec<Point<'a>> {
-    let of_experiment = |spec: &'a ExperimentSpec| {
-        let grid = grid::points(spec, size).into_iter();
-        grid.map(move |axes| Point { paper, spec, axes })
+    let mut points = Vec::new();
+    for spec in &manifest.experiments {
+        for axes in grid::points(spec, size) {
+            points.push(Point { paper, spec, axes });
+        }
+    }
+    points
+}
+
+/// Returns the steps at which a grid point records its curves.
+pub(crate) fn checkpoints(spec: &ExperimentSpec, axes: &Axes) -> Vec<u64> {
+    let Some(schedule) = &spec.record else {
+        return Vec::new();
     };
-    manifest
-        .experiments
-        .iter()
-        .flat_map(of_experiment)
-        .collect()
+    let last = axes.get(&schedule.until).and_then(Value::as_f64);
+    schedule.steps(last.expect("the last step is a number") as u64)
 }
 
 impl<'a> Point<'a> {
@@ -112,8 +119,10 @@ impl<'a> Point<'a> {
 
     /// Returns the axes that have a name as their value.
     pub(crate) fn named_axes(&self) -> impl Iterator<Item = &str> {
-        let named = self.axes.iter();
-        named.filter_map(|(axis, value)| matches!(value, Value::Text(_)).then_some(axis))
+        self.axes
+            .iter()
+            .filter(|(_, value)| matches!(value, Value::Text(_)))
+            .map(|(axis, _)| axis)
     }
 
     /// Returns the names that `show` offers for an axis: those listed in the error for an unknown name.
@@ -122,13 +131,13 @@ impl<'a> Point<'a> {
         let refusal = (self.runner().validate)(&unknown, self.spec.schedule_axis()).err();
         match refusal.map(|refusal| refusal.problem) {
             Some(AxisProblem::UnknownValue { allowed, .. }) => allowed.into_iter().collect(),
-            Some(problem) => {
-                let message = problem.to_string();
-                let words = message.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-                let names = words.filter(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
-                let valid = names.filter(|name| self.with(axis, name).is_some());
-                valid.map(str::to_owned).collect()
-            }
+            Some(problem) => problem
+                .to_string()
+                .split(|c: char| !c.is_ascii_alphanumeric() && c != '-')
+                .filter(|word| word.starts_with(|c: char| c.is_ascii_lowercase()))
+                .filter(|name| self.with(axis, name).is_some())
+                .map(str::to_owned)
+                .collect(),
             None => BTreeSet::new(),
         }
     }
@@ -142,11 +151,15 @@ impl<'a> Point<'a> {
         setups: &SetupCache,
     ) -> Result<Run, String> {
         static RUNS: Memo<(String, &str), Result<Run, String>> = Mutex::new(BTreeMap::new());
-        let (table, code) = (&generated.table, self.runner().run as usize);
+
+        let Generated {
+            table, description, ..
+        } = generated;
+        let label = self.label();
         // Two papers may have one slug, but then their code or their manifests differ.
-        let (label, description) = (self.label(), &generated.description);
+        let code = self.runner().run as usize;
         let name = format!("{label} #{replicate} {code} {} {description}", table.name);
-        remembered(&RUNS, (name, self.paper.manifest), || {
+        memoise(&RUNS, (name, self.paper.manifest), || {
             let datasets = Group::from([(table.name.clone(), table.clone())]);
             self.run(replicate, &datasets, setups)
         })
@@ -160,11 +173,7 @@ impl<'a> Point<'a> {
         setups: &SetupCache,
     ) -> Result<Run, String> {
         let cell = self.cell(replicate);
-        let checkpoints = self.spec.record.as_ref().map(|schedule| {
-            let last = self.axes.get(&schedule.until).and_then(Value::as_f64);
-            schedule.steps(last.expect("the last step is a number") as u64)
-        });
-        let checkpoints = checkpoints.unwrap_or_default();
+        let checkpoints = checkpoints(self.spec, &self.axes);
         let inputs = CellInputs {
             streams: Streams {
                 root: ROOT_SEED,
@@ -180,6 +189,7 @@ impl<'a> Point<'a> {
         };
         let stop = AtomicBool::new(false);
         let context = CellContext::new(inputs, Recorder::new(&stop));
+
         let result = catch_unwind(AssertUnwindSafe(|| {
             (self.runner().run)(&self.axes, &context)
         }));

@@ -18,17 +18,31 @@ pub(crate) struct Generated {
 /// Returns tables that can replace a dataset. The first is an easy one, which every experiment should
 /// accept.
 pub(crate) fn replacements(name: &str) -> Vec<Generated> {
+    shapes(name)
+        .into_iter()
+        .map(|shape| Generated {
+            description: shape.describe(),
+            table: shape.generate(name, false),
+            changed: shape.generate(name, true),
+        })
+        .collect()
+}
+
+/// Returns the shapes of the tables that replace a dataset.
+fn shapes(name: &str) -> Vec<Shape> {
     let library = Datasets::new(datasets_folder());
     let meta = library.meta(name).expect("the manifest names a dataset");
-    let (rows, width) = (meta.rows(), meta.columns() - 1);
-    let shipped = (!meta.optional).then(|| dataset(name));
-    let classes = shipped.as_ref().map_or(10, |data| {
-        let labels = (0..data.rows).map(|row| data.label(row).to_bits());
-        labels.collect::<BTreeSet<_>>().len()
-    });
+    let rows = meta.rows();
+    let width = meta.columns() - 1;
+    let classes = if meta.optional {
+        10
+    } else {
+        count_classes(&dataset(name))
+    };
     // Odd, so that no batch size or node count divides it.
     let more = (rows + rows / 4) | 1;
-    let shapes = match meta.files[0].format {
+
+    match meta.files[0].format {
         Format::Documents | Format::Texts => vec![Shape::Texts(61, 5), Shape::Texts(10, 2)],
         Format::Csv | Format::Table if !library.is_idx(name) => vec![
             Shape::Numbers(more, 7, classes, 1e4, 0.2),
@@ -44,13 +58,14 @@ pub(crate) fn replacements(name: &str) -> Vec<Generated> {
         _ => [classes, 3, 2]
             .map(|classes| Shape::Images(more, width, classes, 16.0))
             .to_vec(),
-    };
-    let generate = |shape: Shape| Generated {
-        description: shape.describe(),
-        table: shape.generate(name, false),
-        changed: shape.generate(name, true),
-    };
-    shapes.into_iter().map(generate).collect()
+    }
+}
+
+fn count_classes(data: &Dataset) -> usize {
+    let labels: BTreeSet<u64> = (0..data.rows)
+        .map(|row| data.label(row).to_bits())
+        .collect();
+    labels.len()
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -94,6 +109,7 @@ impl Shape {
         for row in 0..rows {
             self.push_row(row, is_changed, &mut values);
         }
+
         let columns = match self {
             Self::Numbers(_, width, ..) | Self::Images(_, width, ..) => width + 1,
             Self::Photograph(_) => 3,
@@ -112,9 +128,10 @@ impl Shape {
     fn push_row(self, row: usize, is_changed: bool, values: &mut Vec<f64>) {
         match self {
             Self::Numbers(rows, width, classes, scale, spread) => {
-                let (class, is_last) = (row % classes, row >= rows - (rows / 10).max(1));
+                let is_last = row >= rows - (rows / 10).max(1);
                 // Column 1 marks the last rows, which keeps them separable with either label.
-                let class = if is_last { 0 } else { class };
+                let class = if is_last { 0 } else { row % classes };
+
                 values.extend((0..width).map(|column| {
                     let signal = match column {
                         0 => 2.0 * f64::from(class == 0),
@@ -134,6 +151,7 @@ impl Shape {
                     let pattern = f64::from(noise(style, pixel + width) < 0.3);
                     (10.0 * pattern + 7.0 * noise(row, pixel)).floor() / 16.0 * white
                 }));
+
                 // Real tables have blank images, and pixels that repeat one another.
                 if class == 2 && row.is_multiple_of(7) {
                     values[start..].fill(0.0);
@@ -157,6 +175,7 @@ impl Shape {
                 } else {
                     row % classes
                 };
+
                 for term in (0..40).filter(|term| noise(row, *term) < 0.3 || *term == row % classes)
                 {
                     let repeats = 1.0 + (3.0 * noise(row, term + 40)).floor();

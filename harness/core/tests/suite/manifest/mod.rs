@@ -3,6 +3,7 @@
 mod annotations;
 mod answers;
 mod binding;
+mod criteria;
 mod evidence;
 mod hostile;
 mod own_papers;

@@ -3,7 +3,8 @@
 use std::borrow::Borrow;
 
 use super::finding::{Finding, Verdict};
-use crate::model::{Annotations, FullSize, Manifest, Model, Statement};
+use crate::grid;
+use crate::model::{Annotations, FullSize, Manifest, Model, Quantity, Statement};
 use crate::size::Size;
 
 /// A statement with its result.
@@ -236,6 +237,47 @@ fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage]) {
     }
 }
 
+/// Returns whether a statement has phrases in `measured`, and each needs a number that this run lacks.
+fn lacks_numbers(
+    model: &Model<'_>,
+    statement: &Statement,
+    findings: &[&Finding],
+    size: Size,
+) -> bool {
+    let phrases = statement.measured();
+    let has_complete_phrase = phrases.iter().any(|phrase| {
+        phrase
+            .quantities()
+            .all(|quantity| is_measured(model, quantity, findings, size))
+    });
+    !phrases.is_empty() && !has_complete_phrase
+}
+
+fn is_measured(model: &Model<'_>, quantity: &Quantity, findings: &[&Finding], size: Size) -> bool {
+    match quantity {
+        Quantity::One | Quantity::Own => true,
+        Quantity::Estimate { claim, test, group } => findings
+            .iter()
+            .filter(|finding| finding.claim == *claim)
+            .flat_map(|finding| &finding.parts)
+            .any(|part| {
+                part.test == *test && grid::has(&part.group, group) && !part.estimate.is_nan()
+            }),
+        Quantity::Last {
+            experiment,
+            metric,
+            point,
+        } => model.experiment(experiment).is_some_and(|spec| {
+            // The value of an axis is known without a run.
+            let is_axis = !spec.descriptions.contains_key(metric);
+            let is_in_grid = grid::points(spec, size)
+                .iter()
+                .any(|axes| grid::has(axes, point));
+            is_in_grid && (is_axis || spec.waits_for(size).is_none())
+        }),
+    }
+}
+
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
 pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec<JudgedStatement> {
     let mut results = Vec::new();
@@ -250,6 +292,14 @@ pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec
         };
 
         let mut judged = judge_one(statement, &lineages, repeated.as_deref());
+        // The claims that a smaller size can run may be only side conditions of the statement.
+        if size < Size::Paper
+            && judged.verdict == Verdict::Reproduced
+            && lacks_numbers(model, statement, findings, size)
+        {
+            judged.verdict = Verdict::Untested;
+            judged.is_partial = false;
+        }
         quote_full_size(&mut judged, &lineages);
         results.push(judged);
     }

@@ -10,6 +10,17 @@ impl Sentence {
     pub fn parse(text: &str) -> Option<Self> {
         parse(text).ok()
     }
+
+    /// Returns the numbers that the sentence refers to, including divisors.
+    pub(crate) fn quantities(&self) -> impl Iterator<Item = &Quantity> {
+        self.0
+            .iter()
+            .filter_map(|piece| match piece {
+                Piece::Number(number) => Some(number),
+                Piece::Words(_) => None,
+            })
+            .flat_map(|number| std::iter::once(&number.quantity).chain(&number.over))
+    }
 }
 
 /// Parses a text that was validated when the manifest was read.

@@ -11,7 +11,7 @@ use crate::grid;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
-use crate::model::{Answer, Figure, Piece, Quantity, Sentence, Shown};
+use crate::model::{Answer, Figure, Quantity, Sentence};
 use crate::size::Size;
 
 /// The maximum number of lines that stay distinguishable in a lead figure.
@@ -38,7 +38,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
     for (index, row) in annotations.published.iter().enumerate() {
         let location = draft.node.child("published").nth(index).child("ours");
         let sentence = row.ours();
-        if !sentence.0.is_empty() && numbers(&sentence).next().is_none() {
+        if !sentence.0.is_empty() && sentence.quantities().next().is_none() {
             let problem = Problem::new(location.span, "`ours` refers to no measurement");
             location
                 .push(problem.note("name a measured number in braces, such as {C1.accuracy:%}"));
@@ -70,18 +70,9 @@ fn check_sentences(draft: &Draft<'_>, grids: &Grids, sentences: &[Sentence], nod
 
 /// Checks the numbers that a sentence refers to.
 fn check_references(draft: &Draft<'_>, grids: &Grids, sentence: &Sentence, location: Node<'_>) {
-    for number in numbers(sentence) {
-        for quantity in std::iter::once(&number.quantity).chain(&number.over) {
-            check_quantity(draft, grids, quantity, location);
-        }
+    for quantity in sentence.quantities() {
+        check_quantity(draft, grids, quantity, location);
     }
-}
-
-fn numbers(sentence: &Sentence) -> impl Iterator<Item = &Shown> {
-    sentence.0.iter().filter_map(|piece| match piece {
-        Piece::Number(number) => Some(number),
-        Piece::Words(_) => None,
-    })
 }
 
 /// Returns the claim with this id, or reports that it is unknown.

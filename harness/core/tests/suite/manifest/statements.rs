@@ -1,11 +1,13 @@
 //! Statements, and the answer that is computed from them.
 
-use harness_core::Size;
 use harness_core::claims::Verdict::{
     Inconclusive as OPEN, NotReproduced as FAIL, Reproduced as PASS, Untested as ABSENT,
 };
-use harness_core::claims::{Conclusion, Finding, Holds, Kind, Verdict};
+use harness_core::claims::{
+    Conclusion, Finding, Holds, Kind, Measured, Measurement, Verdict, judge,
+};
 use harness_core::manifest::{Manifest, leave_untested, parse};
+use harness_core::{Axes, Size};
 
 const TESTS: &str =
     r#"all = [{ name = "x", experiment = "e", metric = "x", estimand = "mean", at-most = 1 }]"#;
@@ -171,6 +173,56 @@ fn a_claim_that_did_not_run_prevents_a_plain_yes() {
     let conclusion = conclude(&manifest, [PASS, PASS, PASS, ABSENT]);
     assert!(conclusion.statements[0].is_partial);
     assert_eq!(conclusion.answer, Holds::YesOnSmallerProblems);
+}
+
+/// Makes the second statement rest on C1 and C3, with these phrases. Its experiment has `n = 2` only at full size.
+fn with_phrases(measured: &str) -> Manifest {
+    let statement = format!("claims = [\"C1\", \"C3\"], measured = {measured}");
+    let grid = r#"axes = { n = { smoke = 1, paper = 2 } }, tables = [{ id = "t", title = "T", metrics = ["x"] }]"#;
+    manifest(&[("claims = \"C1\"", &statement), ("axes = { n = 1 }", grid)])
+}
+
+/// Judges a run in which only C1 was measured, with this value in every replicate.
+fn only_c1(manifest: &Manifest, value: f64) -> Vec<Finding> {
+    let rows = [0, 1, 2, 3].map(|replicate| Measurement {
+        claim: "C1".into(),
+        test: "x".into(),
+        group: Axes::new(),
+        control: None,
+        replicate,
+        value: Measured::Number(value),
+    });
+    judge(manifest, &rows)
+}
+
+#[test]
+fn a_statement_holds_at_a_smaller_size_only_with_one_of_its_numbers() {
+    for (measured, at_quick) in [
+        (r#"["{C3.x}"]"#, ABSENT),
+        (r#"["{C1.x / C3.x}"]"#, ABSENT),
+        (r#"["{e/x[n=2]}"]"#, ABSENT),
+        (r#"["{e/x[n=1]}"]"#, PASS),
+        (r#"["{C3.x}", "{C1.x}"]"#, PASS),
+        ("[]", PASS),
+    ] {
+        let manifest = with_phrases(measured);
+        let findings = only_c1(&manifest, 0.5);
+        let verdicts = [Size::Quick, Size::Paper]
+            .map(|size| Conclusion::new(&manifest, &findings, size).statements[1].verdict);
+        assert_eq!(verdicts, [at_quick, PASS], "{measured}");
+    }
+}
+
+#[test]
+fn a_statement_without_its_numbers_can_still_fail_or_quote_the_full_size() {
+    let manifest = with_phrases(r#"["{C3.x}"]"#);
+
+    let failed = Conclusion::new(&manifest, &only_c1(&manifest, 2.0), Size::Quick);
+    assert_eq!(failed.statements[1].verdict, FAIL);
+
+    let quoted = conclude_quick(&manifest, &only_c1(&manifest, 0.5), [PASS; 4]);
+    assert_eq!(quoted.statements[1].verdict, PASS);
+    assert!(quoted.statements[1].at_full_size.is_some());
 }
 
 #[test]

@@ -122,26 +122,26 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
 
     let stored = stored_cells(store);
     let empty = StoredPoints::new();
-    let mut nearest_point: Option<(AxisTexts, Option<&AxisTexts>)> = None;
+    let mut nearest_by_point = BTreeMap::new();
     let mut explanations = Vec::new();
     for job in plan.misses() {
         let identity = Identity::from(&job.cell);
         let experiment = (identity.paper.clone(), identity.experiment.clone());
         let points = stored.get(&experiment).unwrap_or(&empty);
-        let reason = compare_with_same_cell(job, &identity, points).unwrap_or_else(|| {
-            // The replicates of a point are consecutive and share the same nearest point.
-            let nearest = match &nearest_point {
-                Some((axes, nearest)) if *axes == identity.axes => *nearest,
-                _ => points
+
+        let mut reason = compare_with_same_cell(job, &identity, points);
+        if reason.is_none() {
+            // The replicates of a grid point share the same nearest point.
+            let nearest = nearest_by_point.entry(job.point).or_insert_with(|| {
+                points
                     .keys()
-                    .min_by_key(|axes| differences(axes, &identity.axes).len()),
-            };
-            nearest_point = Some((identity.axes.clone(), nearest));
-            compare_with_nearest(job, &identity, points, nearest).unwrap_or(Reason::NothingStored)
-        });
+                    .min_by_key(|axes| differences(axes, &identity.axes).len())
+            });
+            reason = compare_with_nearest(job, &identity, points, *nearest);
+        }
         explanations.push(Explanation {
             cell: job.cell.clone(),
-            reason,
+            reason: reason.unwrap_or(Reason::NothingStored),
         });
     }
     explanations

@@ -182,3 +182,26 @@ fn new_cells_are_compared_with_the_nearest() {
     toy/walk scale=4 steps=100 replicate=2: not cached; the nearest cached cell has scale=1 instead of 4, replicate=0 and differs in packages
     ");
 }
+
+#[test]
+fn experiments_with_the_same_axes_are_explained_separately() {
+    let (folder, mut changed) = stored();
+    changed.experiments[0]
+        .axes
+        .insert("scale".into(), PerSize::same(vec![4.into()]));
+    let mut never_run = changed.experiments[0].clone();
+    never_run.name = "stroll".into();
+    changed.experiments.push(never_run);
+
+    let engine = engine(folder.path());
+    let explanations = engine.explain(&plan(&engine, &changed));
+    assert_eq!(explanations.len(), 4);
+    for explanation in explanations {
+        let has_nearest = matches!(explanation.reason, Reason::New { .. });
+        assert_eq!(
+            has_nearest,
+            explanation.cell.experiment.as_str() == "walk",
+            "{explanation}"
+        );
+    }
+}

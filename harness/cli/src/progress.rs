@@ -141,6 +141,8 @@ struct PaperProgress {
     bar: ProgressBar,
     total: usize,
     done: usize,
+    /// The finished cells that were skipped, and so say nothing about speed.
+    skipped: usize,
     /// The expected CPU time of all cells; `None` if one has no estimate.
     expected: Option<Duration>,
     /// The expected CPU time of the finished cells.
@@ -177,8 +179,10 @@ fn remaining(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
         return Some((expected.saturating_sub(so_far) / threads).mul_f64(slowdown));
     }
     let elapsed = papers().map(|paper| paper.started.elapsed()).max()?;
-    let total: usize = papers().map(|paper| paper.total).sum();
-    let done: usize = papers().map(|paper| paper.done).sum();
+    let total: usize = papers()
+        .map(|paper| paper.total.saturating_sub(paper.skipped))
+        .sum();
+    let done: usize = papers().map(|paper| paper.done - paper.skipped).sum();
     // The longest cells run first, so the early average is misleading.
     (done > total / 2).then(|| elapsed.mul_f64((total - done) as f64 / done as f64))
 }
@@ -223,6 +227,7 @@ impl ProgressDisplay {
             bar,
             total: cells,
             done: 0,
+            skipped: 0,
             expected,
             expected_so_far: Duration::ZERO,
             cpu_time: Duration::ZERO,
@@ -247,8 +252,14 @@ impl ProgressDisplay {
         };
         if let Some(paper) = papers.get_mut(slug) {
             paper.done += 1;
-            paper.expected_so_far += finished.estimate.unwrap_or_default();
-            paper.cpu_time += finished.duration;
+            let estimate = finished.estimate.unwrap_or_default();
+            if matches!(finished.outcome, Outcome::Skipped { .. }) {
+                paper.skipped += 1;
+                paper.expected = paper.expected.map(|time| time.saturating_sub(estimate));
+            } else {
+                paper.expected_so_far += estimate;
+                paper.cpu_time += finished.duration;
+            }
         }
         self.write_status(&papers);
         let remaining = remaining(&papers);
@@ -398,7 +409,7 @@ pub(crate) fn plan_text(
     let time = match (misses, unknown) {
         (0, _) => String::new(),
         (_, 0) => format!(", about {wall} on {threads}{qualifier}"),
-        (_, n) if n == misses => ", no time estimate yet".to_owned(),
+        (_, n) if n == misses || estimate.cpu.is_zero() => ", no time estimate yet".to_owned(),
         (_, n) => format!(", at least {wall} on {threads} ({n} never timed){qualifier}"),
     };
     let cells = count(total, "cell");

@@ -80,7 +80,8 @@ pub struct Job {
     pub parts: KeyParts,
     pub(crate) point: usize,
     pub(crate) location: Option<Location>,
-    /// The estimated duration, based on similar cells, or `None` if there are none.
+    /// The estimated duration, based on similar cells, or `None` if there are none. It is zero if the cell will be
+    /// skipped for a missing dataset.
     pub estimate: Option<Duration>,
     /// Whether the estimate was [assumed](Plan::assume).
     is_assumed: bool,
@@ -192,7 +193,10 @@ impl<'a> Plan<'a> {
     /// Replaces estimates by durations that were measured for these very cells.
     pub fn set_estimates(&mut self, duration: impl Fn(&Cell) -> Option<Duration>) {
         for job in &mut self.jobs {
-            job.estimate = duration(&job.cell).or(job.estimate);
+            let will_be_skipped = !job.is_hit() && self.points[job.point].lacks_data;
+            if !will_be_skipped {
+                job.estimate = duration(&job.cell).or(job.estimate);
+            }
         }
     }
 
@@ -278,6 +282,7 @@ impl<'a> Plan<'a> {
             let location = index.locations.get(&key).copied();
             let estimate = match location {
                 Some(location) => Some(Duration::from_nanos(location.duration_ns)),
+                None if point.lacks_data => Some(Duration::ZERO),
                 None => index.estimate(point.work),
             };
             self.jobs.push(Job {

@@ -36,6 +36,8 @@ pub(crate) struct Point<'a> {
     pub(crate) root_seed: u64,
     pub(crate) checkpoints: Arc<[u64]>,
     pub(crate) datasets: Vec<&'static str>,
+    /// Whether an optional dataset has not been fetched, so that the uncached cells will be skipped.
+    pub(super) lacks_data: bool,
     pub(crate) work: WorkClass,
     /// All key components except the parameters and seed paths, which vary by replicate.
     digests: KeyDigests,
@@ -140,6 +142,8 @@ pub(super) struct PointBuilder<'a, 'b> {
     study: Option<Arc<Study>>,
     datasets: &'b Datasets,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
+    /// Whether each dataset seen so far is optional and missing.
+    absent: BTreeMap<&'static str, bool>,
     current: Option<ExperimentParts<'a>>,
     /// The current experiment's checkpoints, by last step.
     schedules: BTreeMap<u64, (Arc<[u64]>, Digest)>,
@@ -168,6 +172,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             program,
             datasets,
             data_digests: BTreeMap::new(),
+            absent: BTreeMap::new(),
             current: None,
             schedules: BTreeMap::new(),
         })
@@ -223,6 +228,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             experiment,
             root_seed: self.root_seed,
             checkpoints,
+            lacks_data: datasets.iter().any(|name| self.is_absent(name)),
             datasets,
             work: work_class(experiment, cell, last_step, &user_data),
             digests,
@@ -247,6 +253,21 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         Ok(match named_files(&cell.axes, readers) {
             Some(files) => *blake3::hash(&[datasets, files].concat()).as_bytes(),
             None => datasets,
+        })
+    }
+
+    /// Returns whether a dataset is optional and lacks a file. Nothing is loaded.
+    fn is_absent(&mut self, name: &'static str) -> bool {
+        *self.absent.entry(name).or_insert_with(|| {
+            let Ok(meta) = self.datasets.meta(name) else {
+                return false;
+            };
+            let folder = self.datasets.directory().join(name);
+            meta.optional
+                && meta
+                    .files
+                    .iter()
+                    .any(|file| !folder.join(&file.path).exists())
         })
     }
 
@@ -470,6 +491,7 @@ mod tests {
             root_seed: 7,
             checkpoints: Arc::new([]),
             datasets: Vec::new(),
+            lacks_data: false,
             work: WorkClass::default(),
             digests: KeyDigests::default(),
         };

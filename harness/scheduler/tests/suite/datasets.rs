@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use harness_core::dataset::DatasetError;
 use harness_core::{Dataset, Outcome};
@@ -511,6 +512,23 @@ fn cells_are_skipped_without_optional_data_and_fail_on_damaged_data() {
     let planned = plan(&engine(folder.path()), &manifest);
     assert_eq!(planned.misses().count(), 2);
     assert_eq!(run(folder.path(), &manifest).1.skipped, 0);
+}
+
+#[test]
+fn cells_that_lack_their_data_are_expected_to_take_no_time() {
+    const MINUTE: Duration = Duration::from_mins(1);
+    let folder = folder_with("small", "", Some(TABLE));
+    let optional = "optional = true\nremedy = \"get it\"";
+    let manifest = manifest(vec![misbehave(&["absent-data", "data"])]);
+
+    for (table, cells_to_run) in [(None, 1), (Some(TABLE), 2)] {
+        write(folder.path(), "absent", optional, table);
+        let mut planned = plan(&engine(folder.path()), &manifest);
+        planned.assume(|_| Some(MINUTE));
+        assert_eq!(planned.estimate(1).cpu, cells_to_run * MINUTE);
+        planned.set_estimates(|_| Some(2 * MINUTE));
+        assert_eq!(planned.estimate(1).cpu, cells_to_run * 2 * MINUTE);
+    }
 }
 
 /// Applies `change` after planning the cell that reads `small`. Returns its outcome and whether it was cached.

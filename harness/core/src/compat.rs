@@ -12,7 +12,7 @@ pub type Ablation = Control;
 /// The cells that a claim reads.
 pub mod plan {
     use super::{Claim, ExperimentSpec, Manifest, Size, Test, claims};
-    pub use crate::claims::measure::Group;
+    pub use crate::claims::group::Group;
 
     /// Returns the groups of a test at one size, ordered by their values.
     #[deprecated(note = "use `grid::claim_cells` for the cells that a claim reads")]
@@ -23,7 +23,7 @@ pub mod plan {
     /// Returns the number of parts of a claim at one size.
     #[deprecated(note = "use `Finding::parts`")]
     pub fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
-        claims::measure::parts(manifest, claim, size)
+        claims::group::count_parts(manifest, claim, size)
     }
 }
 

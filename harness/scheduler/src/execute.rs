@@ -453,12 +453,16 @@ fn with_requested_metrics(
 
 /// Describes the first requested checkpoint that a curve lacks.
 fn missing_step(point: &Point<'_>, records: &Records) -> Option<String> {
-    records.curves.iter().find_map(|(metric, curve)| {
-let step = point.checkpoints.iter().find(|step| curve.steps.binary_search(step).is_err())?;
-        Some(format!(
-            "`{metric}` is not recorded at step {step}, which is a checkpoint; a worker that ends early must reply with an `outcome` other than `done`"
-        ))
-})
+    for (metric, curve) in &records.curves {
+        for step in &*point.checkpoints {
+            if curve.steps.binary_search(step).is_err() {
+                return Some(format!(
+                    "`{metric}` is not recorded at step {step}, which is a checkpoint; a worker that ends early must reply with an `outcome` other than `done`"
+                ));
+            }
+        }
+    }
+    None
 }
 
 /// Returns whether an outcome is cached. Failures may be fixed and missing data may be fetched, so

@@ -1,5 +1,6 @@
 //! The execution plan: which cells are cached, which must run, and how long they will take.
 
+mod builder;
 mod data_check;
 mod point;
 
@@ -13,9 +14,9 @@ use harness_core::manifest::Manifest;
 use harness_core::user_file::FileScope;
 use harness_core::{Cell, Paper, Size};
 
+use self::builder::PointBuilder;
 pub use self::data_check::check_data;
 pub(crate) use self::point::Point;
-use self::point::PointBuilder;
 use crate::datasets::Datasets;
 use crate::error::PlanError;
 use crate::key::{BuildFacts, Key, KeyParts};

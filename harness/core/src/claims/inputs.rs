@@ -1,7 +1,8 @@
 //! The inputs of each measurement, for deciding whether an earlier one can be reused.
 
 use super::finding::DOING_NOTHING;
-use super::measure::{Group, groups, with_controls};
+use super::group::{Group, groups};
+use super::measure::with_controls;
 use crate::axes::Axes;
 use crate::model::{Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;

@@ -2,9 +2,8 @@
 
 mod study;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER};
+use super::group::{Group, groups};
 use super::looks::Design;
 use super::part::signed_distance;
 use super::reasons::Deferral;
@@ -12,7 +11,6 @@ use super::reduce::{self, Labelled, recorded};
 use super::study::audit::record::Sink;
 use crate::axes::Axes;
 use crate::cell::Cell;
-use crate::grid;
 use crate::model::{
     Claim, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test,
 };
@@ -363,90 +361,6 @@ impl<'a> Source<'a> {
             | Outcome::OutOfBudget { .. } => Ok(run),
         }
     }
-}
-
-/// One part of a claim before it is measured: a test at one combination of its `each` values.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Group {
-    /// The values of the test's `each` axes.
-    pub values: Axes,
-    /// Labels of the grid points that the statistic reads, ordered, each once.
-    pub points: Vec<Axes>,
-    /// The grid points of each denominator, if the statistic is a comparison.
-    pub against: Vec<Vec<Axes>>,
-}
-
-impl Group {
-    /// Creates a group, and divides its points between the sides if the statistic is a comparison.
-    fn new(statistic: &Statistic, values: Axes, points: Vec<Axes>) -> Self {
-        let Statistic::Compare {
-            numerator,
-            denominators,
-            ..
-        } = statistic
-        else {
-            return Self {
-                values,
-                points,
-                against: Vec::new(),
-            };
-        };
-
-        Self {
-            values,
-            points: points_with(&points, numerator),
-            against: denominators
-                .iter()
-                .map(|side| points_with(&points, side))
-                .collect(),
-        }
-    }
-
-    /// Returns the grid points of all sides.
-    pub(super) fn all_points(&self) -> impl Iterator<Item = &Axes> {
-        self.points.iter().chain(self.against.iter().flatten())
-    }
-}
-
-fn points_with(points: &[Axes], values: &Axes) -> Vec<Axes> {
-    points
-        .iter()
-        .filter(|point| grid::has(point, values))
-        .cloned()
-        .collect()
-}
-
-/// Returns the groups of a test at one size, ordered by their values.
-pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Vec<Group> {
-    let mut selected: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
-    for point in grid::points(experiment, size) {
-        if test.select.takes(&point) {
-            let values = point.only(test.each.iter().map(String::as_str));
-            selected.entry(values).or_default().push(point);
-        }
-    }
-
-    selected
-        .into_iter()
-        .map(|(values, points)| Group::new(&test.statistic, values, points))
-        .collect()
-}
-
-/// Returns the number of parts of a claim at one size.
-pub(crate) fn parts(manifest: &Manifest, claim: &Claim, size: Size) -> usize {
-    let mut count = 0;
-    for test in &claim.tests {
-        let Some(experiment) = manifest.experiment(&test.experiment) else {
-            continue;
-        };
-        let groups: BTreeSet<Axes> = grid::points(experiment, size)
-            .into_iter()
-            .filter(|point| test.select.takes(point))
-            .map(|point| point.only(test.each.iter().map(String::as_str)))
-            .collect();
-        count += groups.len();
-    }
-    count
 }
 
 /// Computes the statistic with the metric held at its first value and everything else unchanged. In a

@@ -6,10 +6,11 @@
 
 mod conclusion;
 mod finding;
+pub(crate) mod group;
 mod inputs;
 mod judge;
 mod looks;
-pub(crate) mod measure;
+mod measure;
 mod part;
 mod problems;
 mod reasons;
@@ -28,10 +29,10 @@ pub use crate::model::{
 pub use crate::paper::CheckView;
 pub use conclusion::{Conclusion, Counts, Holds};
 pub use finding::*;
+pub(crate) use group::{Group, groups};
 pub use inputs::{Inputs, inputs};
 pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
-pub(crate) use measure::groups;
 pub use measure::{excuse_changed_grid, measure};
 pub use problems::problems;
 pub use statement::JudgedStatement;

@@ -1,7 +1,7 @@
 //! Checks, before anything runs, that a claim can be decided.
 
+use super::group::count_parts;
 use super::looks::Design;
-use super::measure;
 use super::part::{LEVEL, Levels};
 use crate::model::{Claim, Combine, ENDED, Estimand, Manifest, Model, Statistic, Test};
 use crate::size::Size;
@@ -71,7 +71,7 @@ pub(crate) fn irrefutable_tests(
     claim: &Claim,
     size: Size,
 ) -> Vec<(String, usize)> {
-    let parts = measure::parts(model, claim, size);
+    let parts = count_parts(model, claim, size);
     let design = Design::new(model, Some(size));
 
     let mut problems = Vec::new();

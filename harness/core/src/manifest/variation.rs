@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::axes::Axes;
-use crate::claims::groups;
-use crate::claims::measure::Group;
+use crate::claims::{Group, groups};
 use crate::diagnostics::list;
 use crate::grid;
 use crate::model::{

@@ -159,7 +159,8 @@ pub const fn is_neutral(value: &Value) -> bool {
 /// A cached cell.
 type Hit<'p> = (&'p Job, Location);
 
-const fn duration((_, location): &Hit<'_>) -> Duration {
+const fn duration(hit: &Hit<'_>) -> Duration {
+    let (_, location) = hit;
     Duration::from_nanos(location.duration_ns)
 }
 

@@ -66,7 +66,7 @@ pub(super) fn judge(test: &Test, rows: &[&Measurement], levels: Levels) -> Part 
         match row.value {
             Measured::Number(number) if !number.is_nan() => numbers.push(Some(number)),
             Measured::Number(_) | Measured::Worst(_) | Measured::OutOfBudget(_) => {
-                numbers.push(None)
+                numbers.push(None);
             }
             Measured::Absent(_) | Measured::Failed(_) | Measured::NotComputable(_) => return part,
         }

@@ -1,6 +1,6 @@
 //! Experiments that run only when they are named: `on-request`.
 
-use super::{Claim, Manifest, Model};
+use super::{Manifest, Model};
 
 impl Manifest {
     /// Returns this manifest without the on-request experiments that are not `named`, and without their claims.

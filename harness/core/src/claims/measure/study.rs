@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use super::{Group, Source};
-use crate::axes::Axes;
 use crate::claims::finding::Measured;
 use crate::claims::looks::Design;
 use crate::claims::study::audit::record::{Entry, Reader, Sink};

@@ -6,13 +6,13 @@ use harness_core::manifest::Manifest;
 #[doc(hidden)]
 pub fn citation(manifest: &Manifest) -> String {
     let paper = &manifest.paper;
-    let surname = |name: &str| name.rsplit(' ').next().unwrap_or_default().to_owned();
     let authors = match paper.authors.as_slice() {
         [] => String::new(),
         [one] => surname(one),
         [one, two] => format!("{} and {}", surname(one), surname(two)),
         [first, ..] => format!("{} et al.", surname(first)),
     };
+
     // The volume and pages follow the first comma.
     let venue = paper.venue.split(',').next().unwrap_or_default();
     let year = paper.year.to_string();
@@ -24,10 +24,15 @@ pub fn citation(manifest: &Manifest) -> String {
     } else {
         format!("{venue} {year}")
     };
+
     let mut parts = vec![authors.as_str(), venue.trim()];
     parts.retain(|part| !part.is_empty());
     match parts.as_slice() {
         [] => paper.title.clone(),
         _ => format!("{} ({})", paper.title, parts.join(", ")),
     }
+}
+
+fn surname(name: &str) -> String {
+    name.rsplit(' ').next().unwrap_or_default().to_owned()
 }

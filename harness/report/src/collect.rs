@@ -32,15 +32,17 @@ pub(crate) fn reduce(
     table: &RunTable,
     measurements: Vec<Measurement>,
 ) -> Report {
-    let runs = table.runs().iter();
     let mut report = Report {
         measurements: ordered(manifest, measurements),
-        cells: runs
+        cells: table
+            .runs()
+            .iter()
             .filter(|run| run.cell.paper == manifest.paper.slug)
             .map(CellRow::of)
             .collect(),
         ..Report::default()
     };
+
     let sources: Vec<ExperimentRuns<'_>> = manifest
         .experiments
         .iter()
@@ -50,9 +52,12 @@ pub(crate) fn reduce(
         let experiment = source.experiment;
         for figure in &experiment.figures {
             // A figure may show other experiments, too.
-            let named = |name: &String| sources.iter().find(|other| other.experiment.name == *name);
+            let others = figure
+                .with
+                .iter()
+                .filter_map(|name| sources.iter().find(|other| other.experiment.name == *name));
             let rows = std::iter::once(source)
-                .chain(figure.with.iter().filter_map(named))
+                .chain(others)
                 .flat_map(|source| source.figure(figure));
             let stem = file_stem(&experiment.name, &figure.id);
             report.figures.insert(stem, rows.collect());
@@ -62,6 +67,7 @@ pub(crate) fn reduce(
             report.tables.insert(stem, source.table(spec));
         }
     }
+
     crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);
     crate::study::collect(manifest, table, &mut report);

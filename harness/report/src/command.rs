@@ -9,19 +9,23 @@ pub(crate) struct Command<'a>(Vec<&'a str>);
 impl<'a> Command<'a> {
     /// Splits a command whose words are plain or in single quotes.
     pub(crate) fn parse(text: &'a str) -> Self {
-        let (mut is_quoted, mut is_escaped) = (false, false);
-        let is_separator = |c: char| {
-            is_quoted ^= c == '\'' && !is_escaped;
+        let mut is_quoted = false;
+        let mut is_escaped = false;
+        let words = text.split(|c: char| {
+            if c == '\'' && !is_escaped {
+                is_quoted = !is_quoted;
+            }
             is_escaped = c == '\\' && !is_quoted;
             c == ' ' && !is_quoted
-        };
-        Self(text.split(is_separator).collect())
+        });
+        Self(words.collect())
     }
 
     /// Returns the index of the subcommand.
     fn verb(&self) -> Option<usize> {
-        let mut words = self.0.iter();
-        words.position(|word| ["run", "race"].contains(word))
+        self.0
+            .iter()
+            .position(|word| ["run", "race"].contains(word))
     }
 
     /// Returns the words that start the program.

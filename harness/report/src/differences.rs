@@ -10,7 +10,7 @@ use harness_core::value::Value;
 use polars::prelude::{AnyValue, DataFrame, NamedFrom, Series};
 
 use crate::json::json_number;
-use crate::race::{ScoreChange, ScoreChanges};
+use crate::race::ScoreChanges;
 use crate::results::Report;
 use harness_formats::outcomes::CellRow;
 use harness_formats::{column, table};
@@ -48,8 +48,11 @@ pub struct Differences {
 impl Differences {
     /// Returns the column names.
     pub fn columns(&self) -> Vec<&str> {
-        let columns = self.table.columns().iter();
-        columns.map(|column| column.name().as_str()).collect()
+        self.table
+            .columns()
+            .iter()
+            .map(|column| column.name().as_str())
+            .collect()
     }
 
     /// Returns the rows, with a value for each column.
@@ -114,21 +117,31 @@ impl<'a> Pair<'a> {
             .iter()
             .map(|cell| &*cell.experiment)
             .collect();
-        let experiments = names.into_iter().map(|name| {
-            let is_in_experiment = |cell: &&CellRow| cell.experiment == name;
-            let cells =
-                reports.map(|report| report.cells.iter().filter(is_in_experiment).collect());
-            (format!("{}/{name}", self.paper), cells)
-        });
-        let both = |(_, [_, is]): &(String, [Vec<&CellRow>; 2])| !is.is_empty();
-        experiments.filter(both).collect()
+
+        let mut experiments = Vec::new();
+        for name in names {
+            let [was, is]: [Vec<&CellRow>; 2] = reports.map(|report| {
+                report
+                    .cells
+                    .iter()
+                    .filter(|cell| cell.experiment == name)
+                    .collect()
+            });
+            if !is.is_empty() {
+                experiments.push((format!("{}/{name}", self.paper), [was, is]));
+            }
+        }
+        experiments
     }
 }
 
 /// Builds a table of text columns.
 fn texts<const COLUMNS: usize>(names: [&str; COLUMNS], rows: &[[String; COLUMNS]]) -> DataFrame {
-    let text = |(index, name): (usize, &&str)| column(name, rows.iter().map(|row| &*row[index]));
-    table(names.iter().enumerate().map(text).collect())
+    let columns = names
+        .iter()
+        .enumerate()
+        .map(|(index, name)| column(name, rows.iter().map(|row| &*row[index])));
+    table(columns.collect())
 }
 
 /// Lists the changed verdicts. For a variant, only claims that both sides evaluated count.
@@ -152,46 +165,59 @@ fn changed_verdicts(pairs: &[Pair<'_>]) -> DataFrame {
 fn one_sided(pairs: &[Pair<'_>]) -> DataFrame {
     let mut rows = Vec::new();
     for pair in pairs {
-        // Between complete runs, this counts as a changed verdict.
-        let judged = |[side, other_side]: [&'_ Compared; 2]| -> BTreeSet<String> {
-            let verdicts = side.verdicts.iter().filter(|(claim, verdict)| {
-                pair.has_variant()
-                    && *verdict != "untested"
-                    && other_side.verdicts.contains_key(*claim)
-            });
-            verdicts.map(|(claim, _)| claim.clone()).collect()
-        };
-        let experiments = |side: &Compared| -> BTreeSet<String> {
-            let cells = side.report.iter().flat_map(|report| &report.cells);
-            cells.map(|cell| cell.experiment.clone()).collect()
-        };
         let sides = [pair.was, pair.is];
-        let kinds = [
-            ("verdicts", [sides, [pair.is, pair.was]].map(judged)),
-            (
-                "claims",
-                sides.map(|side| side.verdicts.keys().cloned().collect()),
-            ),
-            ("experiments", sides.map(experiments)),
-        ];
-        for (kind, [was, is]) in &kinds {
-            for (side, present, others, this_side, other_side) in [
-                ("only before", was, is, pair.was, pair.is),
-                ("only now", is, was, pair.is, pair.was),
-            ] {
+        let mut kinds = Vec::new();
+        // Between complete runs, a claim that one side did not evaluate counts as a changed verdict.
+        if pair.has_variant() {
+            kinds.push((
+                "verdicts",
+                [
+                    evaluated_claims(pair.was, pair.is),
+                    evaluated_claims(pair.is, pair.was),
+                ],
+            ));
+        }
+        kinds.push((
+            "claims",
+            sides.map(|side| side.verdicts.keys().cloned().collect()),
+        ));
+        kinds.push(("experiments", sides.map(experiment_names)));
+
+        for (kind, names) in &kinds {
+            for (label, this, other) in [("only before", 0, 1), ("only now", 1, 0)] {
                 // A variant may cover only part of what a complete run covers.
-                if other_side.is_variant && !this_side.is_variant && *kind != "verdicts" {
+                if sides[other].is_variant && !sides[this].is_variant && *kind != "verdicts" {
                     continue;
                 }
-                let names: Vec<&str> = present.difference(others).map(String::as_str).collect();
-                if !names.is_empty() {
-                    let row = [&pair.paper, *kind, side, &names.join(", ")];
+                let unmatched: Vec<&str> = names[this]
+                    .difference(&names[other])
+                    .map(String::as_str)
+                    .collect();
+                if !unmatched.is_empty() {
+                    let row = [&pair.paper, *kind, label, &unmatched.join(", ")];
                     rows.push(row.map(str::to_owned));
                 }
             }
         }
     }
     texts(["paper", "what", "side", "names"], &rows)
+}
+
+/// Returns the claims that `side` has evaluated and that `other` also declares.
+fn evaluated_claims(side: &Compared, other: &Compared) -> BTreeSet<String> {
+    side.verdicts
+        .iter()
+        .filter(|(claim, verdict)| *verdict != "untested" && other.verdicts.contains_key(*claim))
+        .map(|(claim, _)| claim.clone())
+        .collect()
+}
+
+fn experiment_names(side: &Compared) -> BTreeSet<String> {
+    side.report
+        .iter()
+        .flat_map(|report| &report.cells)
+        .map(|cell| cell.experiment.clone())
+        .collect()
 }
 
 /// Groups the numbers of all replicates by claim, test and group, omitting controls.
@@ -217,64 +243,99 @@ struct PartChange {
     replicates: usize,
 }
 
-/// Lists the part of each claim that changed most. A part of a finer grid is compared with the part that contains
-/// it.
-fn changes(pairs: &[Pair<'_>]) -> DataFrame {
-    let mut rows = Vec::new();
-    for pair in pairs {
-        let Some([was, is]) = pair.reports() else {
-            continue;
-        };
-        let (was, is) = (parts(&was.measurements), parts(&is.measurements));
-        let mut largest: BTreeMap<&str, (f64, PartChange)> = BTreeMap::new();
-        for ((claim, test, group), after) in &is {
-            let mut general = was.iter().filter(|((c, t, general), _)| {
-                let mut values = general.iter();
-                c == claim
-                    && t == test
-                    && values.all(|(name, value)| group.get(name) == Some(value))
-            });
-            let Some((_, before)) = general.next() else {
-                continue;
-            };
-            let both = after
-                .iter()
-                .filter_map(|(replicate, is)| Some((*before.get(replicate)?, *is)));
-            let (was, is): (Vec<f64>, Vec<f64>) = both.unzip();
-            let change = |(was, is): (&f64, &f64)| match was.total_cmp(is) {
+impl PartChange {
+    /// Compares the values of each replicate; `None` if none of them changed.
+    fn new(
+        claim: String,
+        part: String,
+        before: &BTreeMap<u32, f64>,
+        after: &BTreeMap<u32, f64>,
+    ) -> Option<Self> {
+        let (was, is): (Vec<f64>, Vec<f64>) = after
+            .iter()
+            .filter_map(|(replicate, is)| Some((*before.get(replicate)?, *is)))
+            .unzip();
+        let changes: Vec<f64> = was
+            .iter()
+            .zip(&is)
+            .map(|(was, is)| match was.total_cmp(is) {
                 // This also covers two equal infinities.
                 Ordering::Equal => 0.0,
                 _ => is - was,
-            };
-            let changes: Vec<f64> = was.iter().zip(&is).map(change).collect();
-            if changes.iter().all(|change| change.abs() <= 0.0) {
-                continue;
-            }
-            let space = if group.is_empty() { "" } else { " " };
-            let row = PartChange {
-                claim: format!("{} {claim}", pair.paper),
-                part: format!("{test}{space}{group}"),
-                was: mean(&was),
-                is: mean(&is),
-                difference: mean(&changes),
-                interval: mean_interval(&changes, 0.95),
-                replicates: changes.len(),
-            };
-            let size = row.difference.abs() / row.was.abs().max(row.is.abs());
-            if largest.get(claim).is_none_or(|(known, _)| size > *known) {
-                largest.insert(claim, (size, row));
-            }
+            })
+            .collect();
+        if changes.iter().all(|change| change.abs() <= 0.0) {
+            return None;
         }
-        rows.extend(largest.into_values().map(|(_, row)| row));
+
+        Some(Self {
+            claim,
+            part,
+            was: mean(&was),
+            is: mean(&is),
+            difference: mean(&changes),
+            interval: mean_interval(&changes, 0.95),
+            replicates: changes.len(),
+        })
     }
-    let ends = |row: &PartChange| Series::new("".into(), [row.interval.low, row.interval.high]);
+
+    fn relative_size(&self) -> f64 {
+        self.difference.abs() / self.was.abs().max(self.is.abs())
+    }
+}
+
+/// Returns the part of each claim that changed most. A part of a finer grid is compared with the part that contains
+/// it.
+fn largest_changes(paper: &str, was: &Report, is: &Report) -> Vec<PartChange> {
+    let earlier_parts = parts(&was.measurements);
+    let mut largest: BTreeMap<&str, PartChange> = BTreeMap::new();
+    for ((claim, test, group), after) in parts(&is.measurements) {
+        let containing =
+            earlier_parts
+                .iter()
+                .find(|((earlier_claim, earlier_test, earlier_group), _)| {
+                    *earlier_claim == claim
+                        && *earlier_test == test
+                        && earlier_group
+                            .iter()
+                            .all(|(name, value)| group.get(name) == Some(value))
+                });
+        let Some((_, before)) = containing else {
+            continue;
+        };
+
+        let space = if group.is_empty() { "" } else { " " };
+        let part = format!("{test}{space}{group}");
+        if let Some(change) = PartChange::new(format!("{paper} {claim}"), part, before, &after)
+            && largest
+                .get(claim)
+                .is_none_or(|other| change.relative_size() > other.relative_size())
+        {
+            largest.insert(claim, change);
+        }
+    }
+    largest.into_values().collect()
+}
+
+/// Lists the largest change of each claim.
+fn changes(pairs: &[Pair<'_>]) -> DataFrame {
+    let mut rows = Vec::new();
+    for pair in pairs {
+        if let Some([was, is]) = pair.reports() {
+            rows.extend(largest_changes(&pair.paper, was, is));
+        }
+    }
+
+    let intervals = rows
+        .iter()
+        .map(|row| Series::new("".into(), [row.interval.low, row.interval.high]));
     table(vec![
         column("claim", rows.iter().map(|row| &*row.claim)),
         column("part", rows.iter().map(|row| &*row.part)),
         column("was", rows.iter().map(|row| row.was)),
         column("is", rows.iter().map(|row| row.is)),
         column("change", rows.iter().map(|row| row.difference)),
-        column("95 % interval", rows.iter().map(ends)),
+        column("95 % interval", intervals),
         column(
             "shared replicates",
             rows.iter().map(|row| row.replicates as u64),
@@ -292,14 +353,17 @@ fn scores(pairs: &[Pair<'_>]) -> DataFrame {
             rows.push(change);
         }
     }
-    let ends = |row: &ScoreChange| Series::new("".into(), [row.low, row.high]);
+
+    let intervals = rows
+        .iter()
+        .map(|row| Series::new("".into(), [row.low, row.high]));
     let replicates = rows.iter().map(|row| row.replicates as u64);
     table(vec![
         column("method", names.iter().map(String::as_str)),
         column("was", rows.iter().map(|row| row.was)),
         column("is", rows.iter().map(|row| row.is)),
         column("change", rows.iter().map(|row| row.is - row.was)),
-        column("confidence interval", rows.iter().map(ends)),
+        column("confidence interval", intervals),
         column("shared replicates", replicates),
     ])
 }
@@ -337,13 +401,16 @@ fn cells(pairs: &[Pair<'_>]) -> DataFrame {
                 .collect()
         });
         let common = was.keys().filter(|cell| is.contains_key(*cell)).count();
-        let is_same = |(cell, digest): &(&_, &_)| is.get(*cell) == Some(*digest);
-        let same = was.iter().filter(is_same).count();
+        let same = was
+            .iter()
+            .filter(|(cell, digest)| is.get(*cell) == Some(*digest))
+            .count();
         let counts = [same, common - same, was.len() - common, is.len() - common];
         if counts[1..] != [0; 3] {
             rows.push((experiment, counts));
         }
     }
+
     let count = |index: usize| rows.iter().map(move |(_, counts)| counts[index] as u64);
     table(vec![
         column("experiment", rows.iter().map(|(name, _)| name.as_str())),

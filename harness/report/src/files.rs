@@ -41,12 +41,6 @@ pub struct Synced {
 /// # Errors
 /// The path that is in the way.
 pub fn check_place(folder: &Path) -> Result<(), ReportError> {
-    let foreign = |path: &Path, problem| {
-        Err(ReportError::Foreign {
-            path: path.to_owned(),
-            problem,
-        })
-    };
     for subfolder in FOLDERS {
         let path = match subfolder {
             "" => folder.to_owned(),
@@ -70,6 +64,7 @@ pub fn check_place(folder: &Path) -> Result<(), ReportError> {
             }
         }
     }
+
     // Test in this order, because another process may be writing its report's first file.
     if is_effectively_empty(folder) || is_report(folder) {
         return Ok(());
@@ -80,24 +75,33 @@ pub fn check_place(folder: &Path) -> Result<(), ReportError> {
     )
 }
 
+/// Returns the error for a path that is in the way of a report.
+fn foreign(path: &Path, problem: &'static str) -> Result<(), ReportError> {
+    Err(ReportError::Foreign {
+        path: path.to_owned(),
+        problem,
+    })
+}
+
 /// Returns whether a folder holds a report, even a damaged one.
 fn is_report(folder: &Path) -> bool {
-    let begins = |name: &str, columns: &[&str]| {
-        let bytes = fs::read(folder.join(name));
-        bytes.is_ok_and(|bytes| csv::first_line(&bytes) == columns.join(","))
-    };
-    begins(CLAIMS_FILE, &claims::COLUMNS) || begins("cells.csv", &outcomes::COLUMNS)
+    has_header(&folder.join(CLAIMS_FILE), &claims::COLUMNS)
+        || has_header(&folder.join("cells.csv"), &outcomes::COLUMNS)
+}
+
+fn has_header(path: &Path, columns: &[&str]) -> bool {
+    fs::read(path).is_ok_and(|bytes| csv::first_line(&bytes) == columns.join(","))
 }
 
 /// Returns whether a folder is absent or holds only hidden files and empty folders.
 fn is_effectively_empty(folder: &Path) -> bool {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let is_content = |entry: &fs::DirEntry| {
-        let hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
-        let empty = || fs::read_dir(entry.path()).is_ok_and(|mut below| below.next().is_none());
-        !hidden && !empty()
+    let Ok(entries) = fs::read_dir(folder) else {
+        return true;
     };
-    !entries.into_iter().any(|entry| is_content(&entry))
+    entries.flatten().all(|entry| {
+        let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
+        is_hidden || fs::read_dir(entry.path()).is_ok_and(|mut below| below.next().is_none())
+    })
 }
 
 /// Writes these files into the folder and removes the obsolete files of an earlier report.
@@ -111,48 +115,53 @@ pub(crate) fn sync(folder: &Path, files: &Files) -> Result<Synced, ReportError> 
     check_place(folder)?;
     fs::create_dir_all(folder).map_err(ReportError::io("create", folder))?;
     let lock = lock(folder)?;
-    let folded: BTreeMap<String, &String> = files
+
+    let by_lowercase: BTreeMap<String, &String> = files
         .keys()
         .map(|name| (name.to_lowercase(), name))
         .collect();
     // Where case is ignored, `c1.md` would keep its name when `C1.md` is written, and then look obsolete.
     let is_renamed =
-        |name: &str| !files.contains_key(name) && folded.contains_key(&name.to_lowercase());
-    let mut synced = Synced {
-        written: Vec::new(),
-        removed: remove_own(folder, is_renamed, false)?,
-    };
+        |name: &str| !files.contains_key(name) && by_lowercase.contains_key(&name.to_lowercase());
+    let mut removed = remove_generated(folder, is_renamed, false)?;
+
     // Write the file that identifies the report first.
     let first = files.get_key_value(CLAIMS_FILE);
     let rest = files.iter().filter(|(name, _)| *name != CLAIMS_FILE);
+    let mut written = Vec::new();
     for (name, bytes) in first.into_iter().chain(rest) {
-        let (path, twin) = (folder.join(name), folded[&name.to_lowercase()]);
+        let path = folder.join(name);
         if replace_file(&path, bytes)? {
-            synced.written.push(name.clone());
+            written.push(name.clone());
         }
+        let twin = by_lowercase[&name.to_lowercase()];
         if twin != name && is_same_file(&path, &folder.join(twin)) {
             let problem = "differs from another page only in case, which this file system ignores; rename one id";
             return Err(ReportError::Foreign { path, problem });
         }
     }
-    synced.written.sort_unstable();
-    let is_obsolete = |name: &str| !files.contains_key(name);
-    synced
-        .removed
-        .extend(remove_own(folder, is_obsolete, lock.is_some())?);
-    synced.removed.sort_unstable();
-    Ok(synced)
+
+    removed.extend(remove_generated(
+        folder,
+        |name| !files.contains_key(name),
+        lock.is_some(),
+    )?);
+    written.sort_unstable();
+    removed.sort_unstable();
+    Ok(Synced { written, removed })
 }
 
 /// Returns whether two paths lead to one file or folder, as do names that differ only in case on macOS.
 pub fn is_same_file(one: &Path, other: &Path) -> bool {
-    let identity = |path| fs::metadata(path).ok().map(|file| (file.dev(), file.ino()));
-    identity(one).is_some_and(|found| Some(found) == identity(other))
+    match (fs::metadata(one), fs::metadata(other)) {
+        (Ok(one), Ok(other)) => one.dev() == other.dev() && one.ino() == other.ino(),
+        _ => false,
+    }
 }
 
 /// Removes the obsolete files that this program wrote, and temporary files if `leftovers` is true. Returns their
 /// relative paths.
-fn remove_own(
+fn remove_generated(
     folder: &Path,
     is_obsolete: impl Fn(&str) -> bool,
     leftovers: bool,
@@ -188,8 +197,9 @@ fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
         ("figures", "csv") => summaries::is_figure(&read(name)),
         ("figures", "svg") => {
             let figure = stem.trim_end_matches("-wide");
-            let has_data = || summaries::is_figure(&read(&format!("{figure}.csv")));
-            is_drawing(&read(name)) && (race::DERIVED_FIGURES.contains(&figure) || has_data())
+            is_drawing(&read(name))
+                && (race::DERIVED_FIGURES.contains(&figure)
+                    || summaries::is_figure(&read(&format!("{figure}.csv"))))
         }
         ("tables", "csv") => summaries::is_table(&read(name)) || trials::is_trials(&read(name)),
         ("claims" | "experiments", "md") => read(name).starts_with(GENERATED),
@@ -209,6 +219,7 @@ fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
 pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
     let folder = folder_of(path);
     fs::create_dir_all(folder).map_err(ReportError::io("create", folder))?;
+
     let lock = lock(folder)?;
     if lock.is_some() {
         let file_name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
@@ -220,6 +231,7 @@ pub fn write_atomically(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> 
             fs::remove_file(&path).map_err(ReportError::io("remove", &path))?;
         }
     }
+
     replace_file(path, bytes)
 }
 
@@ -238,6 +250,7 @@ fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
     if fs::read(path).is_ok_and(|present| present == bytes) {
         return Ok(false);
     }
+
     let folder = folder_of(path);
     fs::create_dir_all(folder).map_err(ReportError::io("create", folder))?;
     let temporary = temporary(path);
@@ -257,6 +270,7 @@ fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
 pub fn lock(folder: &Path) -> Result<Option<File>, ReportError> {
     const PAUSE: Duration = Duration::from_millis(5);
     const PAUSES: u32 = 6000;
+
     let file = File::open(folder).map_err(ReportError::io("open", folder))?;
     for _ in 0..PAUSES {
         match file.try_lock() {
@@ -283,17 +297,18 @@ fn temporary(path: &Path) -> PathBuf {
 
 /// Returns whether a name has the form `.NAME.PROCESS.tmp` of our temporary files.
 fn is_leftover(name: &str) -> bool {
-    let inner = name
+    const EXTENSIONS: [&str; 7] = ["b3", "csv", "html", "json", "md", "parquet", "svg"];
+
+    let parts = name
         .strip_prefix('.')
-        .and_then(|name| name.strip_suffix(".tmp"));
-    let parts = inner.and_then(|inner| inner.rsplit_once('.'));
-    parts.is_some_and(|(name, process)| {
-        let written = ["b3", "csv", "html", "json", "md", "parquet", "svg"];
-        let extension = Path::new(name).extension().and_then(OsStr::to_str);
-        extension.is_some_and(|extension| written.contains(&extension))
-            && !process.is_empty()
-            && process.bytes().all(|digit| digit.is_ascii_digit())
-    })
+        .and_then(|name| name.strip_suffix(".tmp")?.rsplit_once('.'));
+    let Some((name, process)) = parts else {
+        return false;
+    };
+    let extension = Path::new(name).extension().and_then(OsStr::to_str);
+    extension.is_some_and(|extension| EXTENSIONS.contains(&extension))
+        && !process.is_empty()
+        && process.bytes().all(|digit| digit.is_ascii_digit())
 }
 
 /// Returns the sorted names of the files in a folder; none if it does not exist.
@@ -310,6 +325,7 @@ fn file_names_where(
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(ReportError::io("read", folder)(error)),
     };
+
     let mut names = Vec::new();
     for entry in entries {
         let entry = entry.map_err(ReportError::io("read", folder))?;

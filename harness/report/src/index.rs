@@ -69,7 +69,8 @@ fn models<'a>(entries: &[IndexEntry<'a>]) -> Vec<Model<'a>> {
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
 pub fn claims_page(entries: &[IndexEntry<'_>]) -> Result<String, ReportError> {
-    let (models, seeds) = (models(entries), SeedsByPaper::new());
+    let models = models(entries);
+    let seeds = SeedsByPaper::new();
     let list = PaperList::new(&models, entries, &seeds);
     list.claims_page(&list.values(Overview::Index, &seeds))
 }
@@ -133,12 +134,14 @@ impl<'a> PaperList<'a> {
 
     /// Returns the template data of all papers.
     fn values(&self, which: Overview, seeds: &SeedsByPaper) -> Value {
-        let papers = self.papers.iter();
-        let papers: Vec<Value> = papers
-            .map(|(model, entry)| paper(which, model, entry, seeds))
+        let papers: Vec<Value> = self
+            .papers
+            .iter()
+            .map(|(model, entry)| paper_view(which, model, entry, seeds))
             .collect();
-        let groups = group_by_topic(self.papers.iter().map(|(model, _)| *model));
-        let groups = groups.into_iter().map(|(heading, indices)| {
+
+        let topics = group_by_topic(self.papers.iter().map(|(model, _)| *model));
+        let groups = topics.into_iter().map(|(heading, indices)| {
             let members = indices.into_iter().map(|index| papers[index].clone());
             context! { heading => escape_markdown(&heading), papers => members.collect::<Value>() }
         });
@@ -156,6 +159,7 @@ impl<'a> PaperList<'a> {
             let every_claim = self.render("every-claim.md", values)?;
             return self.render("index.md", &context! { every_claim, ..values.clone() });
         }
+
         let totals = answer_counts(self.papers.iter()).map(|(answer, count)| {
             context! { answer => answer.name(), count, meaning => meaning(answer) }
         });
@@ -186,8 +190,10 @@ impl<'a> PaperList<'a> {
 
     /// Counts the papers that are not core papers, by answer.
     fn other_answers(&self) -> Value {
-        let others = self.papers.iter();
-        let others = others.filter(|(model, _)| model.annotations().featured.is_none());
+        let others = self
+            .papers
+            .iter()
+            .filter(|(model, _)| model.annotations().featured.is_none());
         let counts: Vec<(Holds, usize)> = answer_counts(others).collect();
         let answers = counts
             .iter()
@@ -251,6 +257,7 @@ fn group_by_topic<'a>(models: impl Iterator<Item = &'a Model<'a>>) -> Vec<(Strin
         }
     }
     core.sort_unstable();
+
     let others = by_topic.remove("").unwrap_or_default();
     let is_alone = core.is_empty() && by_topic.is_empty();
     let core = core.into_iter().map(|(_, index)| index).collect();
@@ -285,21 +292,23 @@ pub struct Card {
 
 /// Returns a card for each paper that has a report.
 pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
-    let card = |entry: &IndexEntry<'_>| {
-        let (size, results) = entry.results.last_key_value()?;
-        let (paper, model) = (&entry.manifest.paper, &Model::new(entry.manifest));
-        let conclusion = results.typed(model).conclusion();
-        Some(Card {
-            slug: paper.slug.clone(),
-            title: escape_markdown(&paper.title),
-            holds: conclusion.answer.name(),
-            says: summary_sentence(model),
-            headline: reproduced_count(conclusion),
-            report: format!("reports/{size}/{}", paper.slug),
-            figure: lead_figure(entry.manifest),
-        })
-    };
     entries.iter().filter_map(card).collect()
+}
+
+fn card(entry: &IndexEntry<'_>) -> Option<Card> {
+    let (size, results) = entry.results.last_key_value()?;
+    let paper = &entry.manifest.paper;
+    let model = &Model::new(entry.manifest);
+    let conclusion = results.typed(model).conclusion();
+    Some(Card {
+        slug: paper.slug.clone(),
+        title: escape_markdown(&paper.title),
+        holds: conclusion.answer.name(),
+        says: summary_sentence(model),
+        headline: reproduced_count(conclusion),
+        report: format!("reports/{size}/{}", paper.slug),
+        figure: lead_figure(entry.manifest),
+    })
 }
 
 /// Returns the path of the figure that shows a paper's answer, relative to its report.
@@ -336,32 +345,43 @@ fn reason(conclusion: &Conclusion) -> String {
 
 /// Returns one published number beside ours, in Markdown; empty if there is no such pair.
 fn lead_numbers(results: &TypedResults<'_>) -> String {
-    let row = results.lead_statement();
-    let row = row.filter(|row| !row.judged.statement.published.is_empty());
-    row.map_or_else(String::new, |row| {
-        let published = escape_markdown(&row.judged.statement.published);
-        let measured = escape_markdown(&row.own[0]);
-        format!("*Published:* {published}. *Measured:* {measured}.")
-    })
+    match results.lead_statement() {
+        Some(row) if !row.judged.statement.published.is_empty() => {
+            let published = escape_markdown(&row.judged.statement.published);
+            let measured = escape_markdown(&row.own[0]);
+            format!("*Published:* {published}. *Measured:* {measured}.")
+        }
+        _ => String::new(),
+    }
 }
 
 /// Says for how many of the tested statements a second run gave the same result.
-fn confirmed(conclusion: &Conclusion) -> String {
-    let statements = conclusion.statements.iter();
-    let tested = statements.filter(|one| one.verdict != Verdict::Untested);
-    let runs: Vec<_> = tested.map(|one| one.runs).collect();
-    let same = runs.iter().flatten().filter(|[one, two]| one == two);
-    match same.count() {
-        _ if runs.is_empty() => "no tested statement".to_owned(),
-        _ if runs.iter().all(Option::is_none) => "not yet".to_owned(),
-        count if conclusion.answer == Holds::NotTestedAsPublished => {
-            format!(
-                "{count} of {} statements, not the central one",
-                conclusion.statements.len()
-            )
-        }
-        count if count == runs.len() => "yes".to_owned(),
-        count => format!("{count} of {} statements", runs.len()),
+fn describe_confirmation(conclusion: &Conclusion) -> String {
+    let runs: Vec<_> = conclusion
+        .statements
+        .iter()
+        .filter(|statement| statement.verdict != Verdict::Untested)
+        .map(|statement| statement.runs)
+        .collect();
+    if runs.is_empty() {
+        return "no tested statement".to_owned();
+    }
+    if runs.iter().all(Option::is_none) {
+        return "not yet".to_owned();
+    }
+
+    let count = runs
+        .iter()
+        .flatten()
+        .filter(|[first, second]| first == second)
+        .count();
+    if conclusion.answer == Holds::NotTestedAsPublished {
+        let total = conclusion.statements.len();
+        format!("{count} of {total} statements, not the central one")
+    } else if count == runs.len() {
+        "yes".to_owned()
+    } else {
+        format!("{count} of {} statements", runs.len())
     }
 }
 
@@ -376,22 +396,24 @@ fn reproduced_count(conclusion: Conclusion) -> String {
     let Conclusion {
         main, reclassified, ..
     } = conclusion;
-    let (total, is_untested) = (main.total(), main.untested.len() == main.total());
-    let count = match total {
-        0 => return String::new(),
-        _ if is_untested => format!("{total} untested"),
-        _ => format!("{} of {total}", main.reproduced.len()),
+    let total = main.total();
+    if total == 0 {
+        return String::new();
+    }
+
+    let mut caveats = Vec::new();
+    let count = if main.untested.len() == total {
+        format!("{total} untested")
+    } else {
+        caveats.push((main.untested.len(), "untested"));
+        caveats.push((main.revised.len(), "revised"));
+        format!("{} of {total}", main.reproduced.len())
     };
-    let caveats = [
-        (
-            if is_untested { 0 } else { main.untested.len() },
-            "untested",
-        ),
-        (if is_untested { 0 } else { main.revised.len() }, "revised"),
-        (reclassified.len(), "failed and reclassified"),
-    ];
-    let caveats = caveats.into_iter().filter(|(count, _)| *count > 0);
+    caveats.push((reclassified.len(), "failed and reclassified"));
+
     let caveats: Vec<String> = caveats
+        .into_iter()
+        .filter(|(count, _)| *count > 0)
         .map(|(count, word)| format!("{count} {word}"))
         .collect();
     if caveats.is_empty() {
@@ -403,17 +425,56 @@ fn reproduced_count(conclusion: Conclusion) -> String {
 
 /// Returns the paper's result in one sentence: `says`, or else its first main claim, or else its first claim.
 fn summary_sentence(manifest: &Model<'_>) -> String {
-    let mut claims = manifest.claims.iter();
-    let first = claims.find(|claim| claim.kind == Kind::Headline);
-    let first = first.or(manifest.claims.first());
+    let first = manifest
+        .claims
+        .iter()
+        .find(|claim| claim.kind == Kind::Headline)
+        .or(manifest.claims.first());
     match (manifest.paper.says.as_str(), first) {
         ("", Some(claim)) => crate::page::statement_of(manifest, claim),
         (given, _) => escape_markdown(given),
     }
 }
 
+/// Returns whether a page lists a claim with its measurement.
+fn is_listed(which: Overview, claim: &Claim, finding: &JudgedClaim) -> bool {
+    match which {
+        Overview::Index => claim.kind != Kind::SelfTest && finding.verdict != Verdict::Reproduced,
+        Overview::Papers => false,
+        Overview::Claims => claim.kind == Kind::Headline,
+    }
+}
+
+/// Returns the template data of a paper's answer and verdicts at one size.
+fn size_view(size: Size, results: &TypedResults<'_>) -> Value {
+    let conclusion = results.conclusion();
+    let claims = results
+        .judged()
+        .filter(|(claim, _)| claim.kind != Kind::SelfTest)
+        .map(|(claim, finding)| {
+            context! {
+                id => &claim.id,
+                sign => symbol(claim.kind, finding.verdict),
+                is_notable => finding.verdict != Verdict::Reproduced,
+                is_revised => results.manifest.annotations().is_revised(&claim.id),
+            }
+        });
+
+    context! {
+        size => size.name(),
+        // The display name: `full` where the folder name is `paper`.
+        word => size.word(),
+        sign => answer_sign(conclusion.answer),
+        confirmed => describe_confirmation(&conclusion),
+        answer => conclusion.headline(),
+        reason => reason(&conclusion),
+        headline => reproduced_count(conclusion),
+        claims => claims.collect::<Value>(),
+    }
+}
+
 /// Returns the template data of one paper, with the claims that the page lists.
-fn paper(
+fn paper_view(
     which: Overview,
     manifest: &Model<'_>,
     entry: &IndexEntry<'_>,
@@ -421,54 +482,31 @@ fn paper(
 ) -> Value {
     let seeds = seeds.get(&manifest.paper.slug).map(AsRef::as_ref);
     let tally = seeds.and_then(|seeds| Tally::of_main_claims(manifest, seeds));
-    let views = |results: &Results<'_>| -> Value {
-        let evaluated = results.judged();
-        let shown = evaluated.filter(|(claim, result)| match which {
-            Overview::Index => {
-                claim.kind != Kind::SelfTest && result.verdict != Verdict::Reproduced
-            }
-            Overview::Papers => false,
-            Overview::Claims => claim.kind == Kind::Headline,
-        });
-        let view = |(claim, result): (&Claim, &JudgedClaim)| {
-            context! {
-                minutes => minutes(entry, claim),
-                ..claim_view(manifest, claim, result, results.size, seeds)
-            }
-        };
-        shown.map(view).collect()
-    };
-    let annotations = manifest.annotations();
-    let signs = |results: &Results<'_>| -> Value {
-        let shown = results
+
+    let largest = entry.results.values().next_back();
+    let claims: Option<Value> = largest.map(|results| {
+        results
             .judged()
-            .filter(|(claim, _)| claim.kind != Kind::SelfTest);
-        let sign = |(claim, result): (&Claim, &JudgedClaim)| {
-            context! {
-                id => &claim.id,
-                sign => symbol(claim.kind, result.verdict),
-                is_notable => result.verdict != Verdict::Reproduced,
-                is_revised => annotations.is_revised(&claim.id),
-            }
-        };
-        shown.map(sign).collect()
-    };
-    let last = entry.results.values().next_back();
-    // The smallest size first.
-    let sizes = entry.results.iter().map(|(size, results)| {
-        let conclusion = results.typed(manifest).conclusion();
-        context! {
-            size => size.name(),
-            // The display name: `full` where the folder name is `paper`.
-            word => size.word(),
-            sign => answer_sign(conclusion.answer),
-            confirmed => confirmed(&conclusion),
-            answer => conclusion.headline(),
-            reason => reason(&conclusion),
-            headline => reproduced_count(conclusion),
-            claims => signs(results),
-        }
+            .filter(|(claim, finding)| is_listed(which, claim, finding))
+            .map(|(claim, finding)| {
+                context! {
+                    minutes => minutes(entry, claim),
+                    ..claim_view(manifest, claim, finding, results.size, seeds)
+                }
+            })
+            .collect()
     });
+    let numbers = match largest {
+        Some(results) if which != Overview::Claims => Some(lead_numbers(&results.typed(manifest))),
+        _ => None,
+    };
+    // The smallest size comes first.
+    let sizes = entry
+        .results
+        .iter()
+        .map(|(size, results)| size_view(*size, &results.typed(manifest)));
+
+    let annotations = manifest.annotations();
     context! {
         slug => &manifest.paper.slug,
         title => escape_markdown(&manifest.paper.title),
@@ -476,10 +514,9 @@ fn paper(
         is_core => annotations.featured.is_some(),
         has_statements => !annotations.statements.is_empty(),
         year => manifest.paper.year,
-        numbers => last.filter(|_| which != Overview::Claims).map(|results| lead_numbers(&results.typed(manifest))),
+        numbers,
         says => summary_sentence(manifest),
-        // At the largest size.
-        claims => last.map(views),
+        claims,
         basis => describe_sources(manifest),
         other_seeds => tally.map(|tally| tally.signs()),
         sizes => sizes.collect::<Value>(),

@@ -1,12 +1,15 @@
 //! The verdicts as JSON: `claims.json`, which `claims.schema.json` describes, and `conclusion.json`.
 
-use harness_core::claims::{Basis, Claim, Controlled, Counts, Criterion, Estimand, Part, Verdict};
+use harness_core::claims::{
+    Basis, Claim, Control, Controlled, Counts, Criterion, Estimand, Part, Tested, Verdict,
+};
 use harness_core::manifest::Setting;
+use harness_core::size::Size;
 use minijinja::value::{Serde, ValueKind};
 use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
-use crate::page::{fill_in_numbers, is_matched};
+use crate::page::{StatementRow, fill_in_numbers, is_matched};
 use crate::results::{JudgedClaim, Results, TypedResults};
 use harness_formats::axes_text::encode;
 use harness_formats::error::ReportError;
@@ -48,14 +51,17 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
             untested => covered.untested.as_ref(),
         }
     });
-    let evaluated = results.judged();
+    let claims = results
+        .judged()
+        .map(|(claim, finding)| claim_object(results, claim, finding));
+
     let document = context! {
         schema => CLAIMS_SCHEMA,
         paper => &manifest.paper.slug,
         size => results.size.name(),
         basis => names(&manifest.paper.basis),
         coverage => coverage.collect::<Value>(),
-        claims => evaluated.map(|(claim, finding)| claim_object(results, claim, finding)).collect::<Value>(),
+        claims => claims.collect::<Value>(),
     };
     pretty("claims.json", document)
 }
@@ -63,16 +69,9 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
 /// Returns the text of `conclusion.json`: the paper's answer, and the data for which `claims.json` has no keys.
 pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
-    let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
-    let counts = |counts: &Counts| {
-        context! {
-            reproduced => &counts.reproduced,
-            not_reproduced => &counts.not_reproduced,
-            inconclusive => &counts.inconclusive,
-            untested => &counts.untested,
-            revised => &counts.revised,
-        }
-    };
+    let conclusion = results.conclusion();
+    let annotations = manifest.annotations();
+
     let revisions = manifest.claims.iter().flat_map(|claim| {
         let revisions = annotations.revised.get(&claim.id).into_iter().flatten();
         revisions.map(|revision| {
@@ -97,21 +96,7 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
             matched => is_matched(results, row),
         }
     });
-    let statements = results.statements().into_iter().map(|row| {
-        let statement = &row.judged.statement;
-        context! {
-            says => &statement.says,
-            central => statement.is_central,
-            result => row.judged.result(),
-            partial => row.judged.is_partial,
-            decided_at_full_size => row.judged.at_full_size.is_some().then_some(true),
-            setting => statement.setting.map(Setting::name),
-            published => &statement.published,
-            measured => &row.measured,
-            measured_in_this_run => row.judged.at_full_size.as_ref().map(|_| row.own.join("; ")),
-            claims => &statement.claims,
-        }
-    });
+
     let superseded = conclusion
         .superseded
         .iter()
@@ -124,26 +109,57 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
         .detached
         .iter()
         .map(|claim| context! { claim, reason => &annotations.detached[claim] });
-    // Manifests without these keys keep their bytes.
-    let unless_empty = |list: Value| list.is_true().then_some(list);
+
     let document = context! {
         schema => 1,
         paper => &manifest.paper.slug,
         size => results.size.name(),
         answer => conclusion.answer.name(),
         scope => &conclusion.scope,
-        statements => unless_empty(statements.collect()),
+        statements => unless_empty(results.statements().iter().map(statement_object).collect()),
         superseded => unless_empty(superseded.collect()),
         withdrawn => unless_empty(withdrawn.collect()),
         detached => unless_empty(detached.collect()),
-        main => counts(&conclusion.main),
-        other => counts(&conclusion.other),
+        main => counts_object(&conclusion.main),
+        other => counts_object(&conclusion.other),
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.collect::<Value>(),
         published => published.collect::<Value>(),
         validated => &annotations.validated,
     };
     pretty("conclusion.json", document)
+}
+
+/// Omits an empty list, so that a manifest which does not use a key keeps its file's bytes.
+fn unless_empty(list: Value) -> Option<Value> {
+    list.is_true().then_some(list)
+}
+
+fn counts_object(counts: &Counts) -> Value {
+    context! {
+        reproduced => &counts.reproduced,
+        not_reproduced => &counts.not_reproduced,
+        inconclusive => &counts.inconclusive,
+        untested => &counts.untested,
+        revised => &counts.revised,
+    }
+}
+
+fn statement_object(row: &StatementRow) -> Value {
+    let statement = &row.judged.statement;
+    let is_from_full_size = row.judged.at_full_size.is_some();
+    context! {
+        says => &statement.says,
+        central => statement.is_central,
+        result => row.judged.result(),
+        partial => row.judged.is_partial,
+        decided_at_full_size => is_from_full_size.then_some(true),
+        setting => statement.setting.map(Setting::name),
+        published => &statement.published,
+        measured => &row.measured,
+        measured_in_this_run => is_from_full_size.then(|| row.own.join("; ")),
+        claims => &statement.claims,
+    }
 }
 
 fn pretty(file: &str, document: Value) -> Result<String, ReportError> {
@@ -156,45 +172,53 @@ fn names(basis: &[Basis]) -> Value {
     basis.iter().map(|basis| basis.name()).collect()
 }
 
+fn test_object(test: &Tested<'_>) -> Value {
+    let (controlled, control, uncontrolled) = match test.controlled {
+        Controlled::By {
+            control: name,
+            missed,
+            parts,
+        } => ("yes", Some(context! { name, missed, parts }), None),
+        Controlled::Not { reason } => ("no", None, reason),
+        Controlled::NotJudged => ("not judged", None, None),
+    };
+    context! {
+        name => test.test,
+        controlled,
+        // The control under which most of the test's parts are missed.
+        control,
+        uncontrolled,
+        doing_nothing => test.idle.name(),
+    }
+}
+
+fn control_object(declared: &Control, finding: &JudgedClaim, size: Size) -> Value {
+    let control = finding.control(&declared.name);
+    let state = match control.map(|control| control.verdict) {
+        Some(Verdict::NotReproduced) => "fails",
+        Some(Verdict::Reproduced) => "survives",
+        Some(Verdict::Inconclusive) => "undecided",
+        Some(Verdict::Untested) | None => "untested",
+    };
+    context! {
+        name => &declared.name,
+        set => encode(&declared.set),
+        judged => declared.is_judged_at(size),
+        state,
+        reason => control.map_or("", |control| &control.reason),
+        finding => declared.finding.as_ref(),
+        parts => part_objects(control.map_or(&[], |control| &control.parts)),
+    }
+}
+
 fn claim_object(results: &Results<'_>, claim: &Claim, finding: &JudgedClaim) -> Value {
-    let size = results.size;
     let deciding = finding.deciding(claim);
-    let tests = finding.tests(claim, size).into_iter().map(|test| {
-        let (controlled, control, uncontrolled) = match test.controlled {
-            Controlled::By {
-                control: name,
-                missed,
-                parts,
-            } => ("yes", Some(context! { name, missed, parts }), None),
-            Controlled::Not { reason } => ("no", None, reason),
-            Controlled::NotJudged => ("not judged", None, None),
-        };
-        context! {
-            name => test.test,
-            controlled,
-            // The one under which most of its parts are missed.
-            control,
-            uncontrolled,
-            doing_nothing => test.idle.name(),
-        }
-    });
-    let controls = claim.controls.iter().map(|declared| {
-        let control = finding.control(&declared.name);
-        context! {
-            name => &declared.name,
-            set => encode(&declared.set),
-            judged => declared.is_judged_at(size),
-            state => control.map_or("untested", |control| match control.verdict {
-                Verdict::NotReproduced => "fails",
-                Verdict::Reproduced => "survives",
-                Verdict::Inconclusive => "undecided",
-                Verdict::Untested => "untested",
-            }),
-            reason => control.map_or("", |control| &control.reason),
-            finding => declared.finding.as_ref(),
-            parts => part_objects(control.map_or(&[], |control| &control.parts)),
-        }
-    });
+    let tests = finding.tests(claim, results.size);
+    let controls = claim
+        .controls
+        .iter()
+        .map(|declared| control_object(declared, finding, results.size));
+
     context! {
         id => &claim.id,
         kind => claim.kind.name(),
@@ -214,7 +238,7 @@ fn claim_object(results: &Results<'_>, claim: &Claim, finding: &JudgedClaim) -> 
             seeds => other.seeds,
             fragile => other.is_fragile(),
         }),
-        tests => tests.collect::<Value>(),
+        tests => tests.iter().map(test_object).collect::<Value>(),
         parts => part_objects(&finding.parts),
         controls => controls.collect::<Value>(),
     }

@@ -29,6 +29,7 @@ pub(crate) fn rounded(value: f64, decimal_place: i32) -> String {
     if value == 0.0 {
         return "0".into();
     }
+
     let size = value.abs();
     // Integers below 100000 are written in full, even if some digits are not significant.
     let plain = size < 1e5 && decimal_place >= -7;
@@ -36,6 +37,7 @@ pub(crate) fn rounded(value: f64, decimal_place: i32) -> String {
         let decimals = (-decimal_place).max(0) as usize;
         return signed(&format!("{value:.decimals$}"));
     }
+
     let digits = (magnitude(value) - decimal_place).max(0) as usize;
     let text = format!("{value:.digits$e}");
     let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
@@ -62,6 +64,7 @@ pub(crate) fn significant(value: f64, digits: i32) -> String {
     if !value.is_finite() || value == 0.0 {
         return rounded(value, 0);
     }
+
     let text = rounded(value, magnitude(value) - digits + 1);
     let (number, power) = text
         .split_once('×')
@@ -99,8 +102,10 @@ pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
             .find(|c: char| c.is_ascii_digit())
             .unwrap_or(rest.len());
         let (word, number) = rest.split_at(start);
-        let in_number = |c: char| c.is_ascii_digit() || matches!(c, '.' | 'e' | '-');
-        let end = number.find(|c| !in_number(c)).unwrap_or(number.len());
+        let end = number
+            .find(|c| !matches!(c, '0'..='9' | '.' | 'e' | '-'))
+            .unwrap_or(number.len());
+        // Take the longest prefix that is a number.
         let parsed = (1..=end)
             .rev()
             .find_map(|end| Some((end, number[..end].parse::<f64>().ok()?)));
@@ -115,16 +120,21 @@ pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
 /// Returns the decimal place to which an estimate and its interval are rounded. It shows two digits of the half
 /// width and on which side of the criterion's limit the estimate lies, with three to nine significant digits.
 pub(crate) fn decimal_place_for(estimate: f64, low: f64, high: f64, limits: [f64; 2]) -> i32 {
-    let finite = |value: &f64| value.is_finite() && *value != 0.0;
+    let has_magnitude = |value: &f64| value.is_finite() && *value != 0.0;
     let half_width = (high - low) / 2.0;
-    let size = if finite(&estimate) {
-        // An estimate near 0 takes its precision from the interval.
-        let wide = Some(half_width).filter(finite);
-        magnitude(estimate).max(wide.map_or(i32::MIN, magnitude))
+    // An estimate near 0 takes its precision from the interval.
+    let candidates = if has_magnitude(&estimate) {
+        [estimate, half_width]
     } else {
-        let limits = [low, high].into_iter().filter(finite);
-        limits.map(magnitude).max().unwrap_or(0)
+        [low, high]
     };
+    let size = candidates
+        .into_iter()
+        .filter(has_magnitude)
+        .map(magnitude)
+        .max()
+        .unwrap_or(0);
+
     let scales = limits
         .into_iter()
         .map(|end| (estimate - end).abs())
@@ -142,11 +152,12 @@ pub(crate) fn decimal_place_for(estimate: f64, low: f64, high: f64, limits: [f64
 /// Returns the coarsest decimal place, from `place` on, at which no end of an interval looks like a limit that it
 /// differs from.
 pub(crate) fn place_apart(place: i32, ends: [f64; 2], limits: [f64; 2]) -> i32 {
-    let gaps = ends
-        .into_iter()
-        .flat_map(|end| limits.map(|limit| (end - limit).abs()));
-    let gaps = gaps.filter(|gap| gap.is_finite() && *gap > 0.0);
-    gaps.map(magnitude).fold(place, i32::min).max(place - 6)
+    ends.into_iter()
+        .flat_map(|end| limits.map(|limit| (end - limit).abs()))
+        .filter(|gap| gap.is_finite() && *gap > 0.0)
+        .map(magnitude)
+        .fold(place, i32::min)
+        .max(place - 6)
 }
 
 /// Rounds numbers to one decimal place and joins them. They share one power of ten if they need any.
@@ -169,28 +180,31 @@ pub(crate) fn with_power<const N: usize>(
     pads_zero: bool,
     join: impl FnOnce([String; N]) -> String,
 ) -> String {
-    let (is_plain, power) = (power.is_none(), power.unwrap_or(0));
     let text = join(values.map(|value| {
-        let scaled = |power: i32| value / libm::exp10(f64::from(power));
-        match place - power {
-            _ if !(value.is_normal() || pads_zero && value == 0.0) => rounded(value, 0),
-            zeros @ 1.. if scaled(place).abs() > 0.5 => signed(&format!(
-                "{:.0}{}",
-                scaled(place),
-                "0".repeat(zeros as usize)
-            )),
-            1.. => "0".to_owned(),
-            decimals => signed(&format!(
-                "{:.*}",
-                decimals.unsigned_abs() as usize,
-                scaled(power)
-            )),
+        if value.is_normal() || pads_zero && value == 0.0 {
+            mantissa(value, place, power.unwrap_or(0))
+        } else {
+            rounded(value, 0)
         }
     }));
-    match (is_plain, N) {
-        (true, _) => text,
-        (false, 1) => format!("{text}×10{}", superscript(power)),
-        (false, _) => format!("({text})×10{}", superscript(power)),
+
+    match power {
+        None => text,
+        Some(power) if N == 1 => format!("{text}×10{}", superscript(power)),
+        Some(power) => format!("({text})×10{}", superscript(power)),
+    }
+}
+
+/// Rounds a number to a decimal place, and formats it in units of 10^`power`.
+fn mantissa(value: f64, place: i32, power: i32) -> String {
+    let scaled = |power: i32| value / libm::exp10(f64::from(power));
+    let digits = place.abs_diff(power) as usize;
+    if place <= power {
+        signed(&format!("{:.digits$}", scaled(power)))
+    } else if scaled(place).abs() > 0.5 {
+        signed(&format!("{:.0}{}", scaled(place), "0".repeat(digits)))
+    } else {
+        "0".to_owned()
     }
 }
 
@@ -199,13 +213,25 @@ pub(crate) fn with_limits(values: [f64; 3], limits: [f64; 2]) -> String {
     let [estimate, low, high] = values;
     let place = decimal_place_for(estimate, low, high, [f64::INFINITY; 2]);
     let place = place_apart(place, [low, high], limits);
-    alike(values, place, |[estimate, low, high]| {
-        if low == high {
-            estimate
-        } else {
-            format!("{estimate} [{low}, {high}]")
-        }
-    })
+    alike(values, place, join_interval)
+}
+
+/// Joins a formatted estimate with the ends of its interval, unless those look the same.
+pub(crate) fn join_interval([estimate, low, high]: [String; 3]) -> String {
+    if low == high {
+        estimate
+    } else {
+        format!("{estimate} [{low}, {high}]")
+    }
+}
+
+/// Formats a number with three digits, as in `−9.10e-5`.
+pub(crate) fn scientific(value: f64) -> String {
+    if value.is_normal() {
+        signed(&format!("{value:.2e}"))
+    } else {
+        significant(value, 3)
+    }
 }
 
 #[cfg(test)]

@@ -54,6 +54,7 @@ impl Report {
             harness_formats::claims::write(&self.measurements),
         );
         files.insert("cells.csv".into(), outcomes::write(&self.cells));
+
         for (stem, rows) in &self.figures {
             files.insert(format!("figures/{stem}.csv"), summaries::write_figure(rows));
         }
@@ -71,12 +72,14 @@ impl Report {
 
     /// Returns the experiment whose figure or table has this file name.
     pub(crate) fn experiment_of(&self, stem: &str) -> Option<&str> {
-        let names = self.cells.iter().map(|cell| cell.experiment.as_str());
-        let is_prefix = |name: &&str| {
-            stem.strip_prefix(name)
-                .is_some_and(|it| it.starts_with('-'))
-        };
-        names.filter(is_prefix).max_by_key(|name| name.len())
+        self.cells
+            .iter()
+            .map(|cell| cell.experiment.as_str())
+            .filter(|name| {
+                stem.strip_prefix(name)
+                    .is_some_and(|rest| rest.starts_with('-'))
+            })
+            .max_by_key(|name| name.len())
     }
 
     /// Atomically writes the CSV files and the rendered files, and removes obsolete ones.
@@ -139,8 +142,8 @@ fn read_folder<T>(
     folder: &Path,
     table: fn(&Path, &[u8]) -> Result<T, ReportError>,
 ) -> Result<BTreeMap<String, T>, ReportError> {
-    let names = file_names(folder)?.into_iter();
-    names
+    file_names(folder)?
+        .into_iter()
         .filter_map(|name| Some((name.strip_suffix(".csv")?.to_owned(), folder.join(name))))
         .map(|(stem, path)| Ok((stem, read_file(&path, table)?)))
         .collect()
@@ -349,18 +352,19 @@ impl<'a> Results<'a> {
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
             Some(seeds) => seeds.flips(&model.judge(Size::Quick, &context.at_quick)),
         };
-        let judged = |finding: Finding| {
+
+        let claims = findings.into_iter().map(|finding| {
             let stability = flips.iter().find(|flips| flips.claim == finding.claim);
             JudgedClaim {
                 under_other_seeds: stability.map(|flips| flips.seeds),
                 is_as_at_quick: claims::is_same(&finding.claim, &context.at_quick, measurements),
                 finding,
             }
-        };
+        });
         Self {
             manifest: model,
             size,
-            claims: findings.into_iter().map(judged).collect(),
+            claims: claims.collect(),
             report,
         }
     }

@@ -37,9 +37,12 @@ pub struct SearchHit<'a> {
 /// A match in title, authors or keywords ranks above one in the answers, and that above one in claims alone.
 pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>> {
     let query = Query::new(query);
-    let ranked = manifests.iter().filter_map(|manifest| {
-        let (claims, model) = (manifest.claims.iter(), &Model::new(manifest));
-        let claims: Vec<&Claim> = claims
+    let mut ranked = Vec::new();
+    for manifest in manifests {
+        let model = &Model::new(manifest);
+        let claims: Vec<&Claim> = manifest
+            .claims
+            .iter()
             .filter(|claim| query.matches(&claim_terms(manifest, claim)))
             .collect();
         let rank = (
@@ -47,9 +50,11 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
             query.matches(&model_terms(model)),
             claims.len(),
         );
-        (rank != (false, false, 0)).then_some((rank, SearchHit { manifest, claims }))
-    });
-    let mut ranked: Vec<_> = ranked.collect();
+        if rank != (false, false, 0) {
+            ranked.push((rank, SearchHit { manifest, claims }));
+        }
+    }
+
     ranked.sort_by_key(|(rank, _)| Reverse(*rank));
     ranked.into_iter().map(|(_, hit)| hit).collect()
 }
@@ -87,8 +92,10 @@ pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
 
 /// Returns the text that names a paper: slug, title, authors, topic and keywords.
 fn names(manifest: &Model<'_>) -> String {
-    let (paper, annotations) = (&manifest.paper, manifest.annotations());
-    let (authors, keywords) = (paper.authors.join(" "), annotations.keywords.join(" "));
+    let paper = &manifest.paper;
+    let annotations = manifest.annotations();
+    let authors = paper.authors.join(" ");
+    let keywords = annotations.keywords.join(" ");
     [
         &*paper.slug,
         &paper.title,
@@ -101,13 +108,22 @@ fn names(manifest: &Model<'_>) -> String {
 
 /// Splits text into normalised words, which may contain hyphens.
 fn words(text: &str) -> Vec<String> {
-    let rules = SEARCH_REPLACEMENTS.iter();
-    let text = rules.fold(text.to_lowercase(), |text, (from, to)| {
-        text.replace(from, to)
-    });
-    let words = text.split(|c: char| !c.is_alphanumeric() && c != '-');
-    let words = words.map(|word| word.trim_matches('-').to_owned());
-    words.filter(|word| !word.is_empty()).collect()
+    let mut text = text.to_lowercase();
+    for (from, to) in SEARCH_REPLACEMENTS {
+        text = text.replace(from, to);
+    }
+    text.split(|c: char| !c.is_alphanumeric() && c != '-')
+        .map(|word| word.trim_matches('-').to_owned())
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+/// Removes the "s" of a plural. Short words, such as "bias", and words such as "smoothness" keep theirs.
+fn singular(word: &str) -> &str {
+    if word.chars().count() <= 4 || word.ends_with("ss") {
+        return word;
+    }
+    word.strip_suffix('s').unwrap_or(word)
 }
 
 /// Indexes a hyphenated word both split and joined, so that "top-k" is found as "top k" and "topk".
@@ -127,20 +143,18 @@ struct Query(Vec<[String; 2]>);
 
 impl Query {
     fn new(text: &str) -> Self {
-        let forms = |word: String| {
-            let is_plural = word.chars().count() > 4 && !word.ends_with("ss");
-            let stem = word
-                .strip_suffix('s')
-                .filter(|_| is_plural)
-                .unwrap_or(&word);
-            [" ", ""].map(|hyphen| format!(" {}", stem.replace('-', hyphen)))
-        };
-        Self(words(text).into_iter().map(forms).collect())
+        let forms = words(text).into_iter().map(|word| {
+            [" ", ""].map(|hyphen| format!(" {}", singular(&word).replace('-', hyphen)))
+        });
+        Self(forms.collect())
     }
 
     fn matches(&self, terms: &str) -> bool {
-        let mut words = self.0.iter();
-        !self.0.is_empty() && words.all(|forms| forms.iter().any(|form| terms.contains(form)))
+        !self.0.is_empty()
+            && self
+                .0
+                .iter()
+                .all(|forms| forms.iter().any(|form| terms.contains(form)))
     }
 }
 

@@ -8,30 +8,30 @@
 /// # Errors
 /// A marker that is missing, doubled or out of order.
 pub fn splice(text: &str, name: &str, body: &str) -> Result<String, SpliceError> {
-    let (begin, end) = (
-        format!("<!-- begin {name} ("),
-        format!("<!-- end {name} -->"),
-    );
-    let once = |marker: &str| {
-        let mut offsets = text.match_indices(marker).map(|(offset, _)| offset);
-        match (offsets.next(), offsets.next()) {
-            (Some(offset), None) => Ok(offset),
-            (None, _) => Err(SpliceError::Missing(marker.to_owned())),
-            _ => Err(SpliceError::Doubled(marker.to_owned())),
-        }
-    };
-    let (start, stop) = (once(&begin)?, once(&end)?);
+    let start = find_once(text, &format!("<!-- begin {name} ("))?;
+    let stop = find_once(text, &format!("<!-- end {name} -->"))?;
     let open = text[start..]
         .find("-->")
         .map(|length| start + length + "-->".len())
         .filter(|open| *open <= stop)
         .ok_or(SpliceError::Order(name.to_owned()))?;
+
     Ok(format!(
         "{}\n\n{}\n\n{}",
         &text[..open],
         body.trim_matches('\n'),
         &text[stop..]
     ))
+}
+
+/// Returns the offset of a marker that must appear exactly once.
+fn find_once(text: &str, marker: &str) -> Result<usize, SpliceError> {
+    let mut offsets = text.match_indices(marker).map(|(offset, _)| offset);
+    match (offsets.next(), offsets.next()) {
+        (Some(offset), None) => Ok(offset),
+        (None, _) => Err(SpliceError::Missing(marker.to_owned())),
+        _ => Err(SpliceError::Doubled(marker.to_owned())),
+    }
 }
 
 /// An error in the markers of a text.

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict};
+use harness_core::claims::{Finding, Measured, Measurement, PartState, Verdict};
 use harness_core::manifest::{Manifest, Model};
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -81,19 +81,20 @@ impl Flips {
             .iter()
             .filter(|finding| finding.verdict != committed.verdict)
             .collect();
+
         let mut crossings: BTreeMap<(&str, &Axes), usize> = BTreeMap::new();
-        let was_met = |part: &Part| {
-            let same =
-                |original: &&Part| original.test == part.test && original.group == part.group;
-            let original = committed.parts.iter().find(same);
-            original.is_some_and(|original| original.state == PartState::Met)
-        };
         for part in others.iter().flat_map(|finding| &finding.parts) {
-            if (part.state == PartState::Met) != was_met(part) {
+            let was_met = committed
+                .parts
+                .iter()
+                .find(|original| original.test == part.test && original.group == part.group)
+                .is_some_and(|original| original.state == PartState::Met);
+            if (part.state == PartState::Met) != was_met {
                 *crossings.entry((&part.test, &part.group)).or_default() += 1;
             }
         }
         let worst = crossings.into_iter().max_by_key(|(_, count)| *count);
+
         Self {
             claim: committed.claim.clone(),
             committed: committed.verdict,
@@ -127,13 +128,20 @@ impl Stability {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(ReportError::io("read", path)(error)),
         };
+
         let mut stability = Self::default();
         let has_audit = csv::header(path, &bytes).is_ok_and(|names| names == COLUMNS);
-        for row in rows(path, &bytes, &COLUMNS[..6 + usize::from(has_audit)])? {
+        let columns = if has_audit {
+            &COLUMNS[..]
+        } else {
+            &COLUMNS[..COLUMNS.len() - 1]
+        };
+        for row in rows(path, &bytes, columns)? {
             let cells = row.text("cells")?;
             if !cells.is_empty() {
                 cells.clone_into(&mut stability.cells);
             }
+
             let seed: usize = row.value("seed")?;
             if seed == stability.seeds.len() {
                 stability.seeds.push(Vec::new());
@@ -141,7 +149,9 @@ impl Stability {
             if seed + 1 != stability.seeds.len() {
                 return Err(row.damaged(format!("seed {seed} out of order")));
             }
-            let (claim, test) = (row.text("claim")?, row.text("test")?);
+
+            let claim = row.text("claim")?;
+            let test = row.text("test")?;
             let group = row.decoded("group", decode)?;
             let audit = if has_audit { row.text("audit")? } else { "" };
             for (position, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
@@ -155,7 +165,7 @@ impl Stability {
                     group: group.clone(),
                     control: (!audit.is_empty()).then(|| audit.to_owned()),
                     replicate,
-                    value: measured(word).map_err(|message| row.damaged(message))?,
+                    value: decode_measured(word).map_err(|message| row.damaged(message))?,
                 });
             }
         }
@@ -171,19 +181,11 @@ impl Stability {
                 .iter()
                 .filter(|row| row.affects_verdict())
                 .collect();
-            let is_same = |a: &&Measurement, b: &&Measurement| {
-                (&a.claim, &a.test, &a.group, &a.control)
-                    == (&b.claim, &b.test, &b.group, &b.control)
-            };
-            lines.extend(claim_rows.chunk_by(is_same).map(|rows| {
-                let values = (0..).zip(rows).map(|(position, row)| match row.replicate {
-                    replicate if replicate == position => word(&row.value),
-                    replicate => format!("{replicate}={}", word(&row.value)),
-                });
-                let values: Vec<String> = values.collect();
-                (seed, rows[0], values.join(" "))
-            }));
+            for replicates in claim_rows.chunk_by(|a, b| is_same_part(a, b)) {
+                lines.push((seed, replicates[0], encode_replicates(replicates)));
+            }
         }
+
         let digests = std::iter::once(self.cells.as_str()).chain(std::iter::repeat(""));
         let rows = || lines.iter().map(|(_, row, _)| row);
         let mut columns = vec![
@@ -223,12 +225,11 @@ impl Stability {
 impl JudgedSeeds {
     /// Returns a claim's verdict under each seed.
     pub(crate) fn verdicts(&self, claim: &str) -> impl Iterator<Item = Verdict> {
-        let own = self
-            .findings
+        self.findings
             .iter()
             .flatten()
-            .filter(move |finding| finding.claim == claim);
-        own.map(|finding| finding.verdict)
+            .filter(move |finding| finding.claim == claim)
+            .map(|finding| finding.verdict)
     }
 
     /// Names the seeds, as in `20 other seeds at size quick`.
@@ -242,23 +243,45 @@ impl JudgedSeeds {
     /// gained a test since, are omitted.
     pub fn flips(&self, committed: &[impl Borrow<Finding>]) -> Vec<Flips> {
         let is_tested = |finding: &&Finding| finding.verdict != Verdict::Untested;
-        let flips = |finding: &Finding| {
-            let all = self.findings.iter().flatten().filter(is_tested);
-            let per_seed: Vec<&Finding> =
-                all.filter(|other| other.claim == finding.claim).collect();
-            (!per_seed.is_empty()).then(|| Flips::new(finding, &per_seed, self.size))
-        };
-        committed
-            .iter()
-            .map(Borrow::borrow)
-            .filter(is_tested)
-            .filter_map(flips)
-            .collect()
+        let mut flips = Vec::new();
+        for finding in committed.iter().map(Borrow::borrow).filter(is_tested) {
+            let per_seed: Vec<&Finding> = self
+                .findings
+                .iter()
+                .flatten()
+                .filter(is_tested)
+                .filter(|other| other.claim == finding.claim)
+                .collect();
+            if !per_seed.is_empty() {
+                flips.push(Flips::new(finding, &per_seed, self.size));
+            }
+        }
+        flips
     }
 }
 
+fn is_same_part(a: &Measurement, b: &Measurement) -> bool {
+    a.claim == b.claim && a.test == b.test && a.group == b.group && a.control == b.control
+}
+
+/// Encodes the replicates of one part as a field of the column `values`.
+fn encode_replicates(rows: &[&Measurement]) -> String {
+    let words: Vec<String> = (0..)
+        .zip(rows)
+        .map(|(position, row)| {
+            let word = encode_measured(&row.value);
+            if row.replicate == position {
+                word
+            } else {
+                format!("{}={word}", row.replicate)
+            }
+        })
+        .collect();
+    words.join(" ")
+}
+
 /// Encodes a measurement as one word of the CSV file, without its reason.
-fn word(value: &Measured) -> String {
+fn encode_measured(value: &Measured) -> String {
     match value {
         Measured::Number(value) => number(*value),
         Measured::Worst(_) | Measured::OutOfBudget(_) => "worst".to_owned(),
@@ -267,13 +290,13 @@ fn word(value: &Measured) -> String {
     }
 }
 
-/// Parses the output of [`word`].
-fn measured(word: &str) -> Result<Measured, String> {
-    let reason = || "under another seed".to_owned();
+/// Parses the output of [`encode_measured`].
+fn decode_measured(word: &str) -> Result<Measured, String> {
+    const REASON: &str = "under another seed";
     Ok(match word {
-        "worst" => Measured::Worst(reason()),
-        "absent" => Measured::Absent(reason()),
-        "failed" => Measured::Failed(reason()),
+        "worst" => Measured::Worst(REASON.to_owned()),
+        "absent" => Measured::Absent(REASON.to_owned()),
+        "failed" => Measured::Failed(REASON.to_owned()),
         _ => {
             let number = word.parse();
             Measured::Number(number.map_err(|error| format!("`{word}`: {error}"))?)
@@ -332,6 +355,7 @@ pub fn stability_page_with_seeds(
             claims => claims.collect::<Value>(),
         }
     });
+
     let page = context! { size => size.word(), papers => papers.collect::<Value>() };
     templates::render(templates::environment()?, "stability.md", page)
 }

@@ -14,7 +14,7 @@ use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
 use serde_json::{Value, json};
 
 use crate::json::json_number;
-use crate::number::{alike, decimal_place_for, magnitude, significant};
+use crate::number::{alike, decimal_place_for, join_interval, magnitude, scientific, significant};
 use crate::results::Report;
 
 const SUFFIX: &str = ".sweep";
@@ -53,77 +53,102 @@ impl Sweep {
 
     /// Adds the table to a report. Its rows follow the order in which the values were requested or declared.
     pub fn collect(&self, spec: &ExperimentSpec, size: Size, runs: &RunTable, report: &mut Report) {
-        let mut others = spec.axis_names();
-        others.retain(|axis| !self.axes.iter().any(|swept| swept == axis));
-        // Methods are compared at one setting, so their rows are adjacent.
-        let x = spec.figures.first().map(|figure| &figure.x);
-        let is_x = |axis: &str| matches!(x, Some(FigureX::Axis(name)) if name == axis);
-        others.sort_by_key(|axis| (*axis == "method", !is_x(axis)));
-        let mut axes = self.axes.clone();
-        axes.extend(others.into_iter().map(str::to_owned));
-        let position = |axis: &String, point: &Axes| match spec.axes.get(axis) {
-            Some(values) => values
-                .at(size)
-                .iter()
-                .position(|it| Some(it) == point.get(axis)),
-            None => spec
-                .cases
-                .iter()
-                .position(|it| it.get(axis) == point.get(axis)),
-        };
+        let axes = self.ordered_axes(spec);
         let mut points = grid::points(spec, size);
         points.sort_by_cached_key(|point| {
-            let positions = axes.iter().map(|axis| position(axis, point));
-            positions.collect::<Vec<_>>()
+            axes.iter()
+                .map(|axis| declared_position(spec, size, axis, point))
+                .collect::<Vec<_>>()
         });
 
         let mut by_point: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
         for run in runs
             .runs()
             .iter()
-            .filter(|it| it.cell.experiment == spec.name)
+            .filter(|run| run.cell.experiment == spec.name)
         {
             by_point.entry(&run.cell.axes).or_default().push(run);
         }
+
         let mut metrics = self.metrics.clone();
         extend_distinct(&mut metrics, &spec.metrics.curves);
         extend_distinct(&mut metrics, &spec.metrics.scalars);
         let mut rows = Vec::new();
-        for (point, runs) in points.iter().filter_map(|it| by_point.get_key_value(it)) {
+        for (point, runs) in points
+            .iter()
+            .filter_map(|point| by_point.get_key_value(point))
+        {
             rows.extend(metrics.iter().map(|metric| TableRow {
                 axes: (*point).clone(),
                 metric: metric.clone(),
                 y: estimate(runs, metric),
             }));
         }
+
         let stem = format!("{}{SUFFIX}", spec.name);
         report.tables.insert(stem, TableRows { axes, rows });
+    }
+
+    /// Returns the axes by which the rows are sorted, starting with those that the user has set.
+    fn ordered_axes(&self, spec: &ExperimentSpec) -> Vec<String> {
+        let mut others = spec.axis_names();
+        others.retain(|axis| !self.axes.iter().any(|swept| swept == axis));
+
+        // Methods are compared at one setting, so their rows are adjacent.
+        let x = spec.figures.first().map(|figure| &figure.x);
+        others.sort_by_key(|axis| {
+            let is_x = matches!(x, Some(FigureX::Axis(name)) if name == axis);
+            (*axis == "method", !is_x)
+        });
+
+        let mut axes = self.axes.clone();
+        axes.extend(others.into_iter().map(str::to_owned));
+        axes
     }
 
     /// Returns the table that [`Self::collect`] has added to a report.
     pub fn table(&self, report: &Report) -> Option<SweepTable> {
         let mut table = SweepTable::new(&self.experiment, &[("", report)], self.metrics.clone())?;
         for row in &mut table.rows {
-            row.is_own = self.own.contains(&row.axes);
+            row.is_default = self.own.contains(&row.axes);
         }
         Some(table)
+    }
+}
+
+/// Returns the index of a point's value in the axis's list, or else among the cases.
+fn declared_position(spec: &ExperimentSpec, size: Size, axis: &str, point: &Axes) -> Option<usize> {
+    let value = point.get(axis);
+    match spec.axes.get(axis) {
+        Some(values) => values
+            .at(size)
+            .iter()
+            .position(|other| Some(other) == value),
+        None => spec.cases.iter().position(|case| case.get(axis) == value),
+    }
+}
+
+fn final_value(run: &Run, metric: &str) -> Option<f64> {
+    match run.outcome {
+        Outcome::Diverged { .. } | Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
+        _ => run
+            .records
+            .scalars
+            .get(metric)
+            .or_else(|| run.records.curves.get(metric)?.values.last())
+            .copied(),
     }
 }
 
 /// Returns the median of a metric's final values with its confidence interval, or with its range if the runs are too
 /// few. Diverged runs and NaN are left out, because most metrics do not declare which end is their worst.
 fn estimate(runs: &[&Run], metric: &str) -> Summary {
-    let last = |run: &&Run| match run.outcome {
-        Outcome::Diverged { .. } | Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
-        _ => (run.records.scalars.get(metric))
-            .or_else(|| run.records.curves.get(metric)?.values.last())
-            .copied(),
-    };
     let values: Vec<f64> = runs
         .iter()
-        .filter_map(last)
-        .filter(|it| !it.is_nan())
+        .filter_map(|run| final_value(run, metric))
+        .filter(|value| !value.is_nan())
         .collect();
+
     let interval = median_interval(&values, LEVEL);
     match Summary::of(values, Band::Range) {
         Some(range) if median_is_bounded(range.n, LEVEL) => Summary {
@@ -157,7 +182,8 @@ struct Row {
     /// The name of the report; empty if there is only one.
     side: String,
     axes: Axes,
-    is_own: bool,
+    /// Whether this is a setting of the paper's own run.
+    is_default: bool,
     values: BTreeMap<String, Summary>,
     outcomes: Vec<&'static str>,
 }
@@ -166,11 +192,11 @@ impl SweepTable {
     /// Returns a table for each experiment that one report has swept and the other has numbers for.
     pub fn of_pair(sides: [(&str, &Report); 2]) -> Vec<Self> {
         let stems = sides.iter().flat_map(|(_, report)| report.tables.keys());
-        let mut names: Vec<&str> = stems.filter_map(|it| it.strip_suffix(SUFFIX)).collect();
+        let mut names: Vec<&str> = stems.filter_map(|stem| stem.strip_suffix(SUFFIX)).collect();
         names.sort_unstable();
         names.dedup();
-        let tables = names.into_iter();
-        tables
+        names
+            .into_iter()
             .filter_map(|name| Self::new(name, &sides, compared_metrics(name, &sides)))
             .collect()
     }
@@ -178,32 +204,32 @@ impl SweepTable {
     fn new(experiment: &str, sides: &[(&str, &Report)], metrics: Vec<String>) -> Option<Self> {
         let stem = format!("{experiment}{SUFFIX}");
         let mut axes = Vec::new();
-        for table in sides.iter().filter_map(|(_, it)| it.tables.get(&stem)) {
+        for table in sides
+            .iter()
+            .filter_map(|(_, report)| report.tables.get(&stem))
+        {
             extend_distinct(&mut axes, &table.axes);
         }
+
         let mut rows: Vec<Row> = Vec::new();
         for (side, report) in sides {
-            let mut own = read_rows(experiment, side, report);
-            for row in &mut own {
+            let mut side_rows = read_rows(experiment, side, report);
+            for row in &mut side_rows {
                 row.values.retain(|metric, _| metrics.contains(metric));
             }
-            own.retain(|row| !row.values.is_empty());
-            own.first()?;
-            rows.extend(own);
+            side_rows.retain(|row| !row.values.is_empty());
+            if side_rows.is_empty() {
+                return None;
+            }
+            rows.extend(side_rows);
         }
+
         let first = rows.first()?.axes.clone();
         axes.retain(|axis| rows.iter().any(|row| row.axes.get(axis) != first.get(axis)));
-        let has_same_values = |axis: &String| {
-            let mut by_side: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
-            for row in &rows {
-                by_side
-                    .entry(&row.side)
-                    .or_default()
-                    .insert(row.axes.get(axis));
-            }
-            by_side.values().min() == by_side.values().max()
-        };
-        let (shared, own): (Vec<_>, Vec<_>) = axes.into_iter().partition(has_same_values);
+        let (shared, differing): (Vec<_>, Vec<_>) = axes
+            .into_iter()
+            .partition(|axis| has_same_values_on_each_side(&rows, axis));
+
         // The rows of one setting are adjacent, in the order of the sides.
         let mut order = BTreeMap::new();
         rows.sort_by_cached_key(|row| {
@@ -214,14 +240,14 @@ impl SweepTable {
         Some(Self {
             experiment: experiment.to_owned(),
             metrics,
-            axes: [shared, own],
+            axes: [shared, differing],
             rows,
         })
     }
 
     /// Returns whether some rows are the paper's own setting.
     pub(crate) fn has_own_setting(&self) -> bool {
-        self.rows.iter().any(|row| row.is_own)
+        self.rows.iter().any(|row| row.is_default)
     }
 
     /// Returns the axes that have the same value in every row.
@@ -231,66 +257,80 @@ impl SweepTable {
     }
 
     fn has_marks(&self) -> bool {
-        self.has_own_setting() && !self.rows.iter().all(|row| row.is_own)
+        self.has_own_setting() && !self.rows.iter().all(|row| row.is_default)
     }
 
     /// Returns the header and the rows as plain text, with a column for each of these metrics.
     pub fn texts(&self, metrics: &[String]) -> Vec<Vec<String>> {
-        let mut columns: Vec<Vec<String>> = Vec::new();
-        let mut add = |name: &str, text: &dyn Fn(&Row) -> String| {
-            let texts: Vec<String> = self.rows.iter().map(text).collect();
-            if texts.iter().any(|text| !text.is_empty()) {
-                columns.push(std::iter::once(name.to_owned()).chain(texts).collect());
-            }
-        };
         let has_marks = self.has_marks();
-        add("", &|row| {
-            if has_marks && row.is_own { "*" } else { "" }.to_owned()
-        });
-        let value = |row: &Row, axis| row.axes.get(axis).map(ToString::to_string);
-        let [shared, own] = &self.axes;
-        for axis in shared {
-            add(axis, &|row| value(row, axis).unwrap_or_default());
-        }
-        add("run", &|row| row.side.clone());
-        for axis in own {
-            add(axis, &|row| value(row, axis).unwrap_or_default());
-        }
-        for metric in metrics {
-            // One notation for the whole column, so that its numbers can be compared at a glance.
-            let values = self.rows.iter().filter_map(|row| row.values.get(metric));
-            let mut sizes = values.map(|it| it.median.abs()).filter(|it| it.is_normal());
-            let is_plain = sizes.all(|size| (1e-3..1e7).contains(&size));
-            add(metric, &|row| number(row.values.get(metric), is_plain));
-        }
-        add("unfinished runs", &|row| {
-            let counts = COUNTED.map(|name| (row.count(name), name));
-            let counts = counts
-                .into_iter()
-                .chain([(row.undefined(), "without a value")]);
-            let counts = counts.filter(|(count, _)| *count > 0);
-            let all = row.outcomes.len();
-            let counts = counts.map(|(count, name)| format!("{count} of {all} {name}"));
-            counts.collect::<Vec<_>>().join(", ")
-        });
-        let row = |index: usize| columns.iter().map(|it| it[index].clone()).collect();
-        (0..=self.rows.len()).map(row).collect()
+        let [shared, differing] = &self.axes;
+
+        let mut columns = vec![self.column("", |row| {
+            if has_marks && row.is_default { "*" } else { "" }.to_owned()
+        })];
+        columns.extend(shared.iter().map(|axis| self.axis_column(axis)));
+        columns.push(self.column("run", |row| row.side.clone()));
+        columns.extend(differing.iter().map(|axis| self.axis_column(axis)));
+        columns.extend(metrics.iter().map(|metric| self.metric_column(metric)));
+        columns.push(self.column("unfinished runs", Row::describe_unfinished));
+        columns.retain(|column| column[1..].iter().any(|text| !text.is_empty()));
+
+        (0..=self.rows.len())
+            .map(|index| columns.iter().map(|column| column[index].clone()).collect())
+            .collect()
+    }
+
+    /// Returns a header, followed by a text for each row.
+    fn column(&self, header: &str, text: impl Fn(&Row) -> String) -> Vec<String> {
+        std::iter::once(header.to_owned())
+            .chain(self.rows.iter().map(text))
+            .collect()
+    }
+
+    fn axis_column(&self, axis: &str) -> Vec<String> {
+        self.column(axis, |row| {
+            row.axes
+                .get(axis)
+                .map(ToString::to_string)
+                .unwrap_or_default()
+        })
+    }
+
+    /// Uses one notation for the whole column, so that its numbers can be compared at a glance.
+    fn metric_column(&self, metric: &str) -> Vec<String> {
+        let is_plain = self
+            .rows
+            .iter()
+            .filter_map(|row| row.values.get(metric))
+            .map(|summary| summary.median.abs())
+            .filter(|size| size.is_normal())
+            .all(|size| (1e-3..1e7).contains(&size));
+        self.column(metric, |row| {
+            format_estimate(row.values.get(metric), is_plain)
+        })
     }
 
     /// Explains the numbers and the marks.
     pub fn note(&self) -> String {
         let counts = self.rows.iter().map(|row| row.outcomes.len());
-        let (fewest, most) = (counts.clone().min(), counts.max().unwrap_or(0));
-        let mut text = match fewest {
-            _ if most == 1 => "Final values of one run.".to_owned(),
-            Some(fewest) if fewest < most => {
-                format!("Final values: median of {fewest} to {most} runs.")
-            }
-            _ => format!("Final values: median of {most} runs."),
+        let fewest = counts.clone().min().unwrap_or(0);
+        let most = counts.max().unwrap_or(0);
+        let mut text = if most == 1 {
+            "Final values of one run.".to_owned()
+        } else if fewest < most {
+            format!("Final values: median of {fewest} to {most} runs.")
+        } else {
+            format!("Final values: median of {most} runs.")
         };
-        let values = self.rows.iter().flat_map(|row| row.values.values());
-        let spread = values.filter(|it| it.low < it.high);
-        let bounded: Vec<bool> = spread.map(|it| median_is_bounded(it.n, LEVEL)).collect();
+
+        let bounded: Vec<bool> = self
+            .rows
+            .iter()
+            .flat_map(|row| row.values.values())
+            .filter(|summary| summary.low < summary.high)
+            .map(|summary| median_is_bounded(summary.n, LEVEL))
+            .collect();
+
         text.push_str(match (bounded.contains(&true), bounded.contains(&false)) {
             (false, false) => "",
             (true, false) => " Brackets hold a 95 % confidence interval.",
@@ -301,6 +341,7 @@ impl SweepTable {
                 " Brackets hold their range; a 95 % confidence interval needs `--replicates 6`."
             }
         });
+
         if self
             .rows
             .iter()
@@ -316,8 +357,10 @@ impl SweepTable {
 
     /// Returns an object for each row and metric, with all axes.
     pub fn json(&self) -> impl Iterator<Item = Value> {
-        let rows = self.rows.iter();
-        let pairs = rows.flat_map(|row| self.metrics.iter().map(move |metric| (row, metric)));
+        let pairs = self
+            .rows
+            .iter()
+            .flat_map(|row| self.metrics.iter().map(move |metric| (row, metric)));
         pairs.filter_map(|(row, metric)| {
             let y = row.values.get(metric)?;
             let mut object = json!({
@@ -328,11 +371,14 @@ impl SweepTable {
             if !row.side.is_empty() {
                 object["run"] = json!(row.side);
             }
+
             for (axis, value) in row.axes.iter() {
                 let text = value.to_string();
-                let parsed = serde_json::from_str(&text).ok();
-                let parsed = parsed.filter(|_| value.as_text().is_none());
-                object[format!("axis.{axis}")] = parsed.unwrap_or(Value::String(text));
+                object[format!("axis.{axis}")] = if value.as_text().is_some() {
+                    Value::String(text)
+                } else {
+                    serde_json::from_str(&text).unwrap_or(Value::String(text))
+                };
             }
             Some(object)
         })
@@ -340,16 +386,48 @@ impl SweepTable {
 }
 
 impl Row {
+    /// Counts the runs without a regular result, as in `2 of 10 diverged`.
+    fn describe_unfinished(&self) -> String {
+        let total = self.outcomes.len();
+        COUNTED
+            .into_iter()
+            .map(|name| (self.count(name), name))
+            .chain([(self.undefined(), "without a value")])
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, name)| format!("{count} of {total} {name}"))
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+
     /// Counts the runs that ended normally, but recorded NaN or nothing for some metric.
     fn undefined(&self) -> usize {
         let lost = self.count("diverged") + self.count("failed") + self.count("skipped");
-        let fewest = self.values.values().map(|it| it.n).min().unwrap_or(0);
+        let fewest = self
+            .values
+            .values()
+            .map(|summary| summary.n)
+            .min()
+            .unwrap_or(0);
         self.outcomes.len().saturating_sub(lost + fewest)
     }
 
     fn count(&self, outcome: &str) -> usize {
-        self.outcomes.iter().filter(|it| **it == outcome).count()
+        self.outcomes
+            .iter()
+            .filter(|name| **name == outcome)
+            .count()
     }
+}
+
+fn has_same_values_on_each_side(rows: &[Row], axis: &str) -> bool {
+    let mut by_side: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
+    for row in rows {
+        by_side
+            .entry(&row.side)
+            .or_default()
+            .insert(row.axes.get(axis));
+    }
+    by_side.values().min() == by_side.values().max()
 }
 
 fn extend_distinct<'a>(known: &mut Vec<String>, names: impl IntoIterator<Item = &'a String>) {
@@ -367,17 +445,24 @@ fn compared_metrics(experiment: &str, sides: &[(&str, &Report)]) -> Vec<String> 
         let Some(sweep) = report.tables.get(&format!("{experiment}{SUFFIX}")) else {
             continue;
         };
-        let is_own = |stem: &str| report.experiment_of(stem) == Some(experiment);
+
+        let is_in_experiment = |stem: &str| report.experiment_of(stem) == Some(experiment);
         let mut shown = BTreeSet::new();
-        for (_, table) in report.tables.iter().filter(|(stem, _)| is_own(stem)) {
+        for (_, table) in report
+            .tables
+            .iter()
+            .filter(|(stem, _)| is_in_experiment(stem))
+        {
             shown.extend(table.rows.iter().map(|row| &row.metric));
         }
+
         let has_tables = !shown.is_empty();
         for (stem, rows) in &report.figures {
-            if is_own(stem) && experiment != Sweep::DEMO {
+            if is_in_experiment(stem) && experiment != Sweep::DEMO {
                 shown.extend(rows.first().map(|row| &row.metric));
             }
         }
+
         let mut names = Vec::new();
         extend_distinct(&mut names, sweep.rows.iter().map(|row| &row.metric));
         names.retain(|name| !has_tables || shown.contains(name));
@@ -389,28 +474,40 @@ fn compared_metrics(experiment: &str, sides: &[(&str, &Report)]) -> Vec<String> 
 /// Reads an experiment's rows from a report. A report without a sweep offers the medians of its own tables.
 fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
     let mut outcomes: BTreeMap<&Axes, Vec<&'static str>> = BTreeMap::new();
-    for cell in report.cells.iter().filter(|it| it.experiment == experiment) {
+    for cell in report
+        .cells
+        .iter()
+        .filter(|cell| cell.experiment == experiment)
+    {
         let outcome = cell.outcome.name();
         outcomes.entry(&cell.axes).or_default().push(outcome);
     }
+
     let sweep = report.tables.get(&format!("{experiment}{SUFFIX}"));
-    let declared = report
-        .tables
-        .iter()
-        .filter(|(stem, _)| sweep.is_none() && report.experiment_of(stem) == Some(experiment));
-    let tables = sweep.into_iter().chain(declared.map(|(_, table)| table));
-    let (mut rows, mut indices) = (Vec::new(), BTreeMap::new());
-    for TableRow { axes, metric, y } in tables.flat_map(|table| &table.rows) {
+    let tables = match sweep {
+        Some(table) => vec![table],
+        None => report
+            .tables
+            .iter()
+            .filter(|(stem, _)| report.experiment_of(stem) == Some(experiment))
+            .map(|(_, table)| table)
+            .collect(),
+    };
+
+    let mut rows = Vec::new();
+    let mut indices = BTreeMap::new();
+    for TableRow { axes, metric, y } in tables.iter().flat_map(|table| &table.rows) {
         let index = *indices.entry(axes).or_insert(rows.len());
         if index == rows.len() {
             rows.push(Row {
                 side: side.to_owned(),
                 axes: axes.clone(),
-                is_own: false,
+                is_default: false,
                 values: BTreeMap::new(),
                 outcomes: outcomes.get(axes).cloned().unwrap_or_default(),
             });
         }
+
         // A declared table holds the range, which from 9 runs on is wider than the interval, and ranks diverged runs.
         let is_comparable = sweep.is_some() || rows[index].count("diverged") == 0;
         let y = match y.n {
@@ -421,37 +518,25 @@ fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
             },
             _ => *y,
         };
-        rows[index]
-            .values
-            .extend(is_comparable.then(|| (metric.clone(), y)));
+        if is_comparable {
+            rows[index].values.insert(metric.clone(), y);
+        }
     }
     rows
 }
 
 /// Formats an estimate as `0.91 [0.89, 0.93]` or `9.10e-5 [8.90e-5, 9.30e-5]`, with up to four significant digits.
-fn number(summary: Option<&Summary>, is_plain: bool) -> String {
+fn format_estimate(summary: Option<&Summary>, is_plain: bool) -> String {
     let Some(&Summary {
         median, low, high, ..
-    }) = summary.filter(|it| it.n > 0)
+    }) = summary.filter(|summary| summary.n > 0)
     else {
         return "–".to_owned();
     };
-    let join = |[median, low, high]: [String; 3]| {
-        if low == high {
-            median
-        } else {
-            format!("{median} [{low}, {high}]")
-        }
-    };
+
     let values = [median, low, high];
-    let scientific = |value: f64| match value {
-        _ if value.is_normal() => {
-            format!("{value:.2e}").replacen('-', "−", usize::from(value < 0.0))
-        }
-        _ => significant(value, 3),
-    };
     if !is_plain {
-        join(values.map(scientific))
+        join_interval(values.map(scientific))
     } else if high - low < 10.0 * median.abs() && low.abs() > 0.1 * median.abs() {
         let are_integers = values.iter().all(|value| value.fract() == 0.0);
         let finest = magnitude(median) - 3;
@@ -459,10 +544,10 @@ fn number(summary: Option<&Summary>, is_plain: bool) -> String {
         alike(
             values,
             if are_integers { 0 } else { place.max(finest) },
-            join,
+            join_interval,
         )
     } else {
         // Ends of other magnitudes would lose their digits at a common decimal place.
-        join(values.map(|value| significant(value, 3)))
+        join_interval(values.map(|value| significant(value, 3)))
     }
 }

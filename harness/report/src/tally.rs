@@ -65,11 +65,10 @@ impl Tally {
             Verdict::Inconclusive,
             Verdict::NotReproduced,
         ];
-        shown.extend(
-            self.verdicts
-                .iter()
-                .find(|verdict| **verdict == Verdict::Untested),
-        );
+        if self.verdicts.contains(&Verdict::Untested) {
+            shown.push(Verdict::Untested);
+        }
+
         let parts: Vec<String> = shown
             .into_iter()
             .map(|verdict| part(self.count(verdict), verdict))

@@ -80,15 +80,17 @@ fn compile() -> Result<Environment<'static>, minijinja::Error> {
         .keep_trailing_newline(true)
         .build()?;
     environment.set_syntax(syntax);
+
     environment.add_filter("xml", |text: String| xml(&text));
     environment.add_filter("cell", |text: String| cell(&text));
     environment.add_filter("comment", |text: String| comment(&text));
     environment.add_filter("anchor", |text: String| anchor(&text));
     environment.add_filter("quote", |text: String| quote(&text));
+
     // A template is compiled on first use, because one report needs only half of them.
     environment.set_loader(|name| {
-        let found = TEMPLATES.iter().find(|(known, _)| *known == name);
-        Ok(found.map(|(_, source)| *source))
+        let template = TEMPLATES.iter().find(|(known, _)| *known == name);
+        Ok(template.map(|(_, source)| *source))
     });
     Ok(environment)
 }

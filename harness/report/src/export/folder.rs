@@ -21,14 +21,19 @@ pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
     } else {
         folder
     };
-    let ancestors = folder.ancestors();
-    let created: Vec<&Path> = ancestors.take_while(|path| !path.exists()).collect();
+
+    let created: Vec<&Path> = folder
+        .ancestors()
+        .take_while(|path| !path.exists())
+        .collect();
     let written = fs::create_dir_all(folder)
         .map_err(ReportError::io("create", folder))
         .and_then(|()| write_into(folder, files));
-    for path in created.into_iter().filter(|_| written.is_err()) {
-        // Only an empty folder can be removed.
-        drop(fs::remove_dir(path));
+    if written.is_err() {
+        for path in created {
+            // Only an empty folder can be removed.
+            drop(fs::remove_dir(path));
+        }
     }
     written
 }
@@ -36,8 +41,9 @@ pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
 fn write_into(folder: &Path, files: &Files) -> Result<(), ReportError> {
     let _lock = lock(folder)?;
     let staging = folder.join(STAGING);
-    let was_interrupted = fs::symlink_metadata(&staging).is_ok_and(|found| found.is_dir());
+    let was_interrupted = fs::symlink_metadata(&staging).is_ok_and(|metadata| metadata.is_dir());
     check_contents(folder, files, was_interrupted)?;
+
     let staged = files.iter().try_for_each(|(name, bytes)| {
         let path = staging.join(name);
         let written = create_parent(&path).and_then(|()| fs::write(&path, bytes));
@@ -51,6 +57,7 @@ fn write_into(folder: &Path, files: &Files) -> Result<(), ReportError> {
         }
         return staged;
     }
+
     for name in files.keys() {
         let path = folder.join(name);
         let moved = create_parent(&path).and_then(|()| fs::rename(staging.join(name), &path));
@@ -77,12 +84,8 @@ fn check_contents(folder: &Path, files: &Files, was_interrupted: bool) -> Result
         .filter_map(|name| name.split('/').next())
         .map(str::to_owned)
         .collect();
-    // Earlier releases wrote no `claims` and `parts` tables, no bibliography and no `about.txt`.
-    let is_later = |name: &String| {
-        let is_table = name.starts_with("claims.") || name.starts_with("parts.");
-        is_table || name == "about.txt" || Path::new(name).extension() == Some("bib".as_ref())
-    };
-    let is_export = was_interrupted || expected.difference(&names).all(is_later);
+
+    let is_export = was_interrupted || expected.difference(&names).all(|name| is_optional(name));
     if names.is_empty() || is_export && names.is_subset(&expected) {
         return Ok(());
     }
@@ -90,6 +93,12 @@ fn check_contents(folder: &Path, files: &Files, was_interrupted: bool) -> Result
         path: folder.to_owned(),
         problem: "holds other files; choose a new or an empty folder",
     })
+}
+
+/// Returns whether an export of an earlier release may lack a file.
+fn is_optional(name: &str) -> bool {
+    let is_table = name.starts_with("claims.") || name.starts_with("parts.");
+    is_table || name == "about.txt" || Path::new(name).extension() == Some("bib".as_ref())
 }
 
 #[cfg(test)]

@@ -27,7 +27,15 @@ impl Results<'_> {
     /// Returns the frames `claims`, `parts`, `figures` and `tables`.
     #[doc(hidden)]
     pub fn frames(&self) -> BTreeMap<&'static str, DataFrame> {
-        let (mut drawn, mut positions, mut tabulated) = (Vec::new(), Vec::new(), Vec::new());
+        let mut frames = BTreeMap::from(claim_tables(self));
+        frames.insert("figures", self.figures_frame());
+        frames.insert("tables", self.tables_frame());
+        frames
+    }
+
+    fn figures_frame(&self) -> DataFrame {
+        let mut points = Vec::new();
+        let mut positions = Vec::new();
         for spec in &self.manifest.experiments {
             let experiment = spec.name.as_str();
             for figure in &spec.figures {
@@ -37,39 +45,43 @@ impl Results<'_> {
                     if let (Some(axis), Ok(value)) = (&figure.panels, decode_value(&row.panel)) {
                         axes.set(axis, value);
                     }
-                    let (id, metric, y) = (&figure.id, &row.metric, row.y);
-                    drawn.push(Point {
+                    points.push(Point {
                         experiment,
-                        id,
+                        id: &figure.id,
                         axes,
-                        metric,
-                        y,
+                        metric: &row.metric,
+                        y: row.y,
                     });
                     positions.push((row.kind.name(), row.x));
                 }
             }
-            for id in spec.tables.iter().map(|table| &table.id) {
-                let table = self.report.tables.get(&file_stem(experiment, id));
-                for row in table.into_iter().flat_map(|table| &table.rows) {
-                    let (axes, metric, y) = (row.axes.clone(), &row.metric, row.y);
-                    tabulated.push(Point {
-                        experiment,
-                        id,
-                        axes,
-                        metric,
-                        y,
-                    });
-                }
-            }
         }
+
         let positions = vec![
             column("kind", positions.iter().map(|(kind, _)| *kind)),
             column("x", positions.iter().map(|(_, x)| *x)),
         ];
-        let mut frames = BTreeMap::from(claim_tables(self));
-        frames.insert("figures", frame("figure", &drawn, positions));
-        frames.insert("tables", frame("table", &tabulated, Vec::new()));
-        frames
+        frame("figure", &points, positions)
+    }
+
+    fn tables_frame(&self) -> DataFrame {
+        let mut points = Vec::new();
+        for spec in &self.manifest.experiments {
+            let experiment = spec.name.as_str();
+            for id in spec.tables.iter().map(|table| &table.id) {
+                let table = self.report.tables.get(&file_stem(experiment, id));
+                for row in table.into_iter().flat_map(|table| &table.rows) {
+                    points.push(Point {
+                        experiment,
+                        id,
+                        axes: row.axes.clone(),
+                        metric: &row.metric,
+                        y: row.y,
+                    });
+                }
+            }
+        }
+        frame("table", &points, Vec::new())
     }
 
     /// Encodes [`Self::frames`] as CSV or Parquet files; none for another format.
@@ -77,14 +89,12 @@ impl Results<'_> {
     pub fn frame_files(&self, format: Format) -> Result<Files, ReportError> {
         let mut files = Files::new();
         for (name, frame) in self.frames() {
-            files.extend(match format {
-                Format::Parquet => Some((format!("{name}.parquet"), parquet::write([frame])?)),
-                Format::Csv => Some((
-                    format!("{name}.csv"),
-                    csv::write([frame], csv::Audience::Tool),
-                )),
-                _ => None,
-            });
+            let (extension, bytes) = match format {
+                Format::Parquet => ("parquet", parquet::write([frame])?),
+                Format::Csv => ("csv", csv::write([frame], csv::Audience::Tool)),
+                _ => continue,
+            };
+            files.insert(format!("{name}.{extension}"), bytes);
         }
         Ok(files)
     }
@@ -92,21 +102,22 @@ impl Results<'_> {
 
 /// Builds a frame with a column for each axis. The column `id` names the figure or table.
 fn frame(id: &str, points: &[Point<'_>], positions: Vec<Column>) -> DataFrame {
-    let all = || points.iter();
     let mut columns = vec![
-        column("experiment", all().map(|it| it.experiment)),
-        column(id, all().map(|it| it.id)),
-        column("metric", all().map(|it| it.metric)),
+        column("experiment", points.iter().map(|point| point.experiment)),
+        column(id, points.iter().map(|point| point.id)),
+        column("metric", points.iter().map(|point| point.metric)),
     ];
     columns.extend(positions);
     columns.extend([
-        column("median", all().map(|it| it.y.median)),
-        column("low", all().map(|it| it.y.low)),
-        column("high", all().map(|it| it.y.high)),
-        column("replicates", all().map(|it| it.y.n as u64)),
+        column("median", points.iter().map(|point| point.y.median)),
+        column("low", points.iter().map(|point| point.y.low)),
+        column("high", points.iter().map(|point| point.y.high)),
+        column("replicates", points.iter().map(|point| point.y.n as u64)),
     ]);
+
+    // The axes go before `metric`, but their names depend on all other columns.
     let is_taken = |name: &str| columns.iter().any(|column| column.name().as_str() == name);
-    let axes = axis_columns(&all().map(|it| &it.axes), is_taken);
+    let axes = axis_columns(&points.iter().map(|point| &point.axes), is_taken);
     columns.splice(2..2, axes);
     table(columns)
 }

@@ -52,11 +52,14 @@ impl FromStr for Format {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
-        let found = Self::ALL.iter().find(|(name, _)| *name == word);
-        found.map(|(_, format)| *format).ok_or_else(|| {
-            let allowed = Self::ALL.map(|(name, _)| name);
-            format!("allowed: {}", allowed.join(", "))
-        })
+        Self::ALL
+            .iter()
+            .find(|(name, _)| *name == word)
+            .map(|(_, format)| *format)
+            .ok_or_else(|| {
+                let allowed = Self::ALL.map(|(name, _)| name);
+                format!("allowed: {}", allowed.join(", "))
+            })
     }
 }
 
@@ -121,6 +124,7 @@ pub fn export(
     let mut files = Files::new();
     let grids = runs::Grids::new(results.manifest, results.size);
     let is_crate = format == Format::RoCrate;
+
     if is_crate || format == Format::Parquet {
         files.extend(runs::as_parquet(table, Some(&grids))?);
         for (name, table) in claim_tables(results) {
@@ -129,11 +133,12 @@ pub fn export(
     }
     if format == Format::Csv {
         files.extend(runs::as_csv(table, &grids));
-        let claim_tables = claim_tables(results).map(|(name, table)| {
-            let bytes = csv::write([table], csv::Audience::Tool);
-            (format!("{name}.csv"), bytes)
-        });
-        files.extend(claim_tables);
+        for (name, table) in claim_tables(results) {
+            files.insert(
+                format!("{name}.csv"),
+                csv::write([table], csv::Audience::Tool),
+            );
+        }
     }
     if format == Format::Json {
         let document = json::document(&results.manifest.paper.slug, results.size, table, &grids)?;
@@ -142,6 +147,7 @@ pub fn export(
     if is_crate || format == Format::Junit {
         files.insert("verdicts.xml".into(), junit(results)?.into_bytes());
     }
+
     if format != Format::Junit {
         files.extend(race_files(results, about));
     }
@@ -177,13 +183,17 @@ fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
 fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let count = |wanted: &[Verdict]| {
-        let findings = results.claims.iter();
-        findings.filter(|one| wanted.contains(&one.verdict)).count()
+        results
+            .claims
+            .iter()
+            .filter(|finding| wanted.contains(&finding.verdict))
+            .count()
     };
     let claims = results.judged().map(|(claim, finding)| {
         let name = format!("{}: {}", claim.id, claim.says);
         (name, finding.verdict.name(), seen(manifest, claim, finding))
     });
+
     let suite = context! {
         slug => &manifest.paper.slug,
         size => results.size.name(),

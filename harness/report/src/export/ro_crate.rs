@@ -25,26 +25,25 @@ pub struct RoCrate {
     pub files: Files,
 }
 
-pub(super) fn description(
-    results: &Results<'_>,
-    about: &RoCrate,
-    files: &Files,
-) -> Result<Vec<u8>, ReportError> {
+/// Returns a reference to another entity.
+fn id(id: &str) -> Value {
+    json!({ "@id": id })
+}
+
+fn author_id(index: usize) -> String {
+    format!("#author-{}", index + 1)
+}
+
+/// Returns the entity of the crate as a whole.
+fn root(results: &Results<'_>, about: &RoCrate, files: &Files) -> Value {
     let paper = &results.manifest.paper;
-    let id = |id: &str| json!({ "@id": id });
     let parts: Vec<Value> = files.keys().map(|name| id(name)).collect();
     let licences: Vec<Value> = files
         .keys()
         .filter(|name| name.starts_with("LICENSE"))
         .map(|name| id(name))
         .collect();
-    let authors: Vec<(String, &String)> = paper
-        .authors
-        .iter()
-        .enumerate()
-        .map(|(index, name)| (format!("#author-{}", index + 1), name))
-        .collect();
-    let author_ids: Vec<Value> = authors.iter().map(|(author, _)| id(author)).collect();
+
     let mut root = json!({
         "@id": "./",
         "@type": "Dataset",
@@ -58,6 +57,18 @@ pub(super) fn description(
     if !licences.is_empty() {
         root["license"] = licences.into();
     }
+    if is_race(results.manifest) {
+        root["name"] = format!("{}, size {}", paper.title, results.size.word()).into();
+    }
+    root
+}
+
+/// Returns the entity of the paper or race.
+fn article(results: &Results<'_>) -> Value {
+    let paper = &results.manifest.paper;
+    let author_ids: Vec<Value> = (0..paper.authors.len())
+        .map(|index| id(&author_id(index)))
+        .collect();
     let mut article = json!({
         "@id": "#paper",
         "@type": "ScholarlyArticle",
@@ -65,13 +76,21 @@ pub(super) fn description(
         "author": author_ids,
     });
     if is_race(results.manifest) {
-        root["name"] = format!("{}, size {}", paper.title, results.size.word()).into();
         article["@type"] = "CreativeWork".into();
     }
     // A manifest without a year has 0.
     if paper.year > 0 {
         article["datePublished"] = paper.year.to_string().into();
     }
+    article
+}
+
+/// Returns the contents of [`FILE`] for a crate with these files.
+pub(super) fn description(
+    results: &Results<'_>,
+    about: &RoCrate,
+    files: &Files,
+) -> Result<Vec<u8>, ReportError> {
     let mut graph = vec![
         json!({
             "@id": FILE,
@@ -79,8 +98,8 @@ pub(super) fn description(
             "conformsTo": id("https://w3id.org/ro/crate/1.1"),
             "about": id("./"),
         }),
-        root,
-        article,
+        root(results, about, files),
+        article(results),
         json!({
             "@id": "#run",
             "@type": "CreateAction",
@@ -98,12 +117,11 @@ pub(super) fn description(
             "softwareRequirements": about.toolchain,
         }),
     ];
-    graph.extend(
-        authors
-            .iter()
-            .map(|(author, name)| json!({ "@id": author, "@type": "Person", "name": name })),
-    );
+    for (index, name) in results.manifest.paper.authors.iter().enumerate() {
+        graph.push(json!({ "@id": author_id(index), "@type": "Person", "name": name }));
+    }
     graph.extend(files.iter().map(|(name, bytes)| file(name, bytes)));
+
     let document = json!({ "@context": "https://w3id.org/ro/crate/1.1/context", "@graph": graph });
     serde_json::to_vec_pretty(&document)
         .map_err(|error| ReportError::Template(format!("{FILE}: {error}")))

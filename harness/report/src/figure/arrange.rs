@@ -17,6 +17,9 @@ use crate::number::natural_order;
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
+/// Up to this many distinct integer steps each get a tick.
+const MAX_STEP_TICKS: usize = 8;
+
 impl Plot {
     /// Arranges the rows of a figure's CSV file.
     pub(crate) fn new(
@@ -33,36 +36,9 @@ impl Plot {
             .map(|text| (series_label(manifest, text), text))
             .collect();
         series.sort_by_cached_key(|(name, text)| (natural_order(name), *text));
-        // The points of each panel by overlay and series.
-        let mut points: BTreeMap<&str, BTreeMap<_, Vec<(f64, Summary)>>> = BTreeMap::new();
-        for row in rows {
-            let mut overlays = figure.overlays.iter();
-            let overlay = match row.kind {
-                FigureKind::Measured => None,
-                FigureKind::Overlay => overlays.position(|overlay| overlay.metric == row.metric),
-            };
-            let number = series.iter().position(|(_, text)| *text == row.series);
-            let panel = points.entry(&row.panel).or_default();
-            let curve = panel.entry((overlay, number)).or_default();
-            curve.push((row.x, row.y));
-        }
-        let curve = |((overlay, series), points)| Curve {
-            series,
-            overlay,
-            points,
-        };
-        let mut panels: Vec<Panel> = points
-            .into_iter()
-            .map(|(text, curves)| {
-                panel(
-                    manifest,
-                    figure,
-                    text,
-                    curves.into_iter().map(curve).collect(),
-                )
-            })
-            .collect();
-        panels.sort_by_cached_key(|panel| natural_order(&panel.title));
+
+        let encoded_series: Vec<&str> = series.iter().map(|(_, text)| *text).collect();
+        let mut panels = group_into_panels(manifest, figure, rows, &encoded_series);
         for panel in &mut panels {
             merge_equal_overlays(panel, figure.overlays.len());
             let numbers = figure.overlays.len()..;
@@ -73,19 +49,11 @@ impl Plot {
             panel.curves.extend(lines);
         }
         merge_equal_panels(&mut panels);
+
         let x_name = match &figure.x {
             FigureX::Step => "step",
             FigureX::Metric(name) | FigureX::Axis(name) => name,
         };
-        let mut x_values: Vec<f64> = rows.iter().map(|row| row.x).collect();
-        x_values.sort_by(f64::total_cmp);
-        x_values.dedup_by(|a, b| a.total_cmp(b).is_eq());
-        let is_small_integer =
-            |x: &f64| x.abs() < 1e5 && libm::fmod(*x, 1.0).abs() < f64::MIN_POSITIVE;
-        let few = x_values.len() <= 8 && x_values.iter().all(is_small_integer);
-        if !few && !matches!(figure.x, FigureX::Axis(_)) {
-            x_values.clear();
-        }
         let mut plot = Self {
             title: figure.title.clone(),
             x_label: x_label(manifest, experiment, figure, x_name),
@@ -94,7 +62,7 @@ impl Plot {
             y_log,
             x_limits: figure.x_limits,
             y_limits: figure.y_limits,
-            x_values,
+            x_values: preferred_ticks(figure, rows),
             is_over_steps: matches!(figure.x, FigureX::Step),
             series: series
                 .into_iter()
@@ -113,9 +81,63 @@ impl Plot {
             panels,
             ..Self::default()
         };
+
         cut_outliers(&mut plot);
         divide_by_prediction(&mut plot);
         plot
+    }
+}
+
+/// Sorts the rows into panels and curves. `series` lists the values of their column `series`, in the legend's order.
+fn group_into_panels(
+    manifest: &Manifest,
+    figure: &Figure,
+    rows: &[FigureRow],
+    series: &[&str],
+) -> Vec<Panel> {
+    // The points of each panel by overlay and series.
+    let mut points: BTreeMap<&str, BTreeMap<_, Vec<(f64, Summary)>>> = BTreeMap::new();
+    for row in rows {
+        let overlay = match row.kind {
+            FigureKind::Measured => None,
+            FigureKind::Overlay => figure
+                .overlays
+                .iter()
+                .position(|overlay| overlay.metric == row.metric),
+        };
+        let index = series.iter().position(|text| *text == row.series);
+        let panel = points.entry(&row.panel).or_default();
+        let curve = panel.entry((overlay, index)).or_default();
+        curve.push((row.x, row.y));
+    }
+
+    let mut panels = Vec::new();
+    for (text, curves) in points {
+        let curves = curves.into_iter().map(|((overlay, series), points)| Curve {
+            series,
+            overlay,
+            points,
+        });
+        panels.push(panel(manifest, figure, text, curves.collect()));
+    }
+    panels.sort_by_cached_key(|panel| natural_order(&panel.title));
+    panels
+}
+
+/// Returns the distinct horizontal positions if they are the values of an axis or a few integers, and otherwise none.
+fn preferred_ticks(figure: &Figure, rows: &[FigureRow]) -> Vec<f64> {
+    let mut values: Vec<f64> = rows.iter().map(|row| row.x).collect();
+    values.sort_by(f64::total_cmp);
+    values.dedup_by(|a, b| a.total_cmp(b).is_eq());
+
+    let are_few_integers = values.len() <= MAX_STEP_TICKS
+        && values
+            .iter()
+            .all(|x| x.abs() < 1e5 && libm::fmod(*x, 1.0).abs() < f64::MIN_POSITIVE);
+    if are_few_integers || matches!(figure.x, FigureX::Axis(_)) {
+        values
+    } else {
+        Vec::new()
     }
 }
 
@@ -213,21 +235,21 @@ fn reference(line: &ReferenceLine, number: usize, panel: &Panel, log: bool) -> C
     let points = panel.curves.iter().flat_map(|curve| &curve.points);
     let xs = points.map(|(x, _)| *x).filter(|x| *x > 0.0 || !log);
     let (low, high) = extent(xs).unwrap_or((1.0, 1.0));
-    let x_at = |index: u32| {
+
+    let points = (0..POINTS).map(|index| {
         let fraction = f64::from(index) / f64::from(POINTS - 1);
-        if log {
+        let x = if log {
             low * libm::pow(high / low, fraction)
         } else {
             low + (high - low) * fraction
-        }
-    };
-    let point = |x: f64| {
+        };
         let y = line.coefficient * libm::pow(x, line.exponent);
         (x, Summary::of_one(y))
-    };
+    });
+
     Curve {
         series: None,
         overlay: Some(number),
-        points: (0..POINTS).map(x_at).map(point).collect(),
+        points: points.collect(),
     }
 }

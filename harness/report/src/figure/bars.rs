@@ -1,15 +1,15 @@
 //! Horizontal bar charts with confidence intervals.
 
 use super::scale::Scale;
-use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDE, line, text_width, wrapped};
+use super::scene::{
+    LINE_HEIGHT, Rectangle, STRETCH, Scene, Text, WIDE, line, text_width, widest, wrapped,
+};
 use super::style::pointer;
 
 /// The margin around the chart.
 const MARGIN: f64 = 14.0;
 /// Names wider than this fraction of the chart are shortened.
 const MAX_NAME_FRACTION: f64 = 0.42;
-/// Bold text, or a wide font, exceeds its estimated width by about this factor.
-const STRETCH: f64 = 1.1;
 
 /// A chart with one bar in each row, starting at 0.
 #[derive(Clone, Debug)]
@@ -67,36 +67,32 @@ impl BarChart {
 
     /// Draws the chart at this width.
     pub(crate) fn scene(&self, width: f64) -> Scene {
-        let rows = self.bars.iter();
-        let rows: Vec<String> = rows.map(|it| format!("{} {}", it.name, it.text)).collect();
+        let rows: Vec<String> = self
+            .bars
+            .iter()
+            .map(|bar| format!("{} {}", bar.name, bar.text))
+            .collect();
         let mut scene = Scene {
             width,
             title: self.title.clone(),
             description: format!("{}. {}", rows.join("; "), self.caption),
             ..Scene::default()
         };
-        let mut title = Text::new(MARGIN, MARGIN + 14.0, "start", &self.title);
-        title.bold = true;
-        scene.text(title);
-        let lines = |text: &str| wrapped(text, (width - 2.0 * MARGIN) / STRETCH);
-        let mut subtitle = lines(&format!("{}; {}", self.subtitle, self.level));
-        if subtitle.len() > 1 {
-            subtitle = [lines(&self.subtitle), lines(&self.level)].concat();
-        }
-        scene.lines(MARGIN, MARGIN + 14.0 + LINE_HEIGHT, "start", &subtitle);
+        let top = self.draw_heading(&mut scene);
 
-        let name = |bar: &Bar| elided(&bar.name, MAX_NAME_FRACTION * width / STRETCH);
-        let widest = |text: &dyn Fn(&Bar) -> String| {
-            let widths = self.bars.iter().map(|bar| text_width(&text(bar)));
-            STRETCH * widths.fold(0.0, f64::max)
-        };
-        let left = MARGIN + widest(&name) + 10.0;
+        let names: Vec<String> = self
+            .bars
+            .iter()
+            .map(|bar| elided(&bar.name, MAX_NAME_FRACTION * width / STRETCH))
+            .collect();
+        let left = MARGIN + STRETCH * widest(&names) + 10.0;
+        let value_width = STRETCH * widest(self.bars.iter().map(|bar| &bar.text));
         let is_roomy = width >= WIDE && self.bars.len() <= 12;
         let row = if is_roomy { 36.0 } else { 28.0 };
         let area = Rectangle {
             x: left,
-            y: MARGIN + 28.0 + LINE_HEIGHT * subtitle.len() as f64,
-            width: width - left - MARGIN - widest(&|bar| bar.text.clone()) - 10.0,
+            y: top,
+            width: width - left - MARGIN - value_width - 10.0,
             height: row * self.bars.len() as f64,
         };
         let scale = Scale {
@@ -104,6 +100,7 @@ impl BarChart {
             range: (0.0, self.limit()),
             pixels: (area.x, area.right()),
         };
+
         let vertical = |x: f64| line([(x, area.y), (x, area.bottom())]);
         let mut grid = String::new();
         for tick in scale.ticks_or(&[], (area.width / 40.0).min(10.0) as usize) {
@@ -113,27 +110,48 @@ impl BarChart {
             }
         }
         scene.path("grid", grid);
-        for (index, bar) in self.bars.iter().enumerate() {
+
+        for (index, (bar, name)) in self.bars.iter().zip(&names).enumerate() {
             let y = area.y + row * (index as f64 + 0.5);
             draw(&mut scene, bar, &scale, y, 0.33 * row);
-            for (x, words) in [(left - 10.0, name(bar)), (width - MARGIN, bar.text.clone())] {
+            for (x, words) in [(left - 10.0, name), (width - MARGIN, &bar.text)] {
                 let mut text = Text::new(x, y + 5.0, "end", words);
                 text.bold = bar.role == Role::Entry;
                 scene.text(text);
             }
         }
+
         scene.path("axis", vertical(area.x));
         if self.is_ratio {
             let one = vertical(scale.clamped_pixel(1.0));
             scene.styled_path("axis", "stroke-dasharray:4 3", one);
         }
-        let label = wrapped(&self.x_label, width - 2.0 * MARGIN);
-        let half = label.iter().map(|it| STRETCH * text_width(it) / 2.0);
-        let last_centre = width - MARGIN - half.fold(0.0, f64::max);
+        self.draw_x_label(&mut scene, &area);
+        scene
+    }
+
+    /// Draws the title and the subtitle, and returns the vertical position below them.
+    fn draw_heading(&self, scene: &mut Scene) -> f64 {
+        let mut title = Text::new(MARGIN, MARGIN + 14.0, "start", &self.title);
+        title.bold = true;
+        scene.text(title);
+
+        let width = (scene.width - 2.0 * MARGIN) / STRETCH;
+        let mut subtitle = wrapped(&format!("{}; {}", self.subtitle, self.level), width);
+        if subtitle.len() > 1 {
+            subtitle = [wrapped(&self.subtitle, width), wrapped(&self.level, width)].concat();
+        }
+        scene.lines(MARGIN, MARGIN + 14.0 + LINE_HEIGHT, "start", &subtitle);
+        MARGIN + 28.0 + LINE_HEIGHT * subtitle.len() as f64
+    }
+
+    /// Draws the label below the bars, and sets the scene's height.
+    fn draw_x_label(&self, scene: &mut Scene, area: &Rectangle) {
+        let label = wrapped(&self.x_label, scene.width - 2.0 * MARGIN);
+        let last_centre = scene.width - MARGIN - STRETCH * widest(&label) / 2.0;
         let centre = (area.x + area.width / 2.0).min(last_centre);
         scene.lines(centre, area.bottom() + 42.0, "middle", &label);
         scene.height = libm::ceil(area.bottom() + 36.0 + LINE_HEIGHT * label.len() as f64);
-        scene
     }
 }
 
@@ -151,6 +169,7 @@ fn draw(scene: &mut Scene, bar: &Bar, scale: &Scale, y: f64, half: f64) {
         &format!("fill-opacity:{opacity}"),
         strip.strip(scale.pixels.0, scale.clamped_pixel(bar.value)),
     );
+
     if bar.role == Role::Reference {
         return;
     }
@@ -170,11 +189,12 @@ fn draw(scene: &mut Scene, bar: &Bar, scale: &Scale, y: f64, half: f64) {
 pub(super) fn elided(name: &str, width: f64) -> String {
     let characters: Vec<char> = name.chars().collect();
     let shorter = (1..=characters.len() / 2).rev().map(|kept| {
-        let (start, end) = (&characters[..kept], &characters[characters.len() - kept..]);
+        let start = &characters[..kept];
+        let end = &characters[characters.len() - kept..];
         start.iter().chain(&['…']).chain(end).collect()
     });
-    let mut candidates = std::iter::once(name.to_owned()).chain(shorter);
-    candidates
+    std::iter::once(name.to_owned())
+        .chain(shorter)
         .find(|text: &String| text_width(text) <= width)
         .unwrap_or_default()
 }

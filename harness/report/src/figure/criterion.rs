@@ -13,12 +13,17 @@ use harness_formats::summaries::Summary;
 enum CriterionShape {
     /// A horizontal line.
     Level,
-    /// A slope over part of the curve, in linear or logarithmic coordinates.
-    Slope {
-        x_log: bool,
-        y_log: bool,
-        window: (f64, f64),
-    },
+    /// A line with the criterion's slope.
+    Slope(SlopeFit),
+}
+
+/// The coordinates and the part of a curve in which a slope is measured.
+#[derive(Clone, Copy, Debug)]
+struct SlopeFit {
+    x_log: bool,
+    y_log: bool,
+    /// The start and the end, as fractions of the curve's last position.
+    window: (f64, f64),
 }
 
 /// Returns the shape of a test's criterion in a figure; `None` if the figure shows another quantity.
@@ -35,22 +40,24 @@ fn shape(test: &Test, figure: &Figure) -> Option<CriterionShape> {
             y_log,
             window,
             ..
-        } if *metric == figure.y && figure.x == FigureX::Step => Some(CriterionShape::Slope {
-            x_log: *x_log,
-            y_log: *y_log,
-            window: *window,
-        }),
+        } if *metric == figure.y && figure.x == FigureX::Step => {
+            Some(CriterionShape::Slope(SlopeFit {
+                x_log: *x_log,
+                y_log: *y_log,
+                window: *window,
+            }))
+        }
         Statistic::SlopeOverAxis {
             reading,
             axis,
             x_log,
             y_log,
         } if reading.metric == figure.y && figure.x == FigureX::Axis(axis.clone()) => {
-            Some(CriterionShape::Slope {
+            Some(CriterionShape::Slope(SlopeFit {
                 x_log: *x_log,
                 y_log: *y_log,
                 window: (0.0, 1.0),
-            })
+            }))
         }
         _ => None,
     }
@@ -60,38 +67,49 @@ impl Plot {
     /// Returns the plot with the criterion of the claim's first test of the plotted metric; `None` if there is no
     /// such test.
     pub(crate) fn with_criterion(&self, claim: &Claim, figure: &Figure) -> Option<Self> {
-        let mut tests = claim.tests.iter().filter(|_| !self.is_divided);
-        let (test, shape) = tests.find_map(|test| Some((test, shape(test, figure)?)))?;
+        if self.is_divided {
+            return None;
+        }
+        let (test, shape) = claim
+            .tests
+            .iter()
+            .find_map(|test| Some((test, shape(test, figure)?)))?;
+
         let mut plot = self.clone();
         for limit in [test.criterion.low, test.criterion.high] {
-            let overlay = plot.overlays.len();
-            let mut drawn = false;
-            for panel in &mut plot.panels {
-                let mut curves = match shape {
-                    CriterionShape::Level => level(panel, limit, self.y_log).into_iter().collect(),
-                    CriterionShape::Slope {
-                        x_log,
-                        y_log,
-                        window,
-                    } => slope_lines(panel, &self.series, test, (x_log, y_log), window, limit),
-                };
-                drawn |= !curves.is_empty();
-                for curve in &mut curves {
-                    curve.overlay = Some(overlay);
-                }
-                panel.curves.extend(curves);
-            }
-            if drawn {
-                let slope = if matches!(shape, CriterionShape::Level) {
-                    ""
-                } else {
-                    "slope "
-                };
-                let label = format!("criterion: {slope}{}", significant(limit, 3));
-                plot.overlays.push(label);
+            if limit.is_finite() {
+                plot.add_limit(test, shape, limit);
             }
         }
         (plot.overlays.len() > self.overlays.len()).then_some(plot)
+    }
+
+    /// Adds one limit of a criterion as an overlay, if any panel can show it.
+    fn add_limit(&mut self, test: &Test, shape: CriterionShape, limit: f64) {
+        let overlay = Some(self.overlays.len());
+        let mut is_drawn = false;
+        for panel in &mut self.panels {
+            let curves: Vec<Curve> = match shape {
+                CriterionShape::Level => level(panel, limit, self.y_log).into_iter().collect(),
+                CriterionShape::Slope(fit) => panel
+                    .measured()
+                    .filter(|curve| is_tested(curve, &self.series, test))
+                    .filter_map(|curve| slope_line(curve, fit, limit))
+                    .collect(),
+            };
+            is_drawn |= !curves.is_empty();
+            panel
+                .curves
+                .extend(curves.into_iter().map(|curve| Curve { overlay, ..curve }));
+        }
+
+        if is_drawn {
+            let limit = significant(limit, 3);
+            self.overlays.push(match shape {
+                CriterionShape::Level => format!("criterion: {limit}"),
+                CriterionShape::Slope(_) => format!("criterion: slope {limit}"),
+            });
+        }
     }
 }
 
@@ -106,6 +124,7 @@ fn level(panel: &Panel, height: f64, y_log: bool) -> Option<Curve> {
         .collect();
     xs.sort_by(f64::total_cmp);
     xs.dedup_by(|a, b| a.total_cmp(b).is_eq());
+
     Some(Curve {
         series: None,
         overlay: None,
@@ -116,48 +135,41 @@ fn level(panel: &Panel, height: f64, y_log: bool) -> Option<Curve> {
     })
 }
 
-/// Returns lines with a given slope, each starting where a tested curve enters the window.
-fn slope_lines(
-    panel: &Panel,
-    series: &[Series],
-    test: &Test,
-    (x_log, y_log): (bool, bool),
-    window: (f64, f64),
-    slope: f64,
-) -> Vec<Curve> {
+/// Returns whether a test selects the runs of a curve.
+fn is_tested(curve: &Curve, series: &[Series], test: &Test) -> bool {
+    test.select.0.iter().all(|(name, choice)| {
+        let value = curve.series.and_then(|index| series[index].axes.get(name));
+        value.is_none_or(|value| choice.takes(value))
+    })
+}
+
+/// Returns a line with a given slope, which starts where a curve enters the window.
+fn slope_line(curve: &Curve, fit: SlopeFit, slope: f64) -> Option<Curve> {
+    let (last, _) = *curve.points.last()?;
+    let window = fit.window.0 * last..=fit.window.1 * last;
+
+    // Each point is its position x, and its coordinates u and v in the fit.
     let scaled = |value: f64, log| if log { libm::log(value) } else { value };
-    let is_read = |curve: &&Curve| {
-        let axes = curve.series.map(|number| &series[number].axes);
-        let mut choices = test.select.0.iter();
-        curve.overlay.is_none()
-            && choices.all(|(name, choice)| {
-                let value = axes.and_then(|axes| axes.get(name));
-                value.is_none_or(|value| choice.takes(value))
-            })
-    };
-    let line = |curve: &Curve| {
-        let last = curve.points.last()?.0;
-        let inside = |x: f64| (window.0 * last..=window.1 * last).contains(&x);
-        let points: Vec<(f64, f64, f64)> = curve
-            .points
-            .iter()
-            .filter(|(x, _)| inside(*x))
-            .map(|(x, y)| (*x, scaled(*x, x_log), scaled(y.median, y_log)))
-            .filter(|(_, u, v)| u.is_finite() && v.is_finite())
-            .collect();
-        let (_, start, height) = *points.first()?;
-        let along = points.iter().map(|(x, u, _)| {
-            let v = height + slope * (u - start);
-            let height = if y_log { libm::exp(v) } else { v };
-            (*x, Summary::of_one(height))
-        });
-        Some(Curve {
-            series: curve.series,
-            overlay: None,
-            points: along.collect(),
-        })
-    };
-    let read = panel.curves.iter().filter(is_read);
-    let lines = read.filter(|_| slope.is_finite()).filter_map(line);
-    lines.filter(|line| line.points.len() > 1).collect()
+    let points: Vec<(f64, f64, f64)> = curve
+        .points
+        .iter()
+        .filter(|(x, _)| window.contains(x))
+        .map(|(x, y)| (*x, scaled(*x, fit.x_log), scaled(y.median, fit.y_log)))
+        .filter(|(_, u, v)| u.is_finite() && v.is_finite())
+        .collect();
+    if points.len() < 2 {
+        return None;
+    }
+
+    let (_, u0, v0) = points[0];
+    let line = points.iter().map(|(x, u, _)| {
+        let v = v0 + slope * (u - u0);
+        let y = if fit.y_log { libm::exp(v) } else { v };
+        (*x, Summary::of_one(y))
+    });
+    Some(Curve {
+        series: curve.series,
+        overlay: None,
+        points: line.collect(),
+    })
 }

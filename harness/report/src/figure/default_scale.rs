@@ -20,22 +20,16 @@ pub(super) fn log_axes(
         .iter()
         .filter(|row| row.kind == FigureKind::Measured)
         .collect();
+
     let is_grid = matches!(figure.x, FigureX::Axis(_));
     let is_short = matches!(figure.x, FigureX::Step) && rows.iter().all(|row| row.x <= FEW_STEPS);
     let hides_x = rows
         .iter()
         .any(|row| row.x < 0.0 || (is_grid || is_short) && row.x <= 0.0);
-    let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
-    let hides_y = curves.any(|curve| {
-        let values = || {
-            curve
-                .iter()
-                .map(|row| row.y.median)
-                .filter(|y| y.is_finite())
-        };
-        let largest = values().fold(0.0, f64::max);
-        values().any(|y| y <= -ROUNDING * largest)
-    });
+    let hides_y = rows
+        .chunk_by(|a, b| a.panel == b.panel && a.series == b.series)
+        .any(is_hidden_by_log_axis);
+
     let is_declared = |key| {
         manifest
             .annotations()
@@ -45,4 +39,14 @@ pub(super) fn log_axes(
         figure.x_log && (!hides_x || is_declared("x-scale")),
         figure.y_log && (!hides_y || is_declared("y-scale")),
     )
+}
+
+/// Returns whether a curve has a clearly negative value, or no positive one.
+fn is_hidden_by_log_axis(curve: &[&FigureRow]) -> bool {
+    let mut values = curve
+        .iter()
+        .map(|row| row.y.median)
+        .filter(|y| y.is_finite());
+    let largest = values.clone().fold(0.0, f64::max);
+    values.any(|y| y <= -ROUNDING * largest)
 }

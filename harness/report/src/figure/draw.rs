@@ -21,9 +21,10 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
         description: description(plot),
         ..Scene::default()
     };
+
     scene.lines(8.0, 4.0 + LINE_HEIGHT, "start", &layout.y_name);
     for label in layout.legend.iter().chain(&layout.end_labels) {
-        sample(&mut scene, plot, label.entry, label.x, label.y - 5.0);
+        draw_sample(&mut scene, plot, label.entry, label.x, label.y - 5.0);
         for (index, words) in label.name.iter().enumerate() {
             let y = label.y + LINE_HEIGHT * index as f64;
             let mut text = Text::new(label.x + SAMPLE_WIDTH - 6.0, y, "start", words);
@@ -31,9 +32,10 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
             scene.text(text);
         }
     }
+
     for (panel, frame) in plot.panels.iter().zip(&layout.panels) {
-        axes(&mut scene, frame);
-        curves(&mut scene, plot, panel, frame, distance);
+        draw_axes(&mut scene, frame);
+        draw_curves(&mut scene, plot, panel, frame, distance);
         if !panel.title.is_empty() {
             let middle = frame.area.x + frame.area.width / 2.0;
             let mut title = Text::new(middle, frame.area.y - 7.0, "middle", &panel.title);
@@ -41,6 +43,7 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
             scene.text(title);
         }
     }
+
     for (index, words) in layout.x_name.iter().rev().enumerate() {
         let baseline = layout.height - 8.0 - LINE_HEIGHT * index as f64;
         scene.text(Text::new(layout.width / 2.0, baseline, "middle", words));
@@ -53,21 +56,25 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
 
 /// Says below the figure how many points are drawn.
 fn note_thinning(scene: &mut Scene, plot: &Plot, layout: &Layout, distance: f64) {
-    let count = |distance: f64| -> usize {
-        let panels = plot.panels.iter().zip(&layout.panels);
-        let curves = panels.flat_map(|(panel, frame)| {
-            let measured = panel.measured();
-            measured.flat_map(move |curve| pieces(curve, frame, distance))
-        });
-        curves.map(|piece| piece.len()).sum()
-    };
-    let (drawn, all) = (count(distance), count(0.0));
+    let drawn = count_points(plot, layout, distance);
+    let all = count_points(plot, layout, 0.0);
     if drawn < all {
         let note = format!("Thinned to {drawn} of {all} points, keeping local extremes.");
         let lines = wrapped(&note, scene.width - 16.0);
         scene.lines(8.0, scene.height + LINE_HEIGHT - 8.0, "start", &lines);
         scene.height += LINE_HEIGHT * lines.len() as f64;
     }
+}
+
+/// Counts the measured points that remain after thinning.
+fn count_points(plot: &Plot, layout: &Layout, distance: f64) -> usize {
+    let mut count = 0;
+    for (panel, frame) in plot.panels.iter().zip(&layout.panels) {
+        for curve in panel.measured() {
+            count += pieces(curve, frame, distance).iter().flatten().count();
+        }
+    }
+    count
 }
 
 fn description(plot: &Plot) -> String {
@@ -84,10 +91,12 @@ fn description(plot: &Plot) -> String {
 }
 
 /// Draws the grid, the axis lines and the tick labels.
-fn axes(scene: &mut Scene, frame: &PanelFrame) {
+fn draw_axes(scene: &mut Scene, frame: &PanelFrame) {
     let area = frame.area;
-    let (mut grid, mut marks) = (String::new(), String::new());
+    let mut grid = String::new();
+    let mut marks = String::new();
     let length = |tick: &Tick| if tick.label.is_some() { 6.0 } else { 3.0 };
+
     for tick in &frame.x_ticks {
         let x = tick.pixel;
         marks.push_str(&line([
@@ -99,6 +108,7 @@ fn axes(scene: &mut Scene, frame: &PanelFrame) {
             scene.text(label.text(x, area.bottom() + 21.0, "middle"));
         }
     }
+
     for tick in &frame.y_ticks {
         let y = tick.pixel;
         marks.push_str(&line([(area.x - length(tick), y), (area.x, y)]));
@@ -109,6 +119,7 @@ fn axes(scene: &mut Scene, frame: &PanelFrame) {
             }
         }
     }
+
     marks.push_str(&line([
         (area.x, area.y),
         (area.x, area.bottom()),
@@ -119,57 +130,61 @@ fn axes(scene: &mut Scene, frame: &PanelFrame) {
 }
 
 /// Draws bands at the back, then measured lines, then predictions and bounds in front.
-fn curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame, distance: f64) {
+fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame, distance: f64) {
     let style = |curve: &Curve| curve.series.map(|series| plot.series[series].look);
     let mut measured: Vec<&Curve> = panel.measured().collect();
     measured.sort_by_key(|curve| plot.weight(curve.series));
+
     for &curve in &measured {
         let pieces = pieces(curve, frame, distance);
-        let d = pieces.iter().map(|piece| band(piece)).collect();
+        let path = pieces.iter().map(|piece| band(piece)).collect();
         let opacity = match plot.weight(curve.series) {
             Weight::Muted => "fill-opacity:.08",
             Weight::Normal => "",
             Weight::Emphasised => "fill-opacity:.2",
         };
         let class = format!("band {}", colour(style(curve).unwrap_or(0)));
-        scene.styled_path(class, opacity, d);
+        scene.styled_path(class, opacity, path);
     }
+
     let mut crosses = Vec::new();
     for curve in measured {
-        let look = (style(curve).unwrap_or(0), plot.weight(curve.series));
-        measured_line(scene, curve, look, frame, distance);
-        let d = divergence_marks(plot, curve, frame, &mut crosses);
-        scene.path(format!("cross {}", colour(look.0)), d);
+        let style = style(curve).unwrap_or(0);
+        draw_median(
+            scene,
+            &pieces(curve, frame, distance),
+            style,
+            plot.weight(curve.series),
+        );
+        let path = divergence_marks(plot, curve, frame, &mut crosses);
+        scene.path(format!("cross {}", colour(style)), path);
     }
+
     for curve in &panel.curves {
         if let Some(overlay) = curve.overlay {
-            let pieces = pieces(curve, frame, distance);
-            let points = pieces.iter().filter(|piece| piece.len() > 1);
-            let d = points.map(|piece| line(piece.iter().map(|point| (point.x, point.y))));
-            scene.path(overlay_class(overlay, style(curve)), d.collect());
+            let path = pieces(curve, frame, distance)
+                .iter()
+                .filter(|piece| piece.len() > 1)
+                .map(|piece| line(piece.iter().map(|point| (point.x, point.y))))
+                .collect();
+            scene.path(overlay_class(overlay, style(curve)), path);
         }
     }
 }
 
 /// Draws a curve's median and its markers.
-fn measured_line(
-    scene: &mut Scene,
-    curve: &Curve,
-    (style, weight): (usize, Weight),
-    frame: &PanelFrame,
-    distance: f64,
-) {
-    let pieces = pieces(curve, frame, distance);
-    let mut d = String::new();
-    for piece in &pieces {
+fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, weight: Weight) {
+    let mut path = String::new();
+    for piece in pieces {
         if let [point] = piece.as_slice() {
             // A single point gets an error bar instead of a band.
-            d.push_str(&line([(point.x, point.low), (point.x, point.high)]));
+            path.push_str(&line([(point.x, point.low), (point.x, point.high)]));
         } else {
-            d.push_str(&line(piece.iter().map(|point| (point.x, point.y))));
+            path.push_str(&line(piece.iter().map(|point| (point.x, point.y))));
         }
     }
-    scene.styled_path(format!("line {}", colour(style)), stroke(weight), d);
+    scene.styled_path(format!("line {}", colour(style)), stroke(weight), path);
+
     let points: Vec<&Point> = pieces.iter().flatten().collect();
     let every = points.len().div_ceil(MARKERS).max(1);
     // Offset the markers of each series, so that coinciding curves stay visible.
@@ -188,20 +203,22 @@ fn divergence_marks(
     taken: &mut Vec<u64>,
 ) -> String {
     const SPACING: f64 = 11.0;
-    let mut d = String::new();
+
+    let mut path = String::new();
     if !plot.marks_diverged_settings {
         for (x, y) in curve.divergence_points() {
             let pixels = frame.x.pixel_of(x).zip(frame.y.pixel_of(y));
-            d.extend(pixels.map(|(x, y)| cross(x, y)));
+            path.extend(pixels.map(|(x, y)| cross(x, y)));
         }
     }
+
     for x in plot.diverged_settings(curve) {
-        let earlier = taken.iter().filter(|it| **it == x.to_bits()).count();
+        let earlier = taken.iter().filter(|bits| **bits == x.to_bits()).count();
         taken.push(x.to_bits());
         let y = frame.area.y + SPACING * earlier as f64;
-        d.extend(frame.x.pixel_of(x).map(|x| cross(x, y)));
+        path.extend(frame.x.pixel_of(x).map(|x| cross(x, y)));
     }
-    d
+    path
 }
 
 /// Returns the CSS declarations of a line of this weight.
@@ -222,21 +239,29 @@ struct Point {
     high: f64,
 }
 
-/// Splits a curve at the values that the panel cannot show. A measured value is omitted only if the scale cannot
-/// represent it.
-fn pieces(curve: &Curve, frame: &PanelFrame, distance: f64) -> Vec<Vec<Point>> {
-    let to_point = |(x, y): &(f64, Summary)| {
-        let point = Point {
-            x: frame.x.pixel_of(*x)?,
+impl Point {
+    /// Converts a value to pixels; `None` if the panel cannot show it.
+    fn new(x: f64, y: &Summary, frame: &PanelFrame) -> Option<Self> {
+        let point = Self {
+            x: frame.x.pixel_of(x)?,
             y: frame.y.pixel_of(y.median)?,
             low: frame.y.clamped_pixel(y.low),
             high: frame.y.clamped_pixel(y.high),
         };
         (frame.x.contains_pixel(point.x) && frame.y.contains_pixel(point.y)).then_some(point)
-    };
-    let points: Vec<Option<Point>> = curve.points.iter().map(to_point).collect();
-    let stretches = points.split(Option::is_none);
-    stretches
+    }
+}
+
+/// Splits a curve at the values that the panel cannot show. A measured value is omitted only if the scale cannot
+/// represent it.
+fn pieces(curve: &Curve, frame: &PanelFrame, distance: f64) -> Vec<Vec<Point>> {
+    let points: Vec<Option<Point>> = curve
+        .points
+        .iter()
+        .map(|(x, y)| Point::new(*x, y, frame))
+        .collect();
+    points
+        .split(Option::is_none)
         .map(|stretch| thinned(stretch.iter().flatten().copied().collect(), distance))
         .filter(|piece| !piece.is_empty())
         .collect()
@@ -247,11 +272,14 @@ fn thinned(points: Vec<Point>, distance: f64) -> Vec<Point> {
     if distance <= 0.0 || points.is_empty() {
         return points;
     }
+
     let mut kept = BTreeSet::from([0, points.len() - 1]);
     let mut start = 0;
     while let Some(first) = points.get(start) {
-        let is_near = |point: &&Point| (point.x - first.x).abs() < distance;
-        let run = start..start + points[start..].iter().take_while(is_near).count().max(1);
+        let near = points[start..]
+            .iter()
+            .take_while(|point| (point.x - first.x).abs() < distance);
+        let run = start..start + near.count().max(1);
         let by_height = |a: &usize, b: &usize| points[*a].y.total_cmp(&points[*b].y);
         kept.extend(run.clone().min_by(by_height));
         kept.extend(run.clone().max_by(by_height));
@@ -274,8 +302,9 @@ fn band(piece: &[Point]) -> String {
 }
 
 /// Draws a legend sample: a short line with its marker.
-fn sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y: f64) {
-    let (middle, right) = (left + 11.0, left + 22.0);
+fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y: f64) {
+    let middle = left + 11.0;
+    let right = left + 22.0;
     let piece = line([(left, y), (right, y)]);
     match entry {
         LegendEntry::Series(series) => {

@@ -1,10 +1,10 @@
 //! Labels at the ends of lines, which are easier to read than a long legend.
 
 use super::layout::{LegendEntry, PanelFrame, PanelGrid, PlacedLabel, SAMPLE_WIDTH};
-use super::plot::{Curve, Plot};
+use super::plot::{Curve, Panel, Plot};
 use super::range::Ranges;
 use super::scale::coordinate;
-use super::scene::{LINE_HEIGHT, WIDE, text_width, wrapped};
+use super::scene::{LINE_HEIGHT, Rectangle, STRETCH, WIDE, widest, wrapped};
 
 /// A legend with more entries than this is replaced by end labels.
 const MAX_LEGEND_ENTRIES: usize = 4;
@@ -32,10 +32,11 @@ pub(super) fn required_width(
     if plot.has_legend_above || plot.panels.len() > 1 && (width < WIDE || plot.has_large_panels) {
         return None;
     }
+
     let (low, high) = x.per_panel[last_column];
-    let reaches = |curve: &Curve| {
-        last(plot, curve).is_some_and(|(x, _)| (x - low) / (high - low) >= MIN_REACH)
-    };
+    let all_reach_the_end = panel.measured().all(|curve| {
+        last_point(plot, curve).is_some_and(|(x, _)| (x - low) / (high - low) >= MIN_REACH)
+    });
     let series = entries
         .iter()
         .filter(|entry| matches!(entry, LegendEntry::Series(_)));
@@ -43,23 +44,31 @@ pub(super) fn required_width(
         .map(|entry| wrapped(entry.name(plot), wrap_width(width)))
         .collect();
     let lines: usize = names.iter().map(Vec::len).sum();
+
     let fits = entries.len() > MAX_LEGEND_ENTRIES
         && names.len() > 1
         && names.len() == panel.measured().count()
         && lines as f64 * LINE_HEIGHT <= grid.height
-        && panel.measured().all(reaches);
-    let widths = names.iter().flatten().map(|line| text_width(line));
-    // DejaVu Sans is up to a tenth wider than the estimate, and the image's edge would clip it.
-    fits.then(|| GAP + SAMPLE_WIDTH + 1.1 * widths.fold(0.0, f64::max))
+        && all_reach_the_end;
+    // The image's edge would clip a wide font.
+    fits.then(|| GAP + SAMPLE_WIDTH + STRETCH * widest(names.iter().flatten()))
 }
 
-/// Returns a curve's last plottable point, in axis coordinates.
-fn last(plot: &Plot, curve: &Curve) -> Option<(f64, f64)> {
-    let mut points = curve.points.iter().rev();
-    points.find_map(|(x, y)| {
+/// Returns the horizontal coordinate and the value of a curve's last plottable point.
+fn last_point(plot: &Plot, curve: &Curve) -> Option<(f64, f64)> {
+    curve.points.iter().rev().find_map(|(x, y)| {
         let x = coordinate(*x, plot.x_log)?;
         coordinate(y.median, plot.y_log).map(|_| (x, y.median))
     })
+}
+
+/// Returns the value at which a series ends in a panel.
+fn last_value(plot: &Plot, panel: &Panel, entry: LegendEntry) -> Option<f64> {
+    let LegendEntry::Series(index) = entry else {
+        return None;
+    };
+    let curve = panel.measured().find(|curve| curve.series == Some(index))?;
+    last_point(plot, curve).map(|(_, y)| y)
 }
 
 /// Positions each label as close to the end of its line as possible without overlap.
@@ -74,20 +83,15 @@ pub(super) fn place_labels(
     let (Some(panel), Some(frame)) = (plot.panels.get(last_column), frames.get(last_column)) else {
         return Vec::new();
     };
-    let end = |entry: &LegendEntry| {
-        let is_series = |curve: &&Curve| match entry {
-            LegendEntry::Series(number) => curve.overlay.is_none() && curve.series == Some(*number),
-            _ => false,
-        };
-        let (_, y) = last(plot, panel.curves.iter().find(is_series)?)?;
-        frame.y.pixel_of(y)
-    };
+
     let x = frame.area.right() + GAP;
-    let mut names: Vec<PlacedLabel> = entries
+    let mut labels: Vec<PlacedLabel> = entries
         .iter()
         .map(|entry| {
             let name = wrapped(entry.name(plot), wrap_width(width));
-            let middle = end(entry).unwrap_or(frame.area.y);
+            let middle = last_value(plot, panel, *entry)
+                .and_then(|y| frame.y.pixel_of(y))
+                .unwrap_or(frame.area.y);
             PlacedLabel {
                 entry: *entry,
                 x,
@@ -97,18 +101,24 @@ pub(super) fn place_labels(
             }
         })
         .collect();
-    names.sort_by(|a, b| a.y.total_cmp(&b.y));
+    separate(&mut labels, &frame.area);
+    labels
+}
+
+/// Pushes overlapping labels down, and then back up if the last ones leave the panel.
+fn separate(labels: &mut [PlacedLabel], area: &Rectangle) {
+    labels.sort_by(|a, b| a.y.total_cmp(&b.y));
     let height = |label: &PlacedLabel| LINE_HEIGHT * label.name.len() as f64;
-    // Push overlapping labels down, then back up if the last ones leave the panel.
-    let mut next_y = frame.area.y + 5.0;
-    for label in &mut names {
+
+    let mut next_y = area.y + 5.0;
+    for label in labels.iter_mut() {
         label.y = label.y.max(next_y);
         next_y = label.y + height(label);
     }
-    let mut next_y = frame.area.bottom() + LINE_HEIGHT;
-    for label in names.iter_mut().rev() {
+
+    let mut next_y = area.bottom() + LINE_HEIGHT;
+    for label in labels.iter_mut().rev() {
         label.y = label.y.min(next_y - height(label));
         next_y = label.y;
     }
-    names
 }

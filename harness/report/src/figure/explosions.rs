@@ -10,10 +10,14 @@ impl Plot {
     /// Treats exploded settings as diverged. A setting is a point if the figure `is_over_axis`, and otherwise a curve.
     pub(crate) fn cut_explosions(&mut self, is_over_axis: bool) {
         self.marks_diverged_settings = is_over_axis;
+
         let mut peaks = Vec::new();
         for curve in self.panels.iter().flat_map(Panel::measured) {
-            let sizes = curve.points.iter().map(|(_, y)| y.median.abs());
-            let sizes = sizes.filter(|size| size.is_finite());
+            let sizes = curve
+                .points
+                .iter()
+                .map(|(_, y)| y.median.abs())
+                .filter(|size| size.is_finite());
             if is_over_axis {
                 peaks.extend(sizes);
             } else {
@@ -23,11 +27,16 @@ impl Plot {
         // Zero has no scale to compare with.
         peaks.retain(|peak| *peak > 0.0);
         peaks.sort_by(f64::total_cmp);
+
         let gap = GAPS[usize::from(self.y_log)];
-        let Some(pair) = peaks.windows(2).find(|it| it[1] > gap * it[0].max(1.0)) else {
+        let Some(pair) = peaks
+            .windows(2)
+            .find(|pair| pair[1] > gap * pair[0].max(1.0))
+        else {
             return;
         };
         self.has_explosions = true;
+
         // The start of an explosion stays visible.
         let limit = pair[0] * gap.sqrt().sqrt();
         let curves = self.panels.iter_mut().flat_map(|panel| &mut panel.curves);

@@ -20,56 +20,82 @@ const UNIT_LENGTH: f64 = 120.0;
 /// The length of each further decade.
 const DECADE_LENGTH: f64 = 52.0;
 
-/// Orders by state and then by the interval's lower end: worst first, untested last.
-fn worst_first(
-    one: (Option<PartState>, Option<[f64; 3]>),
-    other: (Option<PartState>, Option<[f64; 3]>),
-) -> Ordering {
-    let rank = |state| match state {
-        Some(PartState::Missed) => 0,
-        Some(PartState::Undecided) => 1,
-        Some(PartState::Met) => 2,
-        None => 3,
-    };
-    let low = |interval: Option<[f64; 3]>| interval.map_or(f64::INFINITY, |[low, ..]| low);
-    let by_rank = rank(one.0).cmp(&rank(other.0));
-    by_rank.then_with(|| low(one.1).total_cmp(&low(other.1)))
+/// The distances that get a grid line, with their labels.
+const TICKS: [(f64, &str); 6] = [
+    (-100.0, "100×"),
+    (-10.0, "10×"),
+    (-1.0, "1×"),
+    (0.0, "limit"),
+    (1.0, "1×"),
+    (10.0, "10×"),
+];
+
+/// Where a claim or one of its parts lies against its criterion.
+struct Position {
+    /// `None` if the claim is untested.
+    state: Option<PartState>,
+    /// See [`CriterionRuler::interval`].
+    interval: Option<[f64; 3]>,
+}
+
+impl Position {
+    fn of_part(claim: &Claim, part: &Part) -> Self {
+        Self {
+            state: Some(part.state),
+            interval: CriterionRuler::new(claim, part).interval(part),
+        }
+    }
+
+    /// Combines a claim's verdict with the interval of its deciding part.
+    fn of_claim(claim: &Claim, finding: &Finding) -> Self {
+        let state = match finding.verdict {
+            Verdict::Reproduced => Some(PartState::Met),
+            Verdict::NotReproduced => Some(PartState::Missed),
+            Verdict::Inconclusive => Some(PartState::Undecided),
+            Verdict::Untested => None,
+        };
+        let interval = finding
+            .deciding(claim)
+            .and_then(|part| Self::of_part(claim, part).interval);
+        Self { state, interval }
+    }
+
+    /// Orders by state and then by the interval's lower end: worst first, untested last.
+    fn worst_first(&self, other: &Self) -> Ordering {
+        self.rank()
+            .cmp(&other.rank())
+            .then_with(|| self.low().total_cmp(&other.low()))
+    }
+
+    const fn rank(&self) -> u8 {
+        match self.state {
+            Some(PartState::Missed) => 0,
+            Some(PartState::Undecided) => 1,
+            Some(PartState::Met) => 2,
+            None => 3,
+        }
+    }
+
+    fn low(&self) -> f64 {
+        self.interval.map_or(f64::INFINITY, |[low, ..]| low)
+    }
 }
 
 /// Returns the parts of a claim, worst first.
 pub(crate) fn worst_parts<'a>(claim: &Claim, finding: &'a Finding) -> Vec<&'a Part> {
     let mut parts: Vec<&Part> = finding.parts.iter().collect();
-    let sort_key = |part: &Part| {
-        (
-            Some(part.state),
-            CriterionRuler::new(claim, part).interval(part),
-        )
-    };
-    parts.sort_by(|a, b| worst_first(sort_key(a), sort_key(b)));
+    parts.sort_by(|a, b| Position::of_part(claim, a).worst_first(&Position::of_part(claim, b)));
     parts
-}
-
-/// Returns a claim's state, which is `None` if it is untested, and the interval of its deciding part.
-fn state_and_interval(claim: &Claim, finding: &Finding) -> (Option<PartState>, Option<[f64; 3]>) {
-    let state = match finding.verdict {
-        Verdict::Reproduced => Some(PartState::Met),
-        Verdict::NotReproduced => Some(PartState::Missed),
-        Verdict::Inconclusive => Some(PartState::Undecided),
-        Verdict::Untested => None,
-    };
-    let part = finding.deciding(claim);
-    let interval = part.and_then(|part| CriterionRuler::new(claim, part).interval(part));
-    (state, interval)
 }
 
 /// Returns the distance of the deciding part under each control.
 fn under_controls(claim: &Claim, finding: &Finding) -> impl Iterator<Item = f64> {
-    let distance = move |(_, under): &(String, Finding)| {
-        let part = finding.deciding_under(claim, under)?;
-        Some(CriterionRuler::new(claim, part).distance(part.estimate))
-    };
-    let distances = finding.controls.iter().filter_map(distance);
-    distances.filter(|distance| !distance.is_nan())
+    finding
+        .controls
+        .iter()
+        .filter_map(|(_, control)| finding.deciding_under(claim, control))
+        .map(|part| CriterionRuler::new(claim, part).distance(part.estimate))
+        .filter(|distance| !distance.is_nan())
 }
 
 /// The signed distance from a criterion's limit in units of its [`scale`]: positive inside, negative outside.
@@ -112,6 +138,7 @@ impl CriterionRuler {
         if part.n == 0 || part.estimate.is_nan() {
             return None;
         }
+
         let estimate = self.distance(part.estimate);
         let ends = [part.low, part.high].map(|end| self.distance(end));
         // Inside the interval the distance is largest in the middle of the criterion.
@@ -142,7 +169,7 @@ fn to_x(distance: f64) -> f64 {
     x.clamp(MARGIN + 4.0, WIDTH - MARGIN - 4.0)
 }
 
-/// Returns the colour class and marker of an estimate.
+/// Returns the classes of an estimate's bar and of its marker, and the marker's outline.
 pub(super) fn state_marker(
     state: PartState,
     x: f64,
@@ -157,11 +184,12 @@ pub(super) fn state_marker(
 
 /// Draws all claims of a paper, worst first. Tests of the implementation are omitted.
 pub(crate) fn forest(results: &Results<'_>) -> Scene {
-    let evaluated = results.judged();
-    let mut rows: Vec<(&Claim, &JudgedClaim)> = evaluated
+    let mut rows: Vec<(&Claim, &JudgedClaim)> = results
+        .judged()
         .filter(|(claim, _)| claim.kind != Kind::SelfTest)
         .collect();
-    rows.sort_by(|a, b| worst_first(state_and_interval(a.0, a.1), state_and_interval(b.0, b.1)));
+    rows.sort_by(|a, b| Position::of_claim(a.0, a.1).worst_first(&Position::of_claim(b.0, b.1)));
+
     let mut scene = Scene {
         width: WIDTH,
         title: results.manifest.paper.title.clone(),
@@ -171,35 +199,11 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
             .to_owned(),
         ..Scene::default()
     };
-    let (mut x, mut y) = (MARGIN, LINE_HEIGHT);
-    for (state, label) in [
-        (Some(PartState::Met), "reproduced"),
-        (Some(PartState::Missed), "not reproduced"),
-        (Some(PartState::Undecided), "inconclusive"),
-        (None, "control: should fail"),
-    ] {
-        let is_used = |claim: &Claim, finding: &Finding| match state {
-            Some(_) => state_and_interval(claim, finding).0 == state,
-            None => under_controls(claim, finding).next().is_some(),
-        };
-        if !rows.iter().any(|(claim, finding)| is_used(claim, finding)) {
-            continue;
-        }
-        let width = 18.0 + text_width(label);
-        if x + width > WIDTH - MARGIN {
-            (x, y) = (MARGIN, y + LINE_HEIGHT);
-        }
-        let (_, class, d) = state.map_or_else(
-            || ("", "cross", cross(x + 5.0, y - 5.0)),
-            |state| state_marker(state, x + 5.0, y - 5.0),
-        );
-        scene.path(class, d);
-        scene.text(Text::new(x + 15.0, y, "start", label));
-        x += width + 12.0;
-    }
+    let legend_bottom = draw_legend(&mut scene, &rows);
+
     let area = Rectangle {
         x: LIMIT_X,
-        y: y + 10.0,
+        y: legend_bottom + 10.0,
         width: WIDTH - MARGIN - LIMIT_X,
         height: LINE_HEIGHT + 6.0 + ROW_HEIGHT * rows.len() as f64,
     };
@@ -211,35 +215,18 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
         "← criterion not met",
     ));
     scene.text(Text::new(LIMIT_X + 8.0, area.y + 16.0, "start", "met →"));
-    let ticks = [
-        (-100.0, "100×"),
-        (-10.0, "10×"),
-        (-1.0, "1×"),
-        (0.0, "limit"),
-        (1.0, "1×"),
-        (10.0, "10×"),
-    ];
-    let tops = (0..rows.len()).map(|row| area.y + LINE_HEIGHT + 6.0 + ROW_HEIGHT * row as f64);
-    // Interrupt the line where it would cross text.
-    let vertical = |distance| {
-        let x = to_x(distance);
-        let strips = tops
-            .clone()
-            .map(|top| line([(x, top + 21.0), (x, top + 40.0)]));
-        strips.collect::<String>()
-    };
-    scene.path(
-        "grid",
-        ticks
-            .iter()
-            .map(|(distance, _)| vertical(*distance))
-            .collect(),
-    );
-    scene.path("edge", vertical(0.0));
-    for (top, (claim, finding)) in tops.zip(rows) {
-        draw(&mut scene, claim, finding, top);
+
+    let tops: Vec<f64> = (0..rows.len())
+        .map(|row| area.y + LINE_HEIGHT + 6.0 + ROW_HEIGHT * row as f64)
+        .collect();
+    let grid = TICKS.map(|(distance, _)| vertical_line(distance, &tops));
+    scene.path("grid", grid.concat());
+    scene.path("edge", vertical_line(0.0, &tops));
+    for (top, (claim, finding)) in tops.into_iter().zip(rows) {
+        draw_row(&mut scene, claim, finding, top);
     }
-    for (distance, label) in ticks {
+
+    for (distance, label) in TICKS {
         scene.text(Text::new(
             to_x(distance),
             area.bottom() + 18.0,
@@ -253,8 +240,50 @@ pub(crate) fn forest(results: &Results<'_>) -> Scene {
     scene
 }
 
+/// Explains the markers that the rows use, and returns the baseline of the legend's last line.
+fn draw_legend(scene: &mut Scene, rows: &[(&Claim, &JudgedClaim)]) -> f64 {
+    let (mut x, mut y) = (MARGIN, LINE_HEIGHT);
+    for (state, label) in [
+        (Some(PartState::Met), "reproduced"),
+        (Some(PartState::Missed), "not reproduced"),
+        (Some(PartState::Undecided), "inconclusive"),
+        (None, "control: should fail"),
+    ] {
+        let is_used = rows.iter().any(|(claim, finding)| match state {
+            Some(_) => Position::of_claim(claim, finding).state == state,
+            None => under_controls(claim, finding).next().is_some(),
+        });
+        if !is_used {
+            continue;
+        }
+
+        let width = 18.0 + text_width(label);
+        if x + width > WIDTH - MARGIN {
+            (x, y) = (MARGIN, y + LINE_HEIGHT);
+        }
+
+        if let Some(state) = state {
+            let (_, class, shape) = state_marker(state, x + 5.0, y - 5.0);
+            scene.path(class, shape);
+        } else {
+            scene.path("cross", cross(x + 5.0, y - 5.0));
+        }
+        scene.text(Text::new(x + 15.0, y, "start", label));
+        x += width + 12.0;
+    }
+    y
+}
+
+/// Returns a line through the rows that start at `tops`, with gaps where it would cross their text.
+fn vertical_line(distance: f64, tops: &[f64]) -> String {
+    let x = to_x(distance);
+    tops.iter()
+        .map(|top| line([(x, top + 21.0), (x, top + 40.0)]))
+        .collect()
+}
+
 /// Draws a claim's row: its sentence, its interval and a cross for each control.
-fn draw(scene: &mut Scene, claim: &Claim, finding: &Finding, top: f64) {
+fn draw_row(scene: &mut Scene, claim: &Claim, finding: &Finding, top: f64) {
     let says = format!("{} {}", claim.id, claim.says);
     let mut label = Text::new(
         MARGIN,
@@ -264,10 +293,13 @@ fn draw(scene: &mut Scene, claim: &Claim, finding: &Finding, top: f64) {
     );
     label.link = format!("claims/{}.md", claim.id);
     scene.text(label);
+
     let y = top + 30.0;
     let crosses = under_controls(claim, finding).map(|distance| cross(to_x(distance), y));
     scene.path("cross", crosses.collect());
-    match state_and_interval(claim, finding) {
+
+    let position = Position::of_claim(claim, finding);
+    match (position.state, position.interval) {
         (Some(state), Some([low, estimate, high])) => {
             let (bar, mark, d) = state_marker(state, to_x(estimate), y);
             scene.path(bar, line([(to_x(low), y), (to_x(high), y)]));

@@ -20,14 +20,10 @@ pub fn history_chart(
     revisions: &[String],
     lines: &[(String, Vec<Point>)],
 ) -> Result<(String, Numbers), ReportError> {
-    let (mut series, mut curves) = (Vec::new(), Vec::new());
-    let mut rows = vec![
-        ["line", "revision", "ratio", "low", "high"]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
+    let mut series = Vec::new();
+    let mut curves = Vec::new();
     for (look, (name, points)) in lines.iter().enumerate() {
-        let point = |&(index, [median, low, high]): &Point| {
+        let points = points.iter().map(|&(index, [median, low, high])| {
             (
                 index as f64,
                 Summary {
@@ -36,7 +32,7 @@ pub fn history_chart(
                     ..Summary::of_one(median)
                 },
             )
-        };
+        });
         series.push(Series {
             name: name.clone(),
             look,
@@ -45,13 +41,10 @@ pub fn history_chart(
         curves.push(Curve {
             series: Some(look),
             overlay: None,
-            points: points.iter().map(point).collect(),
+            points: points.collect(),
         });
-        for (index, numbers) in points {
-            let labels = [name.clone(), revisions[*index].clone()].into_iter();
-            rows.push(labels.chain(numbers.map(csv::number)).collect());
-        }
     }
+
     let plot = Plot {
         title: title.to_owned(),
         x_label: "revision".to_owned(),
@@ -68,8 +61,22 @@ pub fn history_chart(
         has_legend_above: true,
         ..Plot::default()
     };
+
     let templates = templates::environment()?;
     let wide = svg(templates, &plot, WIDE)?;
-    let numbers = Numbers::new(&plot, csv::write_texts(rows.into_iter()), wide)?;
+    let numbers = Numbers::new(&plot, to_csv(revisions, lines), wide)?;
     Ok((svg(templates, &plot, WIDTH)?, numbers))
+}
+
+fn to_csv(revisions: &[String], lines: &[(String, Vec<Point>)]) -> Vec<u8> {
+    let header = ["line", "revision", "ratio", "low", "high"];
+    let mut rows = vec![header.map(str::to_owned).to_vec()];
+    for (name, points) in lines {
+        for (index, numbers) in points {
+            let mut row = vec![name.clone(), revisions[*index].clone()];
+            row.extend(numbers.map(csv::number));
+            rows.push(row);
+        }
+    }
+    csv::write_texts(rows.into_iter())
 }

@@ -4,12 +4,15 @@ use super::end_labels;
 use super::plot::{Panel, Plot};
 use super::range::{Ranges, horizontal, vertical};
 use super::scale::{Scale, Tick};
-use super::scene::{LINE_HEIGHT, Rectangle, WIDE, WIDTH, text_width, wrapped};
+use super::scene::{LINE_HEIGHT, Rectangle, STRETCH, WIDE, WIDTH, widest, wrapped};
 
 /// The margin around a figure.
 const MARGIN: f64 = 8.0;
 /// The height reserved for horizontal tick labels.
 const TICK_LABEL_HEIGHT: f64 = 26.0;
+/// The length of axis that one tick label gets, horizontally and vertically.
+const X_LABEL_SPACING: f64 = 62.0;
+const Y_LABEL_SPACING: f64 = 38.0;
 /// The length of a legend sample, including the space after it.
 pub(crate) const SAMPLE_WIDTH: f64 = 34.0;
 
@@ -82,100 +85,51 @@ impl LegendEntry {
 impl Layout {
     /// Lays out a plot at this width.
     pub(crate) fn new(plot: &Plot, width: f64) -> Self {
-        let inside = width - 2.0 * MARGIN;
-        let y_name = wrapped(&plot.y_label, inside);
-        let (mut x, y) = (horizontal(plot), vertical(plot));
+        let y_name = wrapped(&plot.y_label, width - 2.0 * MARGIN);
+        let x_name = wrapped(&plot.x_label, width - 2.0 * MARGIN);
         let grid = PanelGrid::new(plot, width);
-        let named = entries(plot);
-        let label_width = end_labels::required_width(plot, &named, grid, &x, width);
-        let is_end_label =
-            |entry: &LegendEntry| label_width.is_some() && matches!(entry, LegendEntry::Series(_));
-        let (end_labels, legend): (Vec<LegendEntry>, Vec<LegendEntry>) =
-            named.into_iter().partition(is_end_label);
+        let mut axes = PanelAxes {
+            plot,
+            grid,
+            x: horizontal(plot),
+            y: vertical(plot),
+        };
+
+        // Series are named at the ends of their lines if those labels fit. Everything else is named in the legend.
+        let entries = entries(plot);
+        let label_width = end_labels::required_width(plot, &entries, grid, &axes.x, width);
+        let (end_labels, legend): (Vec<_>, Vec<_>) = entries
+            .into_iter()
+            .partition(|entry| label_width.is_some() && matches!(entry, LegendEntry::Series(_)));
+
         let mut top = MARGIN + LINE_HEIGHT * y_name.len() as f64;
         let legend = flow(plot, &legend, top, width);
-        let below =
-            |named: &PlacedLabel| named.y + LINE_HEIGHT * named.name.len().saturating_sub(1) as f64;
-        top = legend.last().map_or(top, below) + 12.0;
-        let scale = |ranges: &Ranges, index: usize, log, pixels| Scale {
-            log,
-            range: ranges.per_panel[index],
-            pixels,
-        };
-        // The vertical tick labels depend only on the height, and determine the remaining width.
-        let tick_label_width = (0..grid.count)
-            .map(|index| {
-                let scale = scale(&y, index, plot.y_log, (grid.height, 0.0));
-                let ticks = scale.ticks((grid.height / 38.0) as usize);
-                ticks.iter().map(Tick::width).fold(0.0, f64::max)
-            })
-            .fold(0.0, f64::max)
-            + 12.0;
-        let left = MARGIN + tick_label_width;
-        // A study's last tick label can be a long step count.
-        let right = label_width.unwrap_or(if plot.has_legend_above { 32.0 } else { 16.0 });
-        let gap = if y.shared {
-            18.0
-        } else {
-            tick_label_width + 10.0
-        };
-        let panel = |gap: f64| {
-            let gaps = gap * (grid.columns - 1) as f64;
-            (width - left - right - gaps) / grid.columns as f64
-        };
-        if plot.has_equal_scales() {
-            let ((low, high), (bottom, top)) = (x.per_panel[0], y.per_panel[0]);
-            let excess = ((top - bottom) * panel(gap) / grid.height - (high - low)).max(0.0);
-            x.per_panel[0] = (low - excess / 2.0, high + excess / 2.0);
+        if let Some(last) = legend.last() {
+            top = last.y + LINE_HEIGHT * last.name.len().saturating_sub(1) as f64;
         }
-        let x_ticks = |index: usize, pixels: (f64, f64)| {
-            let scale = scale(&x, index, plot.x_log, pixels);
-            if plot.x_names.is_empty() {
-                scale.ticks_or(&plot.x_values, ((pixels.1 - pixels.0) / 62.0) as usize)
-            } else {
-                scale.named_ticks(&plot.x_names)
-            }
-        };
-        // The tick labels of neighbouring panels must not touch.
-        let needed = (1..grid.count)
-            .filter(|index| index % grid.columns > 0)
-            .map(|index| {
-                let length = panel(gap);
-                let [before, after] = [index - 1, index].map(|index| x_ticks(index, (0.0, length)));
-                let right = before
-                    .iter()
-                    .map(|tick| tick.pixel + tick.width() / 2.0 - length);
-                let left = after.iter().map(|tick| tick.width() / 2.0 - tick.pixel);
-                right.fold(0.0, f64::max) + left.fold(0.0, f64::max) + 8.0
-            });
-        let gap = needed.fold(gap, f64::max);
-        let panel = panel(gap);
+        top += 12.0;
+
+        // A study's last tick label can be a long step count.
+        let right_margin = label_width.unwrap_or(if plot.has_legend_above { 32.0 } else { 16.0 });
+        let columns = axes.fit_columns(width, right_margin);
         let is_titled = plot.panels.iter().any(|panel| !panel.title.is_empty());
-        let title = if is_titled { LINE_HEIGHT } else { 0.0 };
-        let row = title + grid.height + TICK_LABEL_HEIGHT + 6.0;
-        let frame = |index: usize| {
-            let column = index % grid.columns;
+        let title_height = if is_titled { LINE_HEIGHT } else { 0.0 };
+        let row_height = title_height + grid.height + TICK_LABEL_HEIGHT + 6.0;
+
+        let mut panels = Vec::new();
+        for index in 0..grid.count {
+            let (row, column) = (index / grid.columns, index % grid.columns);
             let area = Rectangle {
-                x: left + column as f64 * (panel + gap),
-                y: top + (index / grid.columns) as f64 * row + title,
-                width: panel,
+                x: columns.left + column as f64 * (columns.width + columns.gap),
+                y: top + row as f64 * row_height + title_height,
+                width: columns.width,
                 height: grid.height,
             };
-            let x = scale(&x, index, plot.x_log, (area.x, area.right()));
-            let y_scale = scale(&y, index, plot.y_log, (area.bottom(), area.y));
-            PanelFrame {
-                x_ticks: x_ticks(index, (area.x, area.right())),
-                y_ticks: y_scale.ticks((grid.height / 38.0) as usize),
-                area,
-                x,
-                y: y_scale,
-                has_y_tick_labels: column == 0 || !y.shared,
-            }
-        };
-        let panels: Vec<PanelFrame> = (0..grid.count).map(frame).collect();
-        let x_name = wrapped(&plot.x_label, inside);
-        let bottom = top + grid.count.div_ceil(grid.columns) as f64 * row;
+            panels.push(axes.frame(index, area));
+        }
+
         let end_labels = end_labels::place_labels(plot, &end_labels, grid, &panels, width);
+        let bottom = top + grid.count.div_ceil(grid.columns) as f64 * row_height;
         Self {
             width,
             height: libm::ceil(bottom + LINE_HEIGHT * x_name.len() as f64 + 4.0),
@@ -185,6 +139,123 @@ impl Layout {
             end_labels,
             panels,
         }
+    }
+}
+
+/// The horizontal positions of the panels.
+struct Columns {
+    /// The left edge of the first column.
+    left: f64,
+    /// The width of each column.
+    width: f64,
+    gap: f64,
+}
+
+/// The axes of a figure's panels, before those have positions.
+struct PanelAxes<'a> {
+    plot: &'a Plot,
+    grid: PanelGrid,
+    x: Ranges,
+    y: Ranges,
+}
+
+impl PanelAxes<'_> {
+    /// Divides the figure's width among the panels and their tick labels.
+    fn fit_columns(&mut self, figure_width: f64, right_margin: f64) -> Columns {
+        // The vertical tick labels depend only on the height, and determine the remaining width.
+        let widest_label = (0..self.grid.count)
+            .flat_map(|index| self.y_ticks(index, (self.grid.height, 0.0)))
+            .map(|tick| tick.width())
+            .fold(0.0, f64::max);
+        let label_width = widest_label + 12.0;
+        let left = MARGIN + label_width;
+        let available = figure_width - left - right_margin;
+
+        let mut gap = if self.y.shared {
+            18.0
+        } else {
+            label_width + 10.0
+        };
+        let trial_width = self.grid.column_width(available, gap);
+        if self.plot.has_equal_scales() {
+            self.equalise_scales(trial_width);
+        }
+        for index in (1..self.grid.count).filter(|index| index % self.grid.columns > 0) {
+            gap = gap.max(self.gap_before(index, trial_width));
+        }
+
+        Columns {
+            left,
+            width: self.grid.column_width(available, gap),
+            gap,
+        }
+    }
+
+    /// Widens the horizontal range of the only panel until a unit is as long on both axes.
+    fn equalise_scales(&mut self, panel_width: f64) {
+        let (left, right) = self.x.per_panel[0];
+        let (bottom, top) = self.y.per_panel[0];
+        let excess = ((top - bottom) * panel_width / self.grid.height - (right - left)).max(0.0);
+        self.x.per_panel[0] = (left - excess / 2.0, right + excess / 2.0);
+    }
+
+    /// Returns the gap at which a panel's tick labels do not touch those of its left neighbour.
+    fn gap_before(&self, index: usize, panel_width: f64) -> f64 {
+        let [before, after] =
+            [index - 1, index].map(|index| self.x_ticks(index, (0.0, panel_width)));
+        let right_overhang = before
+            .iter()
+            .map(|tick| tick.pixel + tick.width() / 2.0 - panel_width)
+            .fold(0.0, f64::max);
+        let left_overhang = after
+            .iter()
+            .map(|tick| tick.width() / 2.0 - tick.pixel)
+            .fold(0.0, f64::max);
+        right_overhang + left_overhang + 8.0
+    }
+
+    fn frame(&self, index: usize, area: Rectangle) -> PanelFrame {
+        let x_pixels = (area.x, area.right());
+        let y_pixels = (area.bottom(), area.y);
+        PanelFrame {
+            area,
+            x: self.x_scale(index, x_pixels),
+            y: self.y_scale(index, y_pixels),
+            x_ticks: self.x_ticks(index, x_pixels),
+            y_ticks: self.y_ticks(index, y_pixels),
+            has_y_tick_labels: index.is_multiple_of(self.grid.columns) || !self.y.shared,
+        }
+    }
+
+    fn x_scale(&self, index: usize, pixels: (f64, f64)) -> Scale {
+        Scale {
+            log: self.plot.x_log,
+            range: self.x.per_panel[index],
+            pixels,
+        }
+    }
+
+    fn y_scale(&self, index: usize, pixels: (f64, f64)) -> Scale {
+        Scale {
+            log: self.plot.y_log,
+            range: self.y.per_panel[index],
+            pixels,
+        }
+    }
+
+    fn x_ticks(&self, index: usize, pixels: (f64, f64)) -> Vec<Tick> {
+        let scale = self.x_scale(index, pixels);
+        if self.plot.x_names.is_empty() {
+            let max_labels = ((pixels.1 - pixels.0) / X_LABEL_SPACING) as usize;
+            scale.ticks_or(&self.plot.x_values, max_labels)
+        } else {
+            scale.named_ticks(&self.plot.x_names)
+        }
+    }
+
+    fn y_ticks(&self, index: usize, pixels: (f64, f64)) -> Vec<Tick> {
+        let max_labels = (self.grid.height / Y_LABEL_SPACING) as usize;
+        self.y_scale(index, pixels).ticks(max_labels)
     }
 }
 
@@ -200,15 +271,23 @@ impl Plot {
 
     /// Returns the width of the figure's file: wider than usual if a legend above would take more than three lines.
     pub(crate) fn width(&self) -> f64 {
-        let fits = |width: &f64| {
-            let legend = flow(self, &entries(self), 0.0, *width);
-            let last = legend.last().map_or(0.0, |label| label.y);
-            !self.has_legend_above || self.panels.len() < 2 && last <= 3.0 * LINE_HEIGHT
-        };
-        [WIDTH, WIDTH.midpoint(WIDE)]
-            .into_iter()
-            .find(fits)
-            .unwrap_or(WIDE)
+        if !self.has_legend_above {
+            return WIDTH;
+        }
+        if self.panels.len() > 1 {
+            return WIDE;
+        }
+
+        for width in [WIDTH, WIDTH.midpoint(WIDE)] {
+            let legend = flow(self, &entries(self), 0.0, width);
+            if legend
+                .last()
+                .is_none_or(|label| label.y <= 3.0 * LINE_HEIGHT)
+            {
+                return width;
+            }
+        }
+        WIDE
     }
 }
 
@@ -223,7 +302,8 @@ pub(super) struct PanelGrid {
 
 impl PanelGrid {
     fn new(plot: &Plot, width: f64) -> Self {
-        let (count, is_wide) = (plot.panels.len(), width >= WIDE);
+        let count = plot.panels.len();
+        let is_wide = width >= WIDE;
         let max_columns = match (is_wide, plot.has_large_panels) {
             (true, false) => 4,
             (true, true) | (false, false) => 2,
@@ -240,18 +320,25 @@ impl PanelGrid {
             },
         }
     }
+
+    fn column_width(self, available: f64, gap: f64) -> f64 {
+        (available - gap * (self.columns - 1) as f64) / self.columns as f64
+    }
 }
 
 /// Returns the legend entries: the series if there are several, the overlays and the cross.
 fn entries(plot: &Plot) -> Vec<LegendEntry> {
-    let curves = || plot.panels.iter().flat_map(|panel| &panel.curves);
-    let is_drawn = |overlay: &usize| curves().any(|curve| curve.overlay == Some(*overlay));
     let series = (0..plot.series.len()).filter(|number| !plot.series[*number].name.is_empty());
-    let overlays = (0..plot.overlays.len()).filter(is_drawn);
-    let mut measured = plot.panels.iter().flat_map(Panel::measured);
-    let has_ended = measured.any(|curve| {
+    let overlays = (0..plot.overlays.len()).filter(|overlay| {
+        plot.panels
+            .iter()
+            .flat_map(|panel| &panel.curves)
+            .any(|curve| curve.overlay == Some(*overlay))
+    });
+    let has_ended = plot.panels.iter().flat_map(Panel::measured).any(|curve| {
         curve.divergence_points().next().is_some() || !plot.diverged_settings(curve).is_empty()
     });
+
     series
         .map(LegendEntry::Series)
         .chain(overlays.map(LegendEntry::Overlay))
@@ -265,13 +352,13 @@ fn flow(plot: &Plot, entries: &[LegendEntry], top: f64, width: f64) -> Vec<Place
     let mut legend = Vec::new();
     for entry in entries {
         let name = wrapped(entry.name(plot), width - 2.0 * MARGIN - SAMPLE_WIDTH);
-        let widths = name.iter().map(|line| text_width(line));
         let is_wide = plot.has_legend_above || entry.is_emphasised(plot);
-        let stretch = if is_wide { 1.1 } else { 1.0 };
-        let needed = SAMPLE_WIDTH + stretch * widths.fold(0.0, f64::max);
+        let stretch = if is_wide { STRETCH } else { 1.0 };
+        let needed = SAMPLE_WIDTH + stretch * widest(&name);
         if x > MARGIN && x + needed > width - MARGIN {
             (x, y) = (MARGIN, y + LINE_HEIGHT);
         }
+
         let extra_height = LINE_HEIGHT * name.len().saturating_sub(1) as f64;
         let entry = *entry;
         legend.push(PlacedLabel { entry, x, y, name });

@@ -36,7 +36,7 @@ pub(crate) use omitted::thinning;
 pub(crate) use plot::{Curve, Panel, Plot, Series, Weight};
 pub(crate) use range::{horizontal, vertical};
 pub(crate) use scale::{Label, Scale, coordinate};
-pub(crate) use scene::{WIDE, WIDTH};
+pub(crate) use scene::{Scene, WIDE, WIDTH};
 pub(crate) use study::dots::{Dot, DotChart};
 pub(crate) use study::ranks::rank_diagram;
 pub(crate) use study::sketch::{Mark, Sketch, Stroke};

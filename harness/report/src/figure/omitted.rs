@@ -6,11 +6,15 @@ use super::scale::coordinate;
 impl Plot {
     /// Returns the sentences for the caption, after a space; empty if every measured point is shown.
     pub(crate) fn omitted(&self) -> String {
-        let curves = self.panels.iter().flat_map(Panel::measured);
-        let points = curves.flat_map(|curve| &curve.points);
         // A point without either coordinate is no measurement, but a break in its line.
-        let points = points.filter(|(x, y)| !(x.is_nan() && y.median.is_nan()));
+        let points = self
+            .panels
+            .iter()
+            .flat_map(Panel::measured)
+            .flat_map(|curve| &curve.points)
+            .filter(|(x, y)| !(x.is_nan() && y.median.is_nan()));
         let total = points.clone().count() + self.unpredicted;
+
         let mut reasons: Vec<(String, usize)> = Vec::new();
         for reason in points.filter_map(|(x, y)| self.reason_to_omit(*x, y.median)) {
             match reasons.iter_mut().find(|(known, _)| *known == reason) {
@@ -21,8 +25,10 @@ impl Plot {
         if self.unpredicted > 0 {
             reasons.push(("without a prediction".to_owned(), self.unpredicted));
         }
-        let parts = reasons.iter();
-        let parts = parts.map(|(reason, count)| format!("{count} of {total} points {reason}"));
+
+        let parts = reasons
+            .iter()
+            .map(|(reason, count)| format!("{count} of {total} points {reason}"));
         let mut text = parts.collect::<Vec<_>>().join("; ");
         if !text.is_empty() {
             text = format!(" Not shown: {text}.");
@@ -33,9 +39,10 @@ impl Plot {
 
     fn reason_to_omit(&self, x: f64, y: f64) -> Option<String> {
         if coordinate(x, self.x_log).is_none() {
-            return Some(match (x == 0.0, self.is_over_steps) {
-                (true, true) => "at step 0".to_owned(),
-                _ => format!("where x is {}", describe(x)),
+            return Some(if x == 0.0 && self.is_over_steps {
+                "at step 0".to_owned()
+            } else {
+                format!("where x is {}", describe(x))
             });
         }
         coordinate(y, self.y_log).is_none().then(|| match y {

@@ -148,11 +148,12 @@ impl Plot {
 
     /// Returns whether any measured value can be plotted.
     pub(crate) fn shows_something(&self) -> bool {
-        let curves = self.panels.iter().flat_map(Panel::measured);
-        let mut points = curves.flat_map(|curve| &curve.points);
-        points.any(|(x, y)| {
-            let is_plottable = |value, log| coordinate(value, log).is_some();
-            is_plottable(*x, self.x_log) && is_plottable(y.median, self.y_log)
-        })
+        self.panels
+            .iter()
+            .flat_map(Panel::measured)
+            .flat_map(|curve| &curve.points)
+            .any(|(x, y)| {
+                coordinate(*x, self.x_log).is_some() && coordinate(y.median, self.y_log).is_some()
+            })
     }
 }

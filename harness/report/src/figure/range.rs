@@ -20,68 +20,87 @@ pub(crate) struct Ranges {
 
 /// Returns the horizontal ranges.
 pub(crate) fn horizontal(plot: &Plot) -> Ranges {
-    let range_of = |panel: &Panel| {
-        let curves = panel.curves.iter();
-        let points = curves.flat_map(|curve| &curve.points);
-        let drawn = points.filter(|(_, y)| coordinate(y.median, plot.y_log).is_some());
-        let diverged = panel.measured().flat_map(|it| plot.diverged_settings(it));
-        let positions = drawn.map(|(x, _)| *x).chain(diverged);
-        extent(positions.filter_map(|x| coordinate(x, plot.x_log)))
-    };
-    arrange(plot, range_of, plot.x_limits, plot.x_log, 0.02)
+    arrange(plot, horizontal_extent, plot.x_limits, plot.x_log, 0.02)
 }
 
 /// Returns the vertical ranges.
 pub(crate) fn vertical(plot: &Plot) -> Ranges {
-    let range_of = |panel: &Panel| vertical_extent(plot, panel);
-    arrange(plot, range_of, plot.y_limits, plot.y_log, 0.04)
+    arrange(plot, vertical_extent, plot.y_limits, plot.y_log, 0.04)
+}
+
+/// Returns the range of the points that are drawn, or marked as diverged.
+fn horizontal_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
+    let drawn = panel
+        .curves
+        .iter()
+        .flat_map(|curve| &curve.points)
+        .filter(|(_, y)| coordinate(y.median, plot.y_log).is_some())
+        .map(|(x, _)| *x);
+    let diverged = panel
+        .measured()
+        .flat_map(|curve| plot.diverged_settings(curve));
+    extent(
+        drawn
+            .chain(diverged)
+            .filter_map(|x| coordinate(x, plot.x_log)),
+    )
+}
+
+/// Returns a point's vertical coordinate; `None` unless both axes can represent the point.
+fn y_coordinate(plot: &Plot, x: f64, y: f64) -> Option<f64> {
+    coordinate(x, plot.x_log)?;
+    coordinate(y, plot.y_log)
+}
+
+fn median_extent(plot: &Plot, curve: &Curve) -> Option<Range> {
+    extent(
+        curve
+            .points
+            .iter()
+            .filter_map(|(x, y)| y_coordinate(plot, *x, y.median)),
+    )
 }
 
 /// Returns the range of all measured medians. Bands and overlays extend it by at most half, so that an outlier or a
 /// loose bound cannot flatten the curves. An overlay that would be entirely invisible is shown in full.
 fn vertical_extent(plot: &Plot, panel: &Panel) -> Option<Range> {
-    let log = plot.y_log;
-    let y_coordinate = |x: f64, y: f64| {
-        coordinate(x, plot.x_log)?;
-        coordinate(y, log)
-    };
-    let medians = |curve: &Curve| {
-        let points = curve.points.iter();
-        extent(points.filter_map(|(x, y)| y_coordinate(*x, y.median)))
-    };
-    let (overlays, measured): (Vec<&Curve>, Vec<&Curve>) = panel
+    let overlays = panel
         .curves
         .iter()
-        .partition(|curve| curve.overlay.is_some());
-    let overlays: Vec<Range> = overlays.into_iter().filter_map(medians).collect();
-    let core = union(measured.iter().copied().filter_map(medians));
-    let Some((low, high)) = core else {
+        .filter(|curve| curve.overlay.is_some())
+        .filter_map(|curve| median_extent(plot, curve));
+    let medians = panel
+        .measured()
+        .filter_map(|curve| median_extent(plot, curve));
+    let Some((low, high)) = union(medians) else {
         return union(overlays);
     };
-    let bands = measured
-        .iter()
-        .flat_map(|curve| &curve.points)
-        .flat_map(|(x, y)| [y_coordinate(*x, y.low), y_coordinate(*x, y.high)]);
-    let min_extension = if log {
+
+    let min_extension = if plot.y_log {
         0.5
     } else {
         (high.abs() + low.abs()) * 0.02
     };
     let extension = ((high - low) / 2.0).max(min_extension);
-    let near = (low - extension, high + extension);
-    let clamped = |range: Range| (range.0.clamp(near.0, near.1), range.1.clamp(near.0, near.1));
-    let others = overlays.into_iter().map(|range| {
-        let is_hidden = range.1 < near.0 || range.0 > near.1;
+    let (floor, ceiling) = (low - extension, high + extension);
+    let clamped = |(start, end): Range| (start.clamp(floor, ceiling), end.clamp(floor, ceiling));
+
+    let overlays = overlays.map(|range| {
+        let is_hidden = range.1 < floor || range.0 > ceiling;
         if is_hidden { range } else { clamped(range) }
     });
-    let bands = extent(bands.flatten()).map(clamped);
-    union(others.chain(bands).chain([(low, high)]))
+    let band_ends = panel
+        .measured()
+        .flat_map(|curve| &curve.points)
+        .flat_map(|(x, y)| [y.low, y.high].map(|end| y_coordinate(plot, *x, end)));
+    let bands = extent(band_ends.flatten()).map(clamped);
+    union(overlays.chain(bands).chain([(low, high)]))
 }
 
 /// Returns the range of each panel. The manifest's limits can widen it but never clip it.
 fn arrange(
     plot: &Plot,
-    range_of: impl Fn(&Panel) -> Option<Range>,
+    range_of: fn(&Plot, &Panel) -> Option<Range>,
     limits: Option<(f64, f64)>,
     log: bool,
     padding: f64,
@@ -90,21 +109,26 @@ fn arrange(
     let extents: Vec<Option<Range>> = plot
         .panels
         .iter()
-        .map(range_of)
-        .map(|range| union(range.into_iter().chain(given)))
+        .map(|panel| union(range_of(plot, panel).into_iter().chain(given)))
         .collect();
+
     let common = union(extents.iter().flatten().copied()).unwrap_or((0.0, 1.0));
     let length = common.1 - common.0;
-    let fills = |(low, high): &Range| high - low >= MIN_SHARED_FRACTION * length;
     let shared = if plot.has_large_panels {
         extents.len() == 1
     } else {
-        log || extents.iter().flatten().all(fills)
+        log || extents
+            .iter()
+            .flatten()
+            .all(|(low, high)| high - low >= MIN_SHARED_FRACTION * length)
     };
-    let range =
-        |extent: Option<Range>| padded(extent.filter(|_| !shared).unwrap_or(common), padding);
+
+    let ranges = extents.into_iter().map(|extent| match extent {
+        Some(range) if !shared => range,
+        _ => common,
+    });
     Ranges {
-        per_panel: extents.into_iter().map(range).collect(),
+        per_panel: ranges.map(|range| padded(range, padding)).collect(),
         shared,
     }
 }

@@ -16,6 +16,9 @@ pub(crate) struct Scale {
 /// A logarithmic axis that spans fewer decades than this gets linearly spaced ticks.
 const MIN_LOG_DECADES: f64 = 0.75;
 
+/// The minimum space between two tick labels, in pixels.
+const LABEL_GAP: f64 = 8.0;
+
 /// Larger magnitudes are treated as infinite on a linear axis, so that the length of a padded range stays finite.
 const MAX_MAGNITUDE: f64 = 1e307;
 
@@ -72,19 +75,19 @@ impl Scale {
     /// Returns ticks at these increasing values if their labels fit, and [`Self::ticks`] otherwise.
     pub(crate) fn ticks_or(&self, values: &[f64], max_labels: usize) -> Vec<Tick> {
         let is_scientific = needs_exponents(values.iter().copied());
-        let tick = |value: &f64| self.tick(*value, Some(number_label(*value, is_scientific)));
         let given: Vec<Tick> = values
             .iter()
-            .filter_map(tick)
+            .filter_map(|value| self.tick(*value, Some(number_label(*value, is_scientific))))
             .filter(|tick| self.contains_pixel(tick.pixel))
             .collect();
-        let are_apart = |pair: &[Tick]| {
-            let min_distance = pair[0].width().midpoint(pair[1].width()) + 8.0;
+        let are_apart = given.windows(2).all(|pair| {
+            let min_distance = pair[0].width().midpoint(pair[1].width()) + LABEL_GAP;
             (pair[1].pixel - pair[0].pixel).abs() >= min_distance
-        };
-        if !given.is_empty() && given.windows(2).all(are_apart) {
+        });
+        if !given.is_empty() && are_apart {
             return given;
         }
+
         let mut ticks = self.ticks(max_labels);
         thin_labels(ticks.iter_mut());
         ticks
@@ -92,10 +95,11 @@ impl Scale {
 
     /// Returns a tick for each name, at 0, 1, and so on. The last one always keeps its label.
     pub(crate) fn named_ticks(&self, names: &[String]) -> Vec<Tick> {
-        let tick = |(index, name): (usize, &String)| {
-            self.tick(index as f64, Some(Label::plain(name.clone())))
-        };
-        let mut ticks: Vec<Tick> = names.iter().enumerate().filter_map(tick).collect();
+        let mut ticks: Vec<Tick> = names
+            .iter()
+            .enumerate()
+            .filter_map(|(index, name)| self.tick(index as f64, Some(Label::plain(name.clone()))))
+            .collect();
         ticks.retain(|tick| self.contains_pixel(tick.pixel));
         thin_labels(ticks.iter_mut().rev());
         ticks
@@ -103,13 +107,17 @@ impl Scale {
 
     fn log_ticks(&self, max_labels: usize) -> Vec<Tick> {
         let (low, high) = self.range;
-        let (first, last) = (libm::floor(low) as i32, libm::ceil(high) as i32);
-        let decades = |exponent: &i32| (low - 1e-9..=high + 1e-9).contains(&f64::from(*exponent));
-        let inside = (first..=last).filter(decades).count();
+        let first = libm::floor(low) as i32;
+        let last = libm::ceil(high) as i32;
+        // The number of powers of ten within the range.
+        let inside = (first..=last)
+            .filter(|exponent| (low - 1e-9..=high + 1e-9).contains(&f64::from(*exponent)))
+            .count();
         if inside < 2 && high - low < MIN_LOG_DECADES {
             let ends = (libm::pow(10.0, low), libm::pow(10.0, high));
             return self.linear_ticks(ends, max_labels);
         }
+
         let stride = inside.div_ceil(max_labels).max(1) as i32;
         let is_scientific = needs_exponents([low, high].map(|end| libm::pow(10.0, end)));
         let mut ticks = Vec::new();
@@ -143,17 +151,22 @@ impl Scale {
             .map(|factor| factor * unit)
             .find(|step| *step >= raw * (1.0 - 1e-9))
             .unwrap_or(10.0 * unit);
+
         let decimals = (-libm::floor(libm::log10(step) + 1e-9)).max(0.0) as usize;
         let largest = low.abs().max(high.abs());
         // The ticks of a narrow range differ only in late digits.
         let digits = (libm::floor(libm::log10(largest)) - decade).clamp(2.0, 15.0) as usize;
+
         let first = libm::ceil(low / step - 1e-9) as i64;
         let last = libm::floor(high / step + 1e-9) as i64;
         let values = (first..=last).map(|count| count as f64 * step);
         let is_scientific = needs_exponents(values.clone().chain([largest]));
-        let label = |value| label_with_digits(value, decimals, digits, is_scientific);
-        let ticks = values.map(|value| self.tick(value, Some(label(value))));
-        ticks.flatten().collect()
+        values
+            .filter_map(|value| {
+                let label = label_with_digits(value, decimals, digits, is_scientific);
+                self.tick(value, Some(label))
+            })
+            .collect()
     }
 
     fn tick(&self, value: f64, label: Option<Label>) -> Option<Tick> {
@@ -164,12 +177,14 @@ impl Scale {
 
 /// Removes each label that would touch the previous one.
 fn thin_labels<'a>(ticks: impl Iterator<Item = &'a mut Tick>) {
+    // The position and the half width of the last label that was kept.
     let mut last: Option<(f64, f64)> = None;
     for tick in ticks {
         let half = tick.width() / 2.0;
-        let has_space =
-            |(position, other): (f64, f64)| (tick.pixel - position).abs() >= half + other + 8.0;
-        if tick.label.is_some() && last.is_none_or(has_space) {
+        let has_space = last.is_none_or(|(position, other)| {
+            (tick.pixel - position).abs() >= half + other + LABEL_GAP
+        });
+        if tick.label.is_some() && has_space {
             last = Some((tick.pixel, half));
         } else {
             tick.label = None;
@@ -195,8 +210,7 @@ pub(crate) struct Tick {
 impl Tick {
     /// Estimates the width of the label.
     pub(crate) fn width(&self) -> f64 {
-        let label = self.label.as_ref();
-        label.map_or(0.0, |label| {
+        self.label.as_ref().map_or(0.0, |label| {
             text_width(&label.base) + 0.8 * text_width(&label.exponent)
         })
     }
@@ -264,6 +278,7 @@ fn label_with_digits(value: f64, decimals: usize, digits: usize, is_scientific: 
             exponent: minus(exponent),
         };
     }
+
     // Zero among labels in scientific notation.
     let decimals = if is_scientific { 0 } else { decimals };
     if decimals > 0 || magnitude == 0.0 || libm::fmod(magnitude, 1.0) == 0.0 {

@@ -16,6 +16,8 @@ pub(crate) const WIDTH: f64 = 480.0;
 pub(crate) const WIDE: f64 = 900.0;
 /// The line height.
 pub(crate) const LINE_HEIGHT: f64 = 20.0;
+/// Bold text, or a wide font such as `DejaVu Sans`, exceeds its estimated width by up to this factor.
+pub(crate) const STRETCH: f64 = 1.1;
 
 /// A drawing under construction.
 #[derive(Clone, Debug, Default)]
@@ -140,6 +142,7 @@ impl Scene {
             superscript,
             link,
         } = text;
+
         // Writing to a string cannot fail.
         if !link.is_empty() {
             let _ = write!(self.marks, "<a href=\"{}\">", xml(&link));
@@ -157,6 +160,7 @@ impl Scene {
                 "<tspan dy=\"-5\" font-size=\"12\">{superscript}</tspan>"
             );
         }
+
         let end = if link.is_empty() { "" } else { "</a>" };
         let _ = writeln!(self.marks, "</text>{end}");
     }
@@ -186,6 +190,14 @@ pub(crate) fn text_width(text: &str) -> f64 {
     add_ems(0.0, text) * FONT_SIZE
 }
 
+/// Estimates the width of the widest text; 0 if there is none.
+pub(crate) fn widest(texts: impl IntoIterator<Item = impl AsRef<str>>) -> f64 {
+    texts
+        .into_iter()
+        .map(|text| text_width(text.as_ref()))
+        .fold(0.0, f64::max)
+}
+
 /// Adds the width of a text, in multiples of the font size, to `ems`.
 fn add_ems(mut ems: f64, text: &str) -> f64 {
     for c in text.chars() {
@@ -211,7 +223,9 @@ pub(crate) fn wrapped(text: &str, width: f64) -> Vec<String> {
             _ => words.push(word.to_owned()),
         }
     }
-    let (mut lines, mut ems) = (Vec::<String>::new(), 0.0);
+
+    let mut lines: Vec<String> = Vec::new();
+    let mut ems = 0.0;
     for word in words {
         ems = add_ems(add_ems(ems, " "), &word);
         match lines.last_mut() {
@@ -232,6 +246,7 @@ pub(crate) fn shortened(text: &str, width: f64) -> String {
     if lines.next().is_none() {
         return first;
     }
-    let end = |c: char| c.is_whitespace() || matches!(c, ',' | ';' | ':' | '(');
-    format!("{}…", first.trim_end_matches(end))
+    let words =
+        first.trim_end_matches(|c: char| c.is_whitespace() || matches!(c, ',' | ';' | ':' | '('));
+    format!("{words}…")
 }

@@ -29,6 +29,7 @@ pub(super) fn cut_outliers(plot: &mut Plot) {
     let Some(median) = medians.get(medians.len() / 2) else {
         return;
     };
+
     let max = median * OUTLIER_FACTORS[usize::from(plot.y_log)];
     let curves = plot.panels.iter_mut().flat_map(|panel| &mut panel.curves);
     for curve in curves.filter(|curve| curve.overlay.is_none()) {
@@ -41,8 +42,9 @@ pub(super) fn cut_outliers(plot: &mut Plot) {
 }
 
 fn bits(curve: &Curve) -> Vec<[u64; 2]> {
-    let points = curve.points.iter();
-    points
+    curve
+        .points
+        .iter()
         .map(|(x, y)| [x.to_bits(), y.median.to_bits()])
         .collect()
 }
@@ -59,16 +61,20 @@ pub(super) fn merge_equal_overlays(panel: &mut Panel, overlays: usize) {
                     .push(index);
             }
         }
+
         // Series that end earlier draw a part of the longest line.
         let Some((longest, _)) = distinct.iter().max_by_key(|(points, _)| points.len()) else {
             continue;
         };
         let longest_points: BTreeSet<&[u64; 2]> = longest.iter().collect();
-        let is_part =
-            |points: &Vec<[u64; 2]>| points.iter().all(|point| longest_points.contains(point));
-        if !distinct.keys().all(is_part) {
+        if !distinct
+            .keys()
+            .flatten()
+            .all(|point| longest_points.contains(point))
+        {
             continue;
         }
+
         let keep = distinct[longest].first().copied();
         let mut index = 0;
         panel.curves.retain_mut(|curve| {
@@ -86,13 +92,10 @@ pub(super) fn merge_equal_overlays(panel: &mut Panel, overlays: usize) {
 pub(super) fn merge_equal_panels(panels: &mut Vec<Panel>) {
     let mut kept: Vec<Panel> = Vec::new();
     for panel in panels.drain(..) {
-        let same = |other: &&mut Panel| {
-            let pairs = || panel.curves.iter().zip(&other.curves);
-            panel.curves.len() == other.curves.len()
-                && pairs().all(|(a, b)| (a.series, a.overlay) == (b.series, b.overlay))
-                && pairs().all(|(a, b)| bits(a) == bits(b))
-        };
-        match kept.iter_mut().find(same) {
+        match kept
+            .iter_mut()
+            .find(|other| have_same_curves(&panel, other))
+        {
             Some(duplicate) => {
                 duplicate.title.extend([", ", &panel.value]);
                 duplicate.value.extend([", ", &panel.value]);
@@ -103,26 +106,40 @@ pub(super) fn merge_equal_panels(panels: &mut Vec<Panel>) {
     *panels = kept;
 }
 
+fn have_same_curves(one: &Panel, other: &Panel) -> bool {
+    one.curves.len() == other.curves.len()
+        && one
+            .curves
+            .iter()
+            .zip(&other.curves)
+            .all(|(a, b)| a.series == b.series && a.overlay == b.overlay && bits(a) == bits(b))
+}
+
+/// Returns the positive values of a panel's overlay by the bits of their position; `None` unless it has exactly one.
+fn prediction(panel: &Panel) -> Option<BTreeMap<u64, f64>> {
+    let mut overlays = panel.curves.iter().filter(|curve| curve.overlay.is_some());
+    let only = overlays.next()?;
+    if overlays.next().is_some() {
+        return None;
+    }
+
+    let points = only
+        .points
+        .iter()
+        .filter(|(_, y)| y.median.is_finite() && y.median > 0.0);
+    Some(points.map(|(x, y)| (x.to_bits(), y.median)).collect())
+}
+
 /// Divides all curves by their common prediction if they are otherwise indistinguishable.
 pub(super) fn divide_by_prediction(plot: &mut Plot) {
-    let predicted = |panel: &Panel| -> Option<BTreeMap<u64, f64>> {
-        let mut overlays = panel.curves.iter().filter(|curve| curve.overlay.is_some());
-        let (only, None) = (overlays.next()?, overlays.next()) else {
-            return None;
-        };
-        let points = only
-            .points
-            .iter()
-            .filter(|(_, y)| y.median.is_finite() && y.median > 0.0);
-        Some(points.map(|(x, y)| (x.to_bits(), y.median)).collect())
-    };
-    let predictions: Option<Vec<_>> = plot.panels.iter().map(predicted).collect();
+    let predictions: Option<Vec<_>> = plot.panels.iter().map(prediction).collect();
     let Some(predictions) = predictions else {
         return;
     };
     if !plot.y_log || plot.overlays.len() != 1 || !plot.panels.iter().any(curves_overlap) {
         return;
     }
+
     for (panel, predicted) in plot.panels.iter_mut().zip(predictions) {
         for curve in &mut panel.curves {
             let is_measured = curve.overlay.is_none();
@@ -131,28 +148,29 @@ pub(super) fn divide_by_prediction(plot: &mut Plot) {
                     plot.unpredicted += usize::from(is_measured);
                     return false;
                 };
-                (y.median, y.low, y.high) = (
-                    y.median / prediction,
-                    y.low / prediction,
-                    y.high / prediction,
-                );
+                y.median /= prediction;
+                y.low /= prediction;
+                y.high /= prediction;
                 true
             });
         }
     }
-    let grouped = |text: &str| {
-        if text.chars().all(char::is_alphanumeric) {
-            text.to_owned()
-        } else {
-            format!("({text})")
-        }
-    };
+
     plot.y_label = format!(
         "{} ÷ {}",
-        grouped(&plot.y_label),
-        grouped(&plot.overlays[0])
+        as_operand(&plot.y_label),
+        as_operand(&plot.overlays[0])
     );
     plot.is_divided = true;
+}
+
+/// Puts a label in parentheses unless it is one word.
+fn as_operand(text: &str) -> String {
+    if text.chars().all(char::is_alphanumeric) {
+        text.to_owned()
+    } else {
+        format!("({text})")
+    }
 }
 
 /// Returns whether three or more curves mostly coincide on a long logarithmic axis.
@@ -164,6 +182,7 @@ fn curves_overlap(panel: &Panel) -> bool {
             .or_insert((y.median, y.median));
         *range = (range.0.min(y.median), range.1.max(y.median));
     }
+
     let all = range_at_x
         .values()
         .copied()

@@ -44,6 +44,7 @@ impl Styles {
             let mut used = BTreeSet::new();
             styles.retain(|name, style| !names.contains(name) || used.insert(*style));
         }
+
         for name in figures.iter().flatten() {
             if styles.contains_key(name) {
                 continue;
@@ -53,18 +54,7 @@ impl Styles {
                 .flatten()
                 .filter_map(|other| styles.get(other).copied())
                 .collect();
-            let uses = |style: &usize| {
-                let uses = styles.values().filter(|other| *other == style).count();
-                (used_styles.contains(&CONFUSABLE[*style]), uses)
-            };
-            let is_free = |style: &usize| !used_styles.contains(style);
-            // At least one of these styles is unused.
-            let mut extra = COLOURS..=COLOURS + used_styles.len();
-            let style = (0..COLOURS).filter(is_free).min_by_key(uses);
-            styles.insert(
-                name.clone(),
-                style.or_else(|| extra.find(is_free)).unwrap_or_default(),
-            );
+            styles.insert(name.clone(), choose_style(&styles, &used_styles));
         }
         Self(styles)
     }
@@ -73,6 +63,20 @@ impl Styles {
     pub(crate) fn of(&self, name: &str) -> usize {
         self.0.get(name).copied().unwrap_or_default()
     }
+}
+
+/// Chooses a style that is not `taken`. It prefers a colour that cannot be confused with those, and then a rare one.
+fn choose_style(assigned: &BTreeMap<String, usize>, taken: &BTreeSet<usize>) -> usize {
+    let is_free = |style: &usize| !taken.contains(style);
+    let colour = (0..COLOURS).filter(is_free).min_by_key(|style| {
+        let uses = assigned.values().filter(|other| *other == style).count();
+        (taken.contains(&CONFUSABLE[*style]), uses)
+    });
+
+    // At least one of these further styles is free.
+    colour
+        .or_else(|| (COLOURS..=COLOURS + taken.len()).find(is_free))
+        .unwrap_or_default()
 }
 
 /// Returns the CSS class of a style's colour.

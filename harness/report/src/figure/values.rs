@@ -6,7 +6,7 @@ use harness_core::manifest::Manifest;
 use super::forest::{CriterionRuler, state_marker, worst_parts};
 use super::range::{Range, extent, padded};
 use super::scale::{Scale, coordinate};
-use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDE, line, text_width, wrapped};
+use super::scene::{LINE_HEIGHT, Rectangle, Scene, Text, WIDE, line, widest, wrapped};
 use super::style::{cross, pointer};
 use crate::page::text;
 
@@ -23,8 +23,13 @@ const OFF_SCALE_FACTOR: f64 = 4.0;
 const MAX_TESTS: usize = 4;
 const MAX_PARTS: usize = 6;
 
-/// A part with its name and state. A control's part has no state.
-type NamedPart<'a> = (String, Option<PartState>, &'a Part);
+/// One row of the figure.
+struct NamedPart<'a> {
+    name: String,
+    /// `None` for a control.
+    state: Option<PartState>,
+    part: &'a Part,
+}
 
 /// Returns the tests to draw, the deciding one first. Each has its worst parts, and the very worst under each
 /// control.
@@ -33,6 +38,7 @@ fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Ve
     parts.retain(|part| !part.estimate.is_nan());
     let deciding = finding.deciding(claim).map(|part| &part.test);
     parts.sort_by_key(|part| Some(&part.test) != deciding);
+
     let mut tests: Vec<Vec<NamedPart<'_>>> = Vec::new();
     for part in parts {
         let name = if part.group.is_empty() {
@@ -40,10 +46,14 @@ fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Ve
         } else {
             text::axes(manifest, &part.group, str::to_owned)
         };
-        let named = (name, Some(part.state), part);
+        let named = NamedPart {
+            name,
+            state: Some(part.state),
+            part,
+        };
         match tests
             .iter_mut()
-            .find(|test_parts| test_parts[0].2.test == part.test)
+            .find(|test_parts| test_parts[0].part.test == part.test)
         {
             Some(test_parts) if test_parts.len() < MAX_PARTS => test_parts.push(named),
             Some(_) => {}
@@ -51,13 +61,20 @@ fn tests<'a>(manifest: &Manifest, claim: &Claim, finding: &'a Finding) -> Vec<Ve
         }
     }
     tests.truncate(MAX_TESTS);
+
     for test_parts in &mut tests {
-        let first = test_parts[0].2;
-        let same = |part: &&Part| (&part.test, &part.group) == (&first.test, &first.group);
+        let first = test_parts[0].part;
         test_parts.extend(finding.controls.iter().filter_map(|(name, controlled)| {
-            let part = controlled.parts.iter().find(same)?;
+            let part = controlled
+                .parts
+                .iter()
+                .find(|part| part.test == first.test && part.group == first.group)?;
             let is_shown = finding.is_changed(part) && !part.estimate.is_nan();
-            is_shown.then(|| (name.clone(), None, part))
+            is_shown.then(|| NamedPart {
+                name: name.clone(),
+                state: None,
+                part,
+            })
         }));
     }
     tests
@@ -71,6 +88,10 @@ pub(crate) fn values(
     width: f64,
 ) -> Option<Scene> {
     let tests = tests(manifest, claim, finding);
+    if tests.is_empty() {
+        return None;
+    }
+
     let mut scene = Scene {
         width,
         title: claim.says.clone(),
@@ -80,34 +101,42 @@ pub(crate) fn values(
                 .to_owned(),
         ..Scene::default()
     };
-    let widest = tests.iter().flatten().map(|(name, ..)| text_width(name));
     let max_width = if width >= WIDE { 300.0 } else { 180.0 };
-    let column = widest.fold(0.0, f64::max).min(max_width);
-    scene.height = tests.iter().fold(4.0, |top, parts| {
-        let region = CriterionRuler::new(claim, parts[0].2).region();
-        draw(&mut scene, parts, region, top, column)
-    });
-    let shown = tests.iter().flatten();
-    let shown = shown.filter(|(_, state, _)| state.is_some()).count();
-    let parts = worst_parts(claim, finding).into_iter();
-    let measured = parts.filter(|part| !part.estimate.is_nan()).count();
+    let column = widest(tests.iter().flatten().map(|row| &row.name)).min(max_width);
+    let mut top = 4.0;
+    for parts in &tests {
+        let region = CriterionRuler::new(claim, parts[0].part).region();
+        top = draw_test(&mut scene, parts, region, top, column);
+    }
+    scene.height = top;
+
+    let shown = tests
+        .iter()
+        .flatten()
+        .filter(|row| row.state.is_some())
+        .count();
+    let measured = finding
+        .parts
+        .iter()
+        .filter(|part| !part.estimate.is_nan())
+        .count();
     if shown < measured {
         let note = format!("Showing {shown} of {measured} measurements, worst first.");
         scene.text(Text::new(MARGIN, scene.height + 12.0, "start", note));
         scene.height += LINE_HEIGHT;
     }
-    (!tests.is_empty()).then_some(scene)
+    Some(scene)
 }
 
 /// Draws one test with a label column of this width, and returns the vertical position below it.
-fn draw(
+fn draw_test(
     scene: &mut Scene,
     parts: &[NamedPart<'_>],
     region: (f64, f64),
     top: f64,
     column: f64,
 ) -> f64 {
-    let first = parts[0].2;
+    let first = parts[0].part;
     let criterion = format!("criterion: {}", text::criterion(first));
     let mut y = top;
     for (words, bold) in [(&first.test, true), (&criterion, false)] {
@@ -118,10 +147,8 @@ fn draw(
             scene.text(text);
         }
     }
-    let names: Vec<Vec<String>> = parts
-        .iter()
-        .map(|(name, ..)| wrapped(name, column))
-        .collect();
+
+    let names: Vec<Vec<String>> = parts.iter().map(|row| wrapped(&row.name, column)).collect();
     let height = |name: &[String]| LINE_HEIGHT * name.len().max(1) as f64 + 4.0;
     let left = MARGIN + column + 14.0;
     let area = Rectangle {
@@ -130,21 +157,27 @@ fn draw(
         width: scene.width - left - 24.0,
         height: names.iter().map(|name| height(name)).sum(),
     };
-    let numbers = |is_control: bool| {
-        let selected = parts
-            .iter()
-            .filter(move |(_, state, _)| state.is_none() == is_control);
-        selected.flat_map(|(.., part)| [part.low, part.estimate, part.high])
-    };
-    let scale = scale(region, numbers(false), numbers(true), &area);
-    background(scene, region, &scale, &area);
+
+    let scale = scale(
+        region,
+        numbers(parts.iter().filter(|row| row.state.is_some())),
+        numbers(parts.iter().filter(|row| row.state.is_none())),
+        &area,
+    );
+    draw_background(scene, region, &scale, &area);
+
     let mut y = area.y;
-    for ((_, state, part), name) in parts.iter().zip(&names) {
+    for (row, name) in parts.iter().zip(&names) {
         scene.lines(MARGIN, y + 17.0, "start", name);
-        mark(scene, part, *state, &scale, y + height(name) / 2.0);
+        draw_estimate(scene, row.part, row.state, &scale, y + height(name) / 2.0);
         y += height(name);
     }
     libm::ceil(area.bottom() + TICK_LABEL_HEIGHT)
+}
+
+/// Returns the estimates of these rows, and the ends of their intervals.
+fn numbers<'a>(rows: impl Iterator<Item = &'a NamedPart<'a>>) -> impl Iterator<Item = f64> {
+    rows.flat_map(|row| [row.part.low, row.part.estimate, row.part.high])
 }
 
 /// Returns an axis that covers the claim's numbers, its criterion and any nearby controls.
@@ -160,6 +193,7 @@ fn scale(
         .filter(finite)
         .collect();
     let others: Vec<f64> = controls.filter(finite).collect();
+
     let all = extent(claim_values.iter().chain(&others).copied()).unwrap_or((0.0, 1.0));
     let log = all.0 > 0.0 && all.1 / all.0 > LOG_AXIS_RATIO;
     let range = if log {
@@ -177,13 +211,15 @@ fn scale(
 }
 
 /// Draws the criterion's region and the axis.
-fn background(scene: &mut Scene, region: (f64, f64), scale: &Scale, area: &Rectangle) {
+fn draw_background(scene: &mut Scene, region: (f64, f64), scale: &Scale, area: &Rectangle) {
     let ends = [region.0, region.1];
     let [left, right] = ends.map(|end| scale.clamped_pixel(end));
     // Keep a region of zero width visible.
-    let (left, right) = (left.min(right - 2.0).max(area.x), right);
+    let left = left.min(right - 2.0).max(area.x);
     scene.path("good", area.strip(left, right));
-    let (mut grid, mut marks) = (String::new(), String::new());
+
+    let mut grid = String::new();
+    let mut marks = String::new();
     for tick in scale.ticks_or(&[], (area.width / 70.0) as usize) {
         let Some(label) = &tick.label else {
             continue;
@@ -199,6 +235,7 @@ fn background(scene: &mut Scene, region: (f64, f64), scale: &Scale, area: &Recta
     ]));
     scene.path("grid", grid);
     scene.path("axis", marks);
+
     let edges = ends
         .iter()
         .filter_map(|end| scale.pixel_of(*end))
@@ -208,7 +245,7 @@ fn background(scene: &mut Scene, region: (f64, f64), scale: &Scale, area: &Recta
 }
 
 /// Draws an estimate with its interval, or a triangle at the edge if it is off scale.
-fn mark(scene: &mut Scene, part: &Part, state: Option<PartState>, scale: &Scale, y: f64) {
+fn draw_estimate(scene: &mut Scene, part: &Part, state: Option<PartState>, scale: &Scale, y: f64) {
     let estimate = part.estimate;
     let x = scale.clamped_pixel(estimate);
     let is_shown = scale
@@ -218,6 +255,7 @@ fn mark(scene: &mut Scene, part: &Part, state: Option<PartState>, scale: &Scale,
         Some(state) => state_marker(state, x, y),
         None => ("", "cross", cross(x, y)),
     };
+
     if state.is_some() {
         let ends = [part.low, part.high].map(|end| (scale.clamped_pixel(end), y));
         scene.path(bar, line(ends));

@@ -1,6 +1,6 @@
 //! Tunes the methods and baselines of `[own-data]` on a user's table, and compares them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
@@ -62,10 +62,15 @@ fn median(values: impl IntoIterator<Item = f64>) -> f64 {
 
 /// Returns a scalar, or the last value of a curve; NaN if the run diverged or has none.
 fn last_value(run: &Run, metric: &str) -> f64 {
-    let curve = || run.records.curves.get(metric)?.values.last();
-    let value = run.records.scalars.get(metric).or_else(curve);
-    let has_diverged = matches!(run.outcome, Outcome::Diverged { .. });
-    value.filter(|_| !has_diverged).copied().unwrap_or(f64::NAN)
+    if matches!(run.outcome, Outcome::Diverged { .. }) {
+        return f64::NAN;
+    }
+    run.records
+        .scalars
+        .get(metric)
+        .or_else(|| run.records.curves.get(metric)?.values.last())
+        .copied()
+        .unwrap_or(f64::NAN)
 }
 
 impl Entry<'_> {
@@ -97,20 +102,32 @@ impl Entry<'_> {
 
     /// Returns the costs of both entries in each replicate that they share.
     fn pairs(&self, other: &Self) -> Vec<(f64, f64)> {
-        let costs = self.costs.iter();
-        let pairs = costs.filter_map(|(index, cost)| Some((*cost, *other.costs.get(index)?)));
-        pairs.collect()
+        self.costs
+            .iter()
+            .filter_map(|(index, cost)| Some((*cost, *other.costs.get(index)?)))
+            .collect()
+    }
+
+    /// Returns the confidence interval of the median amount by which this entry's cost exceeds the other's.
+    fn gap_to(&self, other: &Self) -> Interval {
+        let gaps: Vec<f64> = self
+            .pairs(other)
+            .into_iter()
+            .map(|(a, b)| a - b)
+            // Two runs without a finite value are a tie.
+            .map(|gap| if gap.is_nan() { 0.0 } else { gap })
+            .collect();
+        median_interval(&gaps, LEVEL)
     }
 
     /// Returns the median ratio of the metric to the other entry's, with its interval. Both must be positive and
     /// finite in every replicate.
     pub(crate) fn ratio_to(&self, other: &Self) -> Option<(f64, Interval)> {
         let is_usable = |cost: f64| cost.is_finite() && self.sign * cost > 0.0;
-        let ratio = |(a, b): (f64, f64)| (is_usable(a) && is_usable(b)).then_some(a / b);
         let ratios: Vec<f64> = self
             .pairs(other)
             .into_iter()
-            .map(ratio)
+            .map(|(a, b)| (is_usable(a) && is_usable(b)).then_some(a / b))
             .collect::<Option<_>>()?;
         let interval = median_interval(&ratios, LEVEL);
         (!ratios.is_empty()).then(|| (median(ratios), interval))
@@ -118,6 +135,24 @@ impl Entry<'_> {
 }
 
 impl<'a> Group<'a> {
+    /// Tunes every contender over the grid points that have these conditions; `None` if the first method has no run.
+    fn new(
+        own: &'a OwnData,
+        conditions: Axes,
+        points: &[Axes],
+        runs: &BTreeMap<&Axes, Vec<&'a Run>>,
+    ) -> Option<Self> {
+        let entry = |contender| tune(own, contender, points, runs);
+        let (first, others) = own.methods.split_first()?;
+        let mut methods = vec![entry(first)?];
+        methods.extend(others.iter().filter_map(entry));
+        Some(Self {
+            conditions,
+            methods,
+            baselines: own.baselines.iter().filter_map(entry).collect(),
+        })
+    }
+
     /// Returns the baseline with the best median; the first among equals.
     pub(crate) fn best_baseline(&self) -> Option<&Entry<'a>> {
         self.baselines
@@ -132,29 +167,24 @@ impl<'a> Group<'a> {
     /// Decides whether the first method is better than every baseline, or else meets the criterion.
     pub(crate) fn answer(&self, own: &OwnData) -> Answer {
         let method = &self.methods[0];
+        let (_, failed_runs) = method.counts();
         let (is_yes, is_no) = match (own.criterion(), self.best_baseline()) {
-            (Some(range), _) if method.counts().1 == 0 => {
+            (Some(range), _) if failed_runs == 0 => {
                 let Interval { low, high, .. } = method.interval();
                 let is_inside = range.contains(&low) && range.contains(&high);
                 (is_inside, high < *range.start() || low > *range.end())
             }
             (None, Some(best)) => {
-                let gap = |baseline: &Entry<'_>| {
-                    // Two runs without a finite value are a tie.
-                    let difference = |(a, b): (f64, f64)| Some(a - b).filter(|gap| !gap.is_nan());
-                    let pairs = method.pairs(baseline).into_iter();
-                    let gaps: Vec<f64> =
-                        pairs.map(|pair| difference(pair).unwrap_or(0.0)).collect();
-                    median_interval(&gaps, LEVEL)
-                };
                 // The baseline with the best median need not be the hardest one to beat run by run.
-                (
-                    self.baselines.iter().all(|it| gap(it).high < 0.0),
-                    gap(best).low >= 0.0,
-                )
+                let beats_all = self
+                    .baselines
+                    .iter()
+                    .all(|baseline| method.gap_to(baseline).high < 0.0);
+                (beats_all, method.gap_to(best).low >= 0.0)
             }
             _ => (false, false),
         };
+
         match (is_yes, is_no) {
             (true, _) => Answer::Yes,
             (_, true) => Answer::No,
@@ -172,6 +202,7 @@ impl<'a> Comparison<'a> {
             FigureX::Axis(axis) => axis.as_str(),
             FigureX::Step | FigureX::Metric(_) => spec.schedule_axis()?,
         };
+
         let mut runs: BTreeMap<&Axes, Vec<&Run>> = BTreeMap::new();
         for run in table.runs() {
             let is_absent = matches!(
@@ -182,34 +213,31 @@ impl<'a> Comparison<'a> {
                 runs.entry(&run.cell.axes).or_default().push(run);
             }
         }
+
+        // The conditions of a grid point are its axes that are neither tuned nor name a contender.
         let mut free = own.tune.clone();
         for contender in own.contenders() {
             free.extend(contender.axes().names().map(str::to_owned));
         }
-        let points = grid::points(spec, size);
-        let conditions: BTreeSet<Axes> = points.iter().map(|point| point.without(&free)).collect();
-        let group = |conditions: Axes| {
-            let entry = |contender: &'a Contender| {
-                let is_candidate =
-                    |point: &&Axes| contender.has(point) && point.without(&free) == conditions;
-                let candidates: Vec<Axes> = points.iter().filter(is_candidate).cloned().collect();
-                tuned(own, contender, &candidates, &runs)
-            };
-            let (first, others) = own.methods.split_first()?;
-            let others = others.iter().filter_map(entry);
-            Some(Group {
-                methods: std::iter::once(entry(first)?).chain(others).collect(),
-                baselines: own.baselines.iter().filter_map(entry).collect(),
-                conditions,
-            })
-        };
-        let mut groups: Vec<Group<'a>> = conditions.into_iter().filter_map(group).collect();
+        let mut by_conditions: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
+        for point in grid::points(spec, size) {
+            by_conditions
+                .entry(point.without(&free))
+                .or_default()
+                .push(point);
+        }
+        let mut groups: Vec<Group<'a>> = by_conditions
+            .into_iter()
+            .filter_map(|(conditions, points)| Group::new(own, conditions, &points, &runs))
+            .collect();
+
         // The manifest lists budgets and targets from the easiest to the hardest.
         let order = spec.axes.get(along).map(|values| values.at(size));
         groups.sort_by_key(|group| {
             let value = group.conditions.get(along);
             order.and_then(|values| values.iter().position(|other| Some(other) == value))
         });
+
         (!groups.is_empty()).then_some(Self {
             own,
             spec,
@@ -221,36 +249,48 @@ impl<'a> Comparison<'a> {
     /// Returns the groups that the answer is about: those at the last value of [`Self::along`] at which any method or
     /// baseline has a finite value.
     pub(crate) fn leading(&self) -> impl Iterator<Item = &Group<'a>> {
-        let has_value = |group: &&Group<'a>| group.entries().any(|it| it.value().is_finite());
-        let last = self.groups.iter().rfind(has_value).or(self.groups.first());
+        let last = self
+            .groups
+            .iter()
+            .rfind(|group| group.entries().any(|entry| entry.value().is_finite()))
+            .or(self.groups.first());
         let value = last.and_then(|group| group.conditions.get(self.along));
-        let groups = self.groups.iter();
-        groups.filter(move |group| group.conditions.get(self.along) == value)
+        self.groups
+            .iter()
+            .filter(move |group| group.conditions.get(self.along) == value)
     }
 }
 
-/// Returns a contender at the candidate with the best median.
-fn tuned<'a>(
+/// Returns a contender at the one of its grid points that has the best median.
+fn tune<'a>(
     own: &OwnData,
     contender: &'a Contender,
-    candidates: &[Axes],
+    points: &[Axes],
     runs: &BTreeMap<&Axes, Vec<&'a Run>>,
 ) -> Option<Entry<'a>> {
     let sign = if own.is_larger_better { -1.0 } else { 1.0 };
-    let cost = |run: &&Run| {
-        let value = Some(last_value(run, &own.metric)).filter(|value| value.is_finite());
-        (
-            run.cell.replicate,
-            value.map_or(f64::INFINITY, |value| sign * value),
-        )
-    };
+    let candidates: Vec<Axes> = points
+        .iter()
+        .filter(|point| contender.has(point))
+        .cloned()
+        .collect();
+
     let entries = candidates.iter().filter_map(|point| {
         let runs = runs.get(point)?.clone();
+        let costs = runs.iter().map(|run| {
+            let value = last_value(run, &own.metric);
+            let cost = if value.is_finite() {
+                sign * value
+            } else {
+                f64::INFINITY
+            };
+            (run.cell.replicate, cost)
+        });
         Some(Entry {
             name: &contender.name,
             point: point.clone(),
-            candidates: candidates.to_vec(),
-            costs: runs.iter().map(cost).collect(),
+            candidates: candidates.clone(),
+            costs: costs.collect(),
             runs,
             sign,
         })
@@ -263,6 +303,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
     let Some(comparison) = Comparison::new(manifest, size, table) else {
         return;
     };
+
     let entries = comparison.groups.iter().flat_map(Group::entries);
     let spec = ExperimentSpec {
         axes: BTreeMap::new(),
@@ -278,9 +319,11 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
 
 /// Gives the series of the experiment's plots the names that the answer uses.
 pub(crate) fn name_series(manifest: &Model<'_>, experiment: &str, plot: &mut Plot) {
-    let own = manifest.annotations().own_data.iter();
-    let own = own.filter(|own| own.experiment == experiment);
-    for contender in own.flat_map(OwnData::contenders) {
+    let own_data = match &manifest.annotations().own_data {
+        Some(own_data) if own_data.experiment == experiment => own_data,
+        _ => return,
+    };
+    for contender in own_data.contenders() {
         let axes = contender.axes();
         for series in plot.series.iter_mut().filter(|series| series.axes == axes) {
             series.name.clone_from(&contender.name);

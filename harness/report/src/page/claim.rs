@@ -42,7 +42,12 @@ pub(crate) fn claim_view(
     seeds: Option<&JudgedSeeds>,
 ) -> Value {
     let verdict = finding.verdict;
-    let (departing, agreeing) = other_seeds(manifest, finding, seeds);
+    let (departing, agreeing) = match other_seeds(manifest, finding, seeds) {
+        Some((sentence, tally)) if tally.departs_from(verdict) => (Some(sentence), None),
+        Some((sentence, _)) => (None, Some(sentence)),
+        None => (None, None),
+    };
+
     let tests = finding.tests(claim, size);
     let all = worst_parts(claim, finding);
     let parts = all.iter().take(MAX_PARTS_SHOWN).map(|part| {
@@ -53,26 +58,11 @@ pub(crate) fn claim_view(
             state => text::state(part),
         }
     });
-    let controls = claim.controls.iter().filter_map(|declared| {
-        let control = finding.control(&declared.name)?;
-        let part = finding.deciding_under(claim, control).map(|part| {
-            // The control replaced these axis values, so do not name them.
-            let replaced: Vec<String> = declared.set.names().map(str::to_owned).collect();
-            let part = Part {
-                group: part.group.without(&replaced),
-                ..part.clone()
-            };
-            let name = text::part_name(manifest, &part, escape_literal);
-            format!("{name}: {}", measured_part(claim, &part))
-        });
-        Some(context! {
-            name => escape_markdown(&declared.name),
-            sets => text::axes(manifest, &declared.set, escape_literal),
-            because => escape_markdown(declared.because.trim().trim_end_matches('.')),
-            state => control_result(declared, control, size),
-            measured => part,
-        })
-    });
+    let controls = claim
+        .controls
+        .iter()
+        .filter_map(|control| control_view(manifest, claim, finding, control, size));
+
     // Deviations that apply to all claims are linked from the paper's page.
     let deviations = manifest
         .deviations
@@ -82,36 +72,14 @@ pub(crate) fn claim_view(
     let experiments: BTreeSet<&str> = claim.tests.iter().map(|test| &*test.experiment).collect();
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
     let annotations = manifest.annotations();
-    let revisions = annotations.revised.get(&claim.id).into_iter().flatten();
-    let revisions = revisions.map(|revision| {
-        let phrase = |text: &str| escape_markdown(text.trim().trim_end_matches('.'));
-        context! {
-            change => escape_markdown(revision.change.trim()),
-            criterion => phrase(&revision.earlier_criterion),
-            result => phrase(&revision.earlier_result),
-        }
-    });
-    let second = annotations.second_run.get(&claim.id);
-    let second = second.zip(annotations.second_numbers.0.get(&claim.id));
-    let second = second
-        .filter(|_| size == Size::Paper)
-        .map(|(verdict, measured)| {
-            context! { verdict => text::verdict_word(claim.kind, *verdict), measured }
-        });
-    let reclassified = annotations.reclassified.get(&claim.id);
     let looks = claim
         .tests
         .iter()
-        .map(|test| annotations.looks(&test.experiment));
-    let looks = looks.max().unwrap_or(1);
+        .map(|test| annotations.looks(&test.experiment))
+        .max()
+        .unwrap_or(1);
+
     context! {
-        is_revised => annotations.is_revised(&claim.id),
-        revisions => revisions.collect::<Value>(),
-        reclassified => reclassified.map(|reason| escape_markdown(reason.trim())),
-        successor => annotations.superseded.get(&claim.id).filter(|id| manifest.claims.iter().any(|other| other.id == **id)),
-        detached => annotations.detached.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
-        withdrawn => annotations.withdrawn.get(&claim.id).map(|reason| escape_markdown(reason.trim())),
-        second,
         is_reproduced => verdict == Verdict::Reproduced,
         looks,
         level => confidence_level(looks, 1),
@@ -121,7 +89,7 @@ pub(crate) fn claim_view(
         kind => claim.kind.name(),
         kind_word => text::kind_word(claim.kind),
         says => text::statement_of(manifest, claim),
-        source => escape_markdown(claim.source.trim().trim_end_matches('.')),
+        source => as_clause(&claim.source),
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
         verdict => text::verdict_word(claim.kind, verdict),
@@ -143,7 +111,82 @@ pub(crate) fn claim_view(
         parts => parts.collect::<Value>(),
         part_count => all.len(),
         experiments => experiments.into_iter().collect::<Value>(),
+        ..history_view(manifest, claim, size)
     }
+}
+
+/// Returns the template data of a control; `None` if it has no result.
+fn control_view(
+    manifest: &Model<'_>,
+    claim: &Claim,
+    finding: &Finding,
+    declared: &Control,
+    size: Size,
+) -> Option<Value> {
+    let control = finding.control(&declared.name)?;
+    let measured = finding.deciding_under(claim, control).map(|part| {
+        // The control replaced these axis values, so do not name them.
+        let replaced: Vec<String> = declared.set.names().map(str::to_owned).collect();
+        let part = Part {
+            group: part.group.without(&replaced),
+            ..part.clone()
+        };
+        let name = text::part_name(manifest, &part, escape_literal);
+        format!("{name}: {}", measured_part(claim, &part))
+    });
+
+    Some(context! {
+        name => escape_markdown(&declared.name),
+        sets => text::axes(manifest, &declared.set, escape_literal),
+        because => as_clause(&declared.because),
+        state => control_result(declared, control, size),
+        measured,
+    })
+}
+
+/// Returns the template data on what happened to a claim after its first results: changes, and a second run.
+fn history_view(manifest: &Model<'_>, claim: &Claim, size: Size) -> Value {
+    let annotations = manifest.annotations();
+    let id = &claim.id;
+    let revisions = annotations
+        .revised
+        .get(id)
+        .into_iter()
+        .flatten()
+        .map(|revision| {
+            context! {
+                change => escape_markdown(revision.change.trim()),
+                criterion => as_clause(&revision.earlier_criterion),
+                result => as_clause(&revision.earlier_result),
+            }
+        });
+    let successor = annotations
+        .superseded
+        .get(id)
+        .filter(|successor| manifest.claims.iter().any(|other| other.id == **successor));
+
+    let (second_numbers, _) = &annotations.second_numbers;
+    let second = match (annotations.second_run.get(id), second_numbers.get(id)) {
+        (Some(verdict), Some(measured)) if size == Size::Paper => {
+            Some(context! { verdict => text::verdict_word(claim.kind, *verdict), measured })
+        }
+        _ => None,
+    };
+
+    context! {
+        is_revised => annotations.is_revised(id),
+        revisions => revisions.collect::<Value>(),
+        reclassified => annotations.reclassified.get(id).map(|reason| escape_markdown(reason.trim())),
+        detached => annotations.detached.get(id).map(|reason| escape_markdown(reason.trim())),
+        withdrawn => annotations.withdrawn.get(id).map(|reason| escape_markdown(reason.trim())),
+        successor,
+        second,
+    }
+}
+
+/// Escapes a sentence and removes its full stop, so that a template can continue it.
+fn as_clause(sentence: &str) -> String {
+    escape_markdown(sentence.trim().trim_end_matches('.'))
 }
 
 /// Returns the confidence level of one of `parts` intervals at one of `looks` looks, as a percentage.
@@ -160,9 +203,11 @@ fn is_out_of_looks(
     finding: &Finding,
     size: Size,
 ) -> bool {
-    let has_looks = |name: &str| annotations.looks(name) > 1;
-    let mut tests = claim.tests.iter();
-    if finding.verdict != Verdict::Inconclusive || !tests.any(|test| has_looks(&test.experiment)) {
+    let has_looks = claim
+        .tests
+        .iter()
+        .any(|test| annotations.looks(&test.experiment) > 1);
+    if finding.verdict != Verdict::Inconclusive || !has_looks {
         return false;
     }
 
@@ -218,47 +263,17 @@ fn remarks(
     if finding.verdict == Verdict::Untested {
         return remarks;
     }
-    let (mut expected, mut new, mut open) = (Vec::new(), Vec::new(), Vec::new());
-    for declared in claim
-        .controls
-        .iter()
-        .filter(|control| control.is_judged_at(size))
-    {
-        let state = finding
-            .control(&declared.name)
-            .map(|control| control.verdict);
-        let name = format!("“{}”", escape_markdown(&declared.name));
-        match (state, &declared.finding) {
-            (Some(Verdict::NotReproduced), Some(_)) => new.push(name),
-            (Some(Verdict::NotReproduced), None) if finding.verdict == Verdict::Reproduced => {
-                expected.push(name);
-            }
-            (Some(Verdict::Inconclusive), _) => open.push(name),
-            _ => {}
-        }
-    }
-    for (text, names) in [
-        ("As expected, the claim fails under {}.", expected),
-        (
-            "It fails under {}, although the manifest records that it holds there.",
-            new,
-        ),
-        (
-            "It should fail under {}, but that result is inconclusive.",
-            open,
-        ),
-    ] {
-        if !names.is_empty() {
-            remarks.push(text.replace("{}", &names.join(", ")));
-        }
-    }
-    let (without, all) = (tests.iter().filter_map(uncontrolled).count(), tests.len());
+    remarks.extend(control_remarks(claim, finding, size));
+
+    let without = tests.iter().filter_map(uncontrolled).count();
+    let all = tests.len();
     if without > 0 && (!claim.controls.is_empty() || !claim.uncontrolled.is_empty()) {
         remarks.push(match all {
             1 => "No control makes it fail.".to_owned(),
             _ => format!("No control makes {without} of its {all} tests fail."),
         });
     }
+
     if tests.iter().any(|test| test.idle == Idle::Met) {
         remarks.push("A method that does nothing would also pass some of its tests.".to_owned());
     }
@@ -268,23 +283,56 @@ fn remarks(
     remarks
 }
 
-/// Counts the verdicts under other seeds in a sentence, which comes first if they depart from this verdict and second
-/// if they agree with it.
+/// Says under which controls a claim fails, and under which it is inconclusive.
+fn control_remarks(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
+    let mut expected = Vec::new();
+    let mut unexpected = Vec::new();
+    let mut inconclusive = Vec::new();
+    for declared in claim
+        .controls
+        .iter()
+        .filter(|control| control.is_judged_at(size))
+    {
+        let Some(control) = finding.control(&declared.name) else {
+            continue;
+        };
+        let name = format!("“{}”", escape_markdown(&declared.name));
+        match control.verdict {
+            Verdict::NotReproduced if declared.finding.is_some() => unexpected.push(name),
+            Verdict::NotReproduced if finding.verdict == Verdict::Reproduced => expected.push(name),
+            Verdict::Inconclusive => inconclusive.push(name),
+            _ => {}
+        }
+    }
+
+    let sentences = [
+        ("As expected, the claim fails under {}.", expected),
+        (
+            "It fails under {}, although the manifest records that it holds there.",
+            unexpected,
+        ),
+        (
+            "It should fail under {}, but that result is inconclusive.",
+            inconclusive,
+        ),
+    ];
+    sentences
+        .into_iter()
+        .filter(|(_, names)| !names.is_empty())
+        .map(|(sentence, names)| sentence.replace("{}", &names.join(", ")))
+        .collect()
+}
+
+/// Counts a claim's verdicts under other seeds, and describes them in a sentence.
 fn other_seeds(
     manifest: &Manifest,
     finding: &JudgedClaim,
     seeds: Option<&JudgedSeeds>,
-) -> (Option<String>, Option<String>) {
-    let tally = seeds.and_then(|seeds| Tally::of_claim(manifest, seeds, &finding.claim));
-    let Some((seeds, tally)) = seeds.zip(tally) else {
-        return (None, None);
-    };
-    let sentence = Some(format!("Under {}: {}.", seeds.description(), tally.signs()));
-    if tally.departs_from(finding.verdict) {
-        (sentence, None)
-    } else {
-        (None, sentence)
-    }
+) -> Option<(String, Tally)> {
+    let seeds = seeds?;
+    let tally = Tally::of_claim(manifest, seeds, &finding.claim)?;
+    let sentence = format!("Under {}: {}.", seeds.description(), tally.signs());
+    Some((sentence, tally))
 }
 
 /// Returns the caveats that tables show beside a claim.
@@ -298,6 +346,7 @@ fn notes(
     if finding.verdict == Verdict::Untested {
         return notes;
     }
+
     if !finding.note().is_empty() {
         notes.push(format!("Note: {}.", escape_literal(finding.note())));
     }
@@ -305,6 +354,7 @@ fn notes(
         notes.push("Recalled; not checked against the paper.".to_owned());
     }
     notes.extend(other_seeds.cloned());
+
     let judged = claim
         .controls
         .iter()
@@ -337,15 +387,19 @@ pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
 
 fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
-    let judged = Some(finding).filter(|finding| finding.cause().is_empty());
-    let Some(part) = judged.and_then(|finding| finding.deciding(claim)) else {
-        return format!("This was {measured}.");
+    let part = match finding.deciding(claim) {
+        Some(part) if finding.cause().is_empty() => part,
+        _ => return format!("This was {measured}."),
     };
+
     let mut sentences = vec![format!("Measured: {measured}. Criterion: {criterion}.")];
     let all = finding.parts.len();
     if part.state != PartState::Met && all > 1 {
-        let parts = finding.parts.iter();
-        let same = parts.filter(|other| other.state == part.state).count();
+        let same = finding
+            .parts
+            .iter()
+            .filter(|other| other.state == part.state)
+            .count();
         let state = match (part.state, same) {
             (PartState::Undecided, 1) => "is inconclusive",
             (PartState::Undecided, _) => "are inconclusive",
@@ -363,6 +417,7 @@ fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> 
             ));
         }
     }
+
     if let (PartState::Undecided, Some(needed)) = (part.state, part.needed) {
         sentences.push(format!("About {needed} runs would decide it."));
     }

@@ -10,9 +10,12 @@ use crate::results::TypedResults;
 
 /// Describes how to run a claim; see [`for_experiments`].
 pub(super) fn for_claim(results: &TypedResults<'_>, claim: &Claim) -> Option<Value> {
-    let tests = claim.tests.iter();
-    let specs = tests.filter_map(|test| results.manifest.experiment(&test.experiment));
-    for_experiments(results, &specs.collect::<Vec<_>>())
+    let specs: Vec<_> = claim
+        .tests
+        .iter()
+        .filter_map(|test| results.manifest.experiment(&test.experiment))
+        .collect();
+    for_experiments(results, &specs)
 }
 
 /// Returns the first size, from the report's on, at which one of these experiments has cells, and the arguments of
@@ -25,9 +28,8 @@ pub(super) fn for_experiments(
     let size = Size::ALL
         .into_iter()
         .find(|size| *size >= results.size && has_cells(*size))?;
-    Some(
-        context! { size => size.word(), fetch => optional_datasets(results, specs.iter().copied(), size) },
-    )
+    let fetch = optional_datasets(results, specs.iter().copied(), size);
+    Some(context! { size => size.word(), fetch })
 }
 
 /// Lists the optional datasets that these experiments read at a size, as the arguments of `data fetch`.
@@ -44,6 +46,7 @@ pub(super) fn optional_datasets<'a>(
         .collect();
     // The empty name holds the experiment's own minimum size.
     names.remove("");
+
     if let Some(race) = results.manifest.race()
         && size >= Size::Paper
     {

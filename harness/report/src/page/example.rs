@@ -11,6 +11,7 @@ pub(super) fn example(text: &str) -> String {
         Some(titled) => titled.split_once('\n').map_or("", |(_, body)| body),
         None => text.as_str(),
     };
+
     // Inside a code block: whether it is Rust.
     let mut code = None;
     let mut lines = Vec::new();

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::claims::Claim;
 use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec, pooled};
 use harness_core::run::Outcome;
@@ -11,7 +10,7 @@ use harness_core::size::Size;
 use minijinja::{Value, context};
 
 use crate::figure::{Plot, Styles};
-use crate::number::significant;
+use crate::number::{join_interval, significant};
 use crate::results::{Report, TypedResults, file_stem};
 use crate::study;
 use crate::templates::{code, escape_literal, escape_markdown};
@@ -36,13 +35,31 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
             }
         }
     }
-    let cells = results.report.cells.iter();
-    let cells = cells.filter(|cell| cell.experiment == experiment.name);
-    let figures = experiment.figures.iter();
-    let tables = experiment.tables.iter();
-    let metrics = experiment.descriptions.iter();
-    let reads = |claim: &&Claim| claim.tests.iter().any(|t| t.experiment == experiment.name);
-    let claims = results.manifest.claims.iter().filter(reads);
+
+    let cells = results
+        .report
+        .cells
+        .iter()
+        .filter(|cell| cell.experiment == experiment.name);
+    let figures = experiment
+        .figures
+        .iter()
+        .map(|figure| figure_view(results, experiment, figure));
+    let tables = experiment
+        .tables
+        .iter()
+        .filter_map(|spec| table_view(&results.report, experiment, spec));
+    let metrics = experiment
+        .descriptions
+        .iter()
+        .map(|(name, text)| (name, escape_markdown(text)));
+    let claims = results.manifest.claims.iter().filter(|claim| {
+        claim
+            .tests
+            .iter()
+            .any(|test| test.experiment == experiment.name)
+    });
+
     context! {
         name => &experiment.name,
         rerun => super::commands::for_experiments(results, &[experiment]),
@@ -57,11 +74,9 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
             Some(study) if study.is_imported() => outcomes(cells),
             _ => describe_cells(experiment, size, &cells.collect::<Vec<_>>()),
         },
-        figures => figures.map(|figure| figure_view(results, experiment, figure)).collect::<Value>(),
-        tables => tables
-            .filter_map(|spec| table_view(&results.report, experiment, spec))
-            .collect::<Value>(),
-        metrics => metrics.map(|(name, text)| (name, escape_markdown(text))).collect::<Value>(),
+        figures => figures.collect::<Value>(),
+        tables => tables.collect::<Value>(),
+        metrics => metrics.collect::<Value>(),
         claims => claims.map(|claim| &claim.id).collect::<Value>(),
     }
 }
@@ -74,8 +89,9 @@ fn cases(experiment: &ExperimentSpec) -> Vec<String> {
         .first()
         .is_some_and(|case| case.names().count() > 1);
     if joint && experiment.cases.len() <= MAX_CASES {
-        let cases = experiment.cases.iter();
-        cases
+        experiment
+            .cases
+            .iter()
             .map(|case| escape_literal(&case.to_string()))
             .collect()
     } else {
@@ -95,19 +111,23 @@ fn replicates<'a>(
         .fold(*experiment.replicates.at(size), u32::max)
 }
 
-/// `12 grid points × 10 replicates, 20 more for controls; 140 cells, all done`.
+fn counted(count: usize, noun: &str) -> String {
+    match count {
+        1 => format!("1 {noun}"),
+        _ => format!("{count} {noun}s"),
+    }
+}
+
+/// Describes the grid, as in `12 grid points × 10 replicates, 20 more for controls; 140 cells, all done`.
 fn describe_cells(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -> String {
-    let number = |count: usize, what: &str| match count {
-        1 => format!("1 {what}"),
-        _ => format!("{count} {what}s"),
-    };
     let points = grid::points(experiment, size).len();
     let replicates = replicates(experiment, size, cells.iter().copied()) as usize;
     let mut text = format!(
         "{} × {}",
-        number(points, "grid point"),
-        number(replicates, "replicate")
+        counted(points, "grid point"),
+        counted(replicates, "replicate")
     );
+
     let control_cells = cells.len().saturating_sub(points * replicates);
     if control_cells > 0 {
         text.extend([", ", &control_cells.to_string(), " more for controls"]);
@@ -115,21 +135,23 @@ fn describe_cells(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -
     format!("{text}; {}", outcomes(cells.iter().copied()))
 }
 
-/// `120 cells: 118 done, 2 diverged`.
+/// Counts the cells by outcome, as in `120 cells: 118 done, 2 diverged`.
 pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
     let names: Vec<&str> = cells.map(|cell| cell.outcome.name()).collect();
-    let count = |name: &&str| names.iter().filter(|other| *other == name).count();
     let counts: Vec<(usize, &str)> = Outcome::NAMES
         .iter()
-        .map(|name| (count(name), *name))
+        .map(|name| (names.iter().filter(|other| *other == name).count(), *name))
         .filter(|(count, _)| *count > 0)
         .collect();
+
     match counts.as_slice() {
         [] => "no cells".to_owned(),
         [(all, name)] if *name == Outcome::Done.name() => format!("{all} cells, all done"),
         _ => {
-            let count = |(count, name): &(usize, &str)| format!("{count} {name}");
-            let counts: Vec<String> = counts.iter().map(count).collect();
+            let counts: Vec<String> = counts
+                .iter()
+                .map(|(count, name)| format!("{count} {name}"))
+                .collect();
             format!("{} cells: {}", names.len(), counts.join(", "))
         }
     }
@@ -147,40 +169,6 @@ pub(super) fn figure_view(
         .figures
         .get(&stem)
         .map_or(&[][..], Vec::as_slice);
-    let measured: Vec<&Summary> = rows
-        .iter()
-        .filter(|row| row.kind == FigureKind::Measured)
-        .map(|row| &row.y)
-        .collect();
-    let largest = measured.iter().map(|y| y.n).max().unwrap_or(0);
-    // The figure of `[own-data]` shows only the best value of a tuned axis.
-    let own_data = results.manifest.annotations().own_data.as_ref();
-    let own_data = own_data.filter(|own| own.experiment == experiment.name);
-    let mut pooled: Vec<String> = pooled(&grid::points(experiment, results.size), figure)
-        .iter()
-        .filter(|name| own_data.is_none_or(|own| !own.tune.contains(name)))
-        .map(|name| format!("`{name}`"))
-        .collect();
-    pooled.sort();
-    let over = if pooled.is_empty() {
-        String::new()
-    } else {
-        format!(", pooled over {}", pooled.join(", "))
-    };
-    let explanation = match Band::for_replicates(replicates(
-        experiment,
-        results.size,
-        results.report.cells.iter(),
-    )) {
-        _ if largest < 2 => "From a single run.".to_owned(),
-        _ if measured.iter().all(|y| y.low.to_bits() == y.high.to_bits()) => {
-            format!("Line: median of {largest} runs{over}.")
-        }
-        Band::Range => format!("Line: median of {largest} runs{over}; band: their range."),
-        Band::Deciles => {
-            format!("Line: median of {largest} runs{over}; band: their 10–90 % quantiles.")
-        }
-    };
     let plot = plot(
         results.manifest,
         &results.report,
@@ -189,6 +177,9 @@ pub(super) fn figure_view(
         rows,
         &Styles::default(),
     );
+
+    let caption = super::fill_in_caption(results, &figure.caption);
+    let explanation = explain_lines(results, experiment, figure, rows);
     let missing = plot.omitted();
     context! {
         title => escape_markdown(figure.title.trim_end_matches('.')),
@@ -198,8 +189,64 @@ pub(super) fn figure_view(
         // Whether there is nothing to draw at this size.
         is_empty => !plot.shows_something(),
         omitted => escape_markdown(&missing),
-        caption => escape_markdown(format!("{} {explanation}{missing}", super::fill_in_caption(results, &figure.caption)).trim()),
+        caption => escape_markdown(format!("{caption} {explanation}{missing}").trim()),
     }
+}
+
+/// Says what the lines and bands of a figure stand for.
+fn explain_lines(
+    results: &TypedResults<'_>,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+    rows: &[FigureRow],
+) -> String {
+    let measured: Vec<&Summary> = rows
+        .iter()
+        .filter(|row| row.kind == FigureKind::Measured)
+        .map(|row| &row.y)
+        .collect();
+    let runs = measured.iter().map(|y| y.n).max().unwrap_or(0);
+    if runs < 2 {
+        return "From a single run.".to_owned();
+    }
+
+    let line = format!(
+        "Line: median of {runs} runs{}",
+        describe_pooling(results, experiment, figure)
+    );
+    if measured.iter().all(|y| y.low.to_bits() == y.high.to_bits()) {
+        return format!("{line}.");
+    }
+
+    let replicates = replicates(experiment, results.size, results.report.cells.iter());
+    match Band::for_replicates(replicates) {
+        Band::Range => format!("{line}; band: their range."),
+        Band::Deciles => format!("{line}; band: their 10–90 % quantiles."),
+    }
+}
+
+/// Names the axes over which a figure pools its runs, after a comma; empty if there are none.
+fn describe_pooling(
+    results: &TypedResults<'_>,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+) -> String {
+    // The figure of `[own-data]` shows only the best value of a tuned axis.
+    let tuned = match &results.manifest.annotations().own_data {
+        Some(own_data) if own_data.experiment == experiment.name => own_data.tune.as_slice(),
+        _ => &[],
+    };
+    let mut axes: Vec<String> = pooled(&grid::points(experiment, results.size), figure)
+        .iter()
+        .filter(|name| !tuned.contains(name))
+        .map(|name| format!("`{name}`"))
+        .collect();
+    if axes.is_empty() {
+        return String::new();
+    }
+
+    axes.sort();
+    format!(", pooled over {}", axes.join(", "))
 }
 
 /// Returns the plot of a figure's rows.
@@ -220,7 +267,7 @@ pub(super) fn plot(
     plot
 }
 
-/// `None` for a table that the report was written without.
+/// Returns the template data of a table; `None` if the report was written without it.
 fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) -> Option<Value> {
     let stem = file_stem(&experiment.name, &spec.id);
     let table = report.tables.get(&stem)?;
@@ -233,6 +280,7 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
             values.any(|value| Some(value) != first)
         })
         .collect();
+
     let mut points: Vec<(&Axes, BTreeMap<&str, &Summary>)> = Vec::new();
     for row in &table.rows {
         if points.last().is_none_or(|(axes, _)| **axes != row.axes) {
@@ -242,6 +290,7 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
             metrics.insert(&row.metric, &row.y);
         }
     }
+
     let rows = points.iter().map(|(axes, metrics)| {
         let values = varying.iter().map(|name| {
             let value = axes.get(name);
@@ -253,6 +302,7 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
         });
         values.chain(numbers).collect::<Value>()
     });
+
     Some(context! {
         title => escape_markdown(spec.title.trim_end_matches('.')),
         axes => varying.iter().copied().collect::<Value>(),
@@ -264,14 +314,7 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
     })
 }
 
-/// `0.55 [0.51, 0.60]`; only the number if all replicates agree on it.
+/// Formats a median with its band, as in `0.55 [0.51, 0.60]`.
 fn spread(summary: &Summary) -> String {
-    let number = |value| significant(value, 3);
-    let (low, high) = (number(summary.low), number(summary.high));
-    let median = number(summary.median);
-    if low == high {
-        median
-    } else {
-        format!("{median} [{low}, {high}]")
-    }
+    join_interval([summary.median, summary.low, summary.high].map(|value| significant(value, 3)))
 }

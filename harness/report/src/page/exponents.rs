@@ -19,12 +19,9 @@ fn typeset_line(mut rest: &str, result: &mut String) {
     while let Some(start) = rest.find(['^', '`', '$', '\\', ']']) {
         let (before, from) = rest.split_at(start);
         result.push_str(before);
+
         let has_base = result.ends_with(|c: char| !c.is_whitespace() && c != '[');
-        if let Some((power, after)) = from
-            .strip_prefix('^')
-            .filter(|_| has_base)
-            .and_then(exponent)
-        {
+        if has_base && let Some((power, after)) = from.strip_prefix('^').and_then(exponent) {
             result.push_str("<sup>");
             typeset_line(power, result);
             result.push_str("</sup>");
@@ -61,6 +58,7 @@ fn exponent(text: &str) -> Option<(&str, &str)> {
         })?;
         return Some((&text[1..end], &text[end + 1..]));
     }
+
     let unsigned = text.strip_prefix(['−', '-', '+', '±']).unwrap_or(text);
     let after = if unsigned.starts_with(char::is_numeric) {
         unsigned.trim_start_matches(|c: char| c.is_numeric() || matches!(c, '.' | '⁻'))

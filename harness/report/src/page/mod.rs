@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest, Model};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::size::Size;
-use minijinja::{Value, context};
+use minijinja::{Environment, Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
@@ -37,7 +37,7 @@ pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;
-use crate::figure::{self, Plot, WIDE, WIDTH, forest, values};
+use crate::figure::{self, Plot, Scene, WIDE, WIDTH, forest, values};
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
@@ -46,6 +46,9 @@ use crate::stability::JudgedSeeds;
 use crate::study::{Content, StudySummary};
 use crate::templates;
 use harness_formats::error::ReportError;
+
+/// The page that a reader opens first.
+const FRONT_PAGE: &str = "README.md";
 
 /// The command and context that produced a report.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,14 +101,8 @@ fn render_plots(
     seeds: Option<&JudgedSeeds>,
     plots: &BTreeMap<String, Plot>,
 ) -> Result<Files, ReportError> {
-    let (manifest, size) = (results.manifest, results.size);
-    let environment = templates::environment()?;
-    let mut files = Files::new();
-    let mut add_file = |name: String, text: String| drop(files.insert(name, text.into_bytes()));
-    for (stem, plot) in plots {
-        let svg = figure::svg(environment, plot, plot.width())?;
-        add_file(format!("figures/{stem}.svg"), svg);
-    }
+    let manifest = results.manifest;
+    let size = results.size;
     let claims: Vec<Value> = results
         .judged()
         .map(|(claim, finding)| claim_view(manifest, claim, finding, size, seeds))
@@ -116,9 +113,8 @@ fn render_plots(
         .iter()
         .map(|experiment| experiment_view(results, experiment))
         .collect();
-    let has_statements = !results.conclusion().statements.is_empty();
+
     let command = Command::parse(&origin.command);
-    // The data that all pages of the paper share.
     let common = context! {
         paper => paper_view(results, seeds),
         size => size_view(size),
@@ -132,144 +128,197 @@ fn render_plots(
         claims => &claims,
         experiments => &experiments,
     };
-    let page = |name: &str, page_data: Value| {
-        let text = templates::render(
-            environment,
-            name,
-            context! { ..page_data, ..common.clone() },
-        );
-        // Typesetting comes with statements, so that a caret in any other manifest stays a caret.
-        text.map(|text| if has_statements { typeset(&text) } else { text })
+    let mut renderer = Renderer {
+        results,
+        plots,
+        environment: templates::environment()?,
+        common,
+        has_statements: !results.conclusion().statements.is_empty(),
+        files: Files::new(),
     };
-    let mut figures = Vec::new();
-    let names = front_figures(manifest);
-    for (experiment, figure) in names
-        .iter()
-        .filter_map(|name| named_figure(manifest, Some(name)))
-    {
-        let stem = file_stem(&experiment.name, &figure.id);
-        if let Some(plot) = plots.get(&stem) {
-            let svg = figure::svg(environment, plot, WIDE)?;
-            add_file(format!("figures/{stem}-wide.svg"), svg);
-        }
-        figures.push(figure_view(results, experiment, figure));
+
+    for (stem, plot) in plots {
+        renderer.add_plot(&format!("figures/{stem}.svg"), plot, plot.width())?;
     }
-    // The cells of one claim are no leaderboard.
-    if let Some(board) = Leaderboard::of(results).filter(|_| !command.is_partial()) {
-        let (chart, figures) = (race::chart(&board), race::figures(results, &board));
-        draw_race(&board, (&chart, &figures), &mut add_file)?;
-        let view = race::view(results, &board, (&chart, &figures), &origin.command);
-        add_file("README.md".to_owned(), page("race.md", view)?);
-    } else if let Some(study) = StudySummary::of(results) {
-        let study = draw_study(results, &study, &mut add_file)?;
-        let text = page("study.md", context! { study })?;
-        add_file("README.md".to_owned(), text);
-    } else if manifest.is_draft() {
-        add_file(
-            "README.md".to_owned(),
-            page("draft.md", context! { figures })?,
-        );
-    } else if has_statements && paper::answers(results).is_some() {
-        let text = page("summary.md", context! { figures })?;
-        add_file("README.md".to_owned(), text);
-        add_file(
-            EVIDENCE_PAGE.to_owned(),
-            page("paper.md", context! { is_evidence => true })?,
-        );
-    } else {
-        add_file(
-            "README.md".to_owned(),
-            page("paper.md", context! { figures, is_evidence => false })?,
-        );
-    }
+    renderer.add_front_page(&origin.command)?;
     if !manifest.deviations.is_empty() {
-        let text = page("deviations.md", context! {})?;
-        add_file("deviations.md".to_owned(), text);
+        renderer.add_page("deviations.md", "deviations.md", context! {})?;
     }
-    let scene = forest(results).svg(environment)?;
-    add_file("verdicts.svg".to_owned(), scene);
+
+    renderer.add_scene("verdicts.svg", &forest(results))?;
     for ((claim, finding), view) in results.judged().zip(&claims) {
-        let id = &claim.id;
-        let pictures = draw_claim(results, (claim, finding), plots, &mut add_file)?;
-        let page_data = context! { claim => view, ..pictures };
-        add_file(format!("claims/{id}.md"), page("claim.md", page_data)?);
+        renderer.add_claim(claim, finding, view)?;
     }
     for (spec, experiment) in manifest.experiments.iter().zip(&experiments) {
-        let text = page("experiment.md", context! { experiment })?;
-        add_file(format!("experiments/{}.md", spec.name), text);
+        let path = format!("experiments/{}.md", spec.name);
+        renderer.add_page(&path, "experiment.md", context! { experiment })?;
     }
-    add_file("claims.json".to_owned(), json::claims(results)?);
-    add_file("conclusion.json".to_owned(), json::conclusion(results)?);
-    Ok(files)
+
+    renderer.add("claims.json", json::claims(results)?);
+    renderer.add("conclusion.json", json::conclusion(results)?);
+    Ok(renderer.files)
 }
 
-/// Adds the figures of a study, and returns its template data.
-fn draw_study(
-    results: &TypedResults<'_>,
-    study: &StudySummary,
-    add_file: &mut impl FnMut(String, String),
-) -> Result<Value, ReportError> {
-    let (environment, exhibits) = (templates::environment()?, study.exhibits(results));
-    for exhibit in &exhibits {
-        let svg = match &exhibit.content {
-            Content::Table { .. } => continue,
-            Content::Sketch(sketch) => sketch.scene(&exhibit.caption).svg(environment)?,
-            Content::Plot(plot) => figure::svg(environment, plot, plot.width())?,
+/// A report whose files are being rendered.
+struct Renderer<'a> {
+    results: &'a TypedResults<'a>,
+    plots: &'a BTreeMap<String, Plot>,
+    environment: &'static Environment<'static>,
+    /// The template data that all pages share.
+    common: Value,
+    has_statements: bool,
+    files: Files,
+}
+
+impl Renderer<'_> {
+    fn add(&mut self, path: &str, text: String) {
+        self.files.insert(path.to_owned(), text.into_bytes());
+    }
+
+    fn add_page(&mut self, path: &str, template: &str, data: Value) -> Result<(), ReportError> {
+        let data = context! { ..data, ..self.common.clone() };
+        let mut text = templates::render(self.environment, template, data)?;
+        // Typesetting comes with statements, so that a caret in any other manifest stays a caret.
+        if self.has_statements {
+            text = typeset(&text);
+        }
+        self.add(path, text);
+        Ok(())
+    }
+
+    fn add_plot(&mut self, path: &str, plot: &Plot, width: f64) -> Result<(), ReportError> {
+        self.add(path, figure::svg(self.environment, plot, width)?);
+        Ok(())
+    }
+
+    fn add_scene(&mut self, path: &str, scene: &Scene) -> Result<(), ReportError> {
+        self.add(path, scene.svg(self.environment)?);
+        Ok(())
+    }
+
+    /// Adds the first page of a race, a study, a draft or a paper.
+    fn add_front_page(&mut self, command: &str) -> Result<(), ReportError> {
+        let results = self.results;
+        let figures = self.add_front_figures()?;
+
+        // The cells of one claim are no leaderboard.
+        if !Command::parse(command).is_partial()
+            && let Some(board) = Leaderboard::of(results)
+        {
+            self.add_race(&board, command)
+        } else if let Some(study) = StudySummary::of(results) {
+            self.add_study(&study)
+        } else if results.manifest.is_draft() {
+            self.add_page(FRONT_PAGE, "draft.md", context! { figures })
+        } else if self.has_statements && paper::answers(results).is_some() {
+            self.add_page(FRONT_PAGE, "summary.md", context! { figures })?;
+            self.add_page(EVIDENCE_PAGE, "paper.md", context! { is_evidence => true })
+        } else {
+            self.add_page(
+                FRONT_PAGE,
+                "paper.md",
+                context! { figures, is_evidence => false },
+            )
+        }
+    }
+
+    /// Adds the wide versions of the front page's figures, and returns the template data of those figures.
+    fn add_front_figures(&mut self) -> Result<Vec<Value>, ReportError> {
+        let manifest = self.results.manifest;
+        let mut views = Vec::new();
+        for name in front_figures(manifest) {
+            let Some((experiment, figure)) = named_figure(manifest, Some(&name)) else {
+                continue;
+            };
+            let stem = file_stem(&experiment.name, &figure.id);
+            if let Some(plot) = self.plots.get(&stem) {
+                self.add_plot(&format!("figures/{stem}-wide.svg"), plot, WIDE)?;
+            }
+            views.push(figure_view(self.results, experiment, figure));
+        }
+        Ok(views)
+    }
+
+    /// Adds the page and the figures of a claim, whose template data is `view`.
+    fn add_claim(
+        &mut self,
+        claim: &Claim,
+        finding: &JudgedClaim,
+        view: &Value,
+    ) -> Result<(), ReportError> {
+        let scene = values(self.results.manifest, claim, finding, WIDTH);
+        if let Some(scene) = &scene {
+            self.add_scene(&format!("claims/{}.svg", claim.id), scene)?;
+        }
+
+        let figure = self.add_claim_figure(claim)?;
+        let rerun = commands::for_claim(self.results, claim);
+        let data = context! { claim => view, rerun, figure, is_drawn => scene.is_some() };
+        self.add_page(&format!("claims/{}.md", claim.id), "claim.md", data)
+    }
+
+    /// Returns the template data of the figure that the manifest names for a claim. If the claim's criterion can be
+    /// drawn, adds a copy of the figure that shows it.
+    fn add_claim_figure(&mut self, claim: &Claim) -> Result<Option<Value>, ReportError> {
+        let Some((experiment, figure)) = named_figure(self.results.manifest, claim.figure.as_ref())
+        else {
+            return Ok(None);
         };
-        add_file(format!("figures/{}.svg", exhibit.id), svg);
-    }
-    Ok(study.view(results, &exhibits))
-}
+        let view = figure_view(self.results, experiment, figure);
 
-/// Adds the chart and the figures of a leaderboard.
-fn draw_race(
-    board: &Leaderboard<'_>,
-    (chart, figures): (&figure::BarChart, &[race::RaceFigure]),
-    add_file: &mut impl FnMut(String, String),
-) -> Result<(), ReportError> {
-    let environment = templates::environment()?;
-    for (suffix, width) in [("", WIDTH), ("-wide", WIDE)] {
-        let svg = chart.scene(width).svg(environment)?;
-        add_file(format!("figures/{}{suffix}.svg", race::CHART), svg);
+        let plot = self.plots.get(&file_stem(&experiment.name, &figure.id));
+        let Some(plot) = plot.and_then(|plot| plot.with_criterion(claim, figure)) else {
+            return Ok(Some(view));
+        };
+        let file = format!("claims/{}-figure.svg", claim.id);
+        self.add_plot(&file, &plot, WIDTH)?;
+        Ok(Some(context! { file, ..view }))
     }
-    for figure in figures {
-        let svg = figure::svg(environment, &figure.plot, WIDTH)?;
-        add_file(format!("figures/{}.svg", figure.stem), svg);
-        // The site draws wide versions for the race's own reports, which keeps those small.
-        if board.standings.iter().any(|row| row.is_entry) {
-            let svg = figure::svg(environment, &figure.plot, WIDE)?;
-            add_file(format!("figures/{}-wide.svg", figure.stem), svg);
-        }
-    }
-    Ok(())
-}
 
-/// Adds the figures of a claim, and returns what its page needs to show them.
-fn draw_claim(
-    results: &TypedResults<'_>,
-    (claim, finding): (&Claim, &JudgedClaim),
-    plots: &BTreeMap<String, Plot>,
-    add_file: &mut impl FnMut(String, String),
-) -> Result<Value, ReportError> {
-    let (environment, manifest, id) = (templates::environment()?, results.manifest, &claim.id);
-    let scene = values(manifest, claim, finding, WIDTH);
-    if let Some(scene) = &scene {
-        add_file(format!("claims/{id}.svg"), scene.svg(environment)?);
-    }
-    // The figure that the manifest names for the claim, with its criterion if that can be drawn.
-    let mut shown = None;
-    if let Some((experiment, figure)) = named_figure(manifest, claim.figure.as_ref()) {
-        let mut view = figure_view(results, experiment, figure);
-        let plot = plots.get(&file_stem(&experiment.name, &figure.id));
-        if let Some(plot) = plot.and_then(|plot| plot.with_criterion(claim, figure)) {
-            let file = format!("claims/{id}-figure.svg");
-            add_file(file.clone(), figure::svg(environment, &plot, WIDTH)?);
-            view = context! { file, ..view };
+    /// Adds the page and the figures of a study.
+    fn add_study(&mut self, study: &StudySummary) -> Result<(), ReportError> {
+        let exhibits = study.exhibits(self.results);
+        for exhibit in &exhibits {
+            let path = format!("figures/{}.svg", exhibit.id);
+            match &exhibit.content {
+                Content::Table { .. } => {}
+                Content::Sketch(sketch) => {
+                    self.add_scene(&path, &sketch.scene(&exhibit.caption))?
+                }
+                Content::Plot(plot) => self.add_plot(&path, plot, plot.width())?,
+            }
         }
-        shown = Some(view);
+
+        let study = study.view(self.results, &exhibits);
+        self.add_page(FRONT_PAGE, "study.md", context! { study })
     }
-    let rerun = commands::for_claim(results, claim);
-    Ok(context! { rerun, figure => shown, is_drawn => scene.is_some() })
+
+    /// Adds the page, the chart and the figures of a leaderboard.
+    fn add_race(&mut self, board: &Leaderboard<'_>, command: &str) -> Result<(), ReportError> {
+        let chart = race::chart(board);
+        for (suffix, width) in [("", WIDTH), ("-wide", WIDE)] {
+            self.add_scene(
+                &format!("figures/{}{suffix}.svg", race::CHART),
+                &chart.scene(width),
+            )?;
+        }
+
+        let figures = race::figures(self.results, board);
+        for figure in &figures {
+            self.add_plot(&format!("figures/{}.svg", figure.stem), &figure.plot, WIDTH)?;
+            // The site draws wide versions for the race's own reports, which keeps those small.
+            if board.standings.iter().any(|row| row.is_entry) {
+                self.add_plot(
+                    &format!("figures/{}-wide.svg", figure.stem),
+                    &figure.plot,
+                    WIDE,
+                )?;
+            }
+        }
+
+        let view = race::view(self.results, board, &chart, &figures, command);
+        self.add_page(FRONT_PAGE, "race.md", view)
+    }
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
@@ -282,14 +331,15 @@ fn front_figures(manifest: &Model<'_>) -> Vec<(String, String)> {
     if manifest.is_draft() {
         return all.collect();
     }
-    let default = all.next().filter(|_| manifest.worker.is_some());
-    // A study's page shows its figures by itself.
-    let lead = manifest
-        .paper
-        .lead
-        .clone()
-        .or(default)
-        .filter(|_| manifest.study().is_none());
+
+    let lead = if manifest.study().is_some() {
+        // A study's page shows its figures by itself.
+        None
+    } else if manifest.paper.lead.is_none() && manifest.worker.is_some() {
+        all.next()
+    } else {
+        manifest.paper.lead.clone()
+    };
     let further = manifest.annotations().explanation.figures.iter().cloned();
     lead.into_iter().chain(further).collect()
 }

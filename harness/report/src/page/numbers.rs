@@ -39,22 +39,26 @@ impl Numbers {
 /// # Errors
 /// None in practice, since every plot can be serialised.
 pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, ReportError> {
-    let (manifest, report) = (&Model::new(results.manifest), &results.report);
+    let manifest = &Model::new(results.manifest);
+    let report = &results.report;
     let mut all = BTreeMap::new();
     let templates = templates::environment()?;
     let wide = |plot: &Plot| figure::svg(templates, plot, WIDE);
+
     let plots = plots(manifest, report);
     let csv = |stem: &String| summaries::write_figure(&report.figures[stem]);
     for (stem, plot) in &plots {
         let numbers = Numbers::new(plot, csv(stem), wide(plot)?)?;
         all.insert(format!("figures/{stem}"), numbers);
     }
+
     let board = Leaderboard::new(results);
     for figure in board.iter().flat_map(|board| race::figures(results, board)) {
         let csv = summaries::write_figure(&figure.rows);
         let numbers = Numbers::new(&figure.plot, csv, wide(&figure.plot)?)?;
         all.insert(format!("figures/{}", figure.stem), numbers);
     }
+
     for (claim, finding) in results.judged() {
         let id = &claim.id;
         if let Some((experiment, figure)) = named_figure(manifest, claim.figure.as_ref()) {
@@ -65,9 +69,14 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
                 all.insert(format!("claims/{id}-figure"), numbers);
             }
         }
+
         if let Some(scene) = values(manifest, claim, finding, WIDE) {
-            let measured = report.measurements.iter();
-            let rows: Vec<Measurement> = measured.filter(|row| row.claim == *id).cloned().collect();
+            let rows: Vec<Measurement> = report
+                .measurements
+                .iter()
+                .filter(|row| row.claim == *id)
+                .cloned()
+                .collect();
             let plot = replicates(manifest, claim, finding, &rows);
             let wide = scene.svg(templates)?;
             let numbers = Numbers::new(&plot, claims::write(&rows), wide)?;
@@ -88,47 +97,13 @@ fn replicates(
     controls.retain(|name| !harness_core::claims::is_audit(name));
     let mut series = vec![None];
     series.extend(controls.into_iter().map(Some));
-    let panel = |part: &Part| {
-        let is_in_part = |row: &&Measurement| row.test == part.test && row.group == part.group;
-        let mut curves: Vec<Curve> = series
-            .iter()
-            .enumerate()
-            .map(|(number, control)| Curve {
-                series: Some(number),
-                overlay: None,
-                points: rows
-                    .iter()
-                    .filter(|row| row.control.as_deref() == *control)
-                    .filter(is_in_part)
-                    .filter_map(|row| match row.value {
-                        Measured::Number(value) => {
-                            Some((f64::from(row.replicate + 1), Summary::of_one(value)))
-                        }
-                        _ => None,
-                    })
-                    .collect(),
-            })
-            .collect();
-        // A control that changes nothing here would hide the claim's own points.
-        let claim_points = curves[0].points.clone();
-        curves.retain(|curve| {
-            !curve.points.is_empty() && (curve.series == Some(0) || curve.points != claim_points)
-        });
-        let ends = [part.criterion.low, part.criterion.high];
-        for end in ends.into_iter().filter(|end| end.is_finite()) {
-            let right = part.n as f64 + 0.5;
-            curves.push(Curve {
-                series: None,
-                overlay: Some(0),
-                points: [0.5, right].map(|x| (x, Summary::of_one(end))).to_vec(),
-            });
-        }
-        Panel {
-            title: text::part_name(manifest, part, str::to_owned),
-            value: String::new(),
-            curves,
-        }
-    };
+
+    let panels = worst_parts(claim, finding).into_iter().map(|part| Panel {
+        title: text::part_name(manifest, part, str::to_owned),
+        value: String::new(),
+        curves: part_curves(part, &series, rows),
+    });
+
     Plot {
         title: format!("{}: every replicate", claim.id),
         x_label: "replicate".to_owned(),
@@ -146,8 +121,51 @@ fn replicates(
             })
             .collect(),
         overlays: vec!["limit of the criterion".to_owned()],
-        panels: worst_parts(claim, finding).into_iter().map(panel).collect(),
+        panels: panels.collect(),
         is_scattered: true,
         ..Plot::default()
     }
+}
+
+/// Returns a part's replicates under each of these controls, and the limits of its criterion. The first control is
+/// `None`, which stands for the claim itself.
+fn part_curves(part: &Part, controls: &[Option<&str>], rows: &[Measurement]) -> Vec<Curve> {
+    let mut curves = Vec::new();
+    for (index, control) in controls.iter().enumerate() {
+        let points = rows
+            .iter()
+            .filter(|row| {
+                row.control.as_deref() == *control
+                    && row.test == part.test
+                    && row.group == part.group
+            })
+            .filter_map(|row| match row.value {
+                Measured::Number(value) => {
+                    Some((f64::from(row.replicate + 1), Summary::of_one(value)))
+                }
+                _ => None,
+            });
+        curves.push(Curve {
+            series: Some(index),
+            overlay: None,
+            points: points.collect(),
+        });
+    }
+
+    // A control that changes nothing here would hide the claim's own points.
+    let claim_points = curves[0].points.clone();
+    curves.retain(|curve| {
+        !curve.points.is_empty() && (curve.series == Some(0) || curve.points != claim_points)
+    });
+
+    let limits = [part.criterion.low, part.criterion.high];
+    for limit in limits.into_iter().filter(|limit| limit.is_finite()) {
+        let right = part.n as f64 + 0.5;
+        curves.push(Curve {
+            series: None,
+            overlay: Some(0),
+            points: [0.5, right].map(|x| (x, Summary::of_one(limit))).to_vec(),
+        });
+    }
+    curves
 }

@@ -2,15 +2,13 @@
 
 use harness_core::Size;
 use harness_core::claims::{Basis, Counts, Holds, Kind, Verdict};
-use harness_core::manifest::{
-    Annotations, Answers, Manifest, NativeArithmetic, PaperInfo, Published,
-};
+use harness_core::manifest::{Answers, Manifest, NativeArithmetic, PaperInfo, Published};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
 use super::example::{example, unlink_manual};
 use super::experiment::outcomes;
-use super::statements::is_matched;
+use super::statements::{StatementRow, is_matched};
 use super::text::{self, symbol};
 use super::words::{describe_range, fill_in_intervals, fill_in_numbers};
 use crate::results::{Results, TypedResults};
@@ -20,27 +18,18 @@ use crate::templates::escape_markdown;
 
 /// Returns the template data of a paper; every text is Markdown.
 pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> Value {
-    let (manifest, report) = (results.manifest, &results.report);
+    let manifest = results.manifest;
     let paper = &manifest.paper;
-    let (conclusion, annotations) = (results.conclusion(), manifest.annotations());
-    let main = &conclusion.main;
-    let link_to = |id: &String, is_signed: bool| {
-        let sign = if is_signed { sign_of(results, id) } else { "" };
-        context! { id, sign, is_revised => annotations.is_revised(id) }
-    };
-    let links = |ids: &[String], is_signed| -> Value {
-        ids.iter().map(|id| link_to(id, is_signed)).collect()
-    };
-    let cells = report.cells.iter();
-    let failed = cells.filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
-    let other_seeds = seeds.and_then(|seeds| {
-        let tally = Tally::of_main_claims(manifest, seeds)?;
-        Some(format!("Under {}: {}.", seeds.description(), tally.signs()))
-    });
+    let annotations = manifest.annotations();
+    let cells = &results.report.cells;
+    let failed = cells
+        .iter()
+        .filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
+
     let coverage = manifest.coverage.iter().map(|covered| {
         context! {
             sentence => escape_markdown(&covered.sentence),
-            claims => links(&covered.claims, true),
+            claims => claim_links(results, &covered.claims, Sign::Shown),
             untested => escape_markdown(covered.untested.as_deref().unwrap_or_default()),
         }
     });
@@ -55,11 +44,15 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
             says => escape_markdown(deviation.says.trim()),
         }
     });
-    let recorded = annotations.recorded.iter();
-    let recorded = recorded.map(|(id, says, verdict, measured)| {
-        let (says, measured) = (escape_markdown(says), escape_markdown(measured));
-        context! { id, says, measured, verdict => text::verdict_word(Kind::Finding, *verdict) }
-    });
+    let recorded = annotations
+        .recorded
+        .iter()
+        .map(|(id, says, verdict, measured)| {
+            let says = escape_markdown(says);
+            let measured = escape_markdown(measured);
+            context! { id, says, measured, verdict => text::verdict_word(Kind::Finding, *verdict) }
+        });
+
     let formula = paper.formula.as_ref();
     let program = manifest.worker.as_ref();
     context! {
@@ -70,17 +63,6 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         intro => escape_markdown(annotations.intro.trim()),
         summary => escape_markdown(paper.summary.trim()),
         basis => describe_sources(manifest),
-        answer => conclusion.headline(),
-        answer_sign => answer_sign(conclusion.answer),
-        statement_counts => conclusion.statement_counts(),
-        failures => escape_markdown(&conclusion.failures()),
-        scope => escape_markdown(&conclusion.scope),
-        answers => answers_view(results, main, &link_to),
-        not_reproduced => links(&main.not_reproduced, false),
-        inconclusive => links(&main.inconclusive, false),
-        reclassified => links(&conclusion.reclassified, false),
-        counts => (main.total() > 0).then(|| main.to_string()),
-        other_seeds,
         formula => formula.map(|main| context! { latex => &main.latex, says => escape_markdown(&main.says) }),
         recorded => recorded.collect::<Value>(),
         published => published.collect::<Value>(),
@@ -94,19 +76,59 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         races => &annotations.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),
-        cells => outcomes(report.cells.iter()),
+        cells => outcomes(cells.iter()),
         failed => failed.count(),
         program => program.map(|worker| worker.command.join(" ")),
-        ..statements_view(results, annotations, &|ids| links(ids, true))
+        ..conclusion_view(results, seeds),
+        ..statements_view(results)
     }
 }
 
+/// Returns the template data of the paper's answer, and of the main claims behind it.
+fn conclusion_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> Value {
+    let conclusion = results.conclusion();
+    let main = &conclusion.main;
+    let other_seeds = seeds.and_then(|seeds| {
+        let tally = Tally::of_main_claims(results.manifest, seeds)?;
+        Some(format!("Under {}: {}.", seeds.description(), tally.signs()))
+    });
+
+    context! {
+        answer => conclusion.headline(),
+        answer_sign => answer_sign(conclusion.answer),
+        statement_counts => conclusion.statement_counts(),
+        failures => escape_markdown(&conclusion.failures()),
+        scope => escape_markdown(&conclusion.scope),
+        answers => answers_view(results, main),
+        not_reproduced => claim_links(results, &main.not_reproduced, Sign::Hidden),
+        inconclusive => claim_links(results, &main.inconclusive, Sign::Hidden),
+        reclassified => claim_links(results, &conclusion.reclassified, Sign::Hidden),
+        counts => (main.total() > 0).then(|| main.to_string()),
+        other_seeds,
+    }
+}
+
+/// Whether a link to a claim shows the sign of its verdict.
+#[derive(Clone, Copy)]
+enum Sign {
+    Shown,
+    Hidden,
+}
+
+fn claim_link(results: &TypedResults<'_>, id: &str, sign: Sign) -> Value {
+    let sign = match sign {
+        Sign::Shown => sign_of(results, id),
+        Sign::Hidden => "",
+    };
+    context! { id, sign, is_revised => results.manifest.annotations().is_revised(id) }
+}
+
+fn claim_links(results: &TypedResults<'_>, ids: &[String], sign: Sign) -> Value {
+    ids.iter().map(|id| claim_link(results, id, sign)).collect()
+}
+
 /// Returns the template data of the manifest's three answers.
-fn answers_view(
-    results: &TypedResults<'_>,
-    main: &Counts,
-    link_to: &dyn Fn(&String, bool) -> Value,
-) -> Value {
+fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
     let answers = answers(results).into_iter().flat_map(Answers::all);
     let answers = answers.enumerate().map(|(index, answer)| {
         // The first answer is followed by separate lists of these.
@@ -116,17 +138,25 @@ fn answers_view(
             .iter()
             .filter(|id| index > 0 || !is_listed(id));
         let claims = claims.map(|id| {
-            let verdict = results.finding(id).map(|finding| finding.verdict);
-            link_to(id, verdict != Some(Verdict::Reproduced))
+            let sign = match results.finding(id) {
+                Some(finding) if finding.verdict == Verdict::Reproduced => Sign::Hidden,
+                _ => Sign::Shown,
+            };
+            claim_link(results, id, sign)
         });
+
         let is_featured_gain = index == 1 && results.manifest.annotations().featured.is_some();
         let fill = if is_featured_gain {
             fill_in_intervals
         } else {
             fill_in_numbers
         };
-        let says = answer.says.iter().filter_map(|it| fill(results, it));
-        let says: Vec<String> = says.collect();
+        let says: Vec<String> = answer
+            .says
+            .iter()
+            .filter_map(|sentence| fill(results, sentence))
+            .collect();
+
         context! {
             question => escape_markdown(&answer.question),
             text => escape_markdown(&says.join(" ")),
@@ -164,49 +194,62 @@ fn published_view(results: &Results<'_>, row: &Published) -> Value {
     }
 }
 
+/// Returns the template data of the statement with this index.
+fn statement_view(results: &TypedResults<'_>, index: usize, row: &StatementRow) -> Value {
+    let statement = &row.judged.statement;
+    let is_shipped = row.judged.at_full_size.is_some();
+    let measured = if is_shipped {
+        row.own.join("; ")
+    } else {
+        row.measured.clone()
+    };
+
+    let annotations = results.manifest.annotations();
+    let mut ids = statement.claims.clone();
+    for id in statement
+        .claims
+        .iter()
+        .flat_map(|id| annotations.lineage(id))
+    {
+        if !ids.iter().any(|listed| listed == id) {
+            ids.push(id.to_owned());
+        }
+    }
+
+    let mut second = None;
+    if results.size == Size::Paper
+        && let Some(verdicts) = row.judged.runs
+        && let Some(numbers) = results.both_runs(index, row, &ids)
+    {
+        second = Some(context! {
+            signs => Value::from_iter(verdicts.map(|verdict| symbol(Kind::Headline, verdict))),
+            rows => numbers.into_iter().map(Value::from_iter).collect::<Value>(),
+        });
+    }
+
+    context! {
+        says => escape_markdown(statement.says.trim_end_matches('.')),
+        is_central => statement.is_central,
+        published => escape_markdown(&statement.published),
+        measured => escape_markdown(&measured),
+        is_shipped,
+        shipped => row.shipped.as_deref().map(escape_markdown),
+        second,
+        sign => symbol(Kind::Headline, row.judged.verdict),
+        result => &row.result,
+        claims => claim_links(results, &ids, Sign::Shown),
+    }
+}
+
 /// Returns the template data of the statements and of the text around them.
-fn statements_view(
-    results: &TypedResults<'_>,
-    annotations: &Annotations,
-    links: &dyn Fn(&[String]) -> Value,
-) -> Value {
-    let statements = results.statements().into_iter().enumerate();
-    let statements = statements.map(|(index, row)| {
-        let statement = &row.judged.statement;
-        let is_shipped = row.judged.at_full_size.is_some();
-        let measured = if is_shipped {
-            row.own.join("; ")
-        } else {
-            row.measured.clone()
-        };
-        let mut ids = statement.claims.clone();
-        for id in statement
-            .claims
-            .iter()
-            .flat_map(|id| annotations.lineage(id))
-        {
-            if !ids.iter().any(|listed| listed == id) {
-                ids.push(id.to_owned());
-            }
-        }
-        let runs = row.judged.runs.filter(|_| results.size == Size::Paper);
-        let second = runs.and_then(|runs| Some((runs, results.both_runs(index, &row, &ids)?)));
-        context! {
-            says => escape_markdown(statement.says.trim_end_matches('.')),
-            is_central => statement.is_central,
-            published => escape_markdown(&statement.published),
-            measured => escape_markdown(&measured),
-            is_shipped,
-            shipped => row.shipped.as_deref().map(escape_markdown),
-            second => second.map(|(runs, numbers)| context! {
-                signs => Value::from_iter(runs.map(|verdict| symbol(Kind::Headline, verdict))),
-                rows => numbers.into_iter().map(Value::from_iter).collect::<Value>(),
-            }),
-            sign => symbol(Kind::Headline, row.judged.verdict),
-            result => &row.result,
-            claims => links(&ids),
-        }
-    });
+fn statements_view(results: &TypedResults<'_>) -> Value {
+    let annotations = results.manifest.annotations();
+    let statements = results
+        .statements()
+        .into_iter()
+        .enumerate()
+        .map(|(index, row)| statement_view(results, index, &row));
+
     let explanation = &annotations.explanation;
     let limits = explanation.limits();
     let limits = limits
@@ -262,6 +305,7 @@ fn citation(paper: &PaperInfo) -> String {
     if paper.year != 0 && !paper.venue.contains(&paper.year.to_string()) {
         venue.push(paper.year.to_string());
     }
+
     let parts = [escape_markdown(&paper.authors.join(", ")), venue.join(", ")];
     let parts = parts.into_iter().filter(|part| !part.is_empty());
     parts.map(|part| part + ".").collect::<Vec<_>>().join(" ")
@@ -272,6 +316,7 @@ fn link(name: &str, url: &str) -> String {
     if url.starts_with("https://") || url.starts_with("http://") {
         return format!("[{name}]({url})");
     }
+
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_arxiv = url
         .split_once('.')
@@ -307,6 +352,7 @@ pub(crate) fn answer(results: &TypedResults<'_>) -> String {
         }
         (None, None) => {}
     }
+
     let words: Vec<&str> = parts
         .iter()
         .flat_map(|part| part.split_whitespace())
@@ -316,9 +362,8 @@ pub(crate) fn answer(results: &TypedResults<'_>) -> String {
 
 /// Returns the sign of a claim's verdict; that of an untested claim if it was left out of the run.
 fn sign_of(results: &Results<'_>, id: &str) -> &'static str {
-    let found = results.judged().find(|(claim, _)| claim.id == id);
-    found.map_or(
-        symbol(Kind::Headline, Verdict::Untested),
-        |(claim, finding)| symbol(claim.kind, finding.verdict),
-    )
+    match results.judged().find(|(claim, _)| claim.id == id) {
+        Some((claim, finding)) => symbol(claim.kind, finding.verdict),
+        None => symbol(Kind::Headline, Verdict::Untested),
+    }
 }

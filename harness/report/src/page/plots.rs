@@ -28,7 +28,8 @@ fn figures<'a>(
 /// Adds the series of a report to the known styles.
 pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> Styles {
     let further = &manifest.annotations().explanation.figures;
-    let (mut groups, mut on_front_page) = (Vec::new(), BTreeSet::new());
+    let mut groups = Vec::new();
+    let mut on_front_page = BTreeSet::new();
     for (experiment, figure, rows) in figures(manifest, report) {
         let names = series_names(manifest, rows);
         let mut shown = manifest.paper.lead.iter().chain(further);
@@ -37,6 +38,7 @@ pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> St
         }
         groups.push(names);
     }
+
     // The figures of the front page are read together, so a colour has one meaning in all of them.
     groups.push(on_front_page);
     known.extended(&groups)

@@ -50,41 +50,32 @@ impl Results<'_> {
 impl TypedResults<'_> {
     /// See [`Results::statements`].
     pub fn statements(&self) -> Vec<StatementRow> {
-        let row = |judged: JudgedStatement| {
-            let setting = judged.statement.setting;
-            let mut qualifier = match setting.filter(|_| judged.verdict != Verdict::Untested) {
-                Some(setting) if judged.is_partial && judged.at_full_size.is_none() => {
-                    format!(" {}, as far as tested in this run", setting.phrase())
-                }
-                Some(setting) => format!(" {}", setting.phrase()),
-                None => String::new(),
-            };
-            if let Some(runs) = judged.disagreement() {
-                qualifier = format!("{qualifier} ({runs})");
-            }
-            if judged.is_retest_open {
-                qualifier.push_str(
-                    ", only because the newer test that replaces the failed one is inconclusive",
-                );
-            }
-            let mut result = format!("{}{qualifier}", judged.result());
-            if judged.at_full_size.is_some() {
-                result.push_str(" (from the full-size report)");
-            }
-            let at_full_size = judged.at_full_size.clone();
-            let phrases = phrases(self, &judged.statement, judged.verdict != Verdict::Untested);
-            let shipped = only_at_full_size(&judged, &phrases);
-            let own: Vec<String> = phrases.into_iter().flatten().collect();
-            StatementRow {
-                shipped,
-                measured: at_full_size.unwrap_or_else(|| measured(&judged.statement, own.clone())),
-                own,
-                result,
-                qualifier,
-                judged,
-            }
-        };
-        self.conclusion().statements.into_iter().map(row).collect()
+        self.conclusion()
+            .statements
+            .into_iter()
+            .map(|judged| self.statement_row(judged))
+            .collect()
+    }
+
+    fn statement_row(&self, judged: JudgedStatement) -> StatementRow {
+        let qualifier = qualifier(&judged);
+        let mut result = format!("{}{qualifier}", judged.result());
+        if judged.at_full_size.is_some() {
+            result.push_str(" (from the full-size report)");
+        }
+
+        let at_full_size = judged.at_full_size.clone();
+        let phrases = phrases(self, &judged.statement, judged.verdict != Verdict::Untested);
+        let shipped = only_at_full_size(&judged, &phrases);
+        let own: Vec<String> = phrases.into_iter().flatten().collect();
+        StatementRow {
+            shipped,
+            measured: at_full_size.unwrap_or_else(|| measured(&judged.statement, own.clone())),
+            own,
+            result,
+            qualifier,
+            judged,
+        }
     }
 
     /// Gives a smaller run's statements these full-size results to quote.
@@ -111,17 +102,23 @@ impl TypedResults<'_> {
 
     /// Returns the numbers of these results as [`Annotations::second_numbers`] holds them.
     pub fn numbers_as_text(&self) -> (BTreeMap<String, String>, Vec<String>) {
-        let tested = self.judged();
-        let tested = tested.filter(|(_, finding)| finding.verdict != Verdict::Untested);
+        let tested = self
+            .judged()
+            .filter(|(_, finding)| finding.verdict != Verdict::Untested);
         let claims = tested.map(|(claim, finding)| {
             let (measured, _) = measured_and_criterion(self.manifest, claim, finding);
             (claim.id.clone(), measured)
         });
-        let statements = self.manifest.annotations().statements.iter();
-        let statements = statements.map(|statement| {
-            let measured = phrases(self, statement, true).into_iter().flatten();
-            measured.collect::<Vec<_>>().join("; ")
-        });
+
+        let statements = self
+            .manifest
+            .annotations()
+            .statements
+            .iter()
+            .map(|statement| {
+                let measured = phrases(self, statement, true).into_iter().flatten();
+                measured.collect::<Vec<_>>().join("; ")
+            });
         (claims.collect(), statements.collect())
     }
 
@@ -140,6 +137,7 @@ impl TypedResults<'_> {
                 [&row.measured, second].map(|text| escape_markdown(text)),
             ]);
         }
+
         // The statement quotes tables, but a confirmation repeats only the measurements of claims.
         let is_current = |id: &String| {
             ids.contains(id)
@@ -148,10 +146,8 @@ impl TypedResults<'_> {
         };
         let claims = self.judged().filter(|(claim, _)| is_current(&claim.id));
         let pairs = claims.filter_map(|(claim, finding)| {
-            let (id, (first, _)) = (
-                &claim.id,
-                measured_and_criterion(self.manifest, claim, finding),
-            );
+            let id = &claim.id;
+            let (first, _) = measured_and_criterion(self.manifest, claim, finding);
             Some([&first, of_claims.get(id)?].map(|text| format!("[{id}](claims/{id}.md): {text}")))
         });
         Some(pairs.collect())
@@ -182,11 +178,15 @@ impl TypedResults<'_> {
     /// Returns the size notes, and counts the published numbers if at least `min_missed` of them were missed.
     fn size_notes_and_matches(&self, min_missed: usize) -> Vec<String> {
         let annotations = self.manifest.annotations();
-        let size_notes = annotations
-            .statements
-            .iter()
-            .map(|one| one.size_note.clone());
-        let size_notes = size_notes.filter(|note| self.size == Size::Quick && !note.is_empty());
+        let mut sentences = Vec::new();
+        if self.size == Size::Quick {
+            let notes = annotations
+                .statements
+                .iter()
+                .map(|statement| &statement.size_note);
+            sentences.extend(notes.filter(|note| !note.is_empty()).cloned());
+        }
+
         let matches: Vec<bool> = annotations
             .published
             .iter()
@@ -194,9 +194,12 @@ impl TypedResults<'_> {
             .collect();
         let matched = matches.iter().filter(|is_matched| **is_matched).count();
         let missed = matches.len() - matched;
-        let numbers = (!matches.is_empty() && missed >= min_missed)
-            .then(|| format!("Published numbers: {matched} matched, {missed} missed."));
-        size_notes.chain(numbers).collect()
+        if !matches.is_empty() && missed >= min_missed {
+            sentences.push(format!(
+                "Published numbers: {matched} matched, {missed} missed."
+            ));
+        }
+        sentences
     }
 
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
@@ -213,22 +216,46 @@ impl TypedResults<'_> {
     }
 }
 
+/// Returns the words that follow a statement's result; see [`StatementRow::qualifier`].
+fn qualifier(judged: &JudgedStatement) -> String {
+    let mut text = String::new();
+    if judged.verdict != Verdict::Untested
+        && let Some(setting) = judged.statement.setting
+    {
+        text = format!(" {}", setting.phrase());
+        if judged.is_partial && judged.at_full_size.is_none() {
+            text.push_str(", as far as tested in this run");
+        }
+    }
+
+    if let Some(runs) = judged.disagreement() {
+        text = format!("{text} ({runs})");
+    }
+    if judged.is_retest_open {
+        text.push_str(", only because the newer test that replaces the failed one is inconclusive");
+    }
+    text
+}
+
 /// Compares the deciding claims' verdicts in the full-size report and in the confirmation.
 fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
     let deciding = annotations.deciding_claims();
     let tested = results.claims.iter().filter(|finding| {
         deciding.contains(&*finding.claim) && finding.verdict != Verdict::Untested
     });
-    let (mut total, mut differing) = (0, Vec::new());
+
+    let mut total = 0;
+    let mut differing = Vec::new();
     for finding in tested {
         total += 1;
-        let (id, first) = (&finding.claim, finding.verdict);
+        let id = &finding.claim;
         match annotations.second_run.get(id).copied().unwrap_or_default() {
-            second if second == first => {}
+            second if second == finding.verdict => {}
             Verdict::Untested => differing.push(format!("; {id} was not repeated")),
             second => differing.push(format!("; {id} was {} the second time", second.name())),
         }
     }
+
     let same = total - differing.len();
     format!(
         "Of the {total} deciding claims, {same} kept their verdict{}.",
@@ -248,22 +275,34 @@ fn phrases(
     if sentences.is_empty() {
         return deciding_numbers(results, &statement.claims);
     }
+
     let annotations = results.manifest.annotations();
-    let claims = statement.claims.iter();
-    let mut claims: Vec<&str> = claims.flat_map(|id| annotations.lineage(id)).collect();
-    claims.retain(|id| is_tested && !annotations.withdrawn.contains_key(*id));
-    let mut previous = String::new();
-    let fill = |phrase| {
-        let mut text = fill_in_intervals(results, phrase)?;
-        let note = criteria_note(results, phrase, &claims);
-        // Consecutive phrases with the same criterion name it once.
-        if note != previous {
-            text.push_str(&note);
+    let mut claims: Vec<&str> = Vec::new();
+    if is_tested {
+        claims.extend(
+            statement
+                .claims
+                .iter()
+                .flat_map(|id| annotations.lineage(id)),
+        );
+        claims.retain(|id| !annotations.withdrawn.contains_key(*id));
+    }
+
+    let mut phrases = Vec::new();
+    let mut previous_note = String::new();
+    for sentence in &sentences {
+        let mut phrase = fill_in_intervals(results, sentence);
+        if let Some(text) = &mut phrase {
+            let note = criteria_note(results, sentence, &claims);
+            // Consecutive phrases with the same criterion name it once.
+            if note != previous_note {
+                text.push_str(&note);
+            }
+            previous_note = note;
         }
-        previous = note;
-        Some(text)
-    };
-    sentences.iter().map(fill).collect()
+        phrases.push(phrase);
+    }
+    phrases
 }
 
 /// Joins the full-size report's phrases that this run lacks, if the statement's result is that report's.
@@ -301,7 +340,8 @@ fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<Option<String>
 
 /// Returns whether our number lies within the tolerance of a published one; `None` without a tolerance or a number.
 pub(crate) fn is_matched(results: &Results<'_>, row: &Published) -> Option<bool> {
-    let (tolerance, ours) = (row.tolerance()?, row.ours());
+    let tolerance = row.tolerance()?;
+    let ours = row.ours();
     // A row that the page cannot show is not counted.
     fill_in_numbers(results, &ours)?;
     Some(tolerance.contains(&first_number(results, &ours)?))

@@ -53,15 +53,17 @@ pub(super) fn is_read(basis: Basis) -> bool {
 
 /// Lists the sources of a statement.
 pub(crate) fn basis(basis: &[Basis]) -> String {
-    let word = |basis: &Basis| match basis {
-        Basis::FullText => "full text",
-        Basis::Abstract => "abstract",
-        Basis::AuthorsCode => "authors’ code",
-        Basis::ThirdPartyCode => "third-party code",
-        Basis::Derived => "our derivation",
-        Basis::Recalled => "a language model’s memory of the paper",
-    };
-    let words: Vec<&str> = basis.iter().map(word).collect();
+    let words: Vec<&str> = basis
+        .iter()
+        .map(|basis| match basis {
+            Basis::FullText => "full text",
+            Basis::Abstract => "abstract",
+            Basis::AuthorsCode => "authors’ code",
+            Basis::ThirdPartyCode => "third-party code",
+            Basis::Derived => "our derivation",
+            Basis::Recalled => "a language model’s memory of the paper",
+        })
+        .collect();
     words.join(", ")
 }
 
@@ -86,20 +88,25 @@ pub(crate) fn criterion(part: &Part) -> String {
     }
 }
 
+/// Formats a proportion as a count of runs with its interval, as in `9 of 10 meet it [55 %, 100 %]`.
+fn proportion(part: &Part, predicate: &str) -> String {
+    let count = libm::round(part.estimate * part.n as f64);
+    let [low, high] = [part.low, part.high].map(percent);
+    format!("{count} of {} {predicate} [{low}, {high}]", part.n)
+}
+
 /// Formats the estimate with its interval and the number of replicates.
 pub(crate) fn measured(part: &Part) -> String {
     let n = part.n;
-    let count = |what: &str| {
-        let count = libm::round(part.estimate * n as f64);
-        let (low, high) = (percent(part.low), percent(part.high));
-        format!("{count} of {n} {what} [{low}, {high}]")
-    };
+    if n == 0 || part.estimate.is_nan() {
+        return "–".to_owned();
+    }
+
     // Whether all replicates have the same bits.
     let is_same = n > 1 && part.smallest.to_bits() == part.largest.to_bits();
     match part.estimand {
-        _ if n == 0 || part.estimate.is_nan() => "–".to_owned(),
-        Estimand::Share { .. } => count("meet it"),
-        Estimand::ViolationsAtMost { .. } => count("violate it"),
+        Estimand::Share { .. } => proportion(part, "meet it"),
+        Estimand::ViolationsAtMost { .. } => proportion(part, "violate it"),
         // "∞" alone would read as the best result where large numbers are good.
         _ if part.estimate.is_infinite() => {
             let meaning = "∞ stands for a run that diverged or reached no finite number";
@@ -128,6 +135,7 @@ fn value(part: &Part) -> String {
     if part.criterion.open && part.state != PartState::Undecided {
         decimal_place = place_apart(decimal_place, [part.low, part.high], limits);
     }
+
     let estimate = rounded(part.estimate, decimal_place);
     if part.low.total_cmp(&part.high).is_eq() {
         return estimate;
@@ -144,22 +152,26 @@ pub(crate) fn range(part: &Part) -> String {
     if part.smallest.is_nan() {
         return "–".to_owned();
     }
+
     let limits = [f64::NAN; 2];
     let decimal_place = decimal_place_for(part.estimate, part.smallest, part.largest, limits);
-    let numbers = [part.smallest, part.largest].map(|value| rounded(value, decimal_place));
-    if numbers[0] == numbers[1] {
-        numbers[0].clone()
+    let [smallest, largest] =
+        [part.smallest, part.largest].map(|value| rounded(value, decimal_place));
+    if smallest == largest {
+        smallest
     } else {
-        format!("{} … {}", numbers[0], numbers[1])
+        format!("{smallest} … {largest}")
     }
 }
 
 /// Describes the state of a part, with the estimated replicates that would decide it.
 pub(crate) fn state(part: &Part) -> String {
     let word = part.state.name();
-    match part.needed.filter(|_| part.state == PartState::Undecided) {
-        Some(needed) => format!("{word}; about {needed} replicates would decide it"),
-        None => word.to_owned(),
+    match (part.state, part.needed) {
+        (PartState::Undecided, Some(needed)) => {
+            format!("{word}; about {needed} replicates would decide it")
+        }
+        _ => word.to_owned(),
     }
 }
 

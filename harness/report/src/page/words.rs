@@ -47,9 +47,12 @@ pub(super) fn measured_under_name(
     } else {
         escape_markdown
     };
-    let part = finding
-        .deciding(claim)
-        .filter(|_| finding.cause().is_empty());
+
+    let part = if finding.cause().is_empty() {
+        finding.deciding(claim)
+    } else {
+        None
+    };
     let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
     let Some((part, test)) = part.zip(test) else {
         let reason = escape(finding.cause().trim_end_matches('.'));
@@ -60,6 +63,7 @@ pub(super) fn measured_under_name(
         };
         return (format!("{state}: {reason}"), String::new());
     };
+
     let (mut measured, wanted) = format_part(manifest, test, part);
     let mut notes = Vec::new();
     // A `measured` phrase already names the quantity and the baseline.
@@ -75,6 +79,7 @@ pub(super) fn measured_under_name(
             });
         }
     }
+
     // Name the group if there are several.
     if !part.group.is_empty() && finding.parts.iter().filter(|p| p.test == part.test).count() > 1 {
         notes.push(text::axes(manifest, &part.group, escape_literal));
@@ -88,21 +93,15 @@ pub(super) fn measured_under_name(
 /// Formats a part's estimate and criterion.
 fn format_part(manifest: &Model<'_>, test: &Test, part: &Part) -> (String, String) {
     let wanted = criterion_text(test, &part.criterion);
-    let runs =
-        |fraction: f64| format!("in at least {} % of runs", significant(100.0 * fraction, 3));
-    let count = |fraction: f64| {
-        let count = libm::round(fraction * part.n as f64);
-        let limits = test.measured.as_ref().map_or(wanted.clone(), |sentence| {
-            escape_markdown(&with_number(sentence, |format| {
-                format_criterion(format, &part.criterion)
-            }))
-        });
-        format!("{limits} in {count} of {} runs", part.n)
-    };
+    if part.n == 0 || part.estimate.is_nan() {
+        return ("–".to_owned(), wanted);
+    }
+
     match part.estimand {
-        _ if part.n == 0 || part.estimate.is_nan() => ("–".to_owned(), wanted),
-        Estimand::Share { at_least } => (count(part.estimate), runs(at_least)),
-        Estimand::ViolationsAtMost { p } => (count(1.0 - part.estimate), runs(1.0 - p)),
+        Estimand::Share { at_least } => format_proportion(test, part, part.estimate, at_least),
+        Estimand::ViolationsAtMost { p } => {
+            format_proportion(test, part, 1.0 - part.estimate, 1.0 - p)
+        }
         Estimand::Surely => (
             measured(manifest, test, part),
             format!("{wanted}, in every run"),
@@ -111,42 +110,70 @@ fn format_part(manifest: &Model<'_>, test: &Test, part: &Part) -> (String, Strin
     }
 }
 
-/// Returns the estimate, with its confidence interval if it has one.
-fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
-    let numbers = [part.estimate, part.low, part.high];
-    let is_study = manifest.study().is_some() && numbers.iter().all(|x| x.is_finite());
-    let number = |format: &Format| {
-        let has_interval = matches!(part.estimand, Estimand::Mean | Estimand::Median);
-        if is_study && has_interval && matches!(format, Format::Plain) {
-            return with_limits(numbers, [part.criterion.low, part.criterion.high]);
-        }
-        with_interval(format, numbers)
-            .filter(|_| has_interval)
-            .or_else(|| format_number(format, MeasuredNumber::of(part)?))
-            .or_else(|| MeasuredNumber::of(part).map(|number| number.text(3)))
-            .unwrap_or_else(|| "no finite value".to_owned())
+/// Formats the observed and the required proportion of runs that meet a criterion.
+fn format_proportion(test: &Test, part: &Part, observed: f64, required: f64) -> (String, String) {
+    let limits = match &test.measured {
+        Some(sentence) => escape_markdown(&with_number(sentence, |format| {
+            format_criterion(format, &part.criterion)
+        })),
+        None => criterion_text(test, &part.criterion),
     };
+    let count = libm::round(observed * part.n as f64);
+    (
+        format!("{limits} in {count} of {} runs", part.n),
+        format!("in at least {} % of runs", significant(100.0 * required, 3)),
+    )
+}
+
+/// Describes a part's estimate: in the test's own phrase, or else in words, or else as a number with its unit.
+fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
     if let Some(sentence) = &test.measured {
         // Without a suitable number, a phrase such as "needs {:more|fewer} calls" would be garbled.
-        let has_number =
-            MeasuredNumber::of(part).and_then(|it| format_number(format_of(sentence), it));
+        let number =
+            MeasuredNumber::of(part).and_then(|number| format_number(format_of(sentence), number));
         let ends_in_number = matches!(&sentence.0[..], [Piece::Words(words), Piece::Number(_)] if words.ends_with(' '));
-        return escape_markdown(&if has_number.is_some() || ends_in_number {
-            with_number(sentence, number)
+        let phrase = if number.is_some() || ends_in_number {
+            with_number(sentence, |format| format_estimate(manifest, part, format))
         } else {
-            format!("{}: {}", test.name, number(&Format::Plain))
-        });
-    }
-    in_words(&test.statistic, part).unwrap_or_else(|| {
-        let unit = match &test.statistic {
-            Statistic::Value(reading) => manifest.units.get(&reading.metric),
-            _ => None,
+            format!(
+                "{}: {}",
+                test.name,
+                format_estimate(manifest, part, &Format::Plain)
+            )
         };
-        let number = number(&Format::Plain);
-        unit.map_or(number.clone(), |unit| {
-            format!("{number} {}", escape_markdown(unit))
-        })
-    })
+        return escape_markdown(&phrase);
+    }
+
+    if let Some(words) = in_words(&test.statistic, part) {
+        return words;
+    }
+
+    let number = format_estimate(manifest, part, &Format::Plain);
+    if let Statistic::Value(reading) = &test.statistic
+        && let Some(unit) = manifest.units.get(&reading.metric)
+    {
+        return format!("{number} {}", escape_markdown(unit));
+    }
+    number
+}
+
+/// Formats a part's estimate, with its confidence interval if it has one.
+fn format_estimate(manifest: &Model<'_>, part: &Part, format: &Format) -> String {
+    if matches!(part.estimand, Estimand::Mean | Estimand::Median) {
+        let numbers = [part.estimate, part.low, part.high];
+        let is_finite = numbers.iter().all(|x| x.is_finite());
+        if manifest.study().is_some() && is_finite && matches!(format, Format::Plain) {
+            return with_limits(numbers, [part.criterion.low, part.criterion.high]);
+        }
+        if let Some(text) = with_interval(format, numbers) {
+            return text;
+        }
+    }
+
+    match MeasuredNumber::of(part) {
+        Some(number) => format_number(format, number).unwrap_or_else(|| number.text(3)),
+        None => "no finite value".to_owned(),
+    }
 }
 
 /// Formats an estimate with its interval, such as `4.0× [3.3, 5.0] fewer`.
@@ -173,11 +200,13 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
             Some(less),
         ),
     };
+
     let [value, low, high] = scaled;
     let half_width = (high - low) / 2.0;
     if !scaled.iter().all(|x| x.is_finite()) || half_width <= 1e-3 * value.abs() {
         return None;
     }
+
     let texts = if low > 0.0 && high > 10.0 * low {
         scaled.map(|x| significant(x, 2))
     } else {
@@ -280,7 +309,7 @@ impl MeasuredNumber {
     }
 
     /// Rescales to `value`, keeping the relative half width.
-    fn map(self, value: f64) -> Self {
+    fn rescaled(self, value: f64) -> Self {
         let half_width = self.half_width * (value / self.value).abs();
         Self { value, half_width }
     }
@@ -296,10 +325,11 @@ pub(super) fn format_number(format: &Format, number: MeasuredNumber) -> Option<S
         Format::Compared { .. } => FACTOR_DIGITS,
         Format::Plain | Format::Percent => 3,
     };
-    formatted(format, number, |number| number.text(max_digits))
+    format_with(format, number, |number| number.text(max_digits))
 }
 
-fn formatted(
+/// Like [`format_number`], but `text` chooses the digits.
+fn format_with(
     format: &Format,
     number: MeasuredNumber,
     text: impl Fn(MeasuredNumber) -> String,
@@ -307,13 +337,13 @@ fn formatted(
     let MeasuredNumber { value, half_width } = number;
     match format {
         Format::Plain => Some(text(number)),
-        Format::Percent => Some(format!("{} %", text(number.map(100.0 * value)))),
+        Format::Percent => Some(format!("{} %", text(number.rescaled(100.0 * value)))),
         Format::Compared { .. } if value <= 0.0 => None,
         Format::Compared { more, less } => {
             let word = if value >= 1.0 { more } else { less };
             let factor = if value >= 1.0 { value } else { 1.0 / value };
             Some(if factor >= 2.0 {
-                format!("{}× {word}", text(number.map(factor)))
+                format!("{}× {word}", text(number.rescaled(factor)))
             } else {
                 let value = 100.0 * (value - 1.0).abs();
                 let half_width = 100.0 * half_width;
@@ -323,31 +353,33 @@ fn formatted(
     }
 }
 
+/// Formats a limit of a criterion, which is exact.
+fn format_limit(format: &Format, value: f64) -> String {
+    let digits = match format {
+        Format::Compared { .. } => 3,
+        Format::Plain | Format::Percent => WRITTEN_DIGITS,
+    };
+    let limit = MeasuredNumber {
+        value,
+        half_width: 0.0,
+    };
+    format_with(format, limit, |number| significant(number.value, digits))
+        .unwrap_or_else(|| significant(value, WRITTEN_DIGITS))
+}
+
 /// Formats a criterion like its estimate: `at most 10 % worse`.
 pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String {
-    let end = |value: f64| {
-        let digits = match format {
-            Format::Compared { .. } => 3,
-            Format::Plain | Format::Percent => WRITTEN_DIGITS,
-        };
-        let exact = |number: MeasuredNumber| significant(number.value, digits);
-        let text = formatted(
-            format,
-            MeasuredNumber {
-                value,
-                half_width: 0.0,
-            },
-            exact,
-        );
-        text.unwrap_or_else(|| significant(value, WRITTEN_DIGITS))
-    };
     let Criterion { low, high, open } = *criterion;
     match (low.is_finite(), high.is_finite()) {
-        (true, true) if low.total_cmp(&high).is_eq() => end(low),
+        (true, true) if low.total_cmp(&high).is_eq() => format_limit(format, low),
         (true, true) if matches!(format, Format::Compared { .. }) && low < 1.0 && high > 1.0 => {
             format!("{}× to {}×", significant(low, 3), significant(high, 3))
         }
-        (true, true) => format!("between {} and {}", end(low), end(high)),
+        (true, true) => format!(
+            "between {} and {}",
+            format_limit(format, low),
+            format_limit(format, high)
+        ),
         (false, false) => "any number".to_owned(),
         (is_low, _) => {
             let value = if is_low { low } else { high };
@@ -356,6 +388,7 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
             {
                 return format!("not {}", if is_low { less } else { more });
             }
+
             // A ratio below 1 is printed inverted, which swaps "at least" and "at most".
             let is_inverted = matches!(format, Format::Compared { .. }) && value < 1.0;
             let word = match (is_low != is_inverted, open) {
@@ -364,15 +397,19 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
                 (false, false) => "at most",
                 (false, true) => "under",
             };
-            format!("{word} {}", end(value))
+            format!("{word} {}", format_limit(format, value))
         }
     }
 }
 
 /// Formats a range like the first number of a sentence.
 pub(super) fn describe_range(sentence: &Sentence, range: &RangeInclusive<f64>) -> String {
-    let (low, high, open) = (*range.start(), *range.end(), false);
-    format_criterion(format_of(sentence), &Criterion { low, high, open })
+    let criterion = Criterion {
+        low: *range.start(),
+        high: *range.end(),
+        open: false,
+    };
+    format_criterion(format_of(sentence), &criterion)
 }
 
 /// Replaces the only number of a sentence.

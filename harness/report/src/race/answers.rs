@@ -27,16 +27,16 @@ impl Exchange {
 }
 
 impl Leaderboard<'_> {
+    /// Compares each method under test with the baselines, and stores the comparisons and the answers.
     pub(super) fn answer(&mut self, results: &Results<'_>) {
-        let (mut comparisons, mut answers, mut verdicts) = (Vec::new(), Vec::new(), Vec::new());
+        let mut comparisons = Vec::new();
+        let mut answers = Vec::new();
+        let mut verdicts = Vec::new();
         answers.extend(self.recipe_answer());
         for candidate in self.under_test() {
             let rows = self.compare_with_baselines(candidate);
             if candidate.is_entry {
-                let claim = claim_about(&self.manifest, &candidate.id);
-                let finding = claim.and_then(|claim| results.finding(&claim.id));
-                let finding = finding.filter(|_| !rows.iter().any(|row| row.lacks_variance));
-                let verdict = finding.map_or_else(|| verdict_of(&rows), |it| it.verdict);
+                let verdict = self.entry_verdict(results, candidate, &rows);
                 if let Some(row) = rows.iter().find(|row| row.baseline == STRONG_ADAM) {
                     let verdict = verdict_of(std::slice::from_ref(row));
                     answers.push(self.entry_answer(candidate, Some(STRONG_ADAM), verdict));
@@ -48,16 +48,40 @@ impl Leaderboard<'_> {
             }
             comparisons.extend(rows);
         }
+
         self.verdicts = verdicts;
+        self.comparisons = comparisons;
+        self.answers = answers.iter().map(Exchange::text).collect();
+        self.exchanges = answers;
+        self.update_decidedness(results);
+    }
+
+    /// Returns whether an entry beats every baseline: its claim's verdict if that is valid, or else the comparisons'.
+    fn entry_verdict(
+        &self,
+        results: &Results<'_>,
+        entry: &Standing,
+        rows: &[Comparison],
+    ) -> Verdict {
+        let claim = claim_about(&self.manifest, &entry.id);
+        match claim.and_then(|claim| results.finding(&claim.id)) {
+            Some(finding) if !rows.iter().any(|row| row.lacks_variance) => finding.verdict,
+            _ => verdict_of(rows),
+        }
+    }
+
+    /// Sets [`Self::is_decided`] and [`Self::can_decide`].
+    fn update_decidedness(&mut self, results: &Results<'_>) {
         // With entries or a user's problem, claims ask whether a method beats all others.
-        let findings = results.claims.iter();
-        let verdicts: Vec<Verdict> = findings
+        let verdicts: Vec<Verdict> = results
+            .claims
+            .iter()
             .filter(|finding| is_entry_claim(&finding.claim))
             .map(|finding| finding.verdict)
             .collect();
-        let is_open = [&verdicts, &self.verdicts]
-            .iter()
-            .any(|verdicts| verdicts.contains(&Verdict::Inconclusive));
+        let is_open = verdicts.contains(&Verdict::Inconclusive)
+            || self.verdicts.contains(&Verdict::Inconclusive);
+
         let annotations = self.manifest.annotations();
         self.can_decide = is_open
             && !self.has_identical_replicates()
@@ -65,12 +89,12 @@ impl Leaderboard<'_> {
                 self.replicates < annotations.most_replicates(spec, results.size) as usize
             });
         self.is_decided = if verdicts.is_empty() {
-            comparisons.iter().all(|row| row.verdict != "undecided")
+            self.comparisons
+                .iter()
+                .all(|row| row.verdict != "undecided")
         } else {
             !is_open
         };
-        self.answers = answers.iter().map(Exchange::text).collect();
-        (self.comparisons, self.exchanges) = (comparisons, answers);
     }
 
     /// Says whether an entry beats one baseline, or else all of them.
@@ -86,7 +110,23 @@ impl Leaderboard<'_> {
         Exchange { question, answer }
     }
 
+    /// Describes the problems, budgets and tuning trials in one line.
     pub(super) fn terms(&self, trials: &BTreeSet<&Value>) -> String {
+        let count = list(trials);
+        let noun = if count == "1" { "trial" } else { "trials" };
+        let mut text = format!("{}, {count} tuning {noun}", self.describe_problems());
+        if self.is_tuned_once() {
+            text.push_str(" shared by all replicates");
+        }
+
+        match self.runs.all().next().map(ScoredRun::final_runs) {
+            Some(runs) if runs > 1.0 => format!("{text} and {runs} scored runs per replicate"),
+            _ => text,
+        }
+    }
+
+    /// Lists the problems with their budgets, which are named once if all problems share them.
+    fn describe_problems(&self) -> String {
         let unit = unit(&self.manifest);
         let mut budgets: BTreeMap<&str, BTreeSet<&Value>> = BTreeMap::new();
         for case in self.runs.cases() {
@@ -94,52 +134,43 @@ impl Leaderboard<'_> {
             of_problem.insert(&case.budget);
         }
         let distinct: BTreeSet<&BTreeSet<&Value>> = budgets.values().collect();
-        let name = |problem| display_name(&self.manifest, problem);
-        let plural = |count: usize| if count == 1 { "" } else { "s" };
-        let problems =
-            match distinct.first().filter(|_| distinct.len() == 1) {
-                Some(shared) if self.has_loss() => {
-                    let problems = list(budgets.keys().copied().map(name));
-                    format!("{problems}, {} {unit}", list(*shared))
-                }
-                Some(shared) => format!(
-                    "{} problem{}, budget{} of {} {unit}",
-                    budgets.len(),
-                    plural(budgets.len()),
-                    plural(shared.len()),
-                    list(*shared)
-                ),
-                None => list(budgets.iter().map(|(problem, budgets)| {
-                    format!("{} ({} {unit})", name(problem), list(budgets))
-                })),
-            };
-        let count = list(trials);
-        let plural = if count == "1" { "" } else { "s" };
-        let once = if self.is_tuned_once() {
-            " shared by all replicates"
+        let shared = if distinct.len() == 1 {
+            distinct.first()
         } else {
-            ""
+            None
         };
-        let averaged = self
-            .runs
-            .all()
-            .next()
-            .map(ScoredRun::final_runs)
-            .filter(|runs| *runs > 1.0);
-        let averaged = averaged
-            .map(|runs| format!(" and {runs} scored runs per replicate"))
-            .unwrap_or_default();
-        format!("{problems}, {count} tuning trial{plural}{once}{averaged}")
+
+        let plural = |count: usize| if count == 1 { "" } else { "s" };
+        match shared {
+            Some(shared) if self.has_loss() => {
+                let problems = list(budgets.keys().map(|problem| self.name(problem)));
+                format!("{problems}, {} {unit}", list(*shared))
+            }
+            Some(shared) => format!(
+                "{} problem{}, budget{} of {} {unit}",
+                budgets.len(),
+                plural(budgets.len()),
+                plural(shared.len()),
+                list(*shared)
+            ),
+            None => list(budgets.iter().map(|(problem, budgets)| {
+                format!("{} ({} {unit})", self.name(problem), list(budgets))
+            })),
+        }
     }
 
     /// Says which methods beat a workload's own recipe, if it has one.
     fn recipe_answer(&self) -> Option<Exchange> {
         let rows = self.recipe_comparisons();
-        let with = |verdict: &str| {
+        if rows.is_empty() {
+            return None;
+        }
+
+        let [winners, open] = ["better", "undecided"].map(|verdict| {
             let rows = rows.iter().filter(|row| row.verdict == verdict);
             list(rows.map(|row| self.name(&row.entry)))
-        };
-        let answer = match (&*with("better"), &*with("undecided")) {
+        });
+        let answer = match (winners.as_str(), open.as_str()) {
             ("", "") => "No.".to_owned(),
             ("", _) if self.has_identical_replicates() => "Undecided.".to_owned(),
             ("", open) => format!("Not significantly. More replicates may decide it for {open}."),
@@ -147,7 +178,7 @@ impl Leaderboard<'_> {
             (winners, open) => format!("Yes: {winners}. Undecided: {open}."),
         };
         let question = "Does anything beat your recipe".to_owned();
-        (!rows.is_empty()).then_some(Exchange { question, answer })
+        Some(Exchange { question, answer })
     }
 
     /// Returns [`Self::answers`], or one answer for all entries if there are many.
@@ -159,14 +190,17 @@ impl Leaderboard<'_> {
         if self.verdicts.len() <= MAX_COLUMNS {
             return self.exchanges.clone();
         }
-        let against_adam = |entry: &Standing| {
-            let row = self.comparison(&entry.method, STRONG_ADAM)?;
-            Some(verdict_of(std::slice::from_ref(row)))
-        };
-        let verdicts: Option<Vec<Verdict>> = self.entries().map(against_adam).collect();
+
+        let against_adam: Option<Vec<Verdict>> = self
+            .entries()
+            .map(|entry| {
+                let row = self.comparison(&entry.method, STRONG_ADAM)?;
+                Some(verdict_of(std::slice::from_ref(row)))
+            })
+            .collect();
         let answers = [
             self.recipe_answer(),
-            verdicts.map(|verdicts| self.joint_answer(self.name(STRONG_ADAM), &verdicts)),
+            against_adam.map(|verdicts| self.joint_answer(self.name(STRONG_ADAM), &verdicts)),
             Some(self.joint_answer("every baseline", &self.verdicts)),
         ];
         answers.into_iter().flatten().collect()
@@ -174,18 +208,22 @@ impl Leaderboard<'_> {
 
     /// Says which entries beat an opponent, given a verdict for each.
     fn joint_answer(&self, opponent: &str, verdicts: &[Verdict]) -> Exchange {
-        let with = |wanted: Verdict| {
-            let entries = self.entries().zip(verdicts);
-            let entries = entries.filter(|(_, verdict)| **verdict == wanted);
+        let [winners, open] = [Verdict::Reproduced, Verdict::Inconclusive].map(|wanted| {
+            let entries = self
+                .entries()
+                .zip(verdicts)
+                .filter(|(_, verdict)| **verdict == wanted);
             list(entries.map(|(entry, _)| &entry.method))
-        };
-        let (winners, open) = (with(Verdict::Reproduced), with(Verdict::Inconclusive));
+        });
+
         let question = format!("Which of the {} entries beat {opponent}", verdicts.len());
         let mut answer = format!("{}.", if winners.is_empty() { "None" } else { &winners });
         if !open.is_empty() {
             answer.extend([" Undecided: ", &open, "."]);
         }
-        if let Some(resolution) = self.stated_resolution().filter(|_| !winners.is_empty()) {
+        if !winners.is_empty()
+            && let Some(resolution) = self.stated_resolution()
+        {
             answer.extend([" ", &resolution]);
         }
         Exchange { question, answer }
@@ -198,18 +236,23 @@ fn claim_about<'a>(manifest: &'a Manifest, id: &str) -> Option<&'a Claim> {
         matches!(&test.statistic, Statistic::Compare { numerator, .. }
             if numerator.get("method").and_then(Value::as_text) == Some(id))
     };
-    let mut claims = manifest.claims.iter();
-    claims.find(|claim| is_entry_claim(&claim.id) && claim.tests.iter().any(is_about))
+    manifest
+        .claims
+        .iter()
+        .find(|claim| is_entry_claim(&claim.id) && claim.tests.iter().any(is_about))
 }
 
 /// Returns whether an entry without a claim beats every baseline.
 fn verdict_of(rows: &[Comparison]) -> Verdict {
     let has = |verdict: &str| rows.iter().any(|row| row.verdict == verdict);
-    match () {
-        () if rows.is_empty() => Verdict::Untested,
-        () if has("worse") || has("tied") => Verdict::NotReproduced,
-        () if has("undecided") => Verdict::Inconclusive,
-        () => Verdict::Reproduced,
+    if rows.is_empty() {
+        Verdict::Untested
+    } else if has("worse") || has("tied") {
+        Verdict::NotReproduced
+    } else if has("undecided") {
+        Verdict::Inconclusive
+    } else {
+        Verdict::Reproduced
     }
 }
 

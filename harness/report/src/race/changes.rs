@@ -63,25 +63,19 @@ impl ScoreChanges {
     /// Compares two reports; `None` unless the earlier one is of a race. Entries and users' problems are
     /// matched by name, since every edit changes their digests.
     pub fn new(was: &Report, is: &Report) -> Option<Self> {
-        let runs = |report: &Report| Some(Runs::new(report.tables.get(RUNS)?, "method"));
-        let (mut was, mut is) = (runs(was)?, runs(is).unwrap_or_default());
-        let rules = |runs: &Runs| {
-            runs.all().next().map(|run| {
-                (
-                    run.get(names::RULES),
-                    run.get(names::FINAL_METRIC).is_some(),
-                )
-            })
-        };
-        if rules(&was)
-            .zip(rules(&is))
-            .is_some_and(|(was, is)| was != is)
-        {
+        let mut was = Runs::new(was.tables.get(RUNS)?, "method");
+        let mut is = is
+            .tables
+            .get(RUNS)
+            .map(|table| Runs::new(table, "method"))
+            .unwrap_or_default();
+        if have_different_rules(&was, &is) {
             return Some(Self {
                 has_other_rules: true,
                 ..Self::default()
             });
         }
+
         // The loss may have become negative on one side only.
         if was.all().chain(is.all()).any(|run| run.has(names::LINEAR)) {
             for run in was.0.values_mut().chain(is.0.values_mut()).flatten() {
@@ -89,29 +83,36 @@ impl ScoreChanges {
                 run.scalars.insert(names::SCORE.to_owned(), gain);
             }
         }
+        Some(Self::between(&was, &is))
+    }
+
+    /// Compares runs whose scores are on the same scale.
+    fn between(was: &Runs, is: &Runs) -> Self {
         let has_entries = was.0.keys().any(|id| names::is_entry(id));
-        let watched = was.0.iter();
-        let watched = watched.filter(|(id, _)| names::is_entry(id) == has_entries);
+        let watched = was
+            .0
+            .iter()
+            .filter(|(id, _)| names::is_entry(id) == has_entries);
         let level = corrected(LEVEL, watched.clone().count());
-        let mut found = Self::default();
+
+        let mut result = Self::default();
         for (id, before) in watched {
             let slug = names::short_name(id);
-            let mut scalars = before.iter().flat_map(|run| run.scalars.keys());
-            let method = scalars
-                .find_map(|name| name.strip_prefix(NAME))
-                .unwrap_or(slug)
-                .to_owned();
-            let is_same = |other: &&String| {
-                names::is_entry(other) == has_entries && names::short_name(other) == slug
-            };
-            let after = is.0.keys().find(is_same).map_or(&[][..], |id| is.of(id));
+            let method = stored_name(before).unwrap_or(slug).to_owned();
+            let after =
+                is.0.keys()
+                    .find(|other| {
+                        names::is_entry(other) == has_entries && names::short_name(other) == slug
+                    })
+                    .map_or(&[][..], |id| is.of(id));
             let [before, after] = paired([before, after]);
             if before.len() < 2 {
-                found.missing.push(method);
+                result.missing.push(method);
                 continue;
             }
+
             let interval = mean_interval(&differences(&after, &before), level);
-            found.changes.push(ScoreChange {
+            result.changes.push(ScoreChange {
                 method,
                 was: mean(&before),
                 is: mean(&after),
@@ -120,7 +121,7 @@ impl ScoreChanges {
                 replicates: before.len(),
             });
         }
-        Some(found)
+        result
     }
 
     /// Returns whether a race's claim is one about an entry. Such a claim is numbered and not named, so it
@@ -128,6 +129,21 @@ impl ScoreChanges {
     pub fn replaces_claim(id: &str) -> bool {
         is_entry_claim(id)
     }
+}
+
+fn have_different_rules(was: &Runs, is: &Runs) -> bool {
+    let (Some(was), Some(is)) = (was.all().next(), is.all().next()) else {
+        return false;
+    };
+    was.get(names::RULES) != is.get(names::RULES)
+        || was.get(names::FINAL_METRIC).is_some() != is.get(names::FINAL_METRIC).is_some()
+}
+
+/// Returns the name of an entry whose id cannot hold it.
+fn stored_name(runs: &[ScoredRun]) -> Option<&str> {
+    runs.iter()
+        .flat_map(|run| run.scalars.keys())
+        .find_map(|name| name.strip_prefix(NAME))
 }
 
 /// Returns each side's scores over the cases that both have, in the replicates that have all of those.
@@ -142,6 +158,7 @@ fn paired(sides: [&[ScoredRun]; 2]) -> [Vec<f64>; 2] {
         });
         keyed.collect()
     });
+
     let shared: Vec<_> = before
         .keys()
         .filter(|key| after.contains_key(key))

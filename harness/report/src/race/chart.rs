@@ -8,44 +8,55 @@ use crate::number::significant;
 /// The chart's file name without folder and extension.
 pub(crate) const CHART: &str = "leaderboard-chart";
 
+/// Returns a method's bar. `is_one_run` says whether all replicates are identical.
+fn bar(board: &Leaderboard<'_>, standing: &Standing, is_one_run: bool) -> Bar {
+    let role = if standing.is_entry {
+        Role::Entry
+    } else if board.reference().is_some_and(|(id, _)| id == standing.id) {
+        Role::Reference
+    } else {
+        Role::Baseline
+    };
+    let mut bar = Bar {
+        name: board.name(&standing.id).to_owned(),
+        value: standing.score,
+        interval: [standing.low, standing.high],
+        is_open: [false; 2],
+        text: if board.is_linear() {
+            significant(standing.score, 3)
+        } else {
+            format!("{:.2}", standing.score)
+        },
+        role,
+    };
+
+    if let Some(speedup) = &standing.speedup {
+        let value = speedup.estimate.or(speedup.above).or(speedup.below);
+        bar.value = value.unwrap_or(1.0);
+        bar.interval = speedup.limited;
+        let is_bounded = is_one_run && speedup.estimate.is_some();
+        bar.is_open = [
+            !is_bounded && speedup.low.is_none() && speedup.limited[0] < 1.0,
+            !is_bounded && speedup.high.is_none() && speedup.limited[1] > 1.0,
+        ];
+        bar.text = match bar.role {
+            Role::Reference => "1×".to_owned(),
+            _ => speedup.short_text().to_owned(),
+        };
+    }
+    bar
+}
+
 /// Returns a bar for each method, of its speed-up if the race has a reference and otherwise of its score.
 pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
     let reference = board.reference().map(|(id, _)| id);
     let is_one_run = board.has_identical_replicates();
-    let bar = |standing: &Standing| {
-        let mut bar = Bar {
-            name: board.name(&standing.id).to_owned(),
-            value: standing.score,
-            interval: [standing.low, standing.high],
-            is_open: [false; 2],
-            text: if board.is_linear() {
-                significant(standing.score, 3)
-            } else {
-                format!("{:.2}", standing.score)
-            },
-            role: match () {
-                () if standing.is_entry => Role::Entry,
-                () if reference == Some(&standing.id) => Role::Reference,
-                () => Role::Baseline,
-            },
-        };
-        if let Some(speedup) = &standing.speedup {
-            let value = speedup.estimate.or(speedup.above).or(speedup.below);
-            bar.value = value.unwrap_or(1.0);
-            bar.interval = speedup.limited;
-            let is_bounded = is_one_run && speedup.estimate.is_some();
-            bar.is_open = [
-                !is_bounded && speedup.low.is_none() && speedup.limited[0] < 1.0,
-                !is_bounded && speedup.high.is_none() && speedup.limited[1] > 1.0,
-            ];
-            bar.text = match bar.role {
-                Role::Reference => "1×".to_owned(),
-                _ => speedup.short_text().to_owned(),
-            };
-        }
-        bar
-    };
-    let bars: Vec<Bar> = board.standings.iter().map(bar).collect();
+    let bars: Vec<Bar> = board
+        .standings
+        .iter()
+        .map(|standing| bar(board, standing, is_one_run))
+        .collect();
+
     let (title, x_label) = match reference.map(|id| board.tuned_name(id)) {
         Some(name) => (
             format!("Speed-up over {name}"),
@@ -63,6 +74,7 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
             "log₁₀(initial error / final error), higher is better".to_owned(),
         ),
     };
+
     let mut caption = format!(
         "Whiskers are {}.",
         intervals(board, ranked_replicates(board))
@@ -73,6 +85,7 @@ pub(crate) fn chart(board: &Leaderboard<'_>) -> BarChart {
     if bars.iter().any(|bar| bar.role == Role::Entry) {
         caption.push_str(" Entries are orange.");
     }
+
     BarChart {
         title,
         subtitle: board.terms.clone(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use harness_core::axes::Axes;
 use harness_core::grid;
 use harness_core::manifest::{Manifest, Model, Race};
-use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::run::{Curve, Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
 use kit_race::names::{self, INITIAL_LOSS, LOSS, METRIC, STOPPED_AT, Scalar};
@@ -24,6 +24,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
     let Some(race) = manifest.race() else {
         return;
     };
+
     let runs = finished(manifest, EXPERIMENT, size, table);
     let axes = key_axes(&runs, "method");
     report
@@ -34,6 +35,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
         report.tables.insert(TRIALS.to_owned(), trials);
     }
     report.figures.extend(curves(&runs));
+
     for (experiment, owner, name) in [
         (Race::REFERENCE, "factor", REFERENCE_RUNS),
         ("recipes", "method", RECIPE_RUNS),
@@ -56,13 +58,16 @@ pub(super) fn finished<'a>(
     table: &'a RunTable,
 ) -> Vec<&'a Run> {
     let controls = control_points(manifest, experiment, size);
-    let is_kept = |run: &&Run| {
-        run.cell.paper == manifest.paper.slug
-            && run.cell.experiment == experiment
-            && !controls.contains(&run.cell.axes)
-            && has_results(&run.outcome)
-    };
-    table.runs().iter().filter(is_kept).collect()
+    table
+        .runs()
+        .iter()
+        .filter(|run| {
+            run.cell.paper == manifest.paper.slug
+                && run.cell.experiment == experiment
+                && !controls.contains(&run.cell.axes)
+                && has_results(&run.outcome)
+        })
+        .collect()
 }
 
 pub(super) const fn has_results(outcome: &Outcome) -> bool {
@@ -73,8 +78,9 @@ pub(super) const fn has_results(outcome: &Outcome) -> bool {
 pub(super) fn control_points(manifest: &Manifest, experiment: &str, size: Size) -> BTreeSet<Axes> {
     let spec = manifest.experiment(experiment);
     let points = spec.map_or_else(Vec::new, |spec| grid::points(spec, size));
-    let claims = manifest.claims.iter();
-    claims
+    manifest
+        .claims
+        .iter()
         .filter(|claim| !claim.controls.is_empty())
         .flat_map(|claim| grid::claim_cells(manifest, claim, size))
         .filter(|cell| cell.experiment == experiment && !points.contains(&cell.axes))
@@ -95,6 +101,7 @@ pub(super) fn key_axes(runs: &[&Run], owner: &str) -> Vec<String> {
                 .filter(|name| axes.get(name) != other.get(name)),
         );
     }
+
     let names = keys.into_iter().chain(varying).chain(["replicate"]);
     names.map(str::to_owned).collect()
 }
@@ -104,40 +111,44 @@ pub(super) fn key(run: &Run, axes: &[String]) -> Axes {
     point.with("replicate", i64::from(run.cell.replicate))
 }
 
+fn is_of_trial(name: &str) -> bool {
+    matches!(
+        Scalar::parse(name),
+        Some(
+            Scalar::TrialError(..)
+                | Scalar::TrialValue(..)
+                | Scalar::TrialChoice(..)
+                | Scalar::TrialResult(..)
+        )
+    )
+}
+
+/// Returns the scalar that stores an entry's name, if its id cannot. `compare` has no manifest to find the name in.
+fn name_scalar(manifest: &Manifest, key: &Axes) -> Option<String> {
+    let id = key.get("method")?.as_text()?;
+    let name = manifest.names.get(id)?;
+    (names::is_entry(id) && !name.is_ascii()).then(|| format!("{NAME}{name}"))
+}
+
 /// Lists every scalar of every run, apart from those of its trials.
 fn runs_table(manifest: &Manifest, runs: &[&Run], axes: &[String]) -> TableRows {
-    let is_of_trial = |name: &str| {
-        matches!(
-            Scalar::parse(name),
-            Some(
-                Scalar::TrialError(..)
-                    | Scalar::TrialValue(..)
-                    | Scalar::TrialChoice(..)
-                    | Scalar::TrialResult(..)
-            )
-        )
-    };
     let mut rows = Vec::new();
     for run in runs {
         let key = key(run, axes);
-        let scalars = run.records.scalars.iter();
-        let scalars = scalars.filter(|(name, _)| !is_of_trial(name));
-        // `compare` has no manifest to find it in.
-        let entry = key
-            .get("method")
-            .and_then(Value::as_text)
-            .filter(|id| names::is_entry(id));
-        let name = entry
-            .and_then(|id| manifest.names.get(id))
-            .filter(|name| !name.is_ascii());
-        let name = name.map(|name| format!("{NAME}{name}"));
-        let scalars = scalars.chain(name.iter().map(|name| (name, &1.0)));
+        let name = name_scalar(manifest, &key);
+        let scalars = run
+            .records
+            .scalars
+            .iter()
+            .filter(|(name, _)| !is_of_trial(name))
+            .chain(name.iter().map(|name| (name, &1.0)));
         rows.extend(scalars.map(|(metric, value)| TableRow {
             axes: key.clone(),
             metric: metric.clone(),
             y: Summary::of_one(*value),
         }));
     }
+
     TableRows {
         axes: axes.to_vec(),
         rows,
@@ -163,16 +174,33 @@ fn trials_table(runs: &[&Run], axes: &[String]) -> TableRows {
             }
         }));
     }
+
     TableRows {
         axes: axes.iter().cloned().chain([TRIAL.to_owned()]).collect(),
         rows,
     }
 }
 
+/// Returns the scale and the offset that turn a run's relative errors into losses; `None` if the race has no loss.
+fn error_to_loss(run: &Run, errors: &Curve, has_loss: bool) -> Option<(f64, f64)> {
+    if let Some(&initial) = run.records.scalars.get(INITIAL_LOSS) {
+        return Some((loss_unit(initial), initial - loss_unit(initial)));
+    }
+    if !has_loss {
+        return None;
+    }
+
+    let last = run.records.scalars.get(LOSS).zip(errors.values.last());
+    // The recorded loss is at most the initial one.
+    let initial = last.map_or(f64::NAN, |(loss, error)| loss / error.min(1.0));
+    Some((initial, 0.0))
+}
+
 /// Summarises the relative error over the replicates, and the loss if the race scores it, in a figure
 /// for each budget.
 fn curves(runs: &[&Run]) -> BTreeMap<String, Vec<FigureRow>> {
     type Steps = BTreeMap<u64, Vec<f64>>;
+
     let has_loss = runs
         .iter()
         .any(|run| run.records.scalars.contains_key(LOSS));
@@ -184,25 +212,21 @@ fn curves(runs: &[&Run]) -> BTreeMap<String, Vec<FigureRow>> {
         else {
             continue;
         };
-        let initial_loss = has_loss.then(|| {
-            let last = run.records.scalars.get(LOSS).zip(curve.values.last());
-            // The recorded loss is at most the initial one.
-            last.map_or(f64::NAN, |(loss, error)| loss / error.min(1.0))
-        });
-        let losses = match run.records.scalars.get(INITIAL_LOSS) {
-            Some(&loss) => Some((LOSS, loss_unit(loss), loss - loss_unit(loss))),
-            None => initial_loss.map(|loss| (LOSS, loss, 0.0)),
-        };
+
+        let losses =
+            error_to_loss(run, curve, has_loss).map(|(scale, offset)| (LOSS, scale, offset));
         for (metric, scale, offset) in std::iter::once((ERROR, 1.0, 0.0)).chain(losses) {
-            let steps = groups.entry(([budget, problem, method], metric));
-            let steps = steps.or_default();
+            let steps = groups
+                .entry(([budget, problem, method], metric))
+                .or_default();
             for (step, error) in curve.points() {
-                let value = Some(scale * error + offset).filter(|value| !value.is_nan());
+                let value = scale * error + offset;
                 let values = steps.entry(step).or_default();
-                values.push(value.unwrap_or(f64::INFINITY));
+                values.push(if value.is_nan() { f64::INFINITY } else { value });
             }
         }
     }
+
     let replicates = runs.iter().map(|run| run.cell.replicate + 1).max();
     let band = Band::for_replicates(replicates.unwrap_or_default());
     let mut figures: BTreeMap<String, Vec<FigureRow>> = BTreeMap::new();

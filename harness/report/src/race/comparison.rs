@@ -61,12 +61,16 @@ impl Comparison {
         } else {
             mean_interval(leads, level)
         };
-        let verdict = match () {
-            () if is_tied => "tied",
-            () if interval.low > 0.0 => "better",
-            () if interval.high < 0.0 => "worse",
-            () => "undecided",
+        let verdict = if is_tied {
+            "tied"
+        } else if interval.low > 0.0 {
+            "better"
+        } else if interval.high < 0.0 {
+            "worse"
+        } else {
+            "undecided"
         };
+
         let ratio = |lead: f64| {
             if is_linear {
                 f64::NAN
@@ -93,26 +97,24 @@ impl Comparison {
     /// Formats the ratio with its interval, as in `0.83× [0.78, 0.90]`, or else the lead.
     pub fn ratio_text(&self) -> String {
         if self.lacks_variance {
-            let ratio = || format!("{}×", significant(self.ratio, 3));
-            return self.lead.map_or_else(ratio, |it| significant(it.mean, 2));
+            return match self.lead {
+                Some(lead) => significant(lead.mean, 2),
+                None => format!("{}×", significant(self.ratio, 3)),
+            };
         }
         if let Some(lead) = self.lead {
             let [mean, low, high] =
                 [lead.mean, lead.low, lead.high].map(|value| significant(value, 2));
             return format!("{mean} [{low}, {high}]");
         }
+
         let is_narrow = self.verdict != "tied" && self.high - self.low < 0.05;
-        let number = |value: f64| match value {
+        let [ratio, low, high] = [self.ratio, self.low, self.high].map(|value| match value {
             0.8..1.25 if is_narrow => format!("{value:.3}"),
             0.1..100.0 => format!("{value:.2}"),
             _ => significant(value, 2),
-        };
-        format!(
-            "{}× [{}, {}]",
-            number(self.ratio),
-            number(self.low),
-            number(self.high)
-        )
+        });
+        format!("{ratio}× [{low}, {high}]")
     }
 
     /// Words the verdict with the entry as its subject, as in `lion is worse`.

@@ -31,6 +31,8 @@ const MAX_EMPHASISED: usize = 4;
 const ENTRY_STYLES: [usize; MAX_EMPHASISED] = [1, 7, 3, 2];
 /// The number of intervals into which a method's learning rates are grouped.
 const RATE_BINS: f64 = 10.0;
+/// The number of steps between the lowest and the highest threshold of the accuracy profile.
+const PROFILE_STEPS: u32 = 60;
 
 /// A drawn figure.
 pub(crate) struct RaceFigure {
@@ -92,11 +94,18 @@ pub(crate) fn figures(results: &Results<'_>, board: &Leaderboard<'_>) -> Vec<Rac
         .map(|(budget, rows)| convergence(board, budget, rows))
         .collect();
     // Scores of networks differ too little for a profile to show anything.
-    drafts.extend((!board.has_loss()).then(|| profile(board)));
-    let trials = results.report.tables.get(TRIALS);
-    drafts.extend(trials.map(|trials| sensitivity(board, &sweeps(trials))));
-    let figures = drafts.into_iter().filter_map(|draft| draft.draw(board));
-    figures.filter(|it| it.plot.shows_something()).collect()
+    if !board.has_loss() {
+        drafts.push(profile(board));
+    }
+    if let Some(trials) = results.report.tables.get(TRIALS) {
+        drafts.push(sensitivity(board, &sweeps(trials)));
+    }
+
+    drafts
+        .into_iter()
+        .filter_map(|draft| draft.draw(board))
+        .filter(|figure| figure.plot.shows_something())
+        .collect()
 }
 
 /// A figure before its series are styled.
@@ -117,21 +126,31 @@ impl Draft {
                 self.caption
             );
         }
-        let (manifest, styles) = (&board.manifest, Styles::default());
-        let experiment = manifest.experiment(EXPERIMENT)?;
-        let mut plot = Plot::new(manifest, experiment, &self.figure, &self.rows, &styles);
+
+        let experiment = board.manifest.experiment(EXPERIMENT)?;
+        let mut plot = Plot::new(
+            &board.manifest,
+            experiment,
+            &self.figure,
+            &self.rows,
+            &Styles::default(),
+        );
+        plot.has_large_panels = true;
         for panel in &mut plot.panels {
             panel.title.clone_from(&panel.value);
         }
-        let styles = self::styles(shown);
+
+        let styles = styles(shown);
         for (index, series) in plot.series.iter_mut().enumerate() {
             let id = series.axes.get("method")?.to_string();
-            let is_emphasised;
-            (series.look, is_emphasised) = *styles.get(id.as_str())?;
+            let (style, is_emphasised) = *styles.get(id.as_str())?;
+            series.look = style;
             board.name(&id).clone_into(&mut series.name);
-            plot.emphasised.extend(is_emphasised.then_some(index));
+            if is_emphasised {
+                plot.emphasised.push(index);
+            }
         }
-        plot.has_large_panels = true;
+
         Some(RaceFigure {
             stem: file_stem(EXPERIMENT, &self.figure.id),
             plot,
@@ -148,12 +167,17 @@ fn styles(standings: &[Standing]) -> BTreeMap<&str, (usize, bool)> {
     let has_few = methods.iter().filter(|row| row.is_entry).count() <= MAX_EMPHASISED;
     let (entries, others): (Vec<&Standing>, Vec<&Standing>) =
         methods.iter().partition(|row| row.is_entry && has_few);
+
     let taken = &ENTRY_STYLES[..entries.len()];
     let free = (0..).filter(|style| !taken.contains(style));
-    let entries = entries.iter().zip(taken);
-    let entries = entries.map(|(row, style)| (row.id.as_str(), (*style, true)));
-    let others = others.iter().zip(free);
-    let others = others.map(|(row, style)| (row.id.as_str(), (style, false)));
+    let entries = entries
+        .iter()
+        .zip(taken)
+        .map(|(row, style)| (row.id.as_str(), (*style, true)));
+    let others = others
+        .iter()
+        .zip(free)
+        .map(|(row, style)| (row.id.as_str(), (style, false)));
     entries.chain(others).collect()
 }
 
@@ -165,8 +189,10 @@ fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draf
     let unit = unit(&board.manifest);
     let has_loss = rows.iter().any(|row| row.metric == LOSS);
     // The first steps' losses would flatten the differences at the end.
-    let is_shown =
-        |row: &&FigureRow| !has_loss || row.metric == LOSS && 10.0 * row.x >= budget as f64;
+    let shown = rows
+        .iter()
+        .filter(|row| !has_loss || row.metric == LOSS && 10.0 * row.x >= budget as f64);
+
     let band = match Band::for_replicates(board.replicates as u32) {
         Band::Range => "their range",
         Band::Deciles => "the 10–90 % quantiles",
@@ -182,6 +208,7 @@ fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draf
             "The error is measured at the points that a method queries; the last point is its answer.",
         )
     };
+
     Draft {
         figure: Figure {
             id: format!("curves-{budget}"),
@@ -193,7 +220,7 @@ fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draf
             panels: Some("problem".to_owned()),
             ..Figure::default()
         },
-        rows: rows.iter().filter(is_shown).cloned().collect(),
+        rows: shown.cloned().collect(),
         caption: format!("Lines are medians over the replicates, and bands {band}. {remark}"),
     }
 }
@@ -203,7 +230,8 @@ fn profile(board: &Leaderboard<'_>) -> Draft {
     let best = board.runs.all().map(ScoredRun::score).fold(0.1, f64::max);
     let mut rows = Vec::new();
     for (method, runs) in &board.runs.0 {
-        let thresholds = (0..=60).map(|index| best * f64::from(index) / 60.0);
+        let thresholds =
+            (0..=PROFILE_STEPS).map(|index| best * f64::from(index) / f64::from(PROFILE_STEPS));
         rows.extend(thresholds.map(|x| {
             let reached = runs.iter().filter(|run| run.score() >= x).count();
             FigureRow {
@@ -216,6 +244,7 @@ fn profile(board: &Leaderboard<'_>) -> Draft {
             }
         }));
     }
+
     Draft {
         figure: Figure {
             id: "profile".to_owned(),
@@ -229,8 +258,8 @@ fn profile(board: &Leaderboard<'_>) -> Draft {
     }
 }
 
-/// Plots the loss of the tuning trials against their learning rate, with a panel for each problem.
-fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
+/// Returns the points of the tuning figure. Those far above the others of their problem count as diverged.
+fn sensitivity_rows(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Vec<FigureRow> {
     let mut rows = Vec::new();
     for sweeps in sweeps.chunk_by(|a, b| a.problem == b.problem) {
         let lines: Vec<_> = sweeps.iter().map(|sweep| binned(&sweep.points)).collect();
@@ -239,6 +268,7 @@ fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
         } else {
             libm::exp10(ceiling(&lines, libm::log10))
         };
+
         for (sweep, line) in sweeps.iter().zip(lines) {
             rows.extend(line.into_iter().map(|(x, mut y)| {
                 y.high = y.high.min(ceiling);
@@ -256,6 +286,11 @@ fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
             }));
         }
     }
+    rows
+}
+
+/// Plots the loss of the tuning trials against their learning rate, with a panel for each problem.
+fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
     let parameters: BTreeSet<&str> = sweeps.iter().map(|sweep| sweep.parameter).collect();
     let parameters = list(parameters.iter().map(|name| format!("`{name}`")));
     let y_label = if board.has_loss() {
@@ -263,6 +298,7 @@ fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
     } else {
         "final error of a trial"
     };
+
     Draft {
         figure: Figure {
             id: "tuning".to_owned(),
@@ -274,7 +310,7 @@ fn sensitivity(board: &Leaderboard<'_>, sweeps: &[Sweep<'_>]) -> Draft {
             panels: Some("problem".to_owned()),
             ..Figure::default()
         },
-        rows,
+        rows: sensitivity_rows(board, sweeps),
         caption: format!(
             "The tuning trials of all replicates at each problem's largest budget, grouped by their value of \
              {parameters}. Lines are medians and bands the 10–90 % quantiles, so they include the effect of a \
@@ -288,6 +324,7 @@ fn binned(points: &[(f64, f64)]) -> Vec<(f64, Summary)> {
     let logarithms = || points.iter().map(|(rate, _)| libm::log10(*rate));
     let low = logarithms().fold(f64::INFINITY, f64::min);
     let width = (logarithms().fold(low, f64::max) - low) / RATE_BINS;
+
     let mut bins: BTreeMap<u32, (Vec<f64>, Vec<f64>)> = BTreeMap::new();
     for (logarithm, (_, loss)) in logarithms().zip(points) {
         let bin = ((logarithm - low) / width).min(RATE_BINS - 1.0) as u32;
@@ -295,6 +332,7 @@ fn binned(points: &[(f64, f64)]) -> Vec<(f64, Summary)> {
         rates.push(logarithm);
         losses.push(*loss);
     }
+
     let line = bins.into_values().filter_map(|(rates, losses)| {
         let y = Summary::of(losses, Band::Deciles)?;
         Some((libm::exp10(mean(&rates)), y))
@@ -305,16 +343,20 @@ fn binned(points: &[(f64, f64)]) -> Vec<(f64, Summary)> {
 /// Returns the highest loss worth showing, on a scale. It leaves every method's best in view, and
 /// lies three times as far above the lowest loss as the typical loss does.
 fn ceiling(lines: &[Vec<(f64, Summary)>], scale: fn(f64) -> f64) -> f64 {
-    let scaled = |line: &Vec<(f64, Summary)>| -> Vec<f64> {
-        let medians = line.iter().map(|(_, y)| scale(y.median));
-        medians.filter(|y| y.is_finite()).collect()
-    };
-    let lines: Vec<Vec<f64>> = lines.iter().map(scaled).collect();
-    let bests = lines.iter();
-    let bests = bests.filter_map(|line| line.iter().copied().reduce(f64::min));
+    let lines: Vec<Vec<f64>> = lines
+        .iter()
+        .map(|line| {
+            let medians = line.iter().map(|(_, y)| scale(y.median));
+            medians.filter(|y| y.is_finite()).collect()
+        })
+        .collect();
+    let bests = lines
+        .iter()
+        .filter_map(|line| line.iter().copied().reduce(f64::min));
     let Some(lowest) = bests.clone().reduce(f64::min) else {
         return f64::INFINITY;
     };
+
     let typical = median(&lines.concat()) - lowest;
     let worst_best = bests.fold(lowest, f64::max) - lowest;
     // The last term keeps equal losses in view despite rounding.

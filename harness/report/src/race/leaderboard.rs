@@ -90,14 +90,17 @@ impl<'a> Leaderboard<'a> {
     }
 
     fn with_model(manifest: Model<'a>, results: &Results<'_>) -> Option<Self> {
-        let (race, report) = (manifest.race()?.clone(), &results.report);
+        let race = manifest.race()?.clone();
+        let report = &results.report;
         let controls = control_points(&manifest, EXPERIMENT, results.size);
-        let cells = report.cells.iter();
-        let cells =
-            cells.filter(|cell| cell.experiment == EXPERIMENT && !controls.contains(&cell.axes));
+        let cells = report
+            .cells
+            .iter()
+            .filter(|cell| cell.experiment == EXPERIMENT && !controls.contains(&cell.axes));
         if !cells.clone().all(|cell| has_results(&cell.outcome)) {
             return None;
         }
+
         let runs = Runs::new(report.tables.get(RUNS)?, "method");
         let problems: BTreeSet<&String> = runs.all().map(|run| &run.case.problem).collect();
         let looks = manifest.annotations().looks(EXPERIMENT);
@@ -107,6 +110,7 @@ impl<'a> Leaderboard<'a> {
         });
         let mut handicapped = race.handicapped;
         handicapped.retain(|id| has_tuned_scales && !runs.of(id).is_empty());
+
         let mut board = Self {
             standings: Vec::new(),
             comparisons: Vec::new(),
@@ -133,6 +137,7 @@ impl<'a> Leaderboard<'a> {
                 .map(|percent| 1.0 + f64::from(percent) / 100.0),
             handicapped,
         };
+
         board.rank();
         if let Some((id, table)) = race.reference.zip(report.tables.get(REFERENCE_RUNS)) {
             board.measure_speedups(id, &Runs::new(table, "factor"));
@@ -146,75 +151,93 @@ impl<'a> Leaderboard<'a> {
     fn rank(&mut self) {
         let has_loss = self.runs.all().any(|run| run.get(LOSS).is_some());
         let is_linear = self.is_linear();
-        let standing = |(id, runs): (&String, &Vec<ScoredRun>)| {
-            let on_problem = |problem: &String| {
-                let runs = self.runs.on(id, problem);
-                let losses = runs.clone().map(|run| run.get(LOSS));
-                let losses: Vec<f64> = losses.map(|loss| loss.unwrap_or(f64::INFINITY)).collect();
-                ProblemStanding {
-                    problem: short_name(&self.manifest, problem).to_owned(),
-                    score: mean(&replicate_scores(runs)),
-                    loss: has_loss.then(|| mean(&losses)),
-                    speedup: None,
-                }
-            };
-            let problems: Vec<_> = self.problems.iter().map(on_problem).collect();
-            let losses = problems.iter().filter_map(|problem| problem.loss);
-            let root = |product: f64| libm::pow(product, 1.0 / problems.len() as f64);
-            let scores = replicate_scores(runs);
-            let interval = mean_interval(&scores, self.level);
-            let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(FINAL_METRIC)).collect();
-            Standing {
-                method: short_name(&self.manifest, id).to_owned(),
-                score: mean(&scores),
-                low: interval.low.max(0.0),
-                high: if is_linear {
-                    interval.high
-                } else {
-                    interval.high.min(MAX_SCORE)
-                },
-                metric: metrics.map(|metrics| mean(&metrics)),
-                is_entry: names::is_entry(id),
-                id: id.clone(),
-                loss: has_loss.then(|| root(losses.product())),
-                speedup: None,
-                problems,
-            }
-        };
-        let mut standings: Vec<Standing> = self.runs.0.iter().map(standing).collect();
+        let mut standings: Vec<Standing> = self
+            .runs
+            .0
+            .keys()
+            .map(|id| self.standing(id, has_loss, is_linear))
+            .collect();
         standings.sort_by(|a, b| b.score.total_cmp(&a.score).then(a.method.cmp(&b.method)));
         self.standings = standings;
     }
 
+    /// Summarises a method's runs. Its speed-ups are added later.
+    fn standing(&self, id: &str, has_loss: bool, is_linear: bool) -> Standing {
+        let problems: Vec<_> = self
+            .problems
+            .iter()
+            .map(|problem| self.problem_standing(id, problem, has_loss))
+            .collect();
+        let loss_product: f64 = problems.iter().filter_map(|problem| problem.loss).product();
+
+        let runs = self.runs.of(id);
+        let scores = replicate_scores(runs);
+        let interval = mean_interval(&scores, self.level);
+        let metrics: Option<Vec<f64>> = runs.iter().map(|run| run.get(FINAL_METRIC)).collect();
+
+        Standing {
+            method: short_name(&self.manifest, id).to_owned(),
+            score: mean(&scores),
+            low: interval.low.max(0.0),
+            high: if is_linear {
+                interval.high
+            } else {
+                interval.high.min(MAX_SCORE)
+            },
+            metric: metrics.map(|metrics| mean(&metrics)),
+            is_entry: names::is_entry(id),
+            id: id.to_owned(),
+            loss: has_loss.then(|| libm::pow(loss_product, 1.0 / problems.len() as f64)),
+            speedup: None,
+            problems,
+        }
+    }
+
+    fn problem_standing(&self, id: &str, problem: &str, has_loss: bool) -> ProblemStanding {
+        let runs = self.runs.on(id, problem);
+        let losses: Vec<f64> = runs
+            .clone()
+            .map(|run| run.get(LOSS).unwrap_or(f64::INFINITY))
+            .collect();
+        ProblemStanding {
+            problem: short_name(&self.manifest, problem).to_owned(),
+            score: mean(&replicate_scores(runs)),
+            loss: has_loss.then(|| mean(&losses)),
+            speedup: None,
+        }
+    }
+
+    /// Adds the speed-ups to the standings. `others` are the reference's runs at other budgets.
     fn measure_speedups(&mut self, reference: String, others: &Runs) {
-        let runs = |id: &str, problem: Option<&String>| -> Vec<&ScoredRun> {
-            let runs = self.runs.of(id).iter();
-            let is_kept = |run: &&ScoredRun| problem.is_none_or(|only| run.case.problem == *only);
-            runs.filter(is_kept).collect()
-        };
-        let curve = |problem| ReferenceCurve::new(&runs(&reference, problem), others);
-        let Some(overall) = curve(None) else {
+        let reference_runs: Vec<&ScoredRun> = self.runs.of(&reference).iter().collect();
+        let Some(overall) = ReferenceCurve::new(&reference_runs, others) else {
             return;
         };
-        let curves: Vec<_> = self.problems.iter().map(Some).map(curve).collect();
+
         let is_one_run = self.has_identical_replicates();
+        let measure = |curve: &ReferenceCurve, id: &str, scores: &[f64]| {
+            if id == reference {
+                Speedup::one()
+            } else if is_one_run {
+                curve.speedup(scores, self.level).without_interval()
+            } else {
+                curve.speedup(scores, self.level)
+            }
+        };
+
         for standing in &mut self.standings {
-            let speedup = |curve: &ReferenceCurve, problem| {
-                if standing.id == reference {
-                    return Speedup::one();
-                }
-                let scores = replicate_scores(runs(&standing.id, problem));
-                let speedup = curve.speedup(&scores, self.level);
-                if is_one_run {
-                    speedup.without_interval()
-                } else {
-                    speedup
-                }
+            let scores = replicate_scores(self.runs.of(&standing.id));
+            standing.speedup = Some(measure(&overall, &standing.id, &scores));
+        }
+
+        for (index, problem) in self.problems.iter().enumerate() {
+            let reference_runs: Vec<&ScoredRun> = self.runs.on(&reference, problem).collect();
+            let Some(curve) = ReferenceCurve::new(&reference_runs, others) else {
+                continue;
             };
-            standing.speedup = Some(speedup(&overall, None));
-            let problems = self.problems.iter().zip(&curves);
-            for (row, (problem, curve)) in standing.problems.iter_mut().zip(problems) {
-                row.speedup = curve.as_ref().map(|curve| speedup(curve, Some(problem)));
+            for standing in &mut self.standings {
+                let scores = replicate_scores(self.runs.on(&standing.id, problem));
+                standing.problems[index].speedup = Some(measure(&curve, &standing.id, &scores));
             }
         }
         self.reference = Some((reference, overall));
@@ -260,19 +283,24 @@ impl<'a> Leaderboard<'a> {
 
     /// Compares a method with the baselines, at the levels at which an entry's claim is evaluated.
     pub(super) fn compare_with_baselines(&self, candidate: &Standing) -> Vec<Comparison> {
-        let others = self.standings.iter();
-        let others = others.filter(|other| !other.is_entry && other.id != candidate.id);
-        let compare = |other: &Standing| {
+        let baselines: Vec<&Standing> = self
+            .standings
+            .iter()
+            .filter(|other| !other.is_entry && other.id != candidate.id)
+            .collect();
+
+        let mut comparisons = Vec::new();
+        for other in &baselines {
             let leads = self.leads([candidate, other]);
             // One loss refutes "beats every baseline", so a loss is tested with Bonferroni's correction.
             let level = if mean(&leads) < 0.0 {
-                corrected(self.level, others.clone().count())
+                corrected(self.level, baselines.len())
             } else {
                 self.level
             };
-            self.compare([candidate, other], level)
-        };
-        others.clone().map(compare).collect()
+            comparisons.push(self.compare([candidate, other], level));
+        }
+        comparisons
     }
 
     pub(super) fn entries(&self) -> impl Iterator<Item = &Standing> {
@@ -291,8 +319,10 @@ impl<'a> Leaderboard<'a> {
 
     /// Returns the names of the methods under test: the entries, or else the leader.
     pub fn judged(&self) -> Vec<&str> {
-        let methods = self.under_test().into_iter();
-        methods.map(|standing| standing.method.as_str()).collect()
+        self.under_test()
+            .into_iter()
+            .map(|standing| standing.method.as_str())
+            .collect()
     }
 
     /// Returns the methods under test for which a table has a column: all, or the best if there are many.

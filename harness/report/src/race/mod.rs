@@ -30,13 +30,13 @@ pub(crate) use self::chart::{CHART, chart};
 pub(crate) use self::citation::{about, bibtex, made_by};
 pub(crate) use self::collect::collect;
 pub use self::comparison::{Comparison, Lead};
+pub(crate) use self::figures::figures;
 pub use self::figures::{CurvePoint, curves};
-pub(crate) use self::figures::{RaceFigure, figures};
 pub use self::leaderboard::{Leaderboard, entry_claim};
 pub(crate) use self::page::view;
 pub use self::speedup::Speedup;
 pub use self::standing::{ProblemStanding, Standing, StepTime, StepTimes};
-pub(crate) use self::tables::tables;
+pub(crate) use self::tables::{TextTable, tables};
 pub use self::tuning::{settings, trials};
 
 /// The name of the experiment that ranks the methods.
@@ -71,8 +71,10 @@ pub fn is_race(manifest: &Manifest) -> bool {
 
 /// Returns whether a race has experiments that test how far its leaderboard can be trusted.
 pub(crate) fn has_checks(manifest: &Manifest) -> bool {
-    let mut experiments = manifest.experiments.iter();
-    experiments.any(|spec| ![EXPERIMENT, Race::REFERENCE].contains(&spec.name.as_str()))
+    manifest
+        .experiments
+        .iter()
+        .any(|spec| ![EXPERIMENT, Race::REFERENCE].contains(&spec.name.as_str()))
 }
 
 /// Returns the name by which users know an axis value: an entry's id without its digest.

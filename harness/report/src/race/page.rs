@@ -18,40 +18,36 @@ use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 pub(crate) fn view(
     results: &TypedResults<'_>,
     board: &Leaderboard<'_>,
-    (chart, figures): (&BarChart, &[RaceFigure]),
+    chart: &BarChart,
+    figures: &[RaceFigure],
     command: &str,
 ) -> Value {
     let manifest = results.manifest;
     let tables = tables(board);
     let table = |id: &str| tables.iter().find(|table| table.id == id).map(table_view);
-    let picture = |title: &str, stem: &str, caption: &str| {
-        context! { title => escape_literal(title), stem, caption => escape_outside_code(caption) }
-    };
-    let pictures = |kind: &str| -> Value {
-        let figures = figures.iter().filter(|figure| figure.stem.contains(kind));
-        let view = |it: &RaceFigure| {
-            picture(
-                &it.plot.title,
-                &it.stem,
-                &(it.caption.clone() + &it.plot.omitted()),
-            )
-        };
-        figures.map(view).collect()
-    };
-    let answer = |Exchange { question, answer }: &Exchange| {
-        context! { question => escape_literal(question), answer => escape_literal(answer) }
-    };
+    let answers = board
+        .short_exchanges()
+        .into_iter()
+        .map(|Exchange { question, answer }| {
+            context! { question => escape_literal(&question), answer => escape_literal(&answer) }
+        });
     let warnings = board.standings.iter().flat_map(|row| board.warnings(row));
-    let (leaderboard, others): (Vec<&ExperimentSpec>, Vec<&ExperimentSpec>) =
-        (manifest.experiments.iter()).partition(|spec| spec.name == EXPERIMENT);
-    let claims = manifest.claims.iter().map(|claim| &claim.id);
-    let checks = claims.filter(|id| has_checks(manifest) && !is_entry_claim(id));
+    let (leaderboard, others): (Vec<&ExperimentSpec>, Vec<&ExperimentSpec>) = manifest
+        .experiments
+        .iter()
+        .partition(|spec| spec.name == EXPERIMENT);
+    let checks = manifest
+        .claims
+        .iter()
+        .map(|claim| &claim.id)
+        .filter(|id| has_checks(manifest) && !is_entry_claim(id));
+
     context! {
         standings => table("leaderboard"),
         entries => table("entries"),
         scores => table("scores"),
         settings => table("settings"),
-        answers => board.short_exchanges().iter().map(answer).collect::<Value>(),
+        answers => answers.collect::<Value>(),
         caveats => board.caveats().iter().map(|text| escape_literal(text)).collect::<Value>(),
         scope => manifest.race().map(|race| escape_markdown(race.scope.trim())),
         resolution => board.measured_resolution(&results.report).map(|text| escape_literal(&text)),
@@ -61,9 +57,9 @@ pub(crate) fn view(
         made_by => escape_markdown(&made_by(command)),
         bibtex => bibtex(),
         chart => picture(&chart.title, CHART, &chart.caption),
-        curves => pictures("curves"),
-        profiles => pictures("profile"),
-        sensitivities => pictures("tuning"),
+        curves => pictures(figures, "curves"),
+        profiles => pictures(figures, "profile"),
+        sensitivities => pictures(figures, "tuning"),
         warnings => warnings.map(|text| escape_outside_code(&text)).collect::<Value>(),
         problems => manifest.race().map(|race| escape_markdown(race.problems.trim())),
         checks => checks.collect::<Value>(),
@@ -76,18 +72,39 @@ pub(crate) fn view(
     }
 }
 
+fn picture(title: &str, stem: &str, caption: &str) -> Value {
+    context! { title => escape_literal(title), stem, caption => escape_outside_code(caption) }
+}
+
+/// Returns the template data of the figures whose file name contains `kind`.
+fn pictures(figures: &[RaceFigure], kind: &str) -> Value {
+    figures
+        .iter()
+        .filter(|figure| figure.stem.contains(kind))
+        .map(|figure| {
+            let caption = figure.caption.clone() + &figure.plot.omitted();
+            picture(&figure.plot.title, &figure.stem, &caption)
+        })
+        .collect()
+}
+
+/// Escapes the cells of a row. An interval, or a number and its unit, stays on one line.
+fn row_view(cells: &[String]) -> Value {
+    cells
+        .iter()
+        .map(|text| {
+            escape_literal(text)
+                .replace(" %", "\u{a0}%")
+                .replace(" [", "\u{a0}[")
+        })
+        .collect()
+}
+
 fn table_view(table: &TextTable) -> Value {
-    // Keep an interval, or a number and its unit, on one line.
-    let markdown = |text: &String| {
-        escape_literal(text)
-            .replace(" %", "\u{a0}%")
-            .replace(" [", "\u{a0}[")
-    };
-    let line = |cells: &Vec<String>| cells.iter().map(markdown).collect::<Value>();
     context! {
         caption => escape_outside_code(&table.caption),
-        header => line(&table.header),
-        rows => table.rows.iter().map(line).collect::<Value>(),
+        header => row_view(&table.header),
+        rows => table.rows.iter().map(|row| row_view(row)).collect::<Value>(),
         labels => table.labels,
         phrases => table.phrases,
     }

@@ -33,12 +33,11 @@ impl Leaderboard<'_> {
         let is_comparable =
             !self.is_own_problem() && baselines.clone().any(|row| row.id == STRONG_ADAM);
         let opponent = baselines.find(|row| baseline.is_none_or(|id| row.id == id))?;
-        let speedup = |row: &Standing| row.speedup.as_ref()?.estimate;
-        let (Some(own), Some(other), true) = (speedup(entry), speedup(opponent), is_comparable)
-        else {
-            return self.stated_resolution();
+
+        let lead = match [entry, opponent].map(|row| row.speedup.as_ref()?.estimate) {
+            [Some(of_entry), Some(of_opponent)] if is_comparable => of_entry / of_opponent,
+            _ => return self.stated_resolution(),
         };
-        let lead = own / other;
         let (relation, conclusion) = if lead > resolution {
             ("exceeds", "")
         } else {
@@ -56,16 +55,19 @@ impl Leaderboard<'_> {
     /// States the resolution with its interval, if the report has the experiments that measure it.
     pub(super) fn measured_resolution(&self, report: &Report) -> Option<String> {
         let mut recipes = Runs::new(report.tables.get(RECIPE_RUNS)?, "method").0;
-        let own = recipes.remove(STRONG_ADAM)?;
+        let adam_runs = recipes.remove(STRONG_ADAM)?;
         let longer = Runs::new(report.tables.get(RECIPES_REFERENCE_RUNS)?, "factor");
-        let curve = ReferenceCurve::new(&own.iter().collect::<Vec<_>>(), &longer)?;
+        let curve = ReferenceCurve::new(&adam_runs.iter().collect::<Vec<_>>(), &longer)?;
+
         let total = |scores: &[f64]| scores.iter().sum::<f64>();
         let best = recipes
             .values()
             .map(replicate_scores)
             .max_by(|a, b| total(a).total_cmp(&total(b)))?;
         let gain = curve.speedup(&best, corrected(LEVEL, recipes.len()));
-        let (count, adam) = (recipes.len(), self.name(STRONG_ADAM));
+
+        let count = recipes.len();
+        let adam = self.name(STRONG_ADAM);
         Some(format!(
             "On new seeds at size quick, the best of {count} combinations of cheap changes has a speed-up of {} over {adam}. \
              A lead of that size is no evidence of a better method.",

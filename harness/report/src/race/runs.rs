@@ -59,6 +59,7 @@ impl Runs {
             let scalars = points.entry(&row.axes).or_default();
             scalars.insert(row.metric.clone(), row.y.median);
         }
+
         let runs = points.into_iter().filter_map(|(axes, scalars)| {
             let run = ScoredRun {
                 case: Case {
@@ -72,6 +73,7 @@ impl Runs {
             run.get(SCORE)?;
             Some((axes.get(owner)?.to_string(), run))
         });
+
         let mut methods: BTreeMap<String, Vec<ScoredRun>> = BTreeMap::new();
         for (method, run) in runs {
             methods.entry(method).or_default().push(run);
@@ -91,8 +93,9 @@ impl Runs {
         method: &str,
         problem: &'a str,
     ) -> impl Iterator<Item = &'a ScoredRun> + Clone + use<'a> {
-        let runs = self.of(method).iter();
-        runs.filter(move |run| run.case.problem == problem)
+        self.of(method)
+            .iter()
+            .filter(move |run| run.case.problem == problem)
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = &ScoredRun> {

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use harness_core::statistics::{mean, mean_interval, student_t_quantile};
 use serde::Serialize;
 
-use super::runs::{Runs, ScoredRun, differences, replicate_scores};
+use super::runs::{Case, Runs, ScoredRun, differences, replicate_scores};
 
 /// A speed-up over the reference baseline. A number beyond the reference's budgets is `None`.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -74,29 +74,22 @@ impl Speedup {
 pub(super) struct ReferenceCurve(Vec<(f64, Vec<f64>)>);
 
 impl ReferenceCurve {
-    /// Combines the reference's runs in the leaderboard, `own`, with those at other factors. Uses the cases
-    /// of `own` and the replicates that all factors have. Returns `None` without a second factor.
-    pub(super) fn new(own: &[&ScoredRun], others: &Runs) -> Option<Self> {
-        let cases: BTreeSet<_> = own.iter().map(|run| &run.case).collect();
+    /// Combines the reference's runs in the leaderboard, `ranked`, with those at other factors. Uses the cases
+    /// of `ranked` and the replicates that all factors have. Returns `None` without a second factor.
+    pub(super) fn new(ranked: &[&ScoredRun], others: &Runs) -> Option<Self> {
+        let cases: BTreeSet<_> = ranked.iter().map(|run| &run.case).collect();
         let mut points = Vec::new();
         for (factor, runs) in &others.0 {
             let factor: f64 = factor.parse().ok()?;
-            let run_of = |case, replicate| {
-                let mut runs = runs.iter();
-                runs.find(|run| run.case == case && run.replicate == replicate)
-            };
-            let complete = (0..).map_while(|replicate| {
-                let runs = cases.iter().map(|&case| run_of(case.clone(), replicate));
-                runs.collect::<Option<Vec<_>>>()
-                    .filter(|runs| !runs.is_empty())
-            });
+            let complete = (0..).map_while(|replicate| complete_replicate(runs, &cases, replicate));
             let scores = replicate_scores(complete.flatten());
             if factor > 0.0 && factor.total_cmp(&1.0).is_ne() && !scores.is_empty() {
                 points.push((factor, scores));
             }
         }
-        points.push((1.0, replicate_scores(own.iter().copied())));
+        points.push((1.0, replicate_scores(ranked.iter().copied())));
         points.sort_by(|a, b| a.0.total_cmp(&b.0));
+
         let replicates = points.iter().map(|(_, scores)| scores.len()).min()?;
         for (_, scores) in &mut points {
             scores.truncate(replicates);
@@ -114,8 +107,10 @@ impl ReferenceCurve {
 
     /// Returns the first two factors between which the mean score does not rise.
     pub(super) fn first_decline(&self) -> Option<[f64; 2]> {
-        let mut pairs = self.0.windows(2);
-        let pair = pairs.find(|pair| mean(&pair[1].1) <= mean(&pair[0].1))?;
+        let pair = self
+            .0
+            .windows(2)
+            .find(|pair| mean(&pair[1].1) <= mean(&pair[0].1))?;
         Some([pair[0].0, pair[1].0])
     }
 
@@ -125,57 +120,55 @@ impl ReferenceCurve {
     /// exceeds 1 exactly if the method beats the reference. The interval covers all crossings.
     pub(super) fn speedup(&self, scores: &[f64], level: f64) -> Speedup {
         let factors = self.factors();
+        let leads = Leads {
+            factors: &factors,
+            by_factor: self
+                .0
+                .iter()
+                .map(|(_, reference)| differences(scores, reference))
+                .collect(),
+            level,
+        };
         let last = factors.len() - 1;
-        let leads: Vec<Vec<f64>> = (self.0.iter())
-            .map(|(_, reference)| differences(scores, reference))
-            .collect();
-        let means: Vec<f64> = leads.iter().map(|leads| mean(leads)).collect();
-        let between = |index: usize, fraction: f64| {
-            factors[index] * libm::pow(factors[index + 1] / factors[index], fraction)
-        };
-        let crossing = |index: usize| {
-            let fraction = means[index] / (means[index] - means[index + 1]);
-            let is_inside = (0.0..=1.0).contains(&fraction);
-            is_inside.then(|| between(index, fraction))
-        };
-        let one = factors.partition_point(|factor| *factor < 1.0);
-        let estimate = match means[one] {
-            lead if lead > 0.0 => (one..last).find_map(crossing),
-            lead if lead < 0.0 => (0..one).rev().find_map(crossing),
-            _ => Some(1.0),
-        };
-        let is_beyond = |sign: f64| estimate.is_none() && sign * means[one] > 0.0;
-        let above = is_beyond(1.0).then_some(factors[last]);
-        let below = is_beyond(-1.0).then_some(factors[0]);
 
-        let is_accepted = |index: usize| {
-            let interval = mean_interval(&leads[index], level);
-            interval.low <= 0.0 && 0.0 <= interval.high
+        let one = factors.partition_point(|factor| *factor < 1.0);
+        let lead = mean(&leads.by_factor[one]);
+        let estimate = if lead > 0.0 {
+            (one..last).find_map(|index| leads.crossing(index))
+        } else if lead < 0.0 {
+            (0..one).rev().find_map(|index| leads.crossing(index))
+        } else {
+            Some(1.0)
         };
-        let mut accepted: Vec<f64> = (0..last).filter_map(crossing).collect();
-        accepted.extend((0..=last).filter(|i| is_accepted(*i)).map(|i| factors[i]));
-        for index in 0..last {
-            let fractions = critical_fractions(&leads[index], &leads[index + 1], level);
-            accepted.extend(fractions.map(|fraction| between(index, fraction)));
-        }
-        accepted.sort_by(f64::total_cmp);
-        let low = accepted.first().copied();
-        let low = low.filter(|_| below.is_none() && !is_accepted(0));
-        let high = accepted.last().copied();
-        let high = high.filter(|_| above.is_none() && !is_accepted(last));
+        let above = (estimate.is_none() && lead > 0.0).then_some(factors[last]);
+        let below = (estimate.is_none() && lead < 0.0).then_some(factors[0]);
+
+        // An end of the interval is unknown if it may lie beyond the factors that were run.
+        let accepted = leads.accepted_factors();
+        let low = if below.is_some() || leads.is_accepted(0) {
+            None
+        } else {
+            accepted.first().copied()
+        };
+        let high = if above.is_some() || leads.is_accepted(last) {
+            None
+        } else {
+            accepted.last().copied()
+        };
 
         let number = |value: f64| format!("{value:.2}");
-        let bounds = [format!("< {}", factors[0]), format!("> {}", factors[last])];
-        let [lowest, highest] = &bounds;
-        let bound = if above.is_some() { highest } else { lowest };
+        let lowest = format!("< {}", factors[0]);
+        let highest = format!("> {}", factors[last]);
+        let bound = if above.is_some() { &highest } else { &lowest };
         let mut text = estimate.map_or_else(|| bound.clone(), number) + "×";
         let mut limited = [above.or(below).unwrap_or(1.0); 2];
         if !accepted.is_empty() {
             limited = [low.unwrap_or(factors[0]), high.unwrap_or(factors[last])];
-            let low = low.map_or_else(|| lowest.clone(), number);
-            let high = high.map_or_else(|| highest.clone(), number);
+            let low = low.map_or(lowest, number);
+            let high = high.map_or(highest, number);
             text = format!("{text} [{low}, {high}]");
         }
+
         Speedup {
             estimate,
             low,
@@ -185,6 +178,71 @@ impl ReferenceCurve {
             text,
             limited,
         }
+    }
+}
+
+/// Returns a replicate's run of each case; `None` if one is missing, or if there is no case.
+fn complete_replicate<'a>(
+    runs: &'a [ScoredRun],
+    cases: &BTreeSet<&Case>,
+    replicate: u32,
+) -> Option<Vec<&'a ScoredRun>> {
+    if cases.is_empty() {
+        return None;
+    }
+    cases
+        .iter()
+        .map(|case| {
+            runs.iter()
+                .find(|run| run.case == **case && run.replicate == replicate)
+        })
+        .collect()
+}
+
+/// A method's lead over the reference, at each factor of the reference's budget.
+struct Leads<'a> {
+    factors: &'a [f64],
+    /// The lead in each replicate.
+    by_factor: Vec<Vec<f64>>,
+    /// The confidence level.
+    level: f64,
+}
+
+impl Leads<'_> {
+    /// Interpolates geometrically between the factor at `index` and the next one.
+    fn factor_between(&self, index: usize, fraction: f64) -> f64 {
+        self.factors[index] * libm::pow(self.factors[index + 1] / self.factors[index], fraction)
+    }
+
+    /// Returns the factor at which the mean lead is zero, if it lies between that at `index` and the next one.
+    fn crossing(&self, index: usize) -> Option<f64> {
+        let start = mean(&self.by_factor[index]);
+        let end = mean(&self.by_factor[index + 1]);
+        let fraction = start / (start - end);
+        (0.0..=1.0)
+            .contains(&fraction)
+            .then(|| self.factor_between(index, fraction))
+    }
+
+    /// Returns whether the t-test finds no difference at the factor with this index.
+    fn is_accepted(&self, index: usize) -> bool {
+        let interval = mean_interval(&self.by_factor[index], self.level);
+        interval.low <= 0.0 && 0.0 <= interval.high
+    }
+
+    /// Returns increasing factors at which the t-test finds no difference, including the smallest and the largest.
+    fn accepted_factors(&self) -> Vec<f64> {
+        let mut accepted: Vec<f64> = (0..self.factors.len())
+            .filter(|index| self.is_accepted(*index))
+            .map(|index| self.factors[index])
+            .collect();
+        for (index, pair) in self.by_factor.windows(2).enumerate() {
+            accepted.extend(self.crossing(index));
+            let fractions = critical_fractions(&pair[0], &pair[1], self.level);
+            accepted.extend(fractions.map(|fraction| self.factor_between(index, fraction)));
+        }
+        accepted.sort_by(f64::total_cmp);
+        accepted
     }
 }
 
@@ -200,17 +258,18 @@ fn critical_fractions(start: &[f64], end: &[f64], level: f64) -> impl Iterator<I
             let products = x.iter().zip(y).map(|(x, y)| (x - mean_x) * (y - mean_y));
             mean_x * mean_y - t * t * products.sum::<f64>() / (n * (n - 1.0))
         };
-        let (a, half_b, c) = (
-            form(&slope, &slope),
-            form(start, &slope),
-            form(start, start),
-        );
+
+        let a = form(&slope, &slope);
+        let half_b = form(start, &slope);
+        let c = form(start, start);
         // This form avoids cancellation. Without a real root, both are NaN.
         let q = -(half_b + (half_b * half_b - a * c).sqrt().copysign(half_b));
         [q / a, c / q]
     });
-    let roots = roots.into_iter().flatten();
-    roots.filter(|fraction| (0.0..=1.0).contains(fraction))
+    roots
+        .into_iter()
+        .flatten()
+        .filter(|fraction| (0.0..=1.0).contains(fraction))
 }
 
 #[cfg(test)]

@@ -35,27 +35,32 @@ pub(crate) fn tables(board: &Leaderboard<'_>) -> Vec<TextTable> {
     tables.chain([scores(board), settings(board)]).collect()
 }
 
+/// Creates a table with a row for each method. `header` and `cells` give the columns after its name.
 fn table(
     board: &Leaderboard<'_>,
-    (id, mut caption): (&'static str, String),
+    id: &'static str,
+    mut caption: String,
     header: impl Iterator<Item = String>,
     cells: impl Fn(&Standing) -> Vec<String>,
 ) -> TextTable {
-    let row = |standing: &Standing| {
+    let rows = board.standings.iter().map(|standing| {
         let mut name = board.name(&standing.id).to_owned();
         if id == "leaderboard" {
             name.push_str(board.handicap_mark(&standing.id));
         }
         std::iter::once(name).chain(cells(standing)).collect()
-    };
-    if let Some(note) = board.handicap_note().filter(|_| id == "leaderboard") {
+    });
+    if id == "leaderboard"
+        && let Some(note) = board.handicap_note()
+    {
         caption.extend([" ", note]);
     }
+
     TextTable {
         id,
         caption,
         header: std::iter::once("Method".to_owned()).chain(header).collect(),
-        rows: board.standings.iter().map(row).collect(),
+        rows: rows.collect(),
         labels: 1,
         phrases: 0,
     }
@@ -69,7 +74,7 @@ fn by_problem(
     cell: impl Fn(&Standing, usize) -> String,
 ) -> TextTable {
     let header = board.problems.iter().map(|id| board.name(id).to_owned());
-    table(board, (id, caption.to_owned()), header, |standing| {
+    table(board, id, caption.to_owned(), header, |standing| {
         let problems = 0..board.problems.len();
         problems.map(|index| cell(standing, index)).collect()
     })
@@ -110,13 +115,15 @@ fn standings(board: &Leaderboard<'_>) -> TextTable {
          for the number of baselines.",
         intervals(board, board.replicates),
     );
+
     let columns = board.columns();
     let ratios = columns.iter().map(|column| {
         let name = board.name(&column.id);
         format!("{name}'s error relative to this method")
     });
     let header = std::iter::once("Score".to_owned()).chain(ratios);
-    let table = table(board, ("leaderboard", caption), header, |standing| {
+
+    let table = table(board, "leaderboard", caption, header, |standing| {
         let Standing {
             score, low, high, ..
         } = standing;
@@ -137,10 +144,11 @@ fn standings(board: &Leaderboard<'_>) -> TextTable {
     }
 }
 
-fn losses(board: &Leaderboard<'_>) -> TextTable {
-    let reference = board.reference();
-    let reference =
-        reference.map(|(id, factors)| (board.name(id), board.tuned_name(id), list(factors)));
+/// Explains how a race that scores a validation loss compares its methods.
+fn losses_caption(board: &Leaderboard<'_>) -> String {
+    let reference = board
+        .reference()
+        .map(|(id, factors)| (board.name(id), board.tuned_name(id), list(factors)));
     let intervals = intervals(board, ranked_replicates(board));
     let method = match &reference {
         Some((name, tuned, factors)) => format!(
@@ -151,28 +159,42 @@ fn losses(board: &Leaderboard<'_>) -> TextTable {
         ),
         None => format!("Methods are compared by paired {intervals}."),
     };
+
     let ranking = board
         .metric()
         .map(|name| format!("The methods are tuned and ranked by `{name}`. "))
         .unwrap_or_default();
-    let caption = format!(
+    format!(
         "{ranking}Losses are means over the replicates; lower is better. A run that diverges counts with its initial \
          loss. {method}"
-    );
+    )
+}
+
+/// Returns the leaderboard of a race that scores a validation loss.
+fn losses(board: &Leaderboard<'_>) -> TextTable {
     let columns = board.columns();
     let losses = board.problems.iter().map(|id| match board.problems.len() {
         1 => "Validation loss".to_owned(),
         _ => format!("Validation loss, {}", board.name(id)),
     });
-    let comparisons = columns.iter();
     let header = board
         .metric()
         .map(|name| format!("Validation {name}"))
         .into_iter()
         .chain(losses)
-        .chain(reference.map(|(name, ..)| format!("Speed-up over {name}")))
-        .chain(comparisons.map(|column| format!("Compared with {}", board.name(&column.id))));
-    let table = table(board, ("leaderboard", caption), header, |standing| {
+        .chain(
+            board
+                .reference()
+                .map(|(id, _)| format!("Speed-up over {}", board.name(id))),
+        )
+        .chain(
+            columns
+                .iter()
+                .map(|column| format!("Compared with {}", board.name(&column.id))),
+        );
+
+    let caption = losses_caption(board);
+    let table = table(board, "leaderboard", caption, header, |standing| {
         let losses = standing.problems.iter().map(ProblemStanding::loss_text);
         let comparisons = columns.iter().map(|column| {
             let row = board.comparison(&column.method, &standing.method);
@@ -182,7 +204,12 @@ fn losses(board: &Leaderboard<'_>) -> TextTable {
             .metric_text()
             .into_iter()
             .chain(losses)
-            .chain(standing.speedup.as_ref().map(|it| unbroken(&it.text)))
+            .chain(
+                standing
+                    .speedup
+                    .as_ref()
+                    .map(|speedup| unbroken(&speedup.text)),
+            )
             .chain(comparisons)
             .collect()
     });
@@ -200,6 +227,7 @@ fn entries(board: &Leaderboard<'_>) -> Option<TextTable> {
         2..=MAX_ALL_PAIRS => (entries.len(), "The entries compared with each other"),
         _ => (1, "Each entry compared with the next"),
     };
+
     let mut rows = Vec::new();
     for (index, entry) in entries.iter().enumerate() {
         for other in entries[index + 1..].iter().take(reach) {
@@ -209,6 +237,7 @@ fn entries(board: &Leaderboard<'_>) -> Option<TextTable> {
             rows.push([names, [unbroken(&row.ratio_text()), verdict]].concat());
         }
     }
+
     let quantity = if board.has_loss() { "loss" } else { "error" };
     let correction = match pairs(entries.len()) {
         1 => String::new(),
@@ -249,6 +278,7 @@ fn scores(board: &Leaderboard<'_>) -> TextTable {
     if board.runs.all().any(|run| run.get(ACCURACY).is_some()) {
         caption.push_str(", with the mean test accuracy in parentheses");
     }
+
     by_problem(board, "scores", &(caption + "."), |standing, index| {
         let row = &standing.problems[index];
         let text = match (row.loss, &row.speedup) {
@@ -258,6 +288,7 @@ fn scores(board: &Leaderboard<'_>) -> TextTable {
             }
             _ => row.loss_text(),
         };
+
         let runs = board.runs.on(&standing.id, &board.problems[index]);
         let accuracies: Vec<f64> = runs.filter_map(|run| run.get(ACCURACY)).collect();
         if accuracies.is_empty() {

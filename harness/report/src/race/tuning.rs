@@ -118,6 +118,7 @@ pub(super) fn typical_settings<'a>(runs: impl Iterator<Item = &'a ScoredRun>) ->
             _ => {}
         }
     }
+
     let medians = numbers.iter().map(|(name, values)| {
         // Two digits would round a momentum of 0.996 to 1.
         let value = median(values);
@@ -159,9 +160,11 @@ pub(super) struct Sweep<'a> {
     pub(super) points: Vec<(f64, f64)>,
 }
 
+/// The metrics of each trial, by the trial's axes.
+type Trials<'a> = BTreeMap<&'a Axes, BTreeMap<&'a str, f64>>;
+
 /// Returns the sweeps at each problem's largest budget. Methods without a positive numeric setting have none.
 pub(super) fn sweeps(table: &TableRows) -> Vec<Sweep<'_>> {
-    type Trials<'a> = BTreeMap<&'a Axes, BTreeMap<&'a str, f64>>;
     let mut groups: BTreeMap<[&Value; 2], BTreeMap<&Value, Trials<'_>>> = BTreeMap::new();
     for row in &table.rows {
         let axes = ["problem", "method", "budget"].map(|name| row.axes.get(name));
@@ -171,31 +174,41 @@ pub(super) fn sweeps(table: &TableRows) -> Vec<Sweep<'_>> {
             trial.or_default().insert(&row.metric, row.y.median);
         }
     }
-    let sweeps = groups.into_iter().filter_map(|(key, mut budgets)| {
-        let (_, trials) = budgets.pop_last()?;
-        let metrics = trials.values().flat_map(BTreeMap::keys);
-        let parameters: BTreeSet<(&str, &str)> = metrics
-            .filter_map(|&metric| match Scalar::parse(metric)? {
-                Scalar::Tuned(name) => Some((name, metric)),
-                _ => None,
-            })
-            .collect();
-        let (parameter, metric) = (parameters.into_iter())
-            .min_by_key(|(name, _)| step_size_rank(name).unwrap_or(u8::MAX))?;
-        let finished = trials
-            .values()
-            .filter(|trial| !trial.contains_key(STOPPED_AT));
-        let points = finished.filter_map(|trial| {
-            let rate = trial.get(metric).filter(|rate| **rate > 0.0)?;
-            Some((*rate, *trial.get(LOSS)?))
-        });
-        let [problem, method] = key;
-        Some(Sweep {
-            problem,
-            method,
-            parameter,
-            points: points.collect(),
+
+    groups
+        .into_iter()
+        .filter_map(|([problem, method], budgets)| {
+            let (_, trials) = budgets.last_key_value()?;
+            sweep(problem, method, trials)
         })
+        .filter(|sweep| !sweep.points.is_empty())
+        .collect()
+}
+
+/// Pairs each finished trial's loss with the setting that is most like a learning rate.
+fn sweep<'a>(problem: &'a Value, method: &'a Value, trials: &Trials<'a>) -> Option<Sweep<'a>> {
+    let metrics = trials.values().flat_map(BTreeMap::keys);
+    let parameters: BTreeSet<(&str, &str)> = metrics
+        .filter_map(|&metric| match Scalar::parse(metric)? {
+            Scalar::Tuned(name) => Some((name, metric)),
+            _ => None,
+        })
+        .collect();
+    let (parameter, metric) = parameters
+        .into_iter()
+        .min_by_key(|(name, _)| step_size_rank(name).unwrap_or(u8::MAX))?;
+
+    let finished = trials
+        .values()
+        .filter(|trial| !trial.contains_key(STOPPED_AT));
+    let points = finished.filter_map(|trial| {
+        let rate = trial.get(metric).filter(|rate| **rate > 0.0)?;
+        Some((*rate, *trial.get(LOSS)?))
     });
-    sweeps.filter(|sweep| !sweep.points.is_empty()).collect()
+    Some(Sweep {
+        problem,
+        method,
+        parameter,
+        points: points.collect(),
+    })
 }

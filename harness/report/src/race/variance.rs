@@ -12,8 +12,10 @@ const ROUNDING: f64 = 1e-5;
 /// Returns whether there are several values, and all are equal apart from rounding.
 fn is_constant(values: &[f64]) -> bool {
     let centre = mean(values);
-    let is_close = |value: &f64| (value - centre).abs() <= ROUNDING * centre.abs();
-    values.len() > 1 && values.iter().all(is_close)
+    values.len() > 1
+        && values
+            .iter()
+            .all(|value| (value - centre).abs() <= ROUNDING * centre.abs())
 }
 
 impl Leaderboard<'_> {
@@ -50,6 +52,7 @@ impl Leaderboard<'_> {
                 self.replicates
             ));
         }
+
         let with_recipe = self.recipe_comparisons();
         let rows = self.comparisons.iter().chain(&self.entry_comparisons);
         let Comparison {

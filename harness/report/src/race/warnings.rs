@@ -13,7 +13,9 @@ impl Leaderboard<'_> {
     /// Returns one sentence for each of a method's problems: runs that ended early, and best settings that
     /// lie at the edge of their range in most replicates.
     pub fn warnings(&self, standing: &Standing) -> Vec<String> {
-        let (method, runs) = (&standing.method, self.runs.of(&standing.id));
+        let method = &standing.method;
+        let runs = self.runs.of(&standing.id);
+
         let mut warnings = Vec::new();
         for (flag, event, consequence) in [
             (DIVERGED, "diverged", ", which score 0"),
@@ -32,6 +34,7 @@ impl Leaderboard<'_> {
                 ));
             }
         }
+
         let errors: f64 = runs
             .iter()
             .filter_map(|run| run.get(NUMERICAL_ERRORS))
@@ -42,6 +45,7 @@ impl Leaderboard<'_> {
                  diverged."
             ));
         }
+
         if let Some(progress) = runs.iter().find_map(|run| run.get(BARELY_LEARNS)) {
             warnings.push(format!(
                 "{method} barely learns: its best trial improves the initial {} by {:.1} %.",
@@ -49,6 +53,7 @@ impl Leaderboard<'_> {
                 100.0 * progress
             ));
         }
+
         warnings.extend(untried_warnings(method, runs));
         warnings.extend(self.edge_warnings(standing));
         warnings
@@ -70,6 +75,7 @@ impl Leaderboard<'_> {
         }
     }
 
+    /// Names the parameters whose best value lies at the same edge of their range in most runs on a problem.
     fn edge_warnings(&self, standing: &Standing) -> Vec<String> {
         // An edge is −1 or 1 if the best value is the lowest or the highest one tried.
         let mut edges: BTreeMap<&str, BTreeMap<&str, Vec<f64>>> = BTreeMap::new();
@@ -81,6 +87,7 @@ impl Leaderboard<'_> {
                 }
             }
         }
+
         let remedy = if standing.is_entry {
             " Set a wider range with `TUNE` in an entry file."
         } else {
@@ -121,6 +128,7 @@ impl Leaderboard<'_> {
                 self.name(id)
             ))
         });
+
         let caveats = [
             self.variance_caveat(),
             self.dependence(),
@@ -133,43 +141,64 @@ impl Leaderboard<'_> {
 
     /// Names the problems without which another method would lead.
     fn dependence(&self) -> Option<String> {
-        let leader = self.standings.first().filter(|_| self.problems.len() > 1)?;
-        let without = |problem: &String| {
-            let score = |standing: &Standing| {
-                let runs = self.runs.of(&standing.id).iter();
-                let others = runs.filter(|run| run.case.problem != *problem);
-                mean(&replicate_scores(others))
-            };
-            let own = score(leader);
-            let scores = self.standings.iter().map(|other| (score(other), other));
-            let ahead: Vec<_> = scores.filter(|(score, _)| *score > own).collect();
-            let (_, best) = ahead.iter().min_by(|a, b| b.0.total_cmp(&a.0))?;
-            Some(format!(
-                "Without {}, {} leads and {} ranks {} of {}.",
-                self.name(problem),
-                self.name(&best.id),
-                self.name(&leader.id),
-                ahead.len() + 1,
-                self.standings.len()
-            ))
+        if self.problems.len() < 2 {
+            return None;
+        }
+        let changes: Vec<String> = self
+            .problems
+            .iter()
+            .filter_map(|problem| self.new_leader_without(problem))
+            .collect();
+        (!changes.is_empty())
+            .then(|| format!("The lead depends on one problem. {}", changes.join(" ")))
+    }
+
+    /// Says which method leads without a problem; `None` if the leader stays ahead.
+    fn new_leader_without(&self, problem: &str) -> Option<String> {
+        let score = |standing: &Standing| {
+            let others = self
+                .runs
+                .of(&standing.id)
+                .iter()
+                .filter(|run| run.case.problem != problem);
+            mean(&replicate_scores(others))
         };
-        let changes: Vec<String> = self.problems.iter().filter_map(without).collect();
-        let sentence = format!("The lead depends on one problem. {}", changes.join(" "));
-        (!changes.is_empty()).then_some(sentence)
+
+        let leader = self.standings.first()?;
+        let leader_score = score(leader);
+        let ahead: Vec<_> = self
+            .standings
+            .iter()
+            .map(|other| (score(other), other))
+            .filter(|(score, _)| *score > leader_score)
+            .collect();
+        let (_, best) = ahead.iter().min_by(|a, b| b.0.total_cmp(&a.0))?;
+
+        Some(format!(
+            "Without {}, {} leads and {} ranks {} of {}.",
+            self.name(problem),
+            self.name(&best.id),
+            self.name(&leader.id),
+            ahead.len() + 1,
+            self.standings.len()
+        ))
     }
 
     /// Counts the runs that reach the highest score.
     fn saturation(&self) -> Option<String> {
-        let (mut counts, mut problems) = (Vec::new(), BTreeSet::new());
+        let mut counts = Vec::new();
+        let mut problems = BTreeSet::new();
         for standing in &self.standings {
             let runs = self.runs.of(&standing.id);
             let saturated = runs.iter().filter(|run| run.score() >= MAX_SCORE);
             problems.extend(saturated.clone().map(|run| self.name(&run.case.problem)));
-            let (name, count) = (self.name(&standing.id), saturated.count());
+            let name = self.name(&standing.id);
+            let count = saturated.count();
             if count > 0 {
                 counts.push(format!("{name} in {count} of {} runs", runs.len()));
             }
         }
+
         (!counts.is_empty() && !self.is_linear()).then(|| {
             format!(
                 "The score saturates at its limit of {MAX_SCORE} on {}: {}. Further progress in these runs \
@@ -189,11 +218,12 @@ fn untried_warnings(method: &str, runs: &[ScoredRun]) -> Vec<String> {
             *counts.entry(name).or_default() += 1;
         }
     }
+
     let total = runs.len();
-    let warning = |(name, count)| {
+    let warnings = counts.into_iter().map(|(name, count)| {
         format!(
             "{method}'s `{name}` was never varied for {count} of {total} runs. Tune fewer settings, or raise `--set trials=N`."
         )
-    };
-    counts.into_iter().map(warning).collect()
+    });
+    warnings.collect()
 }

@@ -43,7 +43,10 @@ pub(super) fn collect<'a>(
     settings: &'a Settings<'a>,
     report: &mut Report,
 ) -> Option<Vec<(&'a Axes, Axes)>> {
-    let (axis, tuning) = (&study.task_axis()?.name, Tuning::new(manifest)?);
+    let axis = &study.task_axis()?.name;
+    let tuning = Tuning::new(manifest)?;
+
+    // A method is a setting without its task and its tuned axes.
     let others = [tuning.axes.as_slice(), std::slice::from_ref(axis)].concat();
     let mut methods = BTreeMap::<Axes, Vec<(&Axes, Vec<&Run>)>>::new();
     for (point, runs) in settings {
@@ -56,7 +59,9 @@ pub(super) fn collect<'a>(
                 .push((point, runs));
         }
     }
-    let (mut chosen, mut rows) = (Chosen::new(), Vec::new());
+
+    let mut chosen = Chosen::new();
+    let mut rows = Vec::new();
     for (method, settings) in methods {
         for (best, runs) in tuning.held_out(study, &settings) {
             let point = settings[best].0;
@@ -71,6 +76,7 @@ pub(super) fn collect<'a>(
     if grid.ranks.is_some() {
         bootstrap(study, &grid, &chosen, report);
     }
+
     let mut drawn = Vec::new();
     for method in grid.methods.iter().take(MAX_CURVES) {
         for task in grid.tasks.iter().take(MAX_PANELS) {
@@ -81,38 +87,40 @@ pub(super) fn collect<'a>(
     Some(drawn)
 }
 
-/// Adds the table of aggregates and the figure of profiles.
-fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Report) {
-    let metric = &grid.tuning.metric;
-    let sign = if metric.higher_is_better { 1.0 } else { -1.0 };
-    let scores = |method: &Axes, task: &Value| {
-        let sign = if grid.is_higher_better(task) {
-            1.0
-        } else {
-            -1.0
-        };
-        let runs = chosen[&(method.clone(), task.clone())].1.iter();
+const fn sign(higher_is_better: bool) -> f64 {
+    if higher_is_better { 1.0 } else { -1.0 }
+}
+
+/// Returns a method's independent scores on each shared task, negated where lower is better.
+fn scores_by_task(study: &Study, grid: &Grid, chosen: &Chosen<'_>, method: &Axes) -> Vec<Vec<f64>> {
+    let mut tasks = Vec::new();
+    for task in &grid.shared {
+        let sign = sign(grid.is_higher_better(task));
+        let (_, runs) = &chosen[&(method.clone(), task.clone())];
         let scores: Vec<f64> = runs
-            .filter_map(|run| Some(sign * study.score(run, metric)?))
+            .iter()
+            .filter_map(|run| Some(sign * study.score(run, &grid.tuning.metric)?))
             .collect();
         // Folds are no independent runs, so only their mean counts.
-        if study.folds.is_some() {
+        tasks.push(if study.folds.is_some() {
             vec![mean(&scores)]
         } else {
             scores
-        }
-    };
-    let of_method = |method: &Axes| {
-        grid.shared
-            .iter()
-            .map(|task| scores(method, task))
-            .collect()
-    };
-    let mut scores: Vec<Vec<Vec<f64>>> = grid
+        });
+    }
+    tasks
+}
+
+/// Adds the table of aggregates and the figure of profiles.
+fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Report) {
+    let metric = &grid.tuning.metric;
+    // The scores by method, task and run.
+    let mut scores: Vec<_> = grid
         .ranked()
-        .map(|(method, _)| of_method(&method.axes))
+        .map(|(method, _)| scores_by_task(study, grid, chosen, &method.axes))
         .collect();
     let (worst, best) = normalise(&mut scores, study.is_normalised);
+
     let has_seeds = scores.iter().flatten().all(|runs| runs.len() > 1);
     let resampled = if has_seeds {
         Resampled::Seeds
@@ -123,9 +131,10 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
         .map(|step| worst + (best - worst) * f64::from(step) / f64::from(STEPS))
         .collect();
     // Scores that were not normalised here keep their own direction.
-    let sign = if study.is_normalised { sign } else { 1.0 };
+    let sign = sign(!study.is_normalised || metric.higher_is_better);
 
-    let (mut rows, mut profiles) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut profiles = Vec::new();
     for (index, ((method, rank), scores)) in
         grid.ranked().zip(&scores).take(MAX_METHODS).enumerate()
     {
@@ -134,26 +143,25 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
         } else {
             &[]
         };
-        let (all, n) = (
-            aggregates(scores, thresholds, resampled),
-            scores.iter().map(Vec::len).sum(),
-        );
-        let [iqm, a, b] = all[0].map(|value| sign * value);
+        let estimates = aggregates(scores, thresholds, resampled);
+        let n = scores.iter().map(Vec::len).sum();
+
+        // A negative sign swaps the ends of the interval.
+        let [iqm, a, b] = estimates[0].map(|value| sign * value);
+        let iqm = Mean {
+            n,
+            values: [iqm, a.min(b), a.max(b)],
+        };
         rows.push(row(
             &method.axes,
             "mean-rank".to_owned(),
             scores.len(),
             rank,
         ));
-        rows.extend(
-            Mean {
-                n,
-                values: [iqm, a.min(b), a.max(b)],
-            }
-            .rows(&method.axes, iqm_name(resampled)),
-        );
-        profiles.extend(thresholds.iter().zip(&all[1..]).map(
-            |(threshold, &[median, low, high])| FigureRow {
+        rows.extend(iqm.rows(&method.axes, iqm_name(resampled)));
+
+        for (threshold, &[median, low, high]) in thresholds.iter().zip(&estimates[1..]) {
+            profiles.push(FigureRow {
                 panel: String::new(),
                 series: encode(&method.axes),
                 kind: FigureKind::Measured,
@@ -165,9 +173,10 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
                     low,
                     high,
                 },
-            },
-        ));
+            });
+        }
     }
+
     report.tables.insert(AGGREGATES.to_owned(), table_of(rows));
     report.figures.insert(PROFILES.to_owned(), profiles);
 }
@@ -183,11 +192,13 @@ fn normalise(methods: &mut [Vec<Vec<f64>>], is_comparable: bool) -> (f64, f64) {
             .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))
             .unwrap_or_default()
     }
+
     let (worst, best) = if is_comparable {
         range(methods.iter().flatten().flatten())
     } else {
         (0.0, 1.0)
     };
+
     for task in 0..methods[0].len() {
         let (low, high) = range(methods.iter().flat_map(|tasks| &tasks[task]));
         for score in methods.iter_mut().flat_map(|tasks| &mut tasks[task]) {

@@ -26,6 +26,8 @@ pub(super) fn aggregates(
     // The scores are sorted once, and a resample only changes their weights.
     let mut ascending: Vec<(f64, usize)> = tasks.iter().flatten().copied().zip(0..).collect();
     ascending.sort_by(|a, b| a.0.total_cmp(&b.0));
+
+    // The indices of each task's runs, and the weight of one of them.
     let mut strata = Vec::new();
     let mut weights = Vec::new();
     for runs in tasks {
@@ -33,16 +35,20 @@ pub(super) fn aggregates(
         strata.push((weights.len()..weights.len() + runs.len(), weight));
         weights.extend(runs.iter().map(|_| weight));
     }
+
+    // Each statistic's first value comes from the data, and the others from the resamples.
     let mut samples = vec![Vec::new(); 1 + thresholds.len()];
     record(&ascending, &weights, thresholds, &mut samples);
+
     let mut rng = ChaCha8Rng::seed_from_u64(0);
     let mut draw = |count: usize| rng.random_range(0..count as u32) as usize;
     for _ in 0..RESAMPLES {
         weights.fill(0.0);
         for (runs, weight) in &strata {
             if resampled == Resampled::Seeds {
-                runs.clone()
-                    .for_each(|_| weights[runs.start + draw(runs.len())] += weight);
+                for _ in runs.clone() {
+                    weights[runs.start + draw(runs.len())] += weight;
+                }
             } else {
                 let (runs, weight) = &strata[draw(strata.len())];
                 runs.clone().for_each(|run| weights[run] += weight);
@@ -50,14 +56,14 @@ pub(super) fn aggregates(
         }
         record(&ascending, &weights, thresholds, &mut samples);
     }
-    let summary = |all: &Vec<f64>| {
-        [
-            all[0],
-            quantile(&all[1..], 0.025),
-            quantile(&all[1..], 0.975),
-        ]
-    };
-    samples.iter().map(summary).collect()
+
+    samples
+        .iter()
+        .map(|sample| {
+            let [low, high] = [0.025, 0.975].map(|level| quantile(&sample[1..], level));
+            [sample[0], low, high]
+        })
+        .collect()
 }
 
 /// Appends each statistic of the weighted scores to its sample.
@@ -69,7 +75,11 @@ fn record(
 ) {
     // A whole number of runs is trimmed, as by `scipy.stats.trim_mean`.
     let trimmed = (ascending.len() / 4) as f64 / ascending.len() as f64;
-    let (mut below, mut sum, mut next) = (0.0_f64, 0.0, 0_usize);
+
+    // The total weight of the scores so far, their trimmed sum, and the index of the next threshold.
+    let mut below = 0.0_f64;
+    let mut sum = 0.0;
+    let mut next = 0_usize;
     for (score, run) in ascending {
         while thresholds
             .get(next)
@@ -82,6 +92,7 @@ fn record(
         sum += score * (above.min(1.0 - trimmed) - below.max(trimmed)).max(0.0);
         below = above;
     }
+
     samples[next + 1..]
         .iter_mut()
         .for_each(|sample| sample.push(0.0));

@@ -27,6 +27,7 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
     let Some((study, experiment)) = manifest.study().zip(manifest.experiments.first()) else {
         return;
     };
+
     let folds = Vec::from_iter(study.fold_axis().map(|axis| axis.name.clone()));
     let mut settings = Settings::new();
     for runs in table.runs().chunk_by(|a, b| a.cell.axes == b.cell.axes) {
@@ -35,7 +36,9 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
             .or_default()
             .extend(runs);
     }
-    let (mut rows, mut costs) = (Vec::new(), Vec::new());
+
+    let mut rows = Vec::new();
+    let mut costs = Vec::new();
     for (axes, runs) in &settings {
         let means: Vec<_> = study
             .metrics
@@ -45,18 +48,8 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
         for (metric, mean) in study.metrics.iter().zip(&means) {
             rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
         }
-        let repeats = runs[0].records.scalars.get(Study::REPEATS);
-        rows.extend(repeats.map(|value| row(axes, Study::REPEATS.to_owned(), 1, *value)));
+        rows.extend(remark_rows(axes, runs));
         costs.push((axes, cost(&study.metrics[0], means[0])));
-        let scalars = runs.iter().flat_map(|run| run.records.scalars.keys());
-        let notes: BTreeSet<_> = scalars
-            .filter(|name| name.starts_with(Study::NOTE))
-            .collect();
-        rows.extend(
-            notes
-                .into_iter()
-                .map(|note| row(axes, note.clone(), 1, 1.0)),
-        );
     }
     report.tables.insert(MEANS.to_owned(), table_of(rows));
 
@@ -78,6 +71,24 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
     }
 }
 
+/// Returns the rows that say whether a setting's script repeats its results, and what its runs have noted.
+fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
+    let mut rows = Vec::new();
+    if let Some(repeats) = runs[0].records.scalars.get(Study::REPEATS) {
+        rows.push(row(axes, Study::REPEATS.to_owned(), 1, *repeats));
+    }
+
+    let notes: BTreeSet<_> = runs
+        .iter()
+        .flat_map(|run| run.records.scalars.keys())
+        .filter(|name| name.starts_with(Study::NOTE))
+        .collect();
+    for note in notes {
+        rows.push(row(axes, note.clone(), 1, 1.0));
+    }
+    rows
+}
+
 /// Returns a table with a column for each axis that its rows have.
 pub(super) fn table_of(rows: Vec<TableRow>) -> TableRows {
     let axes = rows.first().into_iter().flat_map(|row| row.axes.names());
@@ -90,18 +101,19 @@ pub(super) fn table_of(rows: Vec<TableRow>) -> TableRows {
 /// Returns the curves of some settings, each under the name of its method.
 fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<FigureRow> {
     let series = |point: &Axes| encode(&point.only(figure.series.iter().map(String::as_str)));
-    let panel = |point: &Axes| Some(encode_value(point.get(figure.panels.as_ref()?)?));
-    let names = drawn.iter().map(|(point, method)| {
-        (
-            (panel(point).unwrap_or_default(), series(point)),
-            series(method),
-        )
-    });
-    let names: BTreeMap<_, _> = names.collect();
+    let mut names = BTreeMap::new();
+    for (point, method) in drawn {
+        let panel = figure.panels.as_ref().and_then(|axis| point.get(axis));
+        let panel = panel.map(encode_value).unwrap_or_default();
+        names.insert((panel, series(point)), series(method));
+    }
+
     let mut kept = Vec::new();
     for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
         let name = names.get(&(curve[0].panel.clone(), curve[0].series.clone()));
-        if let Some(name) = name.filter(|_| curve.len() > 1) {
+        if curve.len() > 1
+            && let Some(name) = name
+        {
             kept.extend(thinned(curve).map(|row| FigureRow {
                 series: name.clone(),
                 ..row

@@ -43,20 +43,7 @@ impl Exhibit {
     /// Returns the template data.
     pub(super) fn view(&self) -> Value {
         let table = match &self.content {
-            Content::Table { rows, bold, .. } => {
-                let cell = |position, text: &String| match escape_literal(text) {
-                    text if bold.contains(&position) => format!("**{text}**"),
-                    text => text,
-                };
-                let row = |(row, cells): (usize, &Vec<String>)| -> Value {
-                    cells
-                        .iter()
-                        .enumerate()
-                        .map(|(column, text)| cell((row, column), text))
-                        .collect()
-                };
-                Some(rows.iter().enumerate().map(row).collect::<Value>())
-            }
+            Content::Table { rows, bold, .. } => Some(table_view(rows, bold)),
             Content::Sketch(_) | Content::Plot(_) => None,
         };
         let title = self
@@ -64,6 +51,23 @@ impl Exhibit {
             .split(['.', ',', ';'])
             .next()
             .map(escape_literal);
-        context! { id => &self.id, title, caption => escape_literal(&self.caption).replace(" %", "&nbsp;%"), table }
+        let caption = escape_literal(&self.caption).replace(" %", "&nbsp;%");
+        context! { id => &self.id, title, caption, table }
     }
+}
+
+/// Returns a table's cells as Markdown.
+fn table_view(rows: &[Vec<String>], bold: &BTreeSet<(usize, usize)>) -> Value {
+    let rows = rows.iter().enumerate().map(|(row, cells)| {
+        let cells = cells.iter().enumerate().map(|(column, text)| {
+            let text = escape_literal(text);
+            if bold.contains(&(row, column)) {
+                format!("**{text}**")
+            } else {
+                text
+            }
+        });
+        cells.collect::<Value>()
+    });
+    rows.collect()
 }

@@ -39,27 +39,25 @@ pub(super) struct Grid {
 impl Grid {
     /// Reads the table of methods by tasks, if there is one, and ranks its methods.
     pub(super) fn read(manifest: &Manifest, study: &Study, report: &Report) -> Option<Self> {
-        let (axis, tuning) = (study.task_axis()?.clone(), Tuning::new(manifest)?);
+        let axis = study.task_axis()?.clone();
+        let tuning = Tuning::new(manifest)?;
+        let table = report.tables.get(TASK_MEANS)?;
+
         let others = [tuning.axes.as_slice(), std::slice::from_ref(&axis.name)].concat();
         let mut means: BTreeMap<Axes, BTreeMap<Value, Mean>> = BTreeMap::new();
-        for rows in report
-            .tables
-            .get(TASK_MEANS)?
-            .rows
-            .chunk_by(|a, b| a.axes == b.axes)
-        {
-            let (task, mean) = (
-                rows[0].axes.get(&axis.name)?,
-                Mean::find(rows, &tuning.metric.name)?,
-            );
+        for rows in table.rows.chunk_by(|a, b| a.axes == b.axes) {
+            let task = rows[0].axes.get(&axis.name)?;
+            let mean = Mean::find(rows, &tuning.metric.name)?;
             means
                 .entry(rows[0].axes.without(&others))
                 .or_default()
                 .insert(task.clone(), mean);
         }
+
         let tasks: BTreeSet<&Value> = means.values().flat_map(BTreeMap::keys).collect();
         let mut tasks: Vec<Value> = tasks.into_iter().cloned().collect();
         tasks.sort_by_cached_key(|task| task.as_text().map(natural_order));
+
         let methods = means.into_iter().map(|(axes, means)| Method {
             axes,
             means,
@@ -78,32 +76,40 @@ impl Grid {
     }
 
     fn rank(&mut self) {
-        // Ranks need every method on every task, so a method with few results would discard most tasks.
         let directions: BTreeMap<&Value, bool> = self
             .tasks
             .iter()
             .map(|task| (task, self.is_higher_better(task)))
             .collect();
-        let methods = self.methods.iter_mut();
-        let mut ranked: Vec<&mut Method> = methods
+
+        // Ranks need every method on every task, so a method with few results would discard most tasks.
+        let mut ranked: Vec<&mut Method> = self
+            .methods
+            .iter_mut()
             .filter(|method| 2 * method.means.len() > self.tasks.len())
             .collect();
-        let is_shared =
-            |task: &&Value| ranked.iter().all(|method| method.means.contains_key(*task));
-        self.shared = self.tasks.iter().filter(is_shared).cloned().collect();
+        self.shared = self.tasks.clone();
+        self.shared
+            .retain(|task| ranked.iter().all(|method| method.means.contains_key(task)));
         if ranked.len() < 2 || self.shared.len() < 2 {
             return;
         }
-        let costs = |task: &Value| -> Vec<f64> {
-            ranked
-                .iter()
-                .map(|method| method.means[task].cost(directions[task]))
-                .collect()
-        };
-        let ranks = Ranks::new(&self.shared.iter().map(costs).collect::<Vec<_>>());
+
+        let costs: Vec<Vec<f64>> = self
+            .shared
+            .iter()
+            .map(|task| {
+                ranked
+                    .iter()
+                    .map(|method| method.means[task].cost(directions[task]))
+                    .collect()
+            })
+            .collect();
+        let ranks = Ranks::new(&costs);
         for (method, rank) in ranked.iter_mut().zip(&ranks.means) {
             method.rank = Some(*rank);
         }
+
         let rank = |method: &Method| method.rank.unwrap_or(f64::INFINITY);
         self.methods.sort_by(|a, b| rank(a).total_cmp(&rank(b)));
         self.ranks = Some(ranks);
@@ -116,13 +122,14 @@ impl Grid {
 
     /// Says how settings were chosen, after a space; empty if nothing is tuned.
     pub(super) fn tuning_note(&self) -> String {
-        match self.tuning.axes.join(" and ") {
-            axes if axes.is_empty() => axes,
-            axes => format!(
-                " Results are held out from the tuning of {axes} by {}: other seeds or tasks chose the setting of each run.",
-                self.tuning.on.column
-            ),
+        let axes = self.tuning.axes.join(" and ");
+        if axes.is_empty() {
+            return String::new();
         }
+        format!(
+            " Results are held out from the tuning of {axes} by {}: other seeds or tasks chose the setting of each run.",
+            self.tuning.on.column
+        )
     }
 
     /// Returns the methods that have a rank, with it.

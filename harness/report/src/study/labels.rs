@@ -16,46 +16,56 @@ const NONE: &str = "none";
 const LONG_LABEL: usize = 40;
 
 pub(super) fn value(study: &Study, point: &Axes, axis: &Field) -> String {
-    let text = point.get(&axis.name).map(ToString::to_string);
-    let text = text.filter(|text| !text.is_empty());
+    let text = point
+        .get(&axis.name)
+        .map(ToString::to_string)
+        .filter(|text| !text.is_empty());
     study.display(text.as_deref().unwrap_or(NONE)).to_owned()
 }
 
 /// Returns the axes that tell settings apart, or all of a lone setting's.
 pub(super) fn naming_axes<'a>(study: &'a Study, points: &[&Axes]) -> Vec<&'a Field> {
-    let names = |axis: &&Field| match points {
+    let axes = study.axes.iter().filter(|axis| match points {
         [only] => only.get(&axis.name).is_some(),
         _ => points
             .windows(2)
             .any(|pair| pair[0].get(&axis.name) != pair[1].get(&axis.name)),
-    };
-    study.axes.iter().filter(names).collect()
+    });
+    axes.collect()
 }
 
 /// Returns a distinct label for each setting, such as `adam, lr = 0.01`.
 pub(super) fn labels(study: &Study, points: &[&Axes]) -> Vec<String> {
     let mut axes = naming_axes(study, points);
-    let with = |axes: &[&Field], is_short| -> Vec<String> {
-        points
-            .iter()
-            .map(|point| label(study, point, axes, is_short))
-            .collect()
-    };
-    let is_long = |labels: Vec<String>| {
-        labels
-            .iter()
-            .any(|label| label.chars().count() > LONG_LABEL)
-    };
-    let short: BTreeSet<String> = axes.iter().map(|axis| initials(&axis.name)).collect();
-    let is_short = is_long(with(&axes, false)) && short.len() == axes.len();
+    let abbreviations: BTreeSet<String> = axes.iter().map(|axis| initials(&axis.name)).collect();
+    let is_short =
+        any_is_long(&label_all(study, points, &axes, false)) && abbreviations.len() == axes.len();
+
+    // Drop axes from the last one on, as long as the labels stay distinct.
+    let mut labels = label_all(study, points, &axes, is_short);
     for index in (1..axes.len()).rev() {
         let fewer = [&axes[..index], &axes[index + 1..]].concat();
-        let distinct: BTreeSet<String> = with(&fewer, is_short).into_iter().collect();
-        if is_long(with(&axes, is_short)) && distinct.len() == points.len() {
+        let shorter = label_all(study, points, &fewer, is_short);
+        let distinct: BTreeSet<&String> = shorter.iter().collect();
+        if any_is_long(&labels) && distinct.len() == points.len() {
             axes = fewer;
+            labels = shorter;
         }
     }
-    with(&axes, is_short)
+    labels
+}
+
+fn label_all(study: &Study, points: &[&Axes], axes: &[&Field], is_short: bool) -> Vec<String> {
+    points
+        .iter()
+        .map(|point| label(study, point, axes, is_short))
+        .collect()
+}
+
+fn any_is_long(labels: &[String]) -> bool {
+    labels
+        .iter()
+        .any(|label| label.chars().count() > LONG_LABEL)
 }
 
 /// Shortens `weight-decay` to `wd`. A single word stays.
@@ -70,28 +80,30 @@ fn initials(name: &str) -> String {
 }
 
 fn label(study: &Study, point: &Axes, axes: &[&Field], is_short: bool) -> String {
-    let parts = axes
+    let parts: Vec<String> = axes
         .iter()
         .filter_map(|axis| match value(study, point, axis) {
             text if text == NONE => None,
             text if point.get(&axis.name)?.as_text().is_some() => Some(text),
             number if is_short => Some(format!("{} = {number}", initials(&axis.name))),
             number => Some(format!("{} = {number}", axis.name)),
-        });
-    match parts.collect::<Vec<_>>() {
-        parts if parts.is_empty() && !axes.is_empty() => format!("{} = {NONE}", axes[0].name),
-        parts => parts.join(", "),
+        })
+        .collect();
+    if parts.is_empty()
+        && let Some(first) = axes.first()
+    {
+        return format!("{} = {NONE}", first.name);
     }
+    parts.join(", ")
 }
 
 /// Names a plot's series as the study's tables do.
 pub(super) fn relabel(study: &Study, plot: &mut Plot) {
     let points: Vec<&Axes> = plot.series.iter().map(|series| &series.axes).collect();
     let names = labels(study, &points);
-    plot.series
-        .iter_mut()
-        .zip(names)
-        .for_each(|(series, name)| series.name = name);
+    for (series, name) in plot.series.iter_mut().zip(names) {
+        series.name = name;
+    }
     plot.has_legend_above = true;
 }
 
@@ -105,21 +117,20 @@ pub(crate) fn adapt(
 ) {
     relabel(study, plot);
     plot.has_large_panels = plot.panels.len() > 1;
+
     let tasks: BTreeSet<&str> = rows.iter().map(|row| row.panel.as_str()).collect();
     for (task, axis) in tasks
         .into_iter()
         .filter_map(|text| decode_value(text).ok().zip(figure.panels.as_ref()))
     {
         let title = value_label(manifest, axis, &task);
-        if let Some((panel, name)) = plot
-            .panels
-            .iter_mut()
-            .find(|panel| panel.title == title)
-            .zip(task.as_text())
+        if let Some(name) = task.as_text()
+            && let Some(panel) = plot.panels.iter_mut().find(|panel| panel.title == title)
         {
             study.display(name).clone_into(&mut panel.title);
         }
     }
+
     let metric = study.metrics.iter().find(|metric| metric.name == figure.y);
     let mut curves = rows.chunk_by(|a, b| (&a.panel, &a.series) == (&b.panel, &b.series));
     plot.point_limit = curves

@@ -28,14 +28,24 @@ impl Mean {
             .iter()
             .filter_map(|run| study.score(run, metric))
             .collect();
-        let (n, centre, interval) = (values.len(), mean(&values), mean_interval(&values, 0.95));
-        let fold = |run: &&Run| run.cell.axes.get(&study.fold_axis()?.name).cloned();
-        let folds = runs.iter().filter_map(fold).collect::<BTreeSet<_>>().len();
+        if values.is_empty() {
+            return None;
+        }
+        let n = values.len();
+        let centre = mean(&values);
+        let interval = mean_interval(&values, 0.95);
+
+        // The training sets of folds overlap, which makes the plain interval too narrow.
+        let folds = runs
+            .iter()
+            .filter_map(|run| run.cell.axes.get(&study.fold_axis()?.name))
+            .collect::<BTreeSet<_>>()
+            .len();
         let widened = |end: f64| match folds {
             ..2 => end,
             _ => centre + fold_correction(n, folds) * (end - centre),
         };
-        (n > 0).then(|| Self {
+        Some(Self {
             n,
             values: [centre, widened(interval.low), widened(interval.high)],
         })
@@ -74,14 +84,27 @@ impl Mean {
     pub(super) fn half_width(self) -> Option<f64> {
         let [centre, low, high] = self.values;
         // The mean of equal numbers has a rounding error.
-        Some(0.5 * (high - low)).filter(|half| half.is_finite() && *half > 1e-12 * centre.abs())
+        let half = 0.5 * (high - low);
+        (half.is_finite() && half > 1e-12 * centre.abs()).then_some(half)
+    }
+
+    /// Returns the exponent of the leading digit of the mean or of an end of its interval, whichever is largest.
+    fn magnitude(self) -> i32 {
+        self.values
+            .into_iter()
+            .filter(|value| value.is_normal())
+            .map(magnitude)
+            .max()
+            .unwrap_or(0)
     }
 
     /// Returns the decimal place that suits the mean with the ends of its interval.
     fn place_for_limits(self) -> i32 {
-        let [centre, low, high] = self
-            .half_width()
-            .map_or([self.values[0]; 3], |_| self.values);
+        let [centre, low, high] = if self.half_width().is_some() {
+            self.values
+        } else {
+            [self.values[0]; 3]
+        };
         decimal_place_for(centre, low, high, [f64::INFINITY; 2])
     }
 
@@ -99,41 +122,65 @@ impl Mean {
 
 /// Formats comparable means as `0.91 [0.89, 0.93]`.
 pub(super) fn with_limits(means: &[Option<Mean>], higher_is_better: bool) -> Vec<String> {
-    let numbers = |mean: Mean| mean.values;
-    let join = |[centre, low, high]: [String; 3]| format!("{centre} [{low}, {high}]");
     in_one_notation(
         means,
         higher_is_better,
         Mean::place_for_limits,
-        (numbers, join),
+        |mean| mean.values,
+        |[centre, low, high]| format!("{centre} [{low}, {high}]"),
     )
 }
 
 /// Formats comparable means as `0.912 ± 0.021`, which suits a wide table.
 pub(super) fn with_half_widths(means: &[Option<Mean>], higher_is_better: bool) -> Vec<String> {
     let common = common_place(means.iter().flatten().copied());
-    let place = |mean: Mean| mean.place_for_half_width().unwrap_or(common);
-    let numbers = |mean: Mean| [mean.values[0], mean.half_width().unwrap_or_default()];
-    let join = |[centre, half]: [String; 2]| format!("{centre} ± {half}");
-    in_one_notation(means, higher_is_better, place, (numbers, join))
+    in_one_notation(
+        means,
+        higher_is_better,
+        |mean| mean.place_for_half_width().unwrap_or(common),
+        |mean| [mean.values[0], mean.half_width().unwrap_or_default()],
+        |[centre, half]| format!("{centre} ± {half}"),
+    )
 }
 
 /// Formats all means with the same decimals, which the best one decides to within a digit. If that would need long
 /// numbers, each gets a power of ten instead.
+///
+/// `place` gives the decimal place that suits one mean, `numbers` its numbers, and `join` their final text.
 fn in_one_notation<const N: usize>(
     means: &[Option<Mean>],
     higher_is_better: bool,
     place: impl Fn(Mean) -> i32,
-    (numbers, join): (impl Fn(Mean) -> [f64; N], impl Fn([String; N]) -> String),
+    numbers: impl Fn(Mean) -> [f64; N],
+    join: impl Fn([String; N]) -> String,
 ) -> Vec<String> {
-    let size = |mean: Mean| {
-        mean.values
-            .into_iter()
-            .filter(|value| value.is_normal())
-            .map(magnitude)
-            .max()
-            .unwrap_or(0)
-    };
+    let shared = shared_place(means, higher_is_better, &place);
+    let texts = means.iter().map(|mean| {
+        let Some(mean) = *mean else {
+            return MISSING.to_owned();
+        };
+        if !mean.values[0].is_finite() {
+            return "diverged".to_owned();
+        }
+
+        let (place, power) = match shared {
+            Some(place) => (place, None),
+            None => (place(mean), Some(mean.magnitude())),
+        };
+        match mean.half_width() {
+            Some(_) => with_power(numbers(mean), place, power, true, &join),
+            None => with_power([mean.values[0]], place, power, true, |[text]| text),
+        }
+    });
+    texts.collect()
+}
+
+/// Returns the decimal place at which all means can be written without a power of ten, if there is one.
+fn shared_place(
+    means: &[Option<Mean>],
+    higher_is_better: bool,
+    place: impl Fn(Mean) -> i32,
+) -> Option<i32> {
     let known = means
         .iter()
         .flatten()
@@ -143,35 +190,20 @@ fn in_one_notation<const N: usize>(
         a.cost(higher_is_better)
             .total_cmp(&b.cost(higher_is_better))
     });
-    let peers = known
-        .clone()
-        .filter(|mean| Some(size(*mean) + 1) >= best.map(size) && mean.half_width().is_some());
-    let common = best.map_or(0, |best| {
-        peers
-            .map(&place)
-            .min()
-            .unwrap_or_else(|| place(best))
-            .max(place(best) - 1)
-    });
-    let largest = known.map(size).max().unwrap_or(0);
-    let is_plain =
-        largest < 7 && largest - common <= 9 && (best.map_or(0, size) >= -3 || common >= -5);
-    let text = |mean: Mean| {
-        let (place, power) = if is_plain {
-            (common, None)
-        } else {
-            (place(mean), Some(size(mean)))
-        };
-        match mean.half_width() {
-            _ if !mean.values[0].is_finite() => "diverged".to_owned(),
-            Some(_) => with_power(numbers(mean), place, power, true, &join),
-            None => with_power([mean.values[0]], place, power, true, |[text]| text),
-        }
+    let Some(best) = best else {
+        return Some(0);
     };
-    means
-        .iter()
-        .map(|mean| mean.map_or_else(|| MISSING.to_owned(), text))
-        .collect()
+
+    let finest = known
+        .clone()
+        .filter(|mean| mean.magnitude() + 1 >= best.magnitude() && mean.half_width().is_some())
+        .map(&place)
+        .min();
+    let common = finest.unwrap_or_else(|| place(best)).max(place(best) - 1);
+
+    let largest = known.map(Mean::magnitude).max().unwrap_or(0);
+    let is_plain = largest < 7 && largest - common <= 9 && (best.magnitude() >= -3 || common >= -5);
+    is_plain.then_some(common)
 }
 
 /// Returns the decimal place for results that stand side by side without intervals. It shows up to four significant
@@ -186,34 +218,43 @@ fn common_place(means: impl Iterator<Item = Mean>) -> i32 {
         .map(|value| magnitude(*value))
         .min()
         .unwrap_or(0);
-    let units = |place: i32| {
-        values
-            .iter()
-            .map(move |value| value / libm::exp10(f64::from(place)))
-    };
-    let distinct = |place| {
-        units(place)
-            .map(|units| libm::round(units).to_bits())
-            .collect::<BTreeSet<_>>()
-            .len()
-    };
-    let is_exact =
-        |place: &i32| units(*place).all(|units| (units - libm::round(units)).abs() < 1e-7);
-    let exact = (size - 3..=size.min(0)).rev().find(is_exact);
-    let apart = || {
-        (size - 5..=size - 3)
-            .rev()
-            .find(|place| distinct(*place) == distinct(size - 5))
-    };
-    let place = exact.or_else(apart).unwrap_or(size - 3);
+
+    let exact = (size - 3..=size.min(0)).rev().find(|place| {
+        in_units(&values, *place).all(|units| (units - libm::round(units)).abs() < 1e-7)
+    });
+    let most_distinct = count_distinct(&values, size - 5);
+    let apart = (size - 5..=size - 3)
+        .rev()
+        .find(|place| count_distinct(&values, *place) == most_distinct);
+    let place = exact.or(apart).unwrap_or(size - 3);
+
     // Without an interval, zeros in place of digits would look exact.
     if size < 7 { place.min(0) } else { place }
 }
 
+/// Expresses values as multiples of a decimal place.
+fn in_units(values: &[f64], place: i32) -> impl Iterator<Item = f64> {
+    values
+        .iter()
+        .map(move |value| value / libm::exp10(f64::from(place)))
+}
+
+/// Counts the values that differ after rounding to a decimal place.
+fn count_distinct(values: &[f64], place: i32) -> usize {
+    in_units(values, place)
+        .map(|units| libm::round(units).to_bits())
+        .collect::<BTreeSet<_>>()
+        .len()
+}
+
 /// Says what the numbers of a table are. `notation` names the form of an interval.
 pub(super) fn legend(study: &Study, means: &[Mean], notation: &str) -> String {
-    let counts = || means.iter().map(|mean| mean.n);
-    let (fewest, most) = (counts().min().unwrap_or(1), counts().max().unwrap_or(1));
+    let fewest = means.iter().map(|mean| mean.n).min().unwrap_or(1);
+    let most = means.iter().map(|mean| mean.n).max().unwrap_or(1);
+    if most == 1 {
+        return "Each number is a single result, so it has no confidence interval.".to_owned();
+    }
+
     let (unit, covered) = match study.folds {
         Some(_) => ("folds", "new data, by the Nadeau–Bengio correction"),
         None => ("runs", "new seeds"),
@@ -223,14 +264,12 @@ pub(super) fn legend(study: &Study, means: &[Mean], notation: &str) -> String {
     } else {
         format!("{fewest} to {most}")
     };
-    let finite = || means.iter().filter(|mean| mean.values[0].is_finite());
-    if most == 1 {
-        return "Each number is a single result, so it has no confidence interval.".to_owned();
-    }
-    if finite().all(|mean| mean.half_width().is_none()) {
+
+    let mut finite = means.iter().filter(|mean| mean.values[0].is_finite());
+    if finite.clone().all(|mean| mean.half_width().is_none()) {
         return format!("Mean of {count} {unit}, which do not vary.");
     }
-    let bare = if finite().any(|mean| mean.half_width().is_none()) {
+    let bare = if finite.any(|mean| mean.half_width().is_none()) {
         " Single or identical results have no interval."
     } else {
         ""

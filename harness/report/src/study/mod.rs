@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 use harness_core::Axes;
 use harness_core::claims::{Claim, Finding, PartState, Verdict, describe_comparison};
 use harness_core::manifest::{Field, Model, Study};
-use harness_formats::summaries::TableRow;
 use minijinja::{Value, context};
 
 pub(crate) use self::collect::collect;
@@ -66,19 +65,19 @@ impl StudySummary {
             .get(MEANS)
             .map_or(&[][..], |table| &table.rows);
         study.notes.extend(run_notes(rows));
-        let setting = |rows: &[TableRow]| {
-            let means = study
+
+        let mut settings = Vec::new();
+        for rows in rows.chunk_by(|a, b| a.axes == b.axes) {
+            let means: Vec<_> = study
                 .metrics
                 .iter()
-                .map(|metric| Mean::find(rows, &metric.name));
-            (rows[0].axes.clone(), means.collect::<Vec<_>>())
-        };
-        let mut settings: Vec<_> = rows
-            .chunk_by(|a, b| a.axes == b.axes)
-            .map(setting)
-            .collect();
+                .map(|metric| Mean::find(rows, &metric.name))
+                .collect();
+            settings.push((rows[0].axes.clone(), means));
+        }
         let first = study.metrics.first()?;
         settings.sort_by(|a, b| cost(first, a.1[0]).total_cmp(&cost(first, b.1[0])));
+
         let repeats = rows
             .iter()
             .filter(|row| row.metric == Study::REPEATS)
@@ -102,18 +101,21 @@ impl StudySummary {
     pub fn table(&self, settings: usize, metrics: usize) -> Vec<Vec<String>> {
         let points: Vec<&Axes> = self.settings.iter().map(|(point, _)| point).collect();
         let axes = naming_axes(&self.study, &points);
-        let (study, shown) = (&self.study, &self.settings[..settings.min(self.settings())]);
-        let names = axes.iter().map(|axis| axis_heading(study, axis, "setting"));
-        let names = names.chain([study.display("runs").to_owned()]);
-        let metrics = study.metrics.iter().take(metrics);
-        let header = names
-            .chain(metrics.clone().map(|metric| heading(study, metric)))
+        let study = &self.study;
+        let shown = &self.settings[..settings.min(self.settings())];
+
+        let mut header: Vec<String> = axes
+            .iter()
+            .map(|axis| axis_heading(study, axis, "setting"))
             .collect();
-        let column = |(index, metric): (usize, &Field)| {
+        header.push(study.display("runs").to_owned());
+        let mut columns = Vec::new();
+        for (index, metric) in study.metrics.iter().take(metrics).enumerate() {
+            header.push(heading(study, metric));
             let means: Vec<_> = shown.iter().map(|(_, means)| means[index]).collect();
-            with_limits(&means, metric.higher_is_better)
-        };
-        let columns: Vec<Vec<String>> = metrics.enumerate().map(column).collect();
+            columns.push(with_limits(&means, metric.higher_is_better));
+        }
+
         let rows = shown.iter().enumerate().map(|(row, (point, means))| {
             let runs = means.iter().flatten().map(|mean| mean.n).max().unwrap_or(0);
             let values = axes.iter().map(|axis| value(study, point, axis));
@@ -130,19 +132,19 @@ impl StudySummary {
 
     /// Says how each claim across tasks or folds was tested, and what its interval covers.
     pub fn comparisons(&self, results: &Results<'_>) -> Vec<String> {
+        if self.study.tasks.is_none() && self.study.folds.is_none() {
+            return Vec::new();
+        }
+
         let model = Model::new(results.manifest);
         let results = &results.typed(&model);
-        let judged = results
+        results
             .judged()
-            .filter(|_| self.study.tasks.is_some() || self.study.folds.is_some());
-        let described = judged.filter_map(|(claim, finding)| {
-            Some(format!(
-                "{}: {}",
-                claim.id,
-                describe(results, claim, finding)?
-            ))
-        });
-        described.collect()
+            .filter_map(|(claim, finding)| {
+                let text = describe(results, claim, finding)?;
+                Some(format!("{}: {text}", claim.id))
+            })
+            .collect()
     }
 
     /// Returns what a reader must know about the runs, one sentence each.
@@ -163,27 +165,33 @@ impl StudySummary {
             notes.push(format!(
                 "The results were imported from {results}, not rerun."
             ));
-            notes.extend((seed.is_none() && self.study.folds.is_none()).then(|| {
-                "No column of seeds is given, so all runs count as independent.".to_owned()
-            }));
+            if seed.is_none() && self.study.folds.is_none() {
+                notes.push(
+                    "No column of seeds is given, so all runs count as independent.".to_owned(),
+                );
+            }
         } else if !command.concat().contains("{seed}") {
             notes.push("The command has no {seed}, so the script must draw its own.".to_owned());
         }
-        notes.extend((self.repeats == Some(false)).then(|| {
-            "The script does not repeat bit for bit: two runs with the same seed differed. The confidence intervals \
-             include this variation, but it would hide a fixed seed, so check that the script uses the seed it is given.".to_owned()
-        }));
+
+        if self.repeats == Some(false) {
+            let note = "The script does not repeat bit for bit: two runs with the same seed differed. The confidence \
+                intervals include this variation, but it would hide a fixed seed, so check that the script uses the \
+                seed it is given.";
+            notes.push(note.to_owned());
+        }
         notes.extend_from_slice(&self.study.notes);
+
         let unused = &self.study.unused_columns;
-        notes.extend((!unused.is_empty()).then(|| {
+        if !unused.is_empty() {
             let more = if unused.len() > columns {
                 "; the report names more"
             } else {
                 ""
             };
             let names = unused[..unused.len().min(columns)].join(", ");
-            format!("Columns or tags that are not used: {names}{more}.")
-        }));
+            notes.push(format!("Columns or tags that are not used: {names}{more}."));
+        }
         notes
     }
 
@@ -192,77 +200,80 @@ impl StudySummary {
         if let Some(tasks) = &self.tasks {
             return tasks.exhibits(&self.study, results);
         }
-        let caption = |metrics: usize, order: &str, count| {
-            let shown = self.settings.iter().take(count);
-            let means = shown.flat_map(|(_, means)| means.iter().take(metrics).flatten());
-            format!(
-                "{} of each setting{order}. {}{}",
-                scored(&self.study, "results"),
-                legend(&self.study, &means.copied().collect::<Vec<_>>(), "with its"),
-                best_of(count, self.settings(), "settings")
-            )
-        };
-        let chart = self.chart().map(|chart| {
-            Exhibit::new(
+
+        let mut exhibits = Vec::new();
+        if let Some(chart) = self.chart() {
+            let caption = self.caption(chart.dots.len(), 1, "");
+            exhibits.push(Exhibit::new(
                 "means",
-                caption(1, "", chart.dots.len()),
+                caption,
                 Content::Sketch(chart.sketch()),
-            )
-        });
-        let table = (self.settings() > 0).then(|| {
+            ));
+        }
+        if self.settings() > 0 {
             let rows = self.table(MAX_ROWS, usize::MAX);
             let labels = rows[0].len() - 1 - self.study.metrics.len();
-            Exhibit::new(
-                "means",
-                caption(usize::MAX, ", best first", MAX_ROWS),
-                Content::Table {
-                    rows,
-                    labels,
-                    bold: BTreeSet::new(),
-                    has_footer: false,
-                },
-            )
-        });
-        chart.into_iter().chain(table).collect()
+            let table = Content::Table {
+                rows,
+                labels,
+                bold: BTreeSet::new(),
+                has_footer: false,
+            };
+            let caption = self.caption(MAX_ROWS, usize::MAX, ", best first");
+            exhibits.push(Exhibit::new("means", caption, table));
+        }
+        exhibits
+    }
+
+    /// Returns the caption of an exhibit that shows up to this many settings and metrics.
+    fn caption(&self, settings: usize, metrics: usize, order: &str) -> String {
+        let means: Vec<Mean> = self
+            .settings
+            .iter()
+            .take(settings)
+            .flat_map(|(_, means)| means.iter().take(metrics).flatten())
+            .copied()
+            .collect();
+        format!(
+            "{} of each setting{order}. {}{}",
+            scored(&self.study, "results"),
+            legend(&self.study, &means, "with its"),
+            best_of(settings, self.settings(), "settings")
+        )
     }
 
     /// Returns the chart of the first metric; `None` if it has no finite mean.
     fn chart(&self) -> Option<DotChart> {
-        let best = self
+        let best: Vec<_> = self
             .settings
             .iter()
-            .filter_map(|(point, means)| Some((point, means[0]?.values)));
-        let best: Vec<_> = best
+            .filter_map(|(point, means)| Some((point, means[0]?.values)))
             .filter(|(_, values)| values[0].is_finite())
             .take(MAX_DOTS)
             .collect();
+        if best.is_empty() {
+            return None;
+        }
+
         // Methods are ordered by their best result, and each method's numeric axes ascend.
-        let words = |point: &Axes| {
-            point.only(
-                point
-                    .iter()
-                    .filter(|(_, value)| value.as_f64().is_none())
-                    .map(|(name, _)| name),
-            )
-        };
         let mut ordered = best.clone();
         ordered.sort_by_cached_key(|(point, _)| {
             let method = best
                 .iter()
-                .position(|(other, _)| words(other) == words(point));
-            (
-                method,
-                self.study
-                    .axes
-                    .iter()
-                    .map(|axis| point.get(&axis.name))
-                    .collect::<Vec<_>>(),
-            )
+                .position(|(other, _)| without_numbers(other) == without_numbers(point));
+            let values: Vec<_> = self
+                .study
+                .axes
+                .iter()
+                .map(|axis| point.get(&axis.name))
+                .collect();
+            (method, values)
         });
+
         let (points, values): (Vec<&Axes>, Vec<_>) = ordered.into_iter().unzip();
         let dots = labels(&self.study, &points).into_iter().zip(values);
         let metric = &self.study.metrics[0];
-        (!best.is_empty()).then(|| DotChart {
+        Some(DotChart {
             x_label: heading(&self.study, metric),
             higher_is_better: metric.higher_is_better,
             dots: dots.map(|(name, values)| Dot { name, values }).collect(),
@@ -286,26 +297,34 @@ impl StudySummary {
 
     /// Returns the template data.
     pub(crate) fn view(&self, results: &TypedResults<'_>, exhibits: &[Exhibit]) -> Value {
-        let escaped = |texts: &Vec<String>| {
-            texts
-                .iter()
-                .map(|text| escape_literal(text))
-                .collect::<Value>()
-        };
-        let (warning, mut notes) = (self.study.unconfirmed_note(), self.notes_with(usize::MAX));
+        let warning = self.study.unconfirmed_note();
+        let mut notes = self.notes_with(usize::MAX);
         notes.retain(|note| Some(note) != warning.as_ref());
+
         let contrasts = results.judged().filter_map(|(claim, finding)| {
-            let (part, text) = (finding.deciding(claim)?, describe(results, claim, finding)?);
-            let met = finding.parts.iter().filter(|part| part.state == PartState::Met).count();
-            Some(context! { id => &claim.id, text => escape_literal(&text), needed => part.needed, met, parts => finding.parts.len() })
+            let part = finding.deciding(claim)?;
+            let text = describe(results, claim, finding)?;
+            let met = finding
+                .parts
+                .iter()
+                .filter(|part| part.state == PartState::Met)
+                .count();
+            Some(context! {
+                id => &claim.id,
+                text => escape_literal(&text),
+                needed => part.needed,
+                met,
+                parts => finding.parts.len(),
+            })
         });
+
         context! {
             command => (!self.study.is_imported()).then(|| code(&self.study.command.join(" "))),
             repeats => self.repeats,
             seeds => &self.study.seeds,
             default_root_seed => harness_core::seeds::ROOT_SEED,
             warning => warning.as_deref().map(escape_literal),
-            notes => escaped(&notes),
+            notes => notes.iter().map(|note| escape_literal(note)).collect::<Value>(),
             contrasts => contrasts.collect::<Value>(),
             exhibits => exhibits.iter().map(Exhibit::view).collect::<Value>(),
             curves_note => self.curves_note(),
@@ -313,14 +332,27 @@ impl StudySummary {
     }
 }
 
+/// Returns the values of a setting that name its method.
+fn without_numbers(point: &Axes) -> Axes {
+    let words = point.iter().filter(|(_, value)| value.as_f64().is_none());
+    point.only(words.map(|(name, _)| name))
+}
+
 /// Says how the deciding part of a one-line claim was tested.
 fn describe(results: &TypedResults<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
-    let (manifest, report) = (results.manifest, &results.report);
+    let manifest = results.manifest;
     let is_one_line = manifest.annotations().one_line_claims.contains(&claim.id);
-    let part = finding
-        .deciding(claim)
-        .filter(|_| is_one_line && finding.verdict != Verdict::Untested)?;
-    describe_comparison(manifest, results.size, claim, part, &report.measurements)
+    if !is_one_line || finding.verdict == Verdict::Untested {
+        return None;
+    }
+    let part = finding.deciding(claim)?;
+    describe_comparison(
+        manifest,
+        results.size,
+        claim,
+        part,
+        &results.report.measurements,
+    )
 }
 
 /// Returns a metric's header: the name that the user gave it, or else its column and direction.

@@ -20,9 +20,13 @@ pub(super) struct Ranks {
 impl Ranks {
     /// Ranks the costs of each task, lowest first. Tied methods share the mean of their ranks.
     pub(super) fn new(tasks: &[Vec<f64>]) -> Self {
-        let (n, k) = (tasks.len() as f64, tasks[0].len());
+        let n = tasks.len() as f64;
+        let k = tasks[0].len();
         let centre = 0.5 * (k + 1) as f64;
-        let (mut sums, mut variation) = (vec![0.0; k], 0.0);
+
+        // Each method's sum of ranks, and the sum of all ranks' squared distances from the centre.
+        let mut sums = vec![0.0; k];
+        let mut variation = 0.0;
         for costs in tasks {
             let mut order: Vec<usize> = (0..k).collect();
             order.sort_by(|a, b| costs[*a].total_cmp(&costs[*b]));
@@ -35,6 +39,7 @@ impl Ranks {
                 better += tied.len();
             }
         }
+
         let between: f64 = sums
             .iter()
             .map(|sum| (sum - n * centre) * (sum - n * centre))
@@ -59,6 +64,8 @@ impl Ranks {
     /// Returns the difference of mean ranks above which two methods differ significantly.
     pub(super) fn critical_difference(&self) -> f64 {
         let k = self.means.len() as f64;
+
+        // Find the quantile of the studentised range by bisection.
         let (mut low, mut high) = (0.0, 16.0);
         while high - low > 1e-9 {
             let middle = f64::midpoint(low, high);
@@ -68,6 +75,7 @@ impl Ranks {
                 high = middle;
             }
         }
+
         low * (k * (k + 1.0) / (12.0 * self.tasks as f64)).sqrt()
     }
 }

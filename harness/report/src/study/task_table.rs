@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use harness_core::Value;
 use harness_core::manifest::Study;
 
 use super::aggregate::MAX_METHODS;
@@ -18,7 +19,8 @@ pub(super) fn tables(study: &Study, grid: &Grid, names: &[String]) -> Vec<Exhibi
     let methods: Vec<(&String, &Method)> = names.iter().zip(&grid.methods).collect();
     let is_tall = grid.tasks.len() < methods.len() && grid.tasks.len() <= MAX_COLUMNS;
     let parts = methods.chunks(if is_tall { MAX_METHODS } else { MAX_COLUMNS });
-    let part = |(methods, number)| {
+
+    let exhibits = parts.zip(1..).map(|(methods, number)| {
         let id = match number {
             1 => "tasks".to_owned(),
             _ => format!("tasks-{number}"),
@@ -28,14 +30,17 @@ pub(super) fn tables(study: &Study, grid: &Grid, names: &[String]) -> Vec<Exhibi
             caption(study, grid, methods),
             table(study, grid, methods, is_tall),
         )
-    };
-    parts.zip(1..).map(part).collect()
+    });
+    exhibits.collect()
 }
 
 fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String {
     let Grid { tasks, tuning, .. } = grid;
-    let means = methods.iter().flat_map(|(_, method)| method.means.values());
-    let means: Vec<Mean> = means.copied().collect();
+    let means: Vec<Mean> = methods
+        .iter()
+        .flat_map(|(_, method)| method.means.values())
+        .copied()
+        .collect();
     let metric = if has_one_direction(grid) {
         with_direction(study, &tuning.metric)
     } else {
@@ -44,6 +49,7 @@ fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String
             study.display(&tuning.metric.column)
         )
     };
+
     let mut text = format!(
         "{} on each task. {} The best result of each task is bold.",
         scored(study, &metric),
@@ -56,9 +62,9 @@ fn caption(study: &Study, grid: &Grid, methods: &[(&String, &Method)]) -> String
         grid.tuning_note(),
         best_of(MAX_METHODS, grid.methods.len(), "methods"),
     ]);
-    text.extend(
-        (tasks.len() > MAX_TASKS).then(|| format!(" Only the first {MAX_TASKS} tasks are shown.")),
-    );
+    if tasks.len() > MAX_TASKS {
+        text = format!("{text} Only the first {MAX_TASKS} tasks are shown.");
+    }
     text
 }
 
@@ -69,62 +75,83 @@ fn has_one_direction(grid: &Grid) -> bool {
         .all(|task| grid.is_higher_better(task) == usual)
 }
 
-fn table(study: &Study, grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content {
-    let line = |first: String, cell: &dyn Fn(&String, &Method) -> Option<String>| -> Vec<String> {
-        let cells = methods
-            .iter()
-            .map(|(name, method)| cell(name, method).unwrap_or_else(|| MISSING.to_owned()));
-        std::iter::once(first).chain(cells).collect()
+/// Formats the means of some methods on a task.
+fn task_cells(grid: &Grid, methods: &[(&String, &Method)], task: &Value) -> Vec<String> {
+    // The parts of a wide table share the task's notation, so all methods decide it.
+    let means: Vec<_> = methods
+        .iter()
+        .map(|(_, method)| *method)
+        .chain(&grid.methods)
+        .map(|method| method.means.get(task).copied())
+        .collect();
+    let mut cells = with_half_widths(&means, grid.is_higher_better(task));
+    cells.truncate(methods.len());
+    cells
+}
+
+/// Returns the indices of those of `methods` that no method of the grid beats on a task.
+fn winners(grid: &Grid, methods: &[(&String, &Method)], task: &Value) -> Vec<usize> {
+    let is_higher = grid.is_higher_better(task);
+    let cost = |method: &Method| {
+        method
+            .means
+            .get(task)
+            .map_or(f64::INFINITY, |mean| mean.cost(is_higher))
     };
+    let best = grid.methods.iter().map(cost).fold(f64::MAX, f64::min);
+    // Equal means may differ by the rounding error of their sums.
+    (0..methods.len())
+        .filter(|index| cost(methods[*index].1) - best <= 1e-12 * best.abs())
+        .collect()
+}
+
+/// Builds the table with a row for each task, and transposes it if it `is_tall`.
+fn table(study: &Study, grid: &Grid, methods: &[(&String, &Method)], is_tall: bool) -> Content {
     let corner = if is_tall {
         study.display("method").to_owned()
     } else {
         axis_heading(study, &grid.axis, "task")
     };
-    let mut rows = vec![line(corner, &|name, _| Some(name.clone()))];
-    let (mut bold, has_one_direction) = (BTreeSet::new(), has_one_direction(grid));
+    let mut header = vec![corner];
+    header.extend(methods.iter().map(|(name, _)| (*name).clone()));
+    let mut rows = vec![header];
+
+    let needs_arrows = !has_one_direction(grid);
+    let mut bold = BTreeSet::new();
     for task in grid.tasks.iter().take(MAX_TASKS) {
-        let mean = |method: &Method| method.means.get(task).copied();
-        let is_higher = grid.is_higher_better(task);
-        let name = study.display(&task.to_string()).to_owned();
-        let name = match is_higher {
-            _ if has_one_direction => name,
-            true => name + " ↑",
-            false => name + " ↓",
-        };
-        let cost =
-            |method: &Method| mean(method).map_or(f64::INFINITY, |mean| mean.cost(is_higher));
-        let best = grid.methods.iter().map(cost).fold(f64::MAX, f64::min);
-        // Equal means may differ by the rounding error of their sums.
-        let is_best = |method: &Method| cost(method) - best <= 1e-12 * best.abs();
-        for (column, _) in (1..)
-            .zip(methods)
-            .filter(|(_, (_, method))| is_best(method))
-        {
-            bold.insert(if is_tall {
-                (column, rows.len())
+        let mut name = study.display(&task.to_string()).to_owned();
+        if needs_arrows {
+            name.push_str(if grid.is_higher_better(task) {
+                " ↑"
             } else {
-                (rows.len(), column)
+                " ↓"
             });
         }
-        // The parts of a wide table share the task's notation.
-        let own = methods.iter().map(|(_, method)| *method);
-        let means: Vec<_> = own.chain(&grid.methods).map(mean).collect();
-        let cells = with_half_widths(&means, is_higher)
-            .into_iter()
-            .take(methods.len());
-        rows.push(std::iter::once(name).chain(cells).collect());
+        for index in winners(grid, methods, task) {
+            bold.insert((rows.len(), 1 + index));
+        }
+        rows.push([vec![name], task_cells(grid, methods, task)].concat());
     }
+
     if grid.ranks.is_some() {
-        rows.push(line(study.display("mean rank").to_owned(), &|_, method| {
-            Some(format!("{:.2}", method.rank?))
+        let mut footer = vec![study.display("mean rank").to_owned()];
+        footer.extend(methods.iter().map(|(_, method)| match method.rank {
+            Some(rank) => format!("{rank:.2}"),
+            None => MISSING.to_owned(),
         }));
+        rows.push(footer);
     }
+
     if is_tall {
+        bold = bold
+            .into_iter()
+            .map(|(row, column)| (column, row))
+            .collect();
         rows = (0..=methods.len())
             .map(|column| rows.iter().map(|row| row[column].clone()).collect())
             .collect();
     }
+
     Content::Table {
         rows,
         labels: 1,

@@ -36,13 +36,13 @@ impl Tasks {
             .take(MAX_METHODS)
             .map(|method| &method.axes)
             .collect();
+
         let rows = report
             .tables
             .get(AGGREGATES)
             .map_or(&[][..], |table| &table.rows);
         let iqms = |resampled| -> Vec<Mean> {
-            let methods = rows.chunk_by(|a, b| a.axes == b.axes);
-            methods
+            rows.chunk_by(|a, b| a.axes == b.axes)
                 .filter_map(|rows| Mean::find(rows, iqm_name(resampled)))
                 .collect()
         };
@@ -51,6 +51,7 @@ impl Tasks {
         } else {
             Resampled::Seeds
         };
+
         Self {
             names: labels(study, &methods),
             iqms: iqms(resampled),
@@ -65,7 +66,9 @@ impl Tasks {
         study: &Study,
         count: usize,
     ) -> Option<(String, Vec<Vec<String>>)> {
-        let (grid, ranks) = (&self.grid, self.grid.ranks.as_ref()?);
+        let grid = &self.grid;
+        let ranks = grid.ranks.as_ref()?;
+
         let header = ["method", "mean rank", "IQM"]
             .map(|name| study.display(name).to_owned())
             .to_vec();
@@ -77,6 +80,7 @@ impl Tasks {
         let methods = self.names.iter().zip(grid.ranked()).zip(iqms).take(count);
         let rows =
             methods.map(|((name, (_, rank)), iqm)| vec![name.clone(), format!("{rank:.2}"), iqm]);
+
         let tasks = self.shared_tasks();
         let unranked = match grid.methods.len() - ranks.means.len() {
             0 => "",
@@ -120,9 +124,8 @@ impl Tasks {
 
     pub(super) fn exhibits(&self, study: &Study, results: &TypedResults<'_>) -> Vec<Exhibit> {
         let mut exhibits = Vec::new();
-        if let Some(((caption, rows), ranks)) = self
-            .overview(study, MAX_METHODS)
-            .zip(self.grid.ranks.as_ref())
+        if let Some(ranks) = &self.grid.ranks
+            && let Some((caption, rows)) = self.overview(study, MAX_METHODS)
         {
             let scale = if study.is_normalised {
                 ""
@@ -143,6 +146,7 @@ impl Tasks {
             exhibits.extend([self.diagram(ranks), self.iqm_chart(study)]);
             exhibits.extend(self.profiles(study, results));
         }
+
         exhibits.extend(task_table::tables(study, &self.grid, &self.names));
         exhibits
     }
@@ -158,6 +162,7 @@ impl Tasks {
             ranks.critical_difference(),
             ranks.differ(),
         );
+
         let caption = format!(
             "Mean ranks on {}; 1 is best. Friedman's test gives p = {}. Bars join methods that {} at the 5 % level. \
              These tests cover new tasks.{}",
@@ -185,6 +190,7 @@ impl Tasks {
                 })
                 .collect(),
         };
+
         let shown = best_of(MAX_DOTS, self.grid.ranked().count(), "methods");
         let caption = format!(
             "Interquartile means, in the order of the ranks. {}{shown}",
@@ -194,7 +200,8 @@ impl Tasks {
     }
 
     fn profiles(&self, study: &Study, results: &TypedResults<'_>) -> Option<Exhibit> {
-        let (manifest, rows) = (results.manifest, results.report.figures.get(PROFILES)?);
+        let manifest = results.manifest;
+        let rows = results.report.figures.get(PROFILES)?;
         let figure = Figure {
             title: "Performance profiles".to_owned(),
             x_label: self.score(study),
@@ -210,6 +217,7 @@ impl Tasks {
             &styles,
         );
         relabel(study, &mut plot);
+
         let shown = best_of(MAX_CURVES, self.grid.ranked().count(), "methods");
         let caption = format!(
             "Performance profiles, with pointwise intervals. {}{shown}",

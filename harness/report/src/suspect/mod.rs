@@ -10,13 +10,14 @@ mod values;
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{self, Estimand, Inputs, Measured};
+use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Test};
 use harness_core::manifest::{Annotations, ExperimentSpec, Manifest, Model};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_formats::reduce::ExperimentRuns;
 
 use self::symptom::{Quantity, Reference, Symptom};
+use self::values::Values;
 use crate::number::significant;
 use crate::results::Report;
 use crate::templates::code;
@@ -53,6 +54,47 @@ struct Failure {
     description: String,
 }
 
+impl Failure {
+    /// Examines one metric at one grid point; `None` if even the worst run looks sound.
+    fn find(point: Axes, metric: &str, values: &Values, reference: &Reference) -> Option<Self> {
+        let last = values.last;
+        let (best, worst) = if reference.is_minimised() {
+            (last.low, last.high)
+        } else {
+            (last.high, last.low)
+        };
+        let symptom = reference.symptom(worst, values.first)?;
+        let is_typical = reference.symptom(last.median, values.first) == Some(symptom);
+        let is_universal =
+            values.is_range && reference.symptom(best, values.first) == Some(symptom);
+
+        let runs = match last.n {
+            1 => "the run".to_owned(),
+            n if is_universal => format!("all {n} runs"),
+            n if is_typical => format!("at least half of {n} runs"),
+            n => format!("at least one of {n} runs"),
+        };
+        let verb = match symptom {
+            Symptom::BlewUp => "blew up",
+            Symptom::AtChance => "ended near or below chance level",
+        };
+        let value = if is_typical { last.median } else { worst };
+        let value = if value.is_nan() {
+            "NaN".to_owned()
+        } else {
+            significant(value, 2)
+        };
+
+        Some(Self {
+            point,
+            metric: metric.to_owned(),
+            symptom,
+            is_typical,
+            description: format!("{runs} {verb} ({} = {value})", code(metric)),
+        })
+    }
+}
+
 /// Returns the claims that read failed runs, in the order of the manifest.
 pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<SuspectRuns> {
     find_suspects(&Model::new(manifest), size, report)
@@ -65,9 +107,11 @@ pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<S
     if manifest.race().is_some() {
         return Vec::new();
     }
+
     let annotations = manifest.annotations();
-    let experiments = manifest.experiments.iter();
-    let failures: BTreeMap<&String, Vec<Failure>> = experiments
+    let failures: BTreeMap<&String, Vec<Failure>> = manifest
+        .experiments
+        .iter()
         .map(|spec| {
             (
                 &spec.name,
@@ -82,57 +126,106 @@ pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<S
     if !has_diverged && failures.values().all(Vec::is_empty) {
         return Vec::new();
     }
-    let inputs = manifest.inputs(size);
-    let suspects = manifest.claims.iter().map(|claim| {
-        let mut runs = BTreeMap::new();
-        // The settings that tuning has rejected do not enter a one-line claim.
-        let is_one_line = annotations.one_line_claims.contains(&claim.id);
-        let chosen = is_one_line
-            .then(|| claims::chosen_settings(manifest, size, claim, &report.measurements));
-        let is_chosen = |point: &Axes| {
-            chosen
-                .as_ref()
-                .is_none_or(|all| all.iter().any(|chosen| point.overlaid(chosen) == *point))
-        };
-        for inputs in inputs
-            .iter()
-            .filter(|inputs| inputs.claim == claim.id && inputs.control.is_none())
-            .filter(|inputs| inputs.points.iter().any(&is_chosen))
-        {
-            let test = claim.tests.iter().find(|test| test.name == inputs.test);
-            let Some((test, spec)) = test.zip(manifest.experiment(&inputs.experiment)) else {
-                continue;
-            };
-            // These tests count failures.
-            if test.statistic.reads_outcomes()
-                || matches!(
-                    test.estimand,
-                    Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
-                )
-            {
-                continue;
-            }
-            let failed = reach::affecting(&test.statistic, &inputs.points, &failures[&spec.name]);
-            let failed = failed
-                .iter()
-                .map(|failure| (&failure.point, failure.description.clone()));
-            let diverged = has_diverged.then(|| diverged(report, inputs));
-            for (point, description) in failed.chain(diverged.unwrap_or_default()) {
-                runs.insert(
-                    (&spec.name, point),
-                    format!("{}: {description}", name(spec, size, point)),
-                );
-            }
-        }
-        SuspectRuns {
+
+    let search = Search {
+        manifest,
+        size,
+        report,
+        inputs: &manifest.inputs(size),
+        failures,
+        has_diverged,
+    };
+    manifest
+        .claims
+        .iter()
+        .map(|claim| SuspectRuns {
             claim: claim.id.clone(),
-            runs: runs.into_values().collect(),
+            runs: search.describe_runs(claim),
             expected: annotations.expects_failed_runs.get(&claim.id).cloned(),
-        }
-    });
-    suspects
+        })
         .filter(|suspect| !suspect.runs.is_empty())
         .collect()
+}
+
+/// A report with failed runs, which are traced to the claims that read them.
+struct Search<'a> {
+    manifest: &'a Model<'a>,
+    size: Size,
+    report: &'a Report,
+    /// The grid points behind each part of each claim.
+    inputs: &'a [Inputs],
+    /// The failures of each experiment.
+    failures: BTreeMap<&'a String, Vec<Failure>>,
+    /// Whether a run that reported its own divergence entered any measurement.
+    has_diverged: bool,
+}
+
+impl Search<'_> {
+    /// Returns a phrase for each grid point whose failed runs enter a claim.
+    fn describe_runs(&self, claim: &Claim) -> Vec<String> {
+        let mut phrases = BTreeMap::new();
+        for inputs in self.inputs_of(claim) {
+            let test = claim.tests.iter().find(|test| test.name == inputs.test);
+            let Some((test, spec)) = test.zip(self.manifest.experiment(&inputs.experiment)) else {
+                continue;
+            };
+            if counts_failures(test) {
+                continue;
+            }
+
+            let failures =
+                reach::affecting(&test.statistic, &inputs.points, &self.failures[&spec.name]);
+            let mut points: Vec<_> = failures
+                .iter()
+                .map(|failure| (&failure.point, failure.description.clone()))
+                .collect();
+            if self.has_diverged {
+                points.extend(describe_divergences(self.report, inputs));
+            }
+
+            for (point, description) in points {
+                let phrase = format!("{}: {description}", name(spec, self.size, point));
+                phrases.insert((&spec.name, point), phrase);
+            }
+        }
+        phrases.into_values().collect()
+    }
+
+    /// Returns the inputs of a claim's own parts, without those of its controls.
+    fn inputs_of(&self, claim: &Claim) -> Vec<&Inputs> {
+        let mut parts: Vec<&Inputs> = self
+            .inputs
+            .iter()
+            .filter(|inputs| inputs.claim == claim.id && inputs.control.is_none())
+            .collect();
+
+        // The settings that tuning has rejected do not enter a one-line claim.
+        if self
+            .manifest
+            .annotations()
+            .one_line_claims
+            .contains(&claim.id)
+        {
+            let chosen =
+                claims::chosen_settings(self.manifest, self.size, claim, &self.report.measurements);
+            let is_chosen = |point: &Axes| {
+                chosen
+                    .iter()
+                    .any(|setting| point.overlaid(setting) == *point)
+            };
+            parts.retain(|inputs| inputs.points.iter().any(is_chosen));
+        }
+        parts
+    }
+}
+
+/// Returns whether failed runs are the very thing that a test measures.
+fn counts_failures(test: &Test) -> bool {
+    test.statistic.reads_outcomes()
+        || matches!(
+            test.estimand,
+            Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
+        )
 }
 
 /// Adds a table of first and final values for each experiment of an external worker that has failed runs, so
@@ -148,10 +241,13 @@ pub(crate) fn collect(
     if manifest.worker.is_none() {
         return;
     }
+
     let annotations = manifest.annotations();
     for source in sources {
-        let (spec, stem) = (source.experiment, values::stem(&source.experiment.name));
-        let table = values::tabulate(source, &watched(annotations, spec));
+        let spec = source.experiment;
+        let stem = values::stem(&spec.name);
+        let table = values::tabulate(source, &watched_metrics(annotations, spec));
+
         let has_failures =
             |report: &Report| !failures(manifest, annotations, size, report, spec).is_empty();
         // First values can also clear a suspicion.
@@ -164,12 +260,16 @@ pub(crate) fn collect(
 }
 
 /// Returns the metrics that can show a failure.
-fn watched(annotations: &Annotations, spec: &ExperimentSpec) -> Vec<String> {
-    let is_watched = |metric: &&String| {
-        Quantity::of(metric).is_some() || annotations.chance(&spec.name, metric).is_some()
-    };
-    let metrics = spec.metrics.curves.iter().chain(&spec.metrics.scalars);
-    metrics.filter(is_watched).cloned().collect()
+fn watched_metrics(annotations: &Annotations, spec: &ExperimentSpec) -> Vec<String> {
+    spec.metrics
+        .curves
+        .iter()
+        .chain(&spec.metrics.scalars)
+        .filter(|metric| {
+            Quantity::of(metric).is_some() || annotations.chance(&spec.name, metric).is_some()
+        })
+        .cloned()
+        .collect()
 }
 
 /// Returns an experiment's failures, the clearest first.
@@ -181,46 +281,12 @@ fn failures(
     spec: &ExperimentSpec,
 ) -> Vec<Failure> {
     let mut failures = Vec::new();
-    for metric in watched(annotations, spec) {
+    for metric in watched_metrics(annotations, spec) {
         let points = values::gather(manifest, size, report, spec, &metric);
         let finals: Vec<_> = points.values().map(|values| values.last).collect();
         let reference = Reference::new(&metric, annotations.chance(&spec.name, &metric), &finals);
         for (point, values) in points {
-            let last = values.last;
-            let (best, worst) = if reference.is_minimised() {
-                (last.low, last.high)
-            } else {
-                (last.high, last.low)
-            };
-            let examine = |value| reference.symptom(value, values.first);
-            let Some(symptom) = examine(worst) else {
-                continue;
-            };
-            let is_typical = examine(last.median) == Some(symptom);
-            let runs = match last.n {
-                1 => "the run".to_owned(),
-                n if values.is_range && examine(best) == Some(symptom) => format!("all {n} runs"),
-                n if is_typical => format!("at least half of {n} runs"),
-                n => format!("at least one of {n} runs"),
-            };
-            let verb = match symptom {
-                Symptom::BlewUp => "blew up",
-                Symptom::AtChance => "ended near or below chance level",
-            };
-            let value = if is_typical { last.median } else { worst };
-            let value = if value.is_nan() {
-                "NaN".to_owned()
-            } else {
-                significant(value, 2)
-            };
-            let description = format!("{runs} {verb} ({} = {value})", code(&metric));
-            failures.push(Failure {
-                point,
-                metric: metric.clone(),
-                symptom,
-                is_typical,
-                description,
-            });
+            failures.extend(Failure::find(point, &metric, &values, &reference));
         }
     }
     failures.sort_by_key(|failure| (!failure.is_typical, failure.symptom));
@@ -232,7 +298,7 @@ fn is_divergence(value: &Measured) -> bool {
 }
 
 /// Describes the runs that reported their own divergence, if that gave a measurement the worst value.
-fn diverged<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axes, String)> {
+fn describe_divergences<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axes, String)> {
     let is_affected = report.measurements.iter().any(|row| {
         is_divergence(&row.value)
             && row.control.is_none()
@@ -241,6 +307,7 @@ fn diverged<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axes, String)> 
     if !is_affected {
         return Vec::new();
     }
+
     let mut replicates: BTreeMap<&Axes, Vec<u32>> = BTreeMap::new();
     for cell in &report.cells {
         if matches!(cell.outcome, Outcome::Diverged { .. })
@@ -253,17 +320,18 @@ fn diverged<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axes, String)> 
                 .push(cell.replicate);
         }
     }
-    let describe = |replicates: &[u32]| match replicates {
-        [only] => format!("replicate {only} diverged and counts against the claim"),
-        _ => format!(
-            "{} runs diverged and count against the claim",
-            replicates.len()
-        ),
-    };
-    replicates
-        .iter()
-        .map(|(point, replicates)| (*point, describe(replicates)))
-        .collect()
+
+    let descriptions = replicates.into_iter().map(|(point, replicates)| {
+        let description = match replicates[..] {
+            [only] => format!("replicate {only} diverged and counts against the claim"),
+            _ => format!(
+                "{} runs diverged and count against the claim",
+                replicates.len()
+            ),
+        };
+        (point, description)
+    });
+    descriptions.collect()
 }
 
 /// Names a grid point by its experiment and the axes that vary.

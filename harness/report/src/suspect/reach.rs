@@ -16,26 +16,29 @@ pub(super) fn affecting<'a>(
     points: &[Axes],
     failures: &'a [Failure],
 ) -> Vec<&'a Failure> {
-    let is_relevant = |failure: &&Failure| {
-        failure.symptom == Symptom::AtChance
-            || Quantity::of(&failure.metric) == Some(Quantity::Loss)
-            || statistic.metric() == Some(&failure.metric)
-    };
-    let at = |point: &&Axes| {
-        failures
-            .iter()
-            .filter(|failure| failure.point == **point)
-            .find(is_relevant)
-    };
-    let mut found = Vec::new();
+    let mut affecting = Vec::new();
     for (pool, takes_best) in pools(statistic, points) {
-        let failed: Vec<&Failure> = pool.iter().filter_map(at).collect();
+        let failed: Vec<&Failure> = pool
+            .iter()
+            .filter_map(|point| {
+                failures
+                    .iter()
+                    .find(|failure| failure.point == **point && is_relevant(failure, statistic))
+            })
+            .collect();
         let typical = failed.iter().filter(|failure| failure.is_typical);
         if !takes_best || typical.count() == pool.len() {
-            found.extend(failed);
+            affecting.extend(failed);
         }
     }
-    found
+    affecting
+}
+
+/// Returns whether a failure concerns a statistic. A large error, unlike a large loss, concerns only its own metric.
+fn is_relevant(failure: &Failure, statistic: &Statistic) -> bool {
+    failure.symptom == Symptom::AtChance
+        || Quantity::of(&failure.metric) == Some(Quantity::Loss)
+        || statistic.metric() == Some(&failure.metric)
 }
 
 /// Splits the points into the sets that are reduced to one number, each with whether only its best counts.
@@ -46,19 +49,7 @@ fn pools<'a>(statistic: &Statistic, points: &'a [Axes]) -> Vec<(Vec<&'a Axes>, b
         Combine::Max => matches!(quantity, None | Some(Quantity::Accuracy)),
         _ => false,
     };
-    let along = |axis: Option<&String>, combine: Combine| {
-        let mut pools: BTreeMap<_, Vec<&Axes>> = BTreeMap::new();
-        for point in points {
-            pools
-                .entry(axis.and_then(|axis| point.get(axis)))
-                .or_default()
-                .push(point);
-        }
-        pools
-            .into_values()
-            .map(|pool| (pool, takes_best(combine)))
-            .collect()
-    };
+
     match statistic {
         // How a run ends says nothing about an earlier step or its best checkpoint.
         Statistic::Value(reading)
@@ -68,12 +59,16 @@ fn pools<'a>(statistic: &Statistic, points: &'a [Axes]) -> Vec<(Vec<&'a Axes>, b
         {
             Vec::new()
         }
-        Statistic::Value(reading) => along(None, reading.combine),
-        Statistic::SlopeOverAxis { reading, axis, .. } => along(Some(axis), reading.combine),
-        Statistic::Slope { combine, .. } | Statistic::Bound { combine, .. } => {
-            along(None, *combine)
+        Statistic::Value(reading) => pools_along(points, None, takes_best(reading.combine)),
+        Statistic::SlopeOverAxis { reading, axis, .. } => {
+            pools_along(points, Some(axis), takes_best(reading.combine))
         }
-        Statistic::Trend { axis, combine, .. } => along(axis.as_ref(), *combine),
+        Statistic::Slope { combine, .. } | Statistic::Bound { combine, .. } => {
+            pools_along(points, None, takes_best(*combine))
+        }
+        Statistic::Trend { axis, combine, .. } => {
+            pools_along(points, axis.as_ref(), takes_best(*combine))
+        }
         Statistic::Compare {
             reading,
             numerator,
@@ -92,4 +87,18 @@ fn pools<'a>(statistic: &Statistic, points: &'a [Axes]) -> Vec<(Vec<&'a Axes>, b
         // A paper's own statistic may tune over its cells.
         Statistic::Custom { .. } => vec![(points.iter().collect(), true)],
     }
+}
+
+/// Returns a pool for each value of an axis, or else one for all points.
+fn pools_along<'a>(
+    points: &'a [Axes],
+    axis: Option<&String>,
+    takes_best: bool,
+) -> Vec<(Vec<&'a Axes>, bool)> {
+    let mut pools: BTreeMap<_, Vec<&Axes>> = BTreeMap::new();
+    for point in points {
+        let value = axis.and_then(|axis| point.get(axis));
+        pools.entry(value).or_default().push(point);
+    }
+    pools.into_values().map(|pool| (pool, takes_best)).collect()
 }

@@ -34,6 +34,7 @@ impl Quantity {
             "eval",
         ];
         const DERIVED: [&str; 5] = ["over", "inverse", "cumulative", "initial", "target"];
+
         let name = metric.to_lowercase();
         let mut words = name.split(|c: char| !c.is_alphanumeric());
         if words.clone().any(|word| DERIVED.contains(&word)) {
@@ -67,8 +68,11 @@ pub(super) struct Reference {
 
 impl Reference {
     pub(super) fn new(metric: &str, chance: Option<f64>, finals: &[Summary]) -> Self {
-        let lows = finals.iter().map(|last| last.low.abs());
-        let mut lows: Vec<f64> = lows.filter(|low| low.is_finite()).collect();
+        let mut lows: Vec<f64> = finals
+            .iter()
+            .map(|last| last.low.abs())
+            .filter(|low| low.is_finite())
+            .collect();
         lows.sort_by(f64::total_cmp);
         let highs = finals.iter().map(|last| last.high);
         Self {
@@ -92,6 +96,7 @@ impl Reference {
         if !self.is_minimised() {
             return self.is_guessing(value, first).then_some(Symptom::AtChance);
         }
+
         // The floor of 1 keeps a converged run from making every other run an outlier.
         let limit = first.map_or(OUTLIER * self.typical.max(1.0), |first| {
             GROWTH * first.abs().max(1.0)
@@ -99,6 +104,7 @@ impl Reference {
         if !value.is_finite() || value > limit.min(CEILING) {
             return Some(Symptom::BlewUp);
         }
+
         let is_guessing = self
             .chance
             .is_some_and(|level| value >= (1.0 - MARGIN) * level);
@@ -114,6 +120,8 @@ impl Reference {
         if value < 0.0 || self.largest > 100.0 {
             return false;
         }
+
+        // Without a declared level, try those of two and of ten classes.
         let is_flat_at = |level: f64| {
             let is_near = |value: f64| (value - level * perfect).abs() <= margin;
             is_near(value) && first.is_some_and(is_near)

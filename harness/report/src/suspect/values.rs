@@ -35,6 +35,7 @@ pub(super) fn tabulate(runs: &ExperimentRuns<'_>, metrics: &[String]) -> TableRo
         metrics: metrics.to_vec(),
         ..TableSpec::default()
     });
+
     for metric in metrics {
         let rows = runs.figure(&Figure {
             y: metric.clone(),
@@ -68,27 +69,30 @@ pub(super) fn gather(
         values.first = values.first.or(known.and_then(|known| known.first));
         all.insert(point, values);
     };
+
     for owner in &manifest.experiments {
         for figure in owner.figures.iter().filter(|figure| figure.y == metric) {
             let is_drawn = owner.name == experiment.name || figure.with.contains(&experiment.name);
             let rows = report.figures.get(&file_stem(&owner.name, &figure.id));
-            if let Some(rows) = rows.filter(|_| is_drawn) {
+            if is_drawn && let Some(rows) = rows {
                 read_figure(experiment, size, figure, rows, &mut add);
             }
         }
     }
+
     let stems = experiment
         .tables
         .iter()
         .map(|table| file_stem(&experiment.name, &table.id));
-    let tables = stems
+    let rows = stems
         .chain([stem(&experiment.name)])
-        .filter_map(|stem| report.tables.get(&stem));
-    let rows = tables.flat_map(|table| &table.rows);
-    let firsts = rows
+        .filter_map(|stem| report.tables.get(&stem))
+        .flat_map(|table| &table.rows);
+    let firsts: BTreeMap<&Axes, f64> = rows
         .clone()
-        .filter(|row| row.metric.strip_prefix(FIRST) == Some(metric));
-    let firsts: BTreeMap<&Axes, f64> = firsts.map(|row| (&row.axes, row.y.median)).collect();
+        .filter(|row| row.metric.strip_prefix(FIRST) == Some(metric))
+        .map(|row| (&row.axes, row.y.median))
+        .collect();
     for row in rows.filter(|row| row.metric == metric) {
         let first = firsts.get(&row.axes).copied();
         add(
@@ -117,6 +121,8 @@ fn read_figure(
         // Such a curve may sweep learning rates within one cell, and then its end is no final value.
         FigureX::Metric(_) => return,
     };
+
+    // The grid points behind each panel, series and position on the axis.
     let mut points: BTreeMap<_, Vec<Axes>> = BTreeMap::new();
     let selected = grid::points(experiment, size).into_iter();
     for point in selected.filter(|point| figure.select.takes(point)) {
@@ -136,6 +142,7 @@ fn read_figure(
         );
         points.entry(key).or_default().push(point);
     }
+
     let is_same_curve = |a: &FigureRow, b: &FigureRow| {
         axis.is_none() && (&a.panel, &a.series, a.kind) == (&b.panel, &b.series, b.kind)
     };
@@ -143,7 +150,8 @@ fn read_figure(
         .chunk_by(is_same_curve)
         .filter(|curve| curve[0].kind == FigureKind::Measured)
     {
-        let (start, last) = (&curve[0], curve[curve.len() - 1].y);
+        let start = &curve[0];
+        let last = curve[curve.len() - 1].y;
         let key = (
             start.panel.clone(),
             start.series.clone(),

@@ -28,7 +28,8 @@ pub(super) struct Axis {
 
 impl Axis {
     pub(super) fn new(log: bool, (low, high): (f64, f64)) -> Self {
-        let (length, largest) = (high - low, low.abs().max(high.abs()));
+        let length = high - low;
+        let largest = low.abs().max(high.abs());
         let exponent = if log { largest } else { libm::log10(largest) };
         let is_narrow = largest > MAX_OFFSET * length || log && length < MIN_DECADES;
         Self {
@@ -69,7 +70,8 @@ impl Axis {
         let is_log = self.log && !self.is_normalised;
         let mode = if is_log { "log" } else { "normal" };
         let (low, high) = (self.number(self.low), self.number(self.high));
-        let (label, ticks) = (escape_with_code_spans(label), self.ticks(name));
+        let label = escape_with_code_spans(label);
+        let ticks = self.ticks(name);
         format!(
             "{name}mode={mode}, {name}min={low}, {name}max={high}, {name}label={{{label}}}{ticks}"
         )
@@ -80,24 +82,24 @@ impl Axis {
         if !self.is_normalised {
             return String::new();
         }
+
         let scale = Scale {
             log: self.log,
             range: (self.low, self.high),
             // Ticks up to half a pixel outside the axis are kept, so the pixels must be small.
             pixels: (0.0, 1000.0),
         };
-        let labelled = |count| -> Vec<(f64, Label)> {
-            let ticks = scale.ticks(count).into_iter();
-            ticks
-                .filter_map(|tick| Some((tick.pixel, tick.label?)))
-                .collect()
-        };
-        let mut ticks = labelled(MAX_LABELS);
+        let mut ticks: Vec<(f64, Label)> = scale
+            .ticks(MAX_LABELS)
+            .into_iter()
+            .filter_map(|tick| Some((tick.pixel, tick.label?)))
+            .collect();
         // Long labels would overlap on the horizontal axis of a small panel.
         if name == 'x' && ticks.iter().any(|(_, label)| label.base.len() > 5) {
             let stride = ticks.len().saturating_sub(1).max(1);
             ticks = ticks.into_iter().step_by(stride).collect();
         }
+
         let positions = ticks
             .iter()
             .map(|(pixel, _)| format!("{:.4}", pixel / 1000.0));

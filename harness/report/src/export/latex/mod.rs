@@ -35,6 +35,8 @@ use crate::files::Files;
 
 /// Packages, colours and styles that the tables and figures need.
 const PREAMBLE: &str = include_str!("preamble.tex");
+/// LaTeX can hold back only a limited number of floats, so they are flushed after this many parts.
+const PARTS_PER_FLUSH: usize = 8;
 
 /// Tables and figures, each in its own file, and a `main.tex` that inputs them in order.
 #[derive(Clone, Debug)]
@@ -77,13 +79,13 @@ impl Document {
         let mut files = Files::from([("preamble.tex".to_owned(), PREAMBLE.into())]);
         let mut inputs = String::new();
         for (index, (path, source)) in self.parts.iter().enumerate() {
-            // LaTeX can hold back only a limited number of floats.
-            if index > 0 && index % 8 == 0 {
+            if index > 0 && index % PARTS_PER_FLUSH == 0 {
                 inputs.push_str("\\clearpage\n");
             }
             let _ = writeln!(inputs, "\\input{{{path}}}");
             files.insert(format!("{path}.tex"), source.clone().into_bytes());
         }
+
         let main = format!(
             "% Compile with: pdflatex main\n\
              \\documentclass{{article}}\n\

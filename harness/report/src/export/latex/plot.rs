@@ -83,6 +83,7 @@ impl LinePlot {
                 axes: Axes::new(),
             });
         }
+
         if self.plot.panels.is_empty() {
             self.panel("");
         }
@@ -96,7 +97,9 @@ impl LinePlot {
 
     pub(super) fn source(&self, label: &str) -> String {
         let plot = &self.plot;
-        let (x_ranges, y_ranges) = (horizontal(plot).per_panel, vertical(plot).per_panel);
+        let x_ranges = horizontal(plot).per_panel;
+        let y_ranges = vertical(plot).per_panel;
+
         let mut source = String::new();
         for (float, panels) in plot.panels.chunks(PANELS_PER_FLOAT).enumerate() {
             let curves = panels.iter().flat_map(|panel| &panel.curves);
@@ -106,13 +109,14 @@ impl LinePlot {
                 let index = float * PANELS_PER_FLOAT + offset;
                 let x = Axis::new(plot.x_log, x_ranges[index]);
                 let y = Axis::new(plot.y_log, y_ranges[index]);
-                source.push_str(&picture(plot, panel, [x, y], max_points));
+                source.push_str(&picture(plot, panel, x, y, max_points));
                 source.push_str(match (offset % 2, plot.has_large_panels) {
                     (0, false) => "\\quad\n",
                     (0, true) => "\n",
                     _ => "\\par\n",
                 });
             }
+
             let mut text = self.caption.clone() + &plot.omitted();
             if curves.clone().any(|curve| curve.points.len() > max_points) {
                 // The last point is kept in addition.
@@ -126,14 +130,14 @@ impl LinePlot {
     }
 }
 
-/// Returns the `tikzpicture` of one panel, with its bands behind its lines.
-fn picture(plot: &Plot, panel: &Panel, [x, y]: [Axis; 2], max_points: usize) -> String {
+/// Returns the start of a panel's `tikzpicture`, with the options of its axes.
+fn begin_picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis) -> String {
     let (width, height) = match plot.panels.len() {
         1 => (0.8, 0.5),
         _ if plot.has_large_panels => (0.485, 0.39),
         _ => (0.44, 0.34),
     };
-    let mut source = format!(
+    format!(
         "\\begin{{tikzpicture}}[baseline]\n\\begin{{axis}}[\n  {},\n  {},\n  report axis, \
          width={width}\\linewidth, height={height}\\linewidth, title={{{}}},\n  \
          title style={{text width={:.2}\\linewidth}}, xlabel style={{text width={:.2}\\linewidth}},\n  \
@@ -144,41 +148,40 @@ fn picture(plot: &Plot, panel: &Panel, [x, y]: [Axis; 2], max_points: usize) -> 
         width - 0.1,
         width - 0.1,
         height - 0.04,
-    );
+    )
+}
+
+/// Returns the `tikzpicture` of one panel, with its bands behind its lines.
+fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> String {
+    let mut bands = String::new();
     let mut lines = String::new();
+
     let mut curves: Vec<&Curve> = panel.curves.iter().collect();
     curves.sort_by_key(|curve| plot.weight(curve.series));
     for curve in curves {
-        let points = thinned(&curve.points, max_points).filter_map(|(x_value, value)| {
-            Some((x.point(*x_value)?, y.point(value.median), value))
-        });
-        let points: Vec<_> = points.collect();
-        let visible: Vec<_> = points.iter().filter(|point| point.1.is_some()).collect();
+        let points: Vec<(String, &Summary)> = thinned(&curve.points, max_points)
+            .filter_map(|(position, value)| Some((x.point(*position)?, value)))
+            .collect();
+        let visible: Vec<_> = points
+            .iter()
+            .filter(|(_, value)| y.point(value.median).is_some())
+            .collect();
         if visible.is_empty() {
             continue;
         }
-        if curve.overlay.is_none() && visible.iter().any(|(.., value)| value.low < value.high) {
-            let lower = visible
-                .iter()
-                .map(|(x_text, _, value)| (x_text, y.edge(value.low)));
-            let upper = visible
-                .iter()
-                .map(|(x_text, _, value)| (x_text, y.edge(value.high)));
+
+        if curve.overlay.is_none() && visible.iter().any(|(_, value)| value.low < value.high) {
+            let lower = visible.iter().map(|(x, value)| (x, y.edge(value.low)));
+            let upper = visible.iter().map(|(x, value)| (x, y.edge(value.high)));
             let outline = coordinates(lower.chain(upper.rev()));
-            let colour = colour(plot, curve.series);
-            let opacity = match plot.weight(curve.series) {
-                Weight::Muted => ", fill opacity=0.08",
-                Weight::Normal => "",
-                Weight::Emphasised => ", fill opacity=0.2",
-            };
-            let _ = writeln!(
-                source,
-                "\\addplot[report band, fill={colour}{opacity}] {outline} -- cycle;"
-            );
+            let style = band_style(plot, curve.series);
+            let _ = writeln!(bands, "\\addplot[{style}] {outline} -- cycle;");
         }
-        let medians = points.iter().map(|(x_text, median, _)| {
-            (x_text, median.clone().unwrap_or_else(|| "nan".to_owned()))
-        });
+
+        let medians = points
+            .iter()
+            .map(|(x, value)| (x, y.point(value.median).unwrap_or_else(|| "nan".to_owned())));
+
         let _ = writeln!(
             lines,
             "\\addplot[{}, mark repeat={}] {};",
@@ -187,15 +190,15 @@ fn picture(plot: &Plot, panel: &Panel, [x, y]: [Axis; 2], max_points: usize) -> 
             coordinates(medians)
         );
     }
-    source + &lines + "\\end{axis}\n\\end{tikzpicture}"
+
+    begin_picture(plot, panel, x, y) + &bands + &lines + "\\end{axis}\n\\end{tikzpicture}"
 }
 
 /// Returns evenly spaced points, the first and the last among them.
 fn thinned<T>(points: &[T], max_points: usize) -> impl Iterator<Item = &T> {
     let stride = points.len().div_ceil(max_points).max(1);
-    let is_kept = move |index: &usize| index.is_multiple_of(stride) || index + 1 == points.len();
     (0..points.len())
-        .filter(is_kept)
+        .filter(move |index| index.is_multiple_of(stride) || index + 1 == points.len())
         .map(|index| &points[index])
 }
 
@@ -213,6 +216,15 @@ fn colour(plot: &Plot, series: Option<usize>) -> String {
         Some(index) => format!("series{}", plot.series[index].look % COLOURS),
         None => "black!60".to_owned(),
     }
+}
+
+fn band_style(plot: &Plot, series: Option<usize>) -> String {
+    let opacity = match plot.weight(series) {
+        Weight::Muted => ", fill opacity=0.08",
+        Weight::Normal => "",
+        Weight::Emphasised => ", fill opacity=0.2",
+    };
+    format!("report band, fill={}{opacity}", colour(plot, series))
 }
 
 /// Series differ in colour and mark. Overlays (predictions and bounds) are dashed and have no marks.
@@ -250,6 +262,7 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>) -> String {
             (Weight::Emphasised, name) => format!("\\textbf{{{name}}}"),
             (_, name) => name,
         };
+
         let _ = writeln!(
             source,
             "\\tikz[baseline=-0.6ex]\\draw[{}, mark indices=2] plot coordinates \

@@ -5,7 +5,7 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec}
 
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
-use crate::number::significant;
+use crate::number::{join_interval, significant};
 use crate::page::{fill_in_caption, plots, text, verdict_word};
 use crate::race::{self, Leaderboard};
 use crate::results::{Results, TypedResults, file_stem};
@@ -30,6 +30,7 @@ impl Document {
                 return document;
             }
         }
+
         let study = StudySummary::of(results);
         if !results.claims.is_empty() {
             for (name, mut table) in [("claims", claims(results)), ("tests", tests(results))] {
@@ -40,25 +41,33 @@ impl Document {
         if let Some(study) = &study {
             document.study(results, study);
         }
+
         let note = study.map(|study| study.curves_note()).unwrap_or_default();
+        document.experiments(results, &note);
+        document
+    }
+
+    /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
+    fn experiments(&mut self, results: &TypedResults<'_>, note: &str) {
+        let manifest = results.manifest;
         let mut plots = plots(manifest, &results.report);
         for experiment in &manifest.experiments {
             let replicates = *experiment.replicates.at(results.size);
             for figure in &experiment.figures {
                 let stem = file_stem(&experiment.name, &figure.id);
                 if let Some(plot) = plots.remove(&stem) {
-                    document.plot(&stem, &line_plot(results, figure, plot, replicates, &note));
+                    self.plot(&stem, &line_plot(results, figure, plot, replicates, note));
                 }
             }
+
             for spec in &experiment.tables {
                 let stem = file_stem(&experiment.name, &spec.id);
                 let rows = results.report.tables.get(&stem);
                 if let Some(rows) = rows.filter(|table| !table.rows.is_empty()) {
-                    document.table(&stem, &summary_table(manifest, experiment, spec, rows));
+                    self.table(&stem, &summary_table(manifest, experiment, spec, rows));
                 }
             }
         }
-        document
     }
 }
 
@@ -86,6 +95,7 @@ fn claims(results: &TypedResults<'_>) -> Table {
         ("Verdict", Column::Left),
         ("Deciding test", Column::Wrapped(0.28)),
     ];
+
     let mut table = Table::new(&caption, header);
     for (claim, finding) in results.judged() {
         let measured = match finding.deciding(claim) {
@@ -107,11 +117,11 @@ fn claims(results: &TypedResults<'_>) -> Table {
 }
 
 fn tests(results: &TypedResults<'_>) -> Table {
-    let caption = if results
+    let has_tasks = results
         .manifest
         .study()
-        .is_some_and(|study| study.tasks.is_some())
-    {
+        .is_some_and(|study| study.tasks.is_some());
+    let caption = if has_tasks {
         "Tests of each claim. Brackets give confidence intervals (95 % or higher). Across tasks, n counts the tasks."
     } else {
         "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates."
@@ -123,6 +133,7 @@ fn tests(results: &TypedResults<'_>) -> Table {
         ("Estimate", Column::Wrapped(0.25)),
         ("Result", Column::Left),
     ];
+
     let mut table = Table::new(caption, header);
     for finding in &results.claims {
         for part in &finding.parts {
@@ -133,12 +144,11 @@ fn tests(results: &TypedResults<'_>) -> Table {
                     &text::axes(results.manifest, &part.group, str::to_owned),
                 ]);
             }
-            let (criterion, measured) = (text::criterion(part), text::measured(part));
             table.row([
                 finding.claim.as_str(),
                 &name,
-                &criterion,
-                &measured,
+                &text::criterion(part),
+                &text::measured(part),
                 part.state.name(),
             ]);
         }
@@ -173,19 +183,16 @@ fn summary_table(
     spec: &TableSpec,
     data: &TableRows,
 ) -> Table {
-    let varies = |name: &&String| {
-        let mut pairs = data.rows.windows(2);
-        pairs.any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
-    };
-    let axes: Vec<&String> = data.axes.iter().filter(varies).collect();
-    let display_name = |word: &str| {
-        manifest
-            .names
-            .get(word)
-            .map_or(word, String::as_str)
-            .to_owned()
-    };
-    let header = axes.iter().map(|name| (display_name(name), Column::Left));
+    let varying = data.axes.iter().filter(|name| {
+        data.rows
+            .windows(2)
+            .any(|pair| pair[0].axes.get(name) != pair[1].axes.get(name))
+    });
+    let axes: Vec<&String> = varying.collect();
+
+    let header = axes
+        .iter()
+        .map(|name| (display_name(manifest, name), Column::Left));
     let metrics = spec
         .metrics
         .iter()
@@ -195,11 +202,14 @@ fn summary_table(
         spec.title.trim_end_matches('.'),
         experiment.name
     );
+
     let mut table = Table::new(&caption, header.chain(metrics));
     for rows in data.rows.chunk_by(|a, b| a.axes == b.axes) {
         let values = axes.iter().map(|name| {
             let value = rows[0].axes.get(name);
-            value.map_or_else(String::new, |value| display_name(&value.to_string()))
+            value.map_or_else(String::new, |value| {
+                display_name(manifest, &value.to_string())
+            })
         });
         let numbers = spec.metrics.iter().map(|metric| {
             let row = rows.iter().find(|row| row.metric == *metric);
@@ -210,12 +220,14 @@ fn summary_table(
     table
 }
 
+fn display_name(manifest: &Manifest, word: &str) -> String {
+    manifest
+        .names
+        .get(word)
+        .map_or(word, String::as_str)
+        .to_owned()
+}
+
 fn median_and_range(summary: &Summary) -> String {
-    let [median, low, high] =
-        [summary.median, summary.low, summary.high].map(|y| significant(y, 3));
-    if low == high {
-        median
-    } else {
-        format!("{median} [{low}, {high}]")
-    }
+    join_interval([summary.median, summary.low, summary.high].map(|y| significant(y, 3)))
 }

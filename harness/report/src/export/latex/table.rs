@@ -39,8 +39,10 @@ impl Table {
         caption: &str,
         header: impl IntoIterator<Item = (impl Into<String>, Column)>,
     ) -> Self {
-        let header = header.into_iter();
-        let (header, columns) = header.map(|(name, column)| (name.into(), column)).unzip();
+        let (header, columns) = header
+            .into_iter()
+            .map(|(name, column)| (name.into(), column))
+            .unzip();
         Self {
             caption: caption.to_owned(),
             header,
@@ -71,6 +73,7 @@ impl Table {
         } else {
             ("table", "htbp")
         };
+
         let mut source = String::new();
         for (index, rows) in self.floats().into_iter().enumerate() {
             let _ = write!(
@@ -91,12 +94,14 @@ impl Table {
     /// Splits the rows into groups that fit on a page.
     fn floats(&self) -> Vec<Range<usize>> {
         let mut floats = Vec::new();
-        let (mut start, mut lines) = (0, 0);
+        let mut start = 0;
+        let mut lines = 0;
         for (index, row) in self.rows.iter().enumerate() {
             let height = self.height(row);
             if index > start && lines + height > LINES_PER_FLOAT {
                 floats.push(start..index);
-                (start, lines) = (index, 0);
+                start = index;
+                lines = 0;
             }
             lines += height;
         }

@@ -27,16 +27,14 @@ pub(super) fn escape(text: &str) -> String {
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
         let scripts = [(SUPERSCRIPTS, "super"), (SUBSCRIPTS, "sub")];
-        if let Some((script, kind)) = scripts.iter().find(|(script, _)| script[0].contains(c)) {
+        if let Some(([shifted, plain], kind)) =
+            scripts.iter().find(|([shifted, _], _)| shifted.contains(c))
+        {
             let mut run = String::from(c);
-            while let Some(next) = characters.next_if(|next| script[0].contains(*next)) {
+            while let Some(next) = characters.next_if(|next| shifted.contains(*next)) {
                 run.push(next);
             }
-            let lowered = run.chars().filter_map(|raised| {
-                let index = script[0].chars().position(|other| other == raised)?;
-                script[1].chars().nth(index)
-            });
-            let lowered: String = lowered.map(character).collect();
+            let lowered = to_baseline(&run, shifted, plain);
             let _ = write!(source, "\\text{kind}script{{{lowered}}}");
         } else if let Some(accent) = characters.peek().copied().and_then(accent) {
             characters.next();
@@ -53,6 +51,15 @@ pub(super) fn escape(text: &str) -> String {
         }
     }
     source
+}
+
+/// Replaces the `shifted` characters of a text by the `plain` ones at the same positions, and escapes those.
+fn to_baseline(text: &str, shifted: &str, plain: &str) -> String {
+    text.chars()
+        .filter_map(|c| shifted.chars().position(|other| other == c))
+        .filter_map(|index| plain.chars().nth(index))
+        .map(character)
+        .collect()
 }
 
 /// Escapes text from a manifest, setting Markdown code spans in typewriter type.

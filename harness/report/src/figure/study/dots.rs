@@ -5,7 +5,7 @@ use super::sketch::{Mark, Sketch, Stroke};
 use crate::figure::bars::elided;
 use crate::figure::range::{extent, padded};
 use crate::figure::scale::{Scale, coordinate};
-use crate::figure::scene::{Text, WIDTH, text_width};
+use crate::figure::scene::{STRETCH, Text, WIDTH, widest};
 use crate::number::significant;
 
 const MARGIN: f64 = 20.0;
@@ -29,6 +29,37 @@ pub(crate) struct Dot {
     pub(crate) values: [f64; 3],
 }
 
+impl Dot {
+    /// Draws the dot with its interval, or else an arrow with its value at the end of the axis.
+    fn draw(&self, sketch: &mut Sketch, scale: &Scale, y: f64) {
+        let [value, ..] = self.values;
+        let [x, low, high] = self.values.map(|value| scale.clamped_pixel(value));
+        if scale
+            .pixel_of(value)
+            .is_some_and(|x| scale.contains_pixel(x))
+        {
+            if self.values.iter().all(|value| value.is_finite()) {
+                sketch.line(Stroke::Interval, [(low, y), (high, y)]);
+            }
+            sketch.marks.push((Mark::Dot, x, y));
+            return;
+        }
+
+        let (mark, offset, anchor) = if x > scale.pixels.0 {
+            (Mark::Right, -9.0, "end")
+        } else {
+            (Mark::Left, 9.0, "start")
+        };
+        sketch.marks.push((mark, x, y));
+        sketch.texts.push(Text::new(
+            x + offset,
+            y + 5.0,
+            anchor,
+            significant(value, 3),
+        ));
+    }
+}
+
 impl DotChart {
     /// Lays out the chart. A value far worse than the others is written at the end of the axis.
     pub(crate) fn sketch(&self) -> Sketch {
@@ -36,19 +67,16 @@ impl DotChart {
             .dots
             .iter()
             .map(|dot| elided(&dot.name, MAX_NAME_WIDTH));
-        let left = MARGIN
-            + 1.1
-                * names
-                    .clone()
-                    .map(|name| text_width(&name))
-                    .fold(0.0, f64::max);
+        let left = MARGIN + STRETCH * widest(names.clone());
         let width = libm::ceil(left + MIN_AXIS_LENGTH + MARGIN).max(WIDTH);
-        let (right, bottom) = (width - MARGIN, MARGIN + ROW_HEIGHT * self.dots.len() as f64);
+        let right = width - MARGIN;
+        let bottom = MARGIN + ROW_HEIGHT * self.dots.len() as f64;
         let mut sketch = Sketch {
             width,
             height: bottom + 56.0,
             ..Sketch::default()
         };
+
         let scale = self.scale((left, right));
         for tick in scale.ticks(((width - left) / 70.0) as usize) {
             if let Some(label) = &tick.label {
@@ -59,35 +87,15 @@ impl DotChart {
             }
         }
         sketch.line(Stroke::Axis, [(left, bottom), (right, bottom)]);
+
         for (index, (dot, name)) in self.dots.iter().zip(names).enumerate() {
             let y = MARGIN + ROW_HEIGHT * (index as f64 + 0.5);
-            let [x, low, high] = dot.values.map(|value| scale.clamped_pixel(value));
             sketch
                 .texts
                 .push(Text::new(left - 10.0, y + 5.0, "end", name));
-            if scale
-                .pixel_of(dot.values[0])
-                .is_some_and(|x| scale.contains_pixel(x))
-            {
-                if dot.values.iter().all(|value| value.is_finite()) {
-                    sketch.line(Stroke::Interval, [(low, y), (high, y)]);
-                }
-                sketch.marks.push((Mark::Dot, x, y));
-            } else {
-                let (mark, offset, anchor) = if x > left {
-                    (Mark::Right, -9.0, "end")
-                } else {
-                    (Mark::Left, 9.0, "start")
-                };
-                sketch.marks.push((mark, x, y));
-                sketch.texts.push(Text::new(
-                    x + offset,
-                    y + 5.0,
-                    anchor,
-                    significant(dot.values[0], 3),
-                ));
-            }
+            dot.draw(&mut sketch, &scale, y);
         }
+
         let x_label = elided(&self.x_label, 0.85 * width);
         sketch
             .texts
@@ -101,21 +109,22 @@ impl DotChart {
         let spread = Spread::new(all.clone(), self.higher_is_better);
         let log = spread.is_positive() && spread.spans_decades();
         let limit = spread.limit(log);
-        let shown =
-            all.filter(|values| limit.is_none_or(|limit| !spread.is_beyond(values[0], limit)));
-        let shown: Vec<_> = shown
+        let shown: Vec<_> = all
+            .filter(|values| limit.is_none_or(|limit| !spread.is_beyond(values[0], limit)))
             .map(|values| values.map(|value| coordinate(value, log)))
             .collect();
         let (low, high) = extent(shown.iter().filter_map(|values| values[0])).unwrap_or_default();
+
         let mut widths: Vec<f64> = shown
             .iter()
-            .filter_map(|values| Some(values[2]? - values[1]?))
+            .filter_map(|&[_, low, high]| Some(high? - low?))
             .collect();
         widths.sort_by(f64::total_cmp);
         let reach = 2.0
             * widths
                 .get(widths.len() / 2)
                 .map_or(0.0, |typical| typical.max(0.25 * (high - low)));
+
         let ends = shown
             .iter()
             .flatten()

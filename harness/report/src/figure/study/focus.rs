@@ -2,7 +2,7 @@
 
 use harness_formats::summaries::Summary;
 
-use crate::figure::plot::{Curve, Panel, Plot};
+use crate::figure::plot::{Curve, Plot};
 use crate::figure::scale::coordinate;
 
 /// The fraction of the values, from the best on, that is always shown. The rest allows for one bad curve in four.
@@ -48,12 +48,14 @@ impl Spread {
         let widths = self
             .bulk()
             .iter()
-            .filter_map(|value| Some((cost(value[2])? - cost(value[1])?).abs()));
+            .filter_map(|&[_, low, high]| Some((cost(high)? - cost(low)?).abs()));
         let width = harness_core::statistics::median(&widths.collect::<Vec<_>>());
+
         let length = MAX_STRETCH * (cost(self.bulk().last()?[0])? - best).max(width);
+        let worst = cost(self.values.last()?[0])?;
+        let is_worth_cutting = length > 0.0 && worst > best + 2.0 * length;
         let limit = self.sign * (best + length);
-        (length > 0.0 && cost(self.values.last()?[0])? > best + 2.0 * length)
-            .then(|| if log { libm::exp10(limit) } else { limit })
+        is_worth_cutting.then(|| if log { libm::exp10(limit) } else { limit })
     }
 
     pub(super) fn is_beyond(&self, value: f64, limit: f64) -> bool {
@@ -64,24 +66,27 @@ impl Spread {
 impl Plot {
     /// Chooses the vertical scale, and cuts the curves where they are far worse than the bulk of their panel.
     pub(crate) fn focus(&mut self, higher_is_better: bool) {
-        let spread = |panel: &Panel| {
-            let points = panel.measured().flat_map(|curve| &curve.points);
-            Spread::new(
-                points.map(|(_, y)| [y.median, y.low, y.high]),
-                higher_is_better,
-            )
-        };
-        let spreads: Vec<Spread> = self.panels.iter().map(spread).collect();
+        let spreads: Vec<Spread> = self
+            .panels
+            .iter()
+            .map(|panel| {
+                let points = panel.measured().flat_map(|curve| &curve.points);
+                Spread::new(
+                    points.map(|(_, y)| [y.median, y.low, y.high]),
+                    higher_is_better,
+                )
+            })
+            .collect();
         self.y_log = !higher_is_better
             && spreads.iter().all(Spread::is_positive)
             && spreads.iter().any(Spread::spans_decades);
+
         let mut is_cut = false;
         for (panel, spread) in self.panels.iter_mut().zip(&spreads) {
             if let Some(limit) = spread.limit(self.y_log) {
-                panel
-                    .curves
-                    .iter_mut()
-                    .for_each(|curve| cut(curve, spread, limit));
+                for curve in &mut panel.curves {
+                    cut(curve, spread, limit);
+                }
                 is_cut = true;
             }
         }
@@ -96,17 +101,19 @@ fn cut(curve: &mut Curve, spread: &Spread, limit: f64) {
     let is_beyond = |value: f64| spread.is_beyond(value, limit);
     let clamped = |value: f64| if is_beyond(value) { limit } else { value };
     let hidden = Summary::of_one(f64::INFINITY);
+
     let mut points = Vec::new();
     let mut previous: Option<(f64, f64)> = None;
     for &(x, y) in &curve.points {
-        if let Some((x0, y0)) = previous.filter(|(_, y0)| is_beyond(*y0) != is_beyond(y.median)) {
+        if let Some((x0, y0)) = previous
+            && is_beyond(y0) != is_beyond(y.median)
+        {
             let crossing = x0 + (x - x0) * (limit - y0) / (y.median - y0);
-            points.extend(
-                crossing
-                    .is_finite()
-                    .then_some((crossing, Summary::of_one(limit))),
-            );
+            if crossing.is_finite() {
+                points.push((crossing, Summary::of_one(limit)));
+            }
         }
+
         if !is_beyond(y.median) {
             points.push((
                 x,
@@ -121,7 +128,10 @@ fn cut(curve: &mut Curve, spread: &Spread, limit: f64) {
         }
         previous = Some((x, y.median));
     }
-    if let Some((x, _)) = previous.filter(|_| points.is_empty()) {
+
+    if points.is_empty()
+        && let Some((x, _)) = previous
+    {
         points = vec![(x, Summary::of_one(limit)), (x, hidden)];
     }
     curve.points = points;

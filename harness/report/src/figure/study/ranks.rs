@@ -3,7 +3,7 @@
 use super::sketch::{Sketch, Stroke};
 use crate::figure::bars::elided;
 use crate::figure::scale::Scale;
-use crate::figure::scene::{LINE_HEIGHT, Text, WIDTH, text_width};
+use crate::figure::scene::{LINE_HEIGHT, STRETCH, Text, WIDTH, widest};
 
 /// The height of the axis, and the distance between bars.
 const AXIS: f64 = 66.0;
@@ -15,14 +15,16 @@ pub(crate) fn rank_diagram(
     critical_difference: f64,
     differ: bool,
 ) -> Sketch {
-    let label = |(name, rank): &(String, f64)| format!("{} ({rank:.2})", elided(name, 260.0));
-    let labels: Vec<String> = methods.iter().map(label).collect();
+    let labels: Vec<String> = methods
+        .iter()
+        .map(|(name, rank)| format!("{} ({rank:.2})", elided(name, 260.0)))
+        .collect();
     let (better, worse) = labels.split_at(labels.len().div_ceil(2));
-    let margin =
-        |side: &[String]| 30.0 + 1.1 * side.iter().map(|name| text_width(name)).fold(0.0, f64::max);
+    let [left, right_margin] = [better, worse].map(|side| 30.0 + STRETCH * widest(side));
     let length = (20.0 * methods.len() as f64).clamp(260.0, 480.0);
-    let width = libm::ceil(margin(better) + length + margin(worse)).max(WIDTH);
-    let (left, right) = (margin(better), width - margin(worse));
+    let width = libm::ceil(left + length + right_margin).max(WIDTH);
+    let right = width - right_margin;
+
     let last = libm::ceil(methods[methods.len() - 1].1.max(1.0 + critical_difference));
     let scale = Scale {
         log: false,
@@ -35,33 +37,14 @@ pub(crate) fn rank_diagram(
         width,
         ..Sketch::default()
     };
-    let end = x(1.0 + critical_difference);
-    sketch.line(
-        Stroke::Axis,
-        [(left, 34.0), (left, 28.0), (end, 28.0), (end, 34.0)],
-    );
-    sketch.texts.push(Text::new(
-        left,
-        21.0,
-        "start",
-        format!("critical difference {critical_difference:.2}"),
-    ));
-    sketch.line(Stroke::Axis, [(left, AXIS), (right, AXIS)]);
-    for rank in (1..=last as u32).step_by((last as usize).div_ceil(10)) {
-        let x = x(f64::from(rank));
-        sketch.line(Stroke::Axis, [(x, AXIS - 5.0), (x, AXIS)]);
-        sketch
-            .texts
-            .push(Text::new(x, AXIS - 10.0, "middle", rank.to_string()));
-    }
-    let bars = bars(
-        methods,
-        if differ {
-            critical_difference
-        } else {
-            f64::INFINITY
-        },
-    );
+    draw_axis(&mut sketch, &scale, critical_difference);
+
+    let distance = if differ {
+        critical_difference
+    } else {
+        f64::INFINITY
+    };
+    let bars = bars(methods, distance);
     let top = AXIS + BAR_GAP * bars.len() as f64 + LINE_HEIGHT;
     for (index, ((_, rank), label)) in methods.iter().zip(&labels).enumerate() {
         // The outermost methods are labelled first, so that no lines cross.
@@ -76,6 +59,7 @@ pub(crate) fn rank_diagram(
             .texts
             .push(Text::new(end + offset, y + 5.0, anchor, label));
     }
+
     for (index, (from, to)) in bars.into_iter().enumerate() {
         let y = AXIS + 10.0 + BAR_GAP * index as f64;
         sketch.line(Stroke::Bar, [(x(from) - 3.0, y), (x(to) + 3.0, y)]);
@@ -84,9 +68,32 @@ pub(crate) fn rank_diagram(
     sketch
 }
 
+/// Draws the axis of ranks, and above it a bracket as long as the critical difference.
+fn draw_axis(sketch: &mut Sketch, scale: &Scale, critical_difference: f64) {
+    let (left, right) = scale.pixels;
+    let end = scale.clamped_pixel(1.0 + critical_difference);
+    sketch.line(
+        Stroke::Axis,
+        [(left, 34.0), (left, 28.0), (end, 28.0), (end, 34.0)],
+    );
+    let label = format!("critical difference {critical_difference:.2}");
+    sketch.texts.push(Text::new(left, 21.0, "start", label));
+
+    sketch.line(Stroke::Axis, [(left, AXIS), (right, AXIS)]);
+    let last = scale.range.1 as usize;
+    for rank in (1..=last).step_by(last.div_ceil(10)) {
+        let x = scale.clamped_pixel(rank as f64);
+        sketch.line(Stroke::Axis, [(x, AXIS - 5.0), (x, AXIS)]);
+        sketch
+            .texts
+            .push(Text::new(x, AXIS - 10.0, "middle", rank.to_string()));
+    }
+}
+
 /// Returns the first and last rank of each maximal group of methods within `distance` of each other.
 fn bars(methods: &[(String, f64)], distance: f64) -> Vec<(f64, f64)> {
-    let (mut bars, mut covered) = (Vec::new(), 0);
+    let mut bars = Vec::new();
+    let mut covered = 0;
     for (first, (_, rank)) in methods.iter().enumerate() {
         let last = methods.partition_point(|(_, other)| other - rank <= distance) - 1;
         if last > first.max(covered) {

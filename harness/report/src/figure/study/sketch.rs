@@ -44,6 +44,7 @@ impl Sketch {
             title: title.to_owned(),
             ..Scene::default()
         };
+
         for (stroke, points) in &self.lines {
             let class = match stroke {
                 Stroke::Grid => "grid",
@@ -53,6 +54,7 @@ impl Sketch {
             };
             scene.path(class, line(points.iter().copied()));
         }
+
         for &(mark, x, y) in &self.marks {
             let outline = match mark {
                 Mark::Dot => disc(x, y),
@@ -61,6 +63,7 @@ impl Sketch {
             };
             scene.path("mark c0", outline);
         }
+
         self.texts.iter().for_each(|text| scene.text(text.clone()));
         scene
     }

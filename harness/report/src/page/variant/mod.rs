@@ -20,7 +20,7 @@ use super::experiment::figure_view;
 use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
 use super::words::measured_under_name;
-use super::{Origin, render_plots};
+use super::{FRONT_PAGE, Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE};
 use crate::own_data::comparison::Comparison;
 use crate::results::{Results, TypedResults, file_stem};
@@ -104,8 +104,13 @@ impl Variant {
     ) -> Result<Vec<String>, ReportError> {
         let model = Model::new(results.manifest);
         // A method keeps the colour that it has on the paper's page.
-        let known =
-            reference.map(|it| styles(&Model::new(it.manifest), &it.report, Styles::default()));
+        let known = reference.map(|paper| {
+            styles(
+                &Model::new(paper.manifest),
+                &paper.report,
+                Styles::default(),
+            )
+        });
         let page = Page {
             results: &results.typed(&model),
             variant: self,
@@ -113,19 +118,23 @@ impl Variant {
             comparison: Comparison::new(&model, results.size, runs),
             plots: styled_plots(&model, &results.report, known.unwrap_or_default()),
         };
+
         let mut files = render_plots(page.results, origin, None, &page.plots)?;
         let environment = templates::environment()?;
-        for (spec, figure) in page.shown().filter_map(|(spec, it)| Some((spec, it?))) {
+        for (spec, figure) in page.shown() {
+            let Some(figure) = figure else { continue };
             let stem = file_stem(&spec.name, &figure.id);
             let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
         let text = templates::render(environment, "variant.md", page.view(origin))?;
-        files.insert("README.md".to_owned(), text.into_bytes());
+        files.insert(FRONT_PAGE.to_owned(), text.into_bytes());
         results.report.write_with(folder, &files)?;
-        let answers = page.answers().into_iter();
-        let answers =
-            answers.map(|(question, it)| format!("{question} {}. {}", it.verdict, it.text));
+
+        let answers = page
+            .answers()
+            .into_iter()
+            .map(|(question, answer)| format!("{question} {}. {}", answer.verdict, answer.text));
         Ok(answers.collect())
     }
 }
@@ -140,10 +149,11 @@ impl<'a> Page<'a> {
 
     /// Returns the paper's question with each answer to it.
     fn answers(&self) -> Vec<(&str, Paragraph)> {
-        let Some(own) = &self.results.manifest.annotations().own_data else {
+        let Some(own_data) = &self.results.manifest.annotations().own_data else {
             return Vec::new();
         };
-        let refusal = self.variant.refused.get(&own.experiment);
+
+        let refusal = self.variant.refused.get(&own_data.experiment);
         let paragraphs = match (self.wording(), refusal) {
             (Some(wording), _) => wording.paragraphs(self.variant.sample.as_deref()),
             (None, Some(reason)) => vec![Paragraph {
@@ -152,14 +162,15 @@ impl<'a> Page<'a> {
             }],
             (None, None) => Vec::new(),
         };
-        let paragraphs = paragraphs.into_iter();
-        paragraphs.map(|it| (own.question.as_str(), it)).collect()
+        paragraphs
+            .into_iter()
+            .map(|answer| (own_data.question.as_str(), answer))
+            .collect()
     }
 
     /// Returns the experiments whose results are shown, each with its first figure that has something to draw.
     fn shown(&self) -> impl Iterator<Item = (&'a ExperimentSpec, Option<&'a Figure>)> {
         let manifest = self.results.manifest;
-        let lead = manifest.paper.lead.as_ref();
         let swept = self.variant.sweeps.iter().map(|sweep| &sweep.experiment);
         let names: Vec<&String> = match &self.comparison {
             Some(comparison) => vec![&comparison.spec.name],
@@ -172,65 +183,81 @@ impl<'a> Page<'a> {
                 .collect(),
             None => swept.collect(),
         };
-        let specs = names
+
+        names
             .into_iter()
-            .filter_map(|name| manifest.experiment(name));
-        specs.map(move |spec| {
-            let is_drawn = |it: &&Figure| self.plots.contains_key(&file_stem(&spec.name, &it.id));
-            let is_lead = |it: &Figure| lead.is_some_and(|(a, b)| (a, b) == (&spec.name, &it.id));
-            let drawn = spec.figures.iter().filter(is_drawn);
-            (
-                spec,
-                drawn.min_by_key(|it| (it.id != Sweep::FIGURE, !is_lead(it))),
-            )
-        })
+            .filter_map(|name| manifest.experiment(name))
+            .map(|spec| (spec, self.best_figure(spec)))
     }
 
-    fn section(&self, (spec, figure): (&ExperimentSpec, Option<&Figure>)) -> Value {
+    /// Chooses among the figures that have something to draw: that of the sweep, or the paper's lead, or the first.
+    fn best_figure(&self, spec: &'a ExperimentSpec) -> Option<&'a Figure> {
+        let lead = self.results.manifest.paper.lead.as_ref();
+        spec.figures
+            .iter()
+            .filter(|figure| self.plots.contains_key(&file_stem(&spec.name, &figure.id)))
+            .min_by_key(|figure| {
+                let is_lead = lead
+                    .is_some_and(|(experiment, id)| *experiment == spec.name && *id == figure.id);
+                (figure.id != Sweep::FIGURE, !is_lead)
+            })
+    }
+
+    /// Returns the template data of one experiment: its figure, its main `table`, and the `rest` of its numbers.
+    fn section(&self, spec: &ExperimentSpec, figure: Option<&Figure>) -> Value {
         let results = self.results;
         let common = context! {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
             figure => figure.map(|figure| figure_view(results, spec, figure)),
         };
+
         if let Some(wording) = self.wording() {
             let leading: Vec<_> = wording.comparison.leading().collect();
             let mut rest: Vec<_> = wording.comparison.groups.iter().collect();
-            rest.retain(|group| leading.iter().all(|it| it.conditions != group.conditions));
+            rest.retain(|group| {
+                leading
+                    .iter()
+                    .all(|other| other.conditions != group.conditions)
+            });
             let rest = (!rest.is_empty()).then(|| wording.table(rest.into_iter()).view());
             return context! { table => wording.table(leading.into_iter()).view(), rest, ..common };
         }
-        let mut sweeps = self.variant.sweeps.iter();
-        let sweep = sweeps.find(|sweep| sweep.experiment == spec.name);
+
+        let sweep = self
+            .variant
+            .sweeps
+            .iter()
+            .find(|sweep| sweep.experiment == spec.name);
         let table = sweep.and_then(|sweep| sweep.table(&results.report));
-        let has_own_rows = sweep.is_some_and(|it| !it.axes.is_empty())
+
+        // A sweep that includes the paper's setting needs no comparison with the reference run.
+        let has_default_rows = sweep.is_some_and(|sweep| !sweep.axes.is_empty())
             && table.as_ref().is_some_and(SweepTable::has_own_setting);
-        let beside = figure.filter(|_| !has_own_rows);
-        let beside = beside.map(|it| figure_table(results, self.reference, (spec, it)));
-        let beside = beside.filter(|it| it.header.last().is_some_and(|last| last == REFERENCE));
-        let table = table.map(|table| {
-            let mut rows = table.texts(&table.metrics);
-            let header = rows.remove(0);
-            let metrics = table.metrics.iter().filter_map(|name| {
-                Some((name.as_str(), escape_markdown(spec.descriptions.get(name)?)))
-            });
-            let fixed = table.fixed();
-            context! {
-                fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
-                note => escape_outside_code(&table.note()),
-                metrics => metrics.collect::<Value>(),
-                ..Table { header, rows }.view()
+        let mut rest = None;
+        if !has_default_rows && let Some(figure) = figure {
+            let comparison = figure_table(results, self.reference, spec, figure);
+            if comparison
+                .header
+                .last()
+                .is_some_and(|last| last == REFERENCE)
+            {
+                rest = Some(comparison.view());
             }
-        });
-        context! { table, rest => beside.map(|table| table.view()), ..common }
+        }
+        context! { table => table.map(|table| sweep_view(&table, spec)), rest, ..common }
     }
 
     /// Removes the replaced dataset from the name of a test, as in `iris: slope of the loss`.
     fn without_dataset<'t>(&self, test: &'t str) -> &'t str {
         let (word, rest) = test.split_once(": ").unwrap_or((test, ""));
         let name = self.results.manifest.names.get(word);
-        let mut files = self.variant.files.iter();
-        if files.any(|(file, _)| name == Some(file)) {
+        if self
+            .variant
+            .files
+            .iter()
+            .any(|(file, _)| name == Some(file))
+        {
             rest
         } else {
             test
@@ -238,15 +265,17 @@ impl<'a> Page<'a> {
     }
 
     fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Model<'_>>) -> Value {
-        let (manifest, part) = (self.results.manifest, finding.deciding(claim));
+        let manifest = self.results.manifest;
+        let part = finding.deciding(claim);
         let (measured, criterion) =
             measured_under_name(manifest, claim, finding, |name| self.without_dataset(name));
+
         let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
-        let mut tests = claim.tests.iter();
-        let test = tests.find(|test| part.is_some_and(|part| part.test == test.name));
+        let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
         if test.is_some_and(|test| self.variant.on_other_data.contains(&test.experiment)) {
             notes.push("Measured on built-in data, not on yours.".to_owned());
         }
+
         let reference = self.reference.zip(reference);
         context! {
             id => &claim.id,
@@ -256,57 +285,96 @@ impl<'a> Page<'a> {
             measured,
             criterion,
             notes,
-            reference => reference.and_then(|(it, model)| claim_result(it, model, (claim, part))),
+            reference => reference.and_then(|(results, model)| claim_result(results, model, claim, part)),
         }
     }
 
     fn view(&self, origin: &Origin) -> Value {
-        let (results, variant) = (self.results, self.variant);
+        let Self {
+            results, variant, ..
+        } = self;
         let manifest = results.manifest;
-        let reference = self.reference.map(|it| Model::new(it.manifest));
-        let (judged, untested): (Vec<_>, Vec<_>) = results
-            .judged()
-            .partition(|(_, it)| it.verdict != Verdict::Untested);
-        let judged = judged
+
+        let reference = self.reference.map(|paper| Model::new(paper.manifest));
+        let mut claims = Vec::new();
+        let mut untested = Vec::new();
+        for (claim, finding) in results.judged() {
+            if finding.verdict == Verdict::Untested {
+                untested.push((
+                    &claim.id,
+                    escape_outside_code(finding.cause().trim_end_matches('.')),
+                ));
+            } else {
+                claims.push(self.claim(claim, finding, reference.as_ref()));
+            }
+        }
+
+        let answers = self.answers().into_iter().map(|(question, answer)| {
+            context! {
+                question => escape_markdown(question),
+                verdict => answer.verdict,
+                text => escape_outside_code(&answer.text),
+            }
+        });
+        // A refusal of the paper's question is already among the answers.
+        let own_data = manifest.annotations().own_data.as_ref();
+        let refused = variant
+            .refused
             .iter()
-            .map(|(claim, it)| self.claim(claim, it, reference.as_ref()));
-        let untested = untested.iter().map(|(claim, it)| {
-            (
-                &claim.id,
-                escape_outside_code(it.cause().trim_end_matches('.')),
-            )
-        });
-        let answers = self.answers().into_iter().map(|(question, it)| {
-            let (question, text) = (escape_markdown(question), escape_outside_code(&it.text));
-            context! { question, verdict => it.verdict, text }
-        });
-        let own = manifest.annotations().own_data.as_ref();
-        let refused = variant.refused.iter();
-        let refused = refused.filter(|(name, _)| own.is_none_or(|own| own.experiment != **name));
-        let files = variant.files.iter();
-        let changes = variant.changes.iter();
-        let cells = results.report.cells.iter();
-        let failed = cells.filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
+            .filter(|(name, _)| own_data.is_none_or(|own_data| own_data.experiment != **name))
+            .map(|(name, reason)| (name, escape_outside_code(reason)));
+
+        let files = variant
+            .files
+            .iter()
+            .map(|(name, shape)| (code(name), escape_outside_code(shape)));
+        let changes = variant
+            .changes
+            .iter()
+            .map(|change| escape_outside_code(change));
+        let failed = results
+            .report
+            .cells
+            .iter()
+            .filter(|cell| matches!(cell.outcome, Outcome::Failed { .. }));
         let comparison = self.comparison.as_ref();
+
         context! {
             title => escape_outside_code(&manifest.paper.title),
             command => &origin.command,
             root_seed => origin.root_seed,
             size => results.size.word(),
             failed => failed.count(),
-            files => files.map(|(name, it)| (code(name), escape_outside_code(it))).collect::<Value>(),
-            changes => changes.map(|change| escape_outside_code(change)).collect::<Value>(),
+            files => files.collect::<Value>(),
+            changes => changes.collect::<Value>(),
             holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),
-            setting => comparison.map(|it| escape_markdown(&it.own.setting)),
-            runs => comparison.map(|it| it.groups[0].methods[0].counts().0),
-            has_baselines => comparison.is_some_and(|it| !it.own.baselines.is_empty()),
-            sections => self.shown().map(|shown| self.section(shown)).collect::<Value>(),
-            claims => judged.collect::<Value>(),
-            untested => untested.collect::<Value>(),
-            refused => refused.map(|(name, it)| (name, escape_outside_code(it))).collect::<Value>(),
+            setting => comparison.map(|comparison| escape_markdown(&comparison.own.setting)),
+            runs => comparison.map(|comparison| comparison.groups[0].methods[0].counts().0),
+            has_baselines => comparison.is_some_and(|comparison| !comparison.own.baselines.is_empty()),
+            sections => self.shown().map(|(spec, figure)| self.section(spec, figure)).collect::<Value>(),
+            claims,
+            untested => Value::from_iter(untested),
+            refused => refused.collect::<Value>(),
             experiments => manifest.experiments.iter().map(|spec| &spec.name).collect::<Value>(),
         }
+    }
+}
+
+/// Returns the template data of a sweep's table, with the meaning of its columns.
+fn sweep_view(table: &SweepTable, spec: &ExperimentSpec) -> Value {
+    let mut rows = table.texts(&table.metrics);
+    let header = rows.remove(0);
+    let metrics = table
+        .metrics
+        .iter()
+        .filter_map(|name| Some((name.as_str(), escape_markdown(spec.descriptions.get(name)?))));
+    let fixed = table.fixed();
+    context! {
+        fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
+        note => escape_outside_code(&table.note()),
+        metrics => metrics.collect::<Value>(),
+        ..Table { header, rows }.view()
     }
 }
 

@@ -57,8 +57,11 @@ fn fill(phrase: &Phrase, value: f64) -> String {
 /// Formats a ratio with enough digits to tell it from 1.
 fn ratio(entry: &Entry<'_>, baseline: &Entry<'_>) -> Option<String> {
     let (ratio, interval) = entry.ratio_to(baseline)?;
-    let digits = if (ratio - 1.0).abs() < 0.05 { 4 } else { 2 };
-    let number = |value| significant(value, digits + i32::from((1.0..2.0).contains(&ratio)));
+    let mut digits = if (ratio - 1.0).abs() < 0.05 { 4 } else { 2 };
+    if (1.0..2.0).contains(&ratio) {
+        digits += 1;
+    }
+    let number = |value| significant(value, digits);
     Some(format!("{}×{}", number(ratio), bracket(interval, number)))
 }
 
@@ -66,15 +69,17 @@ impl Wording<'_> {
     /// Returns the answer for each leading group, which is one unless the user has set several values.
     /// Each ends with the sentence on the `sample`, if there is one.
     pub(super) fn paragraphs(&self, sample: Option<&str>) -> Vec<Paragraph> {
-        let paragraph = |group| {
-            let mut sentences = self.sentences(group);
-            sentences.extend(sample.map(str::to_owned));
-            Paragraph {
-                verdict: word(Group::answer(group, self.comparison.own)),
-                text: sentences.join(" "),
-            }
-        };
-        self.comparison.leading().map(paragraph).collect()
+        self.comparison
+            .leading()
+            .map(|group| {
+                let mut sentences = self.sentences(group);
+                sentences.extend(sample.map(str::to_owned));
+                Paragraph {
+                    verdict: word(group.answer(self.comparison.own)),
+                    text: sentences.join(" "),
+                }
+            })
+            .collect()
     }
 
     fn sentences(&self, group: &Group<'_>) -> Vec<String> {
@@ -87,19 +92,20 @@ impl Wording<'_> {
             start = format!("{start} ({others})");
         }
         let mut sentences = vec![format!("{start}, {}.", self.clause(method))];
+
         match group.best_baseline() {
             Some(best) if best.value().is_finite() => {
                 let result = self.predicate(best);
                 sentences.push(format!("The best baseline, {}, {result}.", best.name));
-                sentences.extend(
-                    ratio(method, best)
-                        .map(|it| format!("Within a run, the median ratio is {it}.")),
-                );
+                if let Some(ratio) = ratio(method, best) {
+                    sentences.push(format!("Within a run, the median ratio is {ratio}."));
+                }
             }
             Some(_) => sentences.push(format!("Every baseline {}.", own.never)),
             None if own.criterion().is_none() => sentences.push("No baseline was run.".to_owned()),
             None => {}
         }
+
         for (metric, phrase) in &own.remarks {
             let value = self.remark(method, metric);
             sentences.extend(value.map(|value| fill(phrase, value)));
@@ -107,6 +113,7 @@ impl Wording<'_> {
         let others = group.methods[1..].iter();
         sentences.extend(others.map(|other| format!("For comparison, {}.", self.clause(other))));
         sentences.extend(self.doubts(group));
+
         let (runs, failed) = method.counts();
         let is_undecided = group.answer(own) == Answer::Undecided;
         let is_judged = own.criterion().is_some() || group.best_baseline().is_some();
@@ -123,7 +130,8 @@ impl Wording<'_> {
     /// such a metric can explain the failure.
     fn remark(&self, entry: &Entry<'_>, metric: &str) -> Option<f64> {
         let is_shown = entry.value().is_finite() || self.comparison.own.criterion().is_some();
-        Some(entry.median_of(metric)).filter(|value| is_shown && value.is_finite())
+        let value = entry.median_of(metric);
+        (is_shown && value.is_finite()).then_some(value)
     }
 
     fn clause(&self, entry: &Entry<'_>) -> String {
@@ -131,7 +139,8 @@ impl Wording<'_> {
     }
 
     fn predicate(&self, entry: &Entry<'_>) -> String {
-        let (own, (runs, failed)) = (self.comparison.own, entry.counts());
+        let own = self.comparison.own;
+        let (runs, failed) = entry.counts();
         let result = || with_number(&own.result.sentence(), |_| self.value(entry));
         match failed {
             0 => result(),
@@ -154,41 +163,44 @@ impl Wording<'_> {
     }
 
     /// Explains a missing interval, and names the budgets or targets that give another answer.
-    fn doubts(&self, group: &Group<'_>) -> Vec<String> {
+    fn doubts(&self, group: &Group<'_>) -> Option<String> {
         let Comparison { own, along, .. } = self.comparison;
         let runs = group.methods[0].counts().0;
         if !median_is_bounded(runs, LEVEL) {
             let needed = (runs..usize::MAX).find(|count| median_is_bounded(*count, LEVEL));
-            return vec![format!(
+            return Some(format!(
                 "A confidence interval needs at least {} runs, and there are {runs}; raise `--replicates`.",
                 needed.unwrap_or_default()
-            )];
+            ));
         }
+
         let rest = |group: &Group<'_>| group.conditions.without(&[(*along).to_owned()]);
-        let others = self.comparison.groups.iter();
-        let others = others
-            .filter(|other| rest(other) == rest(group) && other.answer(own) != group.answer(own));
-        let describe = |other: &Group<'_>| {
-            let at = self.conditions(&other.conditions.only([*along]));
-            format!("“{}” at {at}", word(other.answer(own)).to_lowercase())
-        };
-        let others: Vec<String> = others.map(describe).collect();
-        let sentence = format!("The answer is {}.", others.join(", and "));
-        (!others.is_empty())
-            .then_some(sentence)
-            .into_iter()
-            .collect()
+        let others: Vec<String> = self
+            .comparison
+            .groups
+            .iter()
+            .filter(|other| rest(other) == rest(group) && other.answer(own) != group.answer(own))
+            .map(|other| {
+                let at = self.conditions(&other.conditions.only([*along]));
+                format!("“{}” at {at}", word(other.answer(own)).to_lowercase())
+            })
+            .collect();
+        (!others.is_empty()).then(|| format!("The answer is {}.", others.join(", and ")))
     }
 
     /// Lists those of the values that differ between groups.
     fn conditions(&self, values: &Axes) -> String {
-        let varies = |(axis, value): &(&str, &Value)| {
-            let mut groups = self.comparison.groups.iter();
-            groups.any(|group| group.conditions.get(axis) != Some(value))
-        };
-        let values = values.iter().filter(varies);
-        let labels = values.map(|(axis, value)| value_label(self.manifest, axis, value));
-        labels.collect::<Vec<_>>().join(", ")
+        let groups = &self.comparison.groups;
+        values
+            .iter()
+            .filter(|(axis, value)| {
+                groups
+                    .iter()
+                    .any(|group| group.conditions.get(axis) != Some(value))
+            })
+            .map(|(axis, value)| value_label(self.manifest, axis, value))
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 
     /// Returns a table with one row for each method and baseline of these groups.
@@ -200,49 +212,58 @@ impl Wording<'_> {
         header.push("Ratio to the best baseline".to_owned());
         header.extend(own.remarks.iter().map(|(metric, _)| describe(metric)));
         header.push("Best setting".to_owned());
+
         let mut rows = Vec::new();
         for group in groups {
             let best = group.best_baseline();
             for entry in group.entries() {
-                let mut row = vec![entry.name.to_owned(), self.conditions(&group.conditions)];
-                let has_value = entry.value().is_finite();
-                row.push(if has_value {
-                    self.value(entry)
-                } else {
-                    self.predicate(entry)
-                });
-                row.push(best.and_then(|best| ratio(entry, best)).unwrap_or_default());
-                row.extend(own.remarks.iter().map(|(metric, phrase)| {
-                    let value = self.remark(entry, metric);
-                    let sentence = phrase.sentence();
-                    value.map_or_else(String::new, |value| number(format_of(&sentence), value))
-                }));
-                row.push(if has_value {
-                    self.setting(entry)
-                } else {
-                    String::new()
-                });
-                rows.push(row);
+                rows.push(self.row(group, entry, best));
             }
         }
         Table::new(header, rows)
     }
 
+    fn row(&self, group: &Group<'_>, entry: &Entry<'_>, best: Option<&Entry<'_>>) -> Vec<String> {
+        let mut row = vec![entry.name.to_owned(), self.conditions(&group.conditions)];
+        let has_value = entry.value().is_finite();
+        row.push(if has_value {
+            self.value(entry)
+        } else {
+            self.predicate(entry)
+        });
+        row.push(best.and_then(|best| ratio(entry, best)).unwrap_or_default());
+
+        row.extend(self.comparison.own.remarks.iter().map(|(metric, phrase)| {
+            let value = self.remark(entry, metric);
+            let sentence = phrase.sentence();
+            value.map_or_else(String::new, |value| number(format_of(&sentence), value))
+        }));
+        row.push(if has_value {
+            self.setting(entry)
+        } else {
+            String::new()
+        });
+        row
+    }
+
     /// Lists the tuned values, and marks those beyond which a better one may lie.
     fn setting(&self, entry: &Entry<'_>) -> String {
-        let describe = |axis: &String| {
+        let tuned = self.comparison.own.tune.iter().filter_map(|axis| {
             let chosen = entry.point.get(axis)?;
             let tried = entry.candidates.iter().filter_map(|point| point.get(axis));
-            let (low, high) = (tried.clone().min()?, tried.max()?);
+            let low = tried.clone().min()?;
+            let high = tried.max()?;
+            if low == high {
+                return None;
+            }
+
             let note = match chosen.as_f64() {
-                _ if low == high => return None,
                 Some(_) if chosen == low => " (the smallest tried)",
                 Some(_) if chosen == high => " (the largest tried)",
                 _ => "",
             };
             Some(value_label(self.manifest, axis, chosen) + note)
-        };
-        let tuned = self.comparison.own.tune.iter().filter_map(describe);
+        });
         tuned.collect::<Vec<_>>().join(", ")
     }
 }

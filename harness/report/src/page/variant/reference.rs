@@ -9,26 +9,19 @@ use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
 use super::Table;
-use crate::figure::value_label;
 use crate::number::significant;
-use crate::page::text::{symbol, verdict_word};
+use crate::page::text::{self, symbol, verdict_word};
 use crate::page::words::measured_and_criterion;
-use crate::results::{Report, Results, TypedResults, file_stem};
+use crate::results::{Results, TypedResults, file_stem};
 
 /// The header of the column with the reference's numbers.
 pub(super) const REFERENCE: &str = "Reference run";
 
-/// Returns whether `own` has all values of `reference`. A variant can have more axes.
-fn extends(own: &Axes, reference: &Axes) -> bool {
+/// Returns whether `variant` has all values of `reference`. It can have more axes.
+fn extends(variant: &Axes, reference: &Axes) -> bool {
     reference
         .iter()
-        .all(|(axis, value)| own.get(axis) == Some(value))
-}
-
-fn label(manifest: &Model<'_>, axes: &Axes) -> String {
-    let values = axes.iter();
-    let labels = values.map(|(axis, value)| value_label(manifest, axis, value));
-    labels.collect::<Vec<_>>().join(", ")
+        .all(|(axis, value)| variant.get(axis) == Some(value))
 }
 
 fn median(summary: &Summary) -> String {
@@ -55,40 +48,51 @@ fn points(figure: &Figure, rows: &[FigureRow]) -> BTreeMap<Axes, (f64, Summary)>
     points
 }
 
+/// Formats a point's median. That of a curve also says where the curve ends.
+fn describe_point(figure: &Figure, x: f64, y: &Summary) -> String {
+    match figure.x {
+        FigureX::Axis(_) => median(y),
+        _ => format!(
+            "{} at {} = {}",
+            median(y),
+            figure.x_label,
+            significant(x, 3)
+        ),
+    }
+}
+
 /// Returns the numbers of a figure, beside the reference's.
 pub(super) fn figure_table(
     results: &TypedResults<'_>,
     reference: Option<&Results<'_>>,
-    (spec, figure): (&ExperimentSpec, &Figure),
+    spec: &ExperimentSpec,
+    figure: &Figure,
 ) -> Table {
     let stem = file_stem(&spec.name, &figure.id);
-    let of = |report: &Report, figure| Some(points(figure, report.figures.get(&stem)?));
-    let theirs = reference.and_then(|reference| {
+    let variant_points = results
+        .report
+        .figures
+        .get(&stem)
+        .map(|rows| points(figure, rows));
+    let reference_points = reference.and_then(|reference| {
         let figures = &reference.manifest.experiment(&spec.name)?.figures;
-        let same = |other: &&Figure| (&other.id, &other.y) == (&figure.id, &figure.y);
-        of(&reference.report, figures.iter().find(same)?)
+        let original = figures
+            .iter()
+            .find(|other| other.id == figure.id && other.y == figure.y)?;
+        Some(points(original, reference.report.figures.get(&stem)?))
     });
-    let is_curve = !matches!(figure.x, FigureX::Axis(_));
-    let cell = |(x, y): &(f64, Summary)| {
-        if is_curve {
-            format!(
-                "{} at {} = {}",
-                median(y),
-                figure.x_label,
-                significant(*x, 3)
-            )
-        } else {
-            median(y)
-        }
-    };
-    let own = of(&results.report, figure).unwrap_or_default();
-    let rows = own.iter().map(|(axes, point)| {
-        let same = theirs
+
+    let rows = variant_points.iter().flatten().map(|(axes, (x, y))| {
+        let reference = reference_points
             .iter()
             .flatten()
-            .find(|(other, _)| extends(axes, other));
-        let theirs = same.map(|(_, point)| cell(point)).unwrap_or_default();
-        vec![label(results.manifest, axes), cell(point), theirs]
+            .find(|(other, _)| extends(axes, other))
+            .map(|(_, (x, y))| describe_point(figure, *x, y));
+        vec![
+            text::axes(results.manifest, axes, str::to_owned),
+            describe_point(figure, *x, y),
+            reference.unwrap_or_default(),
+        ]
     });
     let header = ["Setting", &figure.y_label, REFERENCE];
     Table::new(header.map(str::to_owned).to_vec(), rows.collect())
@@ -99,30 +103,36 @@ pub(super) fn figure_table(
 pub(super) fn claim_result(
     reference: &Results<'_>,
     model: &Model<'_>,
-    (claim, part): (&Claim, Option<&Part>),
+    claim: &Claim,
+    part: Option<&Part>,
 ) -> Option<String> {
     let (original, finding) = reference.judged().find(|(other, _)| other.id == claim.id)?;
     let is_same = claim.tests.iter().all(|test| {
         let key = (&test.name, &test.statistic, test.criterion);
-        let mut others = original.tests.iter();
-        others.any(|other| (&other.name, &other.statistic, other.criterion) == key)
+        original
+            .tests
+            .iter()
+            .any(|other| (&other.name, &other.statistic, other.criterion) == key)
     });
     if !is_same || finding.verdict == Verdict::Untested {
         return None;
     }
-    let (kind, verdict) = (original.kind, finding.verdict);
+
     let verdict = format!(
         "{}&nbsp;{}",
-        symbol(kind, verdict),
-        verdict_word(kind, verdict)
+        symbol(original.kind, finding.verdict),
+        verdict_word(original.kind, finding.verdict)
     );
     let same = part.and_then(|part| {
-        let mut parts = finding.parts.iter();
-        parts.find(|other| other.test == part.test && extends(&part.group, &other.group))
+        finding
+            .parts
+            .iter()
+            .find(|other| other.test == part.test && extends(&part.group, &other.group))
     });
     let Some(same) = same else {
         return Some(verdict);
     };
+
     let only = Finding {
         parts: vec![same.clone()],
         ..finding.finding.clone()

@@ -9,7 +9,7 @@ use harness_core::grid;
 use harness_core::manifest::{Format, Piece, Quantity, Sentence, Shown};
 
 use super::{
-    MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_number, formatted, with_interval,
+    MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_number, format_with, with_interval,
 };
 use crate::number::significant;
 use crate::results::{Results, file_stem};
@@ -28,17 +28,17 @@ pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Opt
 
 /// Formats a measured number to the digits that its interval allows, and a setting in full.
 fn shown_text(results: &Results<'_>, shown: &Shown) -> Option<String> {
-    match setting(results, &shown.quantity).filter(|_| shown.over.is_none()) {
-        Some(MeasuredNumber { value, .. })
-            if shown.format == Format::Plain && (1e-4..1e6).contains(&value) =>
-        {
-            Some(value.to_string())
+    if shown.over.is_none()
+        && let Some(number) = setting(results, &shown.quantity)
+    {
+        if shown.format == Format::Plain && (1e-4..1e6).contains(&number.value) {
+            return Some(number.value.to_string());
         }
-        Some(number) => formatted(&shown.format, number, |number| {
+        return format_with(&shown.format, number, |number| {
             significant(number.value, WRITTEN_DIGITS)
-        }),
-        None => format_number(&shown.format, evaluate(results, shown)?),
+        });
     }
+    format_number(&shown.format, evaluate(results, shown)?)
 }
 
 /// Returns the value of the axis that a quantity names, if all the selected grid points share it.
@@ -55,6 +55,7 @@ fn setting(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
     if spec.descriptions.contains_key(metric) {
         return None;
     }
+
     let points = grid::points(spec, results.size);
     let selected = points.iter().filter(|axes| has_values(axes, point));
     let values: BTreeSet<_> = selected.filter_map(|axes| axes.get(metric)).collect();
@@ -73,7 +74,9 @@ pub(in crate::page) fn fill_in_intervals(
     results: &Results<'_>,
     sentence: &Sentence,
 ) -> Option<String> {
-    let (mut text, mut pending) = (String::new(), String::new());
+    let mut text = String::new();
+    // The interval of the last number, until it is written.
+    let mut pending = String::new();
     for piece in &sentence.0 {
         match piece {
             // The interval follows a unit that is attached to the number, as in `81× [70, 95]`.
@@ -85,8 +88,10 @@ pub(in crate::page) fn fill_in_intervals(
             Piece::Number(shown) => {
                 let plain = shown_text(results, shown)?;
                 let number = interval(results, shown).unwrap_or(plain);
-                let end = number.find(" [").filter(|_| number.ends_with(']'));
-                let (estimate, limits) = number.split_at(end.unwrap_or(number.len()));
+                let (estimate, limits) = match number.find(" [") {
+                    Some(start) if number.ends_with(']') => number.split_at(start),
+                    _ => (number.as_str(), ""),
+                };
                 text.extend([&take(&mut pending), estimate]);
                 limits.clone_into(&mut pending);
             }
@@ -106,23 +111,25 @@ struct Estimate<'a> {
 impl<'a> Estimate<'a> {
     /// Looks up an estimate or its reciprocal. A table's band and a quotient have no interval.
     fn of(results: &Results<'_>, shown: &'a Shown) -> Option<Self> {
-        let direct = |quantity: &'a Quantity| {
-            let (Quantity::Estimate { claim, .. }, part) =
-                (quantity, part_of(results, quantity, &shown.format)?)
-            else {
-                return None;
-            };
-            matches!(part.estimand, Estimand::Mean | Estimand::Median).then_some(Self {
-                claim,
-                numbers: [part.estimate, part.low, part.high],
-                criterion: part.criterion,
-            })
-        };
         match (&shown.quantity, &shown.over) {
-            (quantity, None) => direct(quantity),
-            (Quantity::One, Some(over)) => direct(over)?.reciprocal(),
+            (quantity, None) => Self::of_quantity(results, quantity, &shown.format),
+            (Quantity::One, Some(over)) => {
+                Self::of_quantity(results, over, &shown.format)?.reciprocal()
+            }
             _ => None,
         }
+    }
+
+    fn of_quantity(results: &Results<'_>, quantity: &'a Quantity, format: &Format) -> Option<Self> {
+        let Quantity::Estimate { claim, .. } = quantity else {
+            return None;
+        };
+        let part = part_of(results, quantity, format)?;
+        matches!(part.estimand, Estimand::Mean | Estimand::Median).then_some(Self {
+            claim,
+            numbers: [part.estimate, part.low, part.high],
+            criterion: part.criterion,
+        })
     }
 
     /// Returns `None` unless the whole interval is positive.
@@ -161,10 +168,12 @@ pub(in crate::page) fn criteria_note(
         let Piece::Number(shown) = piece else {
             return None;
         };
-        let estimate = Estimate::of(results, shown).filter(|it| claims.contains(&it.claim))?;
+        let estimate =
+            Estimate::of(results, shown).filter(|estimate| claims.contains(&estimate.claim))?;
         let is_factor =
             matches!(pieces.get(index + 1), Some(Piece::Words(words)) if words.starts_with('×'));
         let unit = if is_factor { "×" } else { "" };
+
         let Criterion { low, high, open } = estimate.criterion;
         Some(match (&shown.format, [low, high]) {
             (Format::Compared { more, .. }, [1.0, f64::INFINITY]) if open => {
@@ -176,6 +185,7 @@ pub(in crate::page) fn criteria_note(
             (format, _) => format_criterion(format, &estimate.criterion) + unit,
         })
     });
+
     let mut criteria: Vec<String> = criteria.collect();
     criteria.dedup();
     if criteria.is_empty() {
@@ -192,11 +202,18 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
     let parts = results.finding(claim)?.parts.iter();
     let mut part =
         only(parts.filter(|part| part.test == *test && has_values(&part.group, group)))?.clone();
-    let claims = results.manifest.claims.iter().filter(|it| it.id == *claim);
-    let is_log_ratio = claims.flat_map(|claim| &claim.tests).any(|it| {
-        it.name == *test
-            && matches!(&it.statistic, Statistic::Custom { check } if check.starts_with(LOG_RATIO))
-    });
+
+    let is_log_ratio = results
+        .manifest
+        .claims
+        .iter()
+        .filter(|other| other.id == *claim)
+        .flat_map(|claim| &claim.tests)
+        .filter(|other| other.name == *test)
+        .any(|test| match &test.statistic {
+            Statistic::Custom { check } => check.starts_with(LOG_RATIO),
+            _ => false,
+        });
     if is_log_ratio && matches!(format, Format::Compared { .. }) {
         let Criterion { low, high, .. } = &mut part.criterion;
         let numbers = [&mut part.estimate, &mut part.low, &mut part.high, low, high];
@@ -236,13 +253,13 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
             point,
         } => {
             let tables = &results.manifest.experiment(experiment)?.tables;
-            let mut found = tables.iter().filter_map(|table| {
+            // Several tables may show the same row.
+            let row = tables.iter().find_map(|table| {
                 let stem = file_stem(experiment, &table.id);
                 let rows = results.report.tables.get(&stem)?.rows.iter();
                 only(rows.filter(|row| row.metric == *metric && has_values(&row.axes, point)))
             });
-            // Another table may show the same row.
-            match found.next() {
+            match row {
                 Some(row) => MeasuredNumber::new(row.y.median, row.y.low, row.y.high),
                 None => setting(results, quantity),
             }
@@ -251,8 +268,9 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
 }
 
 fn has_values(axes: &Axes, wanted: &Axes) -> bool {
-    let mut wanted = wanted.iter();
-    wanted.all(|(name, value)| axes.get(name) == Some(value))
+    wanted
+        .iter()
+        .all(|(name, value)| axes.get(name) == Some(value))
 }
 
 /// Returns the item if there is exactly one.

@@ -4,7 +4,7 @@ mod bars;
 
 use super::results::smoke_warning;
 use super::{Column, Document, LinePlot, Table};
-use crate::race::{self, CHART, Leaderboard};
+use crate::race::{self, CHART, Leaderboard, TextTable};
 use crate::results::Results;
 
 /// The fraction of the line that several columns of comparisons share.
@@ -22,25 +22,36 @@ impl Document {
         );
         let caption = [terms, race::made_by(command), tables[0].caption.clone()];
         tables[0].caption = [&caption[..], &board.caveats()].concat().join(" ");
+
         for table in tables {
-            let first_phrase = table.header.len() - table.phrases;
-            let column = |index| match index {
-                _ if index < table.labels => Column::Left,
-                _ if index < first_phrase => Column::Right,
-                _ if table.phrases == 1 => Column::Left,
-                _ => Column::Wrapped((PHRASES_WIDTH / table.phrases as f64).max(0.24)),
-            };
-            let header = table.header.iter().enumerate();
-            let header = header.map(|(index, name)| (name, column(index)));
+            let header = table
+                .header
+                .iter()
+                .enumerate()
+                .map(|(index, name)| (name, column_layout(&table, index)));
             let mut latex = Table::new(&table.caption, header);
             table.rows.iter().for_each(|row| latex.row(row));
             self.table(table.id, &latex);
         }
+
         let chart = bars::source(&race::chart(board), &format!("fig:{CHART}"));
         self.parts.push((format!("figures/{CHART}"), chart));
         for figure in race::figures(results, board) {
             let caption = format!("{}. {}", figure.plot.title, figure.caption);
             self.plot(&figure.stem, &LinePlot::of_figure(&caption, figure.plot));
         }
+    }
+}
+
+fn column_layout(table: &TextTable, index: usize) -> Column {
+    let first_phrase = table.header.len() - table.phrases;
+    if index < table.labels {
+        Column::Left
+    } else if index < first_phrase {
+        Column::Right
+    } else if table.phrases == 1 {
+        Column::Left
+    } else {
+        Column::Wrapped((PHRASES_WIDTH / table.phrases as f64).max(0.24))
     }
 }

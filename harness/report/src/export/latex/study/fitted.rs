@@ -33,11 +33,11 @@ impl Fitted<'_> {
             .map(|column| self.width(column))
             .collect();
         let body: Vec<usize> = (1..self.rows.len()).collect();
-        let height = body
-            .len()
-            .div_ceil(body.len().div_ceil(ROWS_PER_FLOAT).max(1))
-            .max(1);
-        let (mut source, mut index) = (String::new(), 0);
+        let floats_per_part = body.len().div_ceil(ROWS_PER_FLOAT).max(1);
+        let height = body.len().div_ceil(floats_per_part).max(1);
+
+        let mut source = String::new();
+        let mut index = 0;
         for columns in self.parts(&widths) {
             let width: f64 = columns.iter().map(|column| widths[*column]).sum();
             let float = if width > COLUMN_WIDTH {
@@ -45,10 +45,11 @@ impl Fitted<'_> {
             } else {
                 "table"
             };
-            let layout = columns
+            let layout: String = columns
                 .iter()
-                .map(|column| if *column < self.labels { 'l' } else { 'r' });
-            let layout: String = layout.collect();
+                .map(|column| self.alignment(*column))
+                .collect();
+
             for rows in body.chunks(height) {
                 let _ = write!(
                     source,
@@ -68,6 +69,10 @@ impl Fitted<'_> {
         source
     }
 
+    const fn alignment(&self, column: usize) -> char {
+        if column < self.labels { 'l' } else { 'r' }
+    }
+
     /// Divides the columns of numbers evenly into the fewest parts that fit the page. Each repeats the labels.
     fn parts(&self, widths: &[f64]) -> Vec<Vec<usize>> {
         let numbers: Vec<usize> = (self.labels..widths.len()).collect();
@@ -75,12 +80,15 @@ impl Fitted<'_> {
         // Splitting does not help if the labels alone fill the page.
         let limit = (PAGE_WIDTH - labels).max(0.3 * PAGE_WIDTH);
         let fits = |part: &[usize]| part.iter().map(|column| widths[*column]).sum::<f64>() <= limit;
-        let mut sizes = (1..=numbers.len()).map(|count| numbers.len().div_ceil(count));
-        let size = sizes
+
+        let size = (1..=numbers.len())
+            .map(|count| numbers.len().div_ceil(count))
             .find(|size| numbers.chunks(*size).all(fits))
             .unwrap_or(1);
-        let part = |numbers: &[usize]| (0..self.labels).chain(numbers.iter().copied()).collect();
-        numbers.chunks(size).map(part).collect()
+        numbers
+            .chunks(size)
+            .map(|part| (0..self.labels).chain(part.iter().copied()).collect())
+            .collect()
     }
 
     fn body_width(&self, column: usize) -> f64 {
@@ -99,6 +107,10 @@ impl Fitted<'_> {
     /// Returns the lines of a heading: two if one would widen its column and it can be broken.
     fn heading(&self, column: usize) -> Vec<&str> {
         let text = self.rows[0][column].as_str();
+        if text_width(text) <= self.body_width(column).max(45.0) {
+            return vec![text];
+        }
+
         let breaks = text
             .match_indices([' ', '-', '_'])
             .map(|(index, _)| index + 1);
@@ -106,7 +118,7 @@ impl Fitted<'_> {
         let middle = text
             .find(" (")
             .or_else(|| breaks.min_by_key(|index| index.abs_diff(text.len() / 2)));
-        match middle.filter(|_| text_width(text) > self.body_width(column).max(45.0)) {
+        match middle {
             Some(index) => vec![text[..index].trim(), text[index..].trim()],
             None => vec![text],
         }
@@ -134,18 +146,20 @@ impl Fitted<'_> {
         if row == 0
             && let [first, second] = self.heading(column)[..]
         {
-            let side = if column < self.labels { 'l' } else { 'r' };
+            let side = self.alignment(column);
             let (first, second) = (escape(first), escape(second));
             return format!(
                 "\\begin{{tabular}}[b]{{@{{}}{side}@{{}}}}{first}\\\\{{}}{second}\\end{{tabular}}"
             );
         }
-        let (text, rest) = match halves(text).filter(|_| row > 0 && column >= self.labels) {
-            Some((mean, half)) => (
+
+        let is_number = row > 0 && column >= self.labels;
+        let (text, rest) = match halves(text) {
+            Some((mean, half)) if is_number => (
                 mean,
                 format!("{{\\scriptsize\\ensuremath{{\\pm}}{}}}", escape(half)),
             ),
-            None => (text, String::new()),
+            _ => (text, String::new()),
         };
         if self.bold.contains(&(row, column)) {
             format!("{{\\bfseries\\boldmath {}}}{rest}", escape(text))
@@ -157,23 +171,27 @@ impl Fitted<'_> {
 
 /// Splits `0.91 ± 0.02` into `0.91` and `.02`, unless a power of ten applies to both numbers.
 fn halves(cell: &str) -> Option<(&str, &str)> {
-    let (mean, half) = cell.split_once(" ± ").filter(|_| !cell.starts_with('('))?;
-    Some((
-        mean,
-        half.strip_prefix('0')
-            .filter(|rest| rest.starts_with('.'))
-            .unwrap_or(half),
-    ))
+    if cell.starts_with('(') {
+        return None;
+    }
+    let (mean, half) = cell.split_once(" ± ")?;
+    let half = if half.starts_with("0.") {
+        &half[1..]
+    } else {
+        half
+    };
+    Some((mean, half))
 }
 
 /// Estimates the width of a text in points, in Computer Modern at 8 pt.
 fn text_width(text: &str) -> f64 {
-    let width = |c: char| match c {
-        '.' | ',' | '[' | ']' | ' ' | 'i' | 'l' => 2.5,
-        'A'..='Z' | 'm' | 'w' | '−' | '±' | '×' => 6.3,
-        _ => 4.25,
-    };
-    text.chars().map(width).sum()
+    text.chars()
+        .map(|c| match c {
+            '.' | ',' | '[' | ']' | ' ' | 'i' | 'l' => 2.5,
+            'A'..='Z' | 'm' | 'w' | '−' | '±' | '×' => 6.3,
+            _ => 4.25,
+        })
+        .sum()
 }
 
 #[cfg(test)]

@@ -18,7 +18,8 @@ impl Document {
     /// Appends a study's tables and figures, apart from its curves.
     pub(super) fn study(&mut self, results: &TypedResults<'_>, summary: &StudySummary) {
         for exhibit in summary.exhibits(results) {
-            let (id, text) = (exhibit.id, &exhibit.caption);
+            let id = exhibit.id;
+            let text = &exhibit.caption;
             match exhibit.content {
                 Content::Table {
                     rows,
@@ -46,6 +47,7 @@ impl Document {
                 Content::Plot(plot) => self.plot(&id, &LinePlot::of_figure(text, *plot)),
             }
         }
+
         let notes = summary.notes_with(usize::MAX);
         if !notes.is_empty() {
             let items = notes
@@ -66,6 +68,7 @@ fn picture(sketch: &Sketch) -> String {
         "\\resizebox{{\\ifdim\\width>\\linewidth\\linewidth\\else\\width\\fi}}{{!}}{{%\n\
          \\begin{{tikzpicture}}[x={PIXEL}pt, y=-{PIXEL}pt, font=\\footnotesize, inner sep=0pt]\n"
     );
+
     for (stroke, points) in &sketch.lines {
         let style = match stroke {
             Stroke::Grid => "black!10",
@@ -79,6 +82,7 @@ fn picture(sketch: &Sketch) -> String {
             .collect();
         let _ = writeln!(source, "\\draw[{style}] {};", points.join(" -- "));
     }
+
     for (mark, x, y) in &sketch.marks {
         let shape = match mark {
             Mark::Dot => "circle (1.8pt)",
@@ -87,6 +91,7 @@ fn picture(sketch: &Sketch) -> String {
         };
         let _ = writeln!(source, "\\fill[series0] ({x:.1},{y:.1}) {shape};");
     }
+
     for text in &sketch.texts {
         let anchor = match text.anchor {
             "start" => "base west",

@@ -103,43 +103,19 @@ pub(crate) fn list(
     root: &Path,
     papers: &[IndexEntry<'_>],
 ) -> Result<String> {
-    let reported = papers.iter().filter(|paper| !paper.results.is_empty());
-    let mut rows: Vec<ClaimRow<'_>> = reported
-        .flat_map(|paper| {
-            paper
-                .manifest
-                .claims
-                .iter()
-                .map(|claim| ClaimRow::new(paper, claim))
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for paper in papers.iter().filter(|paper| !paper.results.is_empty()) {
+        for claim in &paper.manifest.claims {
+            rows.push(ClaimRow::new(paper, claim));
+        }
+    }
     // Failed claims come first, and main claims before others.
     rows.sort_by_key(|row| row.rank);
-    let sizes: BTreeSet<Size> = papers
-        .iter()
-        .flat_map(|paper| paper.results.keys().copied())
-        .collect();
-    let sizes = sizes.into_iter().map(|size| FilterOption {
-        value: size.name(),
-        word: size.word(),
-    });
-    let slugs: BTreeSet<&str> = rows.iter().map(|row| row.paper).collect();
-    let used: BTreeSet<&str> = rows
-        .iter()
-        .flat_map(|row| row.basis.iter().copied())
-        .collect();
+
     let kinds = Kind::ALL.map(|kind| FilterOption {
         value: kind.name(),
         word: kind_word(kind),
     });
-    let bases: Vec<FilterOption> = Basis::ALL
-        .into_iter()
-        .filter(|basis| used.contains(basis.name()))
-        .map(|basis| FilterOption {
-            value: basis.name(),
-            word: basis_word(basis),
-        })
-        .collect();
     let rules = SEARCH_REPLACEMENTS
         .iter()
         .map(|(from, to)| format!("{from}={to}"));
@@ -153,44 +129,82 @@ pub(crate) fn list(
         has_claims_page: root.join("reports/claims.md").is_file(),
         has_overview: root.join(OVERVIEW).is_file(),
         replacements: rules.collect::<Vec<_>>().join(" "),
-        sizes: sizes.collect(),
-        slugs,
+        sizes: size_options(papers),
+        slugs: rows.iter().map(|row| row.paper).collect(),
         verdicts: WORST_FIRST.map(Verdict::name),
         kinds,
-        bases,
+        bases: basis_options(&rows),
         rows,
     };
     Ok(templates.get_template("claims.html")?.render(Serde(view))?)
 }
 
+/// Lists the sizes at which some paper has a report.
+fn size_options(papers: &[IndexEntry<'_>]) -> Vec<FilterOption> {
+    let sizes: BTreeSet<Size> = papers
+        .iter()
+        .flat_map(|paper| paper.results.keys().copied())
+        .collect();
+    sizes
+        .into_iter()
+        .map(|size| FilterOption {
+            value: size.name(),
+            word: size.word(),
+        })
+        .collect()
+}
+
+/// Lists the sources on which some claim rests.
+fn basis_options(rows: &[ClaimRow<'_>]) -> Vec<FilterOption> {
+    Basis::ALL
+        .into_iter()
+        .filter(|basis| rows.iter().any(|row| row.basis.contains(&basis.name())))
+        .map(|basis| FilterOption {
+            value: basis.name(),
+            word: basis_word(basis),
+        })
+        .collect()
+}
+
 /// Counts the folders under `papers/` that have a report and are missing from `listed`.
 fn omitted(root: &Path, listed: &[IndexEntry<'_>]) -> usize {
     let folders = std::fs::read_dir(root.join("papers")).into_iter().flatten();
-    let slugs = folders.flatten().map(|folder| folder.file_name());
-    slugs
+    folders
+        .flatten()
+        .map(|folder| folder.file_name())
         .filter(|slug| root.join("reports/quick").join(slug).is_dir())
-        .filter(|slug| listed.iter().all(|it| *slug != *it.manifest.paper.slug))
+        .filter(|slug| {
+            listed
+                .iter()
+                .all(|entry| *slug != *entry.manifest.paper.slug)
+        })
         .count()
 }
 
 /// Returns the papers that have reports, grouped by topic.
 fn groups(root: &Path, papers: &[IndexEntry<'_>]) -> Vec<TopicGroup> {
-    let card = |index: usize| {
-        let card = cards(&papers[index..=index]).pop()?;
-        Some(CardView::new(
-            root,
-            &papers[index],
-            &card,
-            paper_terms(papers[index].manifest),
-        ))
-    };
-    let groups = topics(papers)
+    topics(papers)
         .into_iter()
         .map(|(heading, indices)| TopicGroup {
             heading,
-            cards: indices.into_iter().filter_map(card).collect(),
-        });
-    groups.filter(|group| !group.cards.is_empty()).collect()
+            cards: indices
+                .into_iter()
+                .filter_map(|index| card_view(root, &papers[index]))
+                .collect(),
+        })
+        .filter(|group| !group.cards.is_empty())
+        .collect()
+}
+
+/// Returns `None` if the paper has no report.
+fn card_view(root: &Path, paper: &IndexEntry<'_>) -> Option<CardView> {
+    let card = cards(std::slice::from_ref(paper)).pop()?;
+    Some(CardView::new(
+        root,
+        paper,
+        &card,
+        paper_terms(paper.manifest),
+    ))
 }
 
 /// Returns the races that have a leaderboard, each with the page of its largest report.
@@ -199,8 +213,10 @@ pub(crate) fn races(root: &Path) -> BTreeMap<String, String> {
     for size in [Size::Quick, Size::Paper] {
         let reports = std::fs::read_dir(root.join("reports").join(size.name()));
         for report in reports.into_iter().flatten().flatten() {
-            let has = |file: &&str| report.path().join(file).is_file();
-            if ["README.md", "tables/leaderboard-runs.csv"].iter().all(has) {
+            let folder = report.path();
+            if folder.join("README.md").is_file()
+                && folder.join("tables/leaderboard-runs.csv").is_file()
+            {
                 let name = report.file_name().to_string_lossy().into_owned();
                 let page = format!("reports/{size}/{name}/README.md");
                 races.insert(name, page);
@@ -217,17 +233,13 @@ impl<'a> ClaimRow<'a> {
             .results
             .iter()
             .map(|(size, results)| {
-                let finding = results
-                    .claims
-                    .iter()
-                    .find(|finding| finding.claim == claim.id);
-                SizeVerdict::new(manifest, claim, *size, finding)
+                SizeVerdict::new(manifest, claim, *size, results.finding(&claim.id))
             })
             .collect();
-        let worst = WORST_FIRST.iter().position(|verdict| {
-            let mut entries = verdicts.iter();
-            entries.any(|entry| entry.verdict == verdict.name())
-        });
+        let worst = WORST_FIRST
+            .iter()
+            .position(|verdict| verdicts.iter().any(|entry| entry.verdict == verdict.name()));
+
         Self {
             rank: (worst, claim.kind),
             paper: &manifest.paper.slug,
@@ -250,8 +262,9 @@ impl<'a> ClaimRow<'a> {
 impl SizeVerdict {
     fn new(manifest: &Manifest, claim: &Claim, size: Size, finding: Option<&JudgedClaim>) -> Self {
         let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
-        let seeds = finding.and_then(|finding| finding.under_other_seeds);
-        let seeds = seeds.filter(|seeds| seeds.size == size && seeds.is_fragile());
+        let seeds = finding
+            .and_then(|finding| finding.under_other_seeds)
+            .filter(|seeds| seeds.size == size && seeds.is_fragile());
         Self {
             size: size.name(),
             size_word: size.word(),

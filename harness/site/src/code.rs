@@ -19,27 +19,30 @@ pub(crate) fn block(language: &str, text: &str) -> String {
         let text = escaped(text);
         return format!("<pre class=\"diagram\" tabindex=\"0\"><code>{text}</code></pre>\n");
     }
+
     let class = if language == "sh" { "commands" } else { "code" };
     let mut html = format!("<pre class=\"{class}\"><code>");
     for line in text.lines() {
         let indent = line.len() - line.trim_start_matches(' ').len();
         // Writing to a string cannot fail.
         let _ = write!(html, "<span class=\"line\" style=\"--indent:{indent}\">");
-        let _ = match line[indent..].find("  # ") {
-            Some(position) => {
-                let (code, comment) = line.split_at(indent + position + 2);
-                let (code, padding) = code.split_at(code.trim_end().len());
-                let (code, comment) = (escaped(code), escaped(comment));
-                writeln!(
-                    html,
-                    "{code}<span class=\"comment\">{padding}{comment}</span>"
-                )
-            }
-            None => writeln!(html, "{}", escaped(line)),
-        };
-        html.push_str("</span>");
+        html.extend([&line_html(line, indent), "\n</span>"]);
     }
     html + "</code></pre>\n"
+}
+
+/// Escapes a line, and marks a comment at its end together with the spaces that align it.
+fn line_html(line: &str, indent: usize) -> String {
+    let Some(position) = line[indent..].find("  # ") else {
+        return escaped(line);
+    };
+    let code = line[..indent + position].trim_end();
+    let comment = &line[code.len()..];
+    format!(
+        "{}<span class=\"comment\">{}</span>",
+        escaped(code),
+        escaped(comment)
+    )
 }
 
 #[cfg(test)]

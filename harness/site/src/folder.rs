@@ -26,40 +26,51 @@ pub fn write(folder: &Path, files: &Files) -> Result<()> {
 /// As [`write()`].
 pub fn write_part(folder: &Path, files: &Files, is_kept: &dyn Fn(&str) -> bool) -> Result<()> {
     let old = listed(folder)?;
-    let kept = old.iter().filter(|(path, _)| is_kept(path));
-    let mut new: BTreeMap<&str, String> = kept
+    check_subfolders(folder, files)?;
+
+    let mut new: BTreeMap<&str, String> = old
+        .iter()
+        .filter(|(path, _)| is_kept(path))
         .map(|(path, digest)| (path.as_str(), digest.clone()))
         .collect();
     for (path, bytes) in files {
         new.insert(path, blake3::hash(bytes).to_hex().to_string());
     }
-    let directories: BTreeSet<&Path> = files
-        .keys()
-        .flat_map(|path| Path::new(path).ancestors().skip(1))
-        .collect();
-    for directory in directories {
-        if fs::symlink_metadata(folder.join(directory)).is_ok_and(|metadata| !metadata.is_dir()) {
-            bail!("{} is not a folder", folder.join(directory).display());
-        }
-    }
-    // List old and new files first, so that the next run recognises both after a kill.
-    let current = || new.iter().map(|(path, digest)| (*path, digest.as_str()));
     let obsolete: Vec<(&str, &str)> = old
         .iter()
         .map(|(path, digest)| (path.as_str(), digest.as_str()))
         .filter(|(path, _)| !new.contains_key(path))
         .collect();
-    write_list(folder, current().chain(obsolete.iter().copied()))?;
+
+    // List old and new files first, so that the next run recognises both after a kill.
+    let current = new.iter().map(|(path, digest)| (*path, digest.as_str()));
+    write_list(folder, current.clone().chain(obsolete.iter().copied()))?;
     for (path, bytes) in files {
         write_atomically(&folder.join(path), bytes)?;
     }
+
     for (path, digest) in obsolete {
         let path = folder.join(path);
         if fs::read(&path).is_ok_and(|bytes| blake3::hash(&bytes).to_hex().as_str() == digest) {
             fs::remove_file(&path).with_context(|| path.display().to_string())?;
         }
     }
-    write_list(folder, current())
+    write_list(folder, current)
+}
+
+/// Checks that no file or link is in the place of a folder that the site needs.
+fn check_subfolders(folder: &Path, files: &Files) -> Result<()> {
+    let subfolders: BTreeSet<&Path> = files
+        .keys()
+        .flat_map(|path| Path::new(path).ancestors().skip(1))
+        .collect();
+    for subfolder in subfolders {
+        let path = folder.join(subfolder);
+        if fs::symlink_metadata(&path).is_ok_and(|metadata| !metadata.is_dir()) {
+            bail!("{} is not a folder", path.display());
+        }
+    }
+    Ok(())
 }
 
 /// Returns the files of the site in a folder, with their digests; none if it is new or empty.
@@ -73,13 +84,9 @@ pub fn listed(folder: &Path) -> Result<Vec<(String, String)>> {
     if !metadata.is_dir() {
         bail!("{} is not a folder", folder.display());
     }
+
     let Ok(list) = fs::read_to_string(folder.join(LIST)) else {
         let mut entries = fs::read_dir(folder).with_context(|| folder.display().to_string())?;
-        // A killed process may have left the first list under its temporary name.
-        let is_unfinished_list = |name: &str| {
-            let process = name.strip_prefix(&format!(".{LIST}."));
-            process.is_some_and(|rest| rest.trim_start_matches(char::is_numeric) == ".tmp")
-        };
         if entries.all(|entry| {
             entry.is_ok_and(|entry| is_unfinished_list(&entry.file_name().to_string_lossy()))
         }) {
@@ -90,13 +97,23 @@ pub fn listed(folder: &Path) -> Result<Vec<(String, String)>> {
             folder.display()
         );
     };
-    let lines = list.lines().filter_map(|line| line.split_once("  "));
-    let inside =
-        |path: &str| !path.starts_with('/') && path.split('/').all(|component| component != "..");
-    let lines = lines.filter(|(_, path)| inside(path));
-    Ok(lines
+
+    Ok(list
+        .lines()
+        .filter_map(|line| line.split_once("  "))
+        .filter(|(_, path)| stays_inside(path))
         .map(|(digest, path)| (path.to_owned(), digest.to_owned()))
         .collect())
+}
+
+/// Returns whether this is the list's temporary name, under which a killed process may have left it.
+fn is_unfinished_list(name: &str) -> bool {
+    name.strip_prefix(&format!(".{LIST}."))
+        .is_some_and(|rest| rest.trim_start_matches(char::is_numeric) == ".tmp")
+}
+
+fn stays_inside(path: &str) -> bool {
+    !path.starts_with('/') && path.split('/').all(|component| component != "..")
 }
 
 fn write_list<'a>(folder: &Path, files: impl Iterator<Item = (&'a str, &'a str)>) -> Result<()> {

@@ -24,6 +24,7 @@ pub(crate) fn unbreakable(text: &str) -> String {
     if !text.contains([' ', '/']) {
         return text.to_owned();
     }
+
     let mut text = text.replace(" %", "\u{a0}%");
     // Browsers break after a slash that is followed by a symbol, unless a word joiner is between them.
     if text.contains('/') {
@@ -31,6 +32,7 @@ pub(crate) fn unbreakable(text: &str) -> String {
             text = text.replace(&format!("/{symbol}"), &format!("/\u{2060}{symbol}"));
         }
     }
+
     for operator in OPERATORS {
         if text.contains(operator) {
             text = text.replace(&format!(" {operator} "), &format!("\u{a0}{operator}\u{a0}"));
@@ -55,6 +57,7 @@ pub(crate) fn typeset(latex: &str) -> String {
 fn mathml(latex: &str) -> Option<String> {
     let storage = Storage::new();
     let events: Result<Vec<_>, _> = Parser::new(latex, &storage).collect();
+
     let config = RenderConfig {
         display_mode: DisplayMode::Block,
         ..RenderConfig::default()
@@ -69,6 +72,7 @@ fn mathml(latex: &str) -> Option<String> {
 /// space before an operator inside the element that holds the operator and its limits.
 fn fix_mathml(mathml: &str) -> String {
     const SPACE: &str = "<mspace width=\"0.1667em\" />";
+
     let limits = ["munder", "munderover", "mover", "msub", "msup", "msubsup"];
     let mathml = mathml
         .replace("&amp;nbsp;", "&nbsp;")

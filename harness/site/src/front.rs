@@ -18,15 +18,23 @@ const TABLE: [&str; 2] = ["<!-- begin papers (", "<!-- end papers -->"];
 
 /// Inserts the placeholders into the README. Without a table of papers, both end the page.
 pub(crate) fn arranged(text: &str) -> String {
-    let parts = text.split_once(TABLE[0]);
-    let parts = parts.and_then(|(before, rest)| Some((before, rest.split_once(TABLE[1])?.1)));
-    let [before, after] = <[&str; 2]>::from(parts.unwrap_or((text, ""))).map(captioned);
+    let (before, after) = split_at_table(text).unwrap_or((text, ""));
+    let before = captioned(before);
+    let after = captioned(after);
+
     // A figure just above the table would push the cards, which have their own, off the first screen.
-    let figure = before.trim_end().rsplit_once("\n\n<picture>");
-    let figure = figure.filter(|(_, rest)| !rest.contains('\n'));
-    let before = figure.map_or(before.trim_end(), |(text, _)| text);
-    let parts = [before, PAPERS, after.trim(), CLAIMS];
-    parts.join("\n\n") + "\n"
+    let before = match before.trim_end().rsplit_once("\n\n<picture>") {
+        Some((text, figure)) if !figure.contains('\n') => text,
+        _ => before.trim_end(),
+    };
+    [before, PAPERS, after.trim(), CLAIMS].join("\n\n") + "\n"
+}
+
+/// Returns the text before and after the table of papers.
+fn split_at_table(text: &str) -> Option<(&str, &str)> {
+    let (before, rest) = text.split_once(TABLE[0])?;
+    let (_, after) = rest.split_once(TABLE[1])?;
+    Some((before, after))
 }
 
 /// Repeats a figure's alternative text below it, unless a caption in italics follows.
@@ -35,12 +43,16 @@ fn captioned(text: &str) -> String {
     let mut result = Vec::new();
     while let Some(paragraph) = paragraphs.next() {
         result.push(paragraph.to_owned());
+
         let image = paragraph
             .strip_prefix("![")
             .and_then(|rest| rest.split_once("]("));
         let has_caption = paragraphs.peek().is_some_and(|next| next.starts_with('*'));
-        let is_bare = |(alt, file): &(&str, &str)| !alt.is_empty() && file.ends_with(".svg)");
-        if let Some((alt, _)) = image.filter(|image| is_bare(image) && !has_caption) {
+        if let Some((alt, file)) = image
+            && !alt.is_empty()
+            && file.ends_with(".svg)")
+            && !has_caption
+        {
             result.push(format!("*{}.*", alt.trim_end_matches('.')));
         }
     }
@@ -76,6 +88,7 @@ impl CardView {
             // The sentence below the image serves as its description.
             Some(html::image("", &path, &svg, None, ""))
         });
+
         Self {
             slug: card.slug.clone(),
             title: markdown::line(&card.title),

@@ -10,8 +10,10 @@ const ALLOWED_TAGS: [&str; 8] = [
 
 /// Escapes text for HTML content or an attribute.
 pub(crate) fn escaped(text: &str) -> String {
-    let text = text.replace('&', "&amp;").replace('"', "&quot;");
-    text.replace('<', "&lt;").replace('>', "&gt;")
+    text.replace('&', "&amp;")
+        .replace('"', "&quot;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
 }
 
 /// Sanitises inline HTML as code hosts do: keeps comments and allowed tags, and drops all other tags.
@@ -28,10 +30,12 @@ pub(crate) fn pieces(html: &str) -> Vec<(&str, &str)> {
     let mut rest = html;
     while let Some(start) = rest.find('<') {
         let (text, after) = rest.split_at(start);
-        let comment = after.starts_with("<!--").then(|| after.find("-->"));
-        let end = match comment.flatten() {
-            Some(end) => end + "-->".len(),
-            None => after.find('>').map_or(after.len(), |end| end + 1),
+        let end = if after.starts_with("<!--")
+            && let Some(end) = after.find("-->")
+        {
+            end + "-->".len()
+        } else {
+            after.find('>').map_or(after.len(), |end| end + 1)
         };
         let (tag, after) = after.split_at(end);
         pieces.push((text, tag));
@@ -64,12 +68,14 @@ pub(crate) fn name(tag: &str) -> &str {
 /// Returns the unescaped value of an attribute in a tag.
 pub(crate) fn attribute(tag: &str, name: &str) -> Option<String> {
     let (_, rest) = tag.split_once(&format!(" {name}=\""))?;
-    let value = rest
-        .split('"')
-        .next()?
-        .replace("&lt;", "<")
-        .replace("&gt;", ">");
-    Some(value.replace("&quot;", "\"").replace("&amp;", "&"))
+    let value = rest.split('"').next()?;
+    Some(
+        value
+            .replace("&lt;", "<")
+            .replace("&gt;", ">")
+            .replace("&quot;", "\"")
+            .replace("&amp;", "&"),
+    )
 }
 
 /// Returns whether a URL is safe in a link, meaning that a browser opens it instead of executing it.
@@ -91,12 +97,14 @@ pub(crate) fn dimensions(svg: &str) -> String {
 /// Returns the image element for a figure at this site path, with its wide version for large screens if there is
 /// one.
 pub(crate) fn image(up: &str, path: &str, svg: &str, wide: Option<&str>, alt: &str) -> String {
-    let (url, alt) = (escaped(&format!("{up}{path}")), escaped(alt));
+    let url = escaped(&format!("{up}{path}"));
+    let alt = escaped(alt);
     let size = dimensions(svg);
     let image = format!("<img src=\"{url}\" alt=\"{alt}\"{size}>");
     let Some(wide) = wide else {
         return image;
     };
+
     let url = escaped(&format!("{up}{}", links::wide(path)));
     let size = dimensions(wide);
     format!(

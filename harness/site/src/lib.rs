@@ -33,6 +33,9 @@ pub use folder::{listed, write, write_part};
 /// The data of each figure, keyed by its path in the repository without `.svg`.
 pub type Pictures = BTreeMap<String, Numbers>;
 
+/// The page from which the site starts.
+const FRONT_PAGE: &str = "README.md";
+
 /// The pages in the navigation bar, if the repository has them.
 const NAVIGATION: [(&str, &str); 5] = [
     ("docs/races.md", "Races"),
@@ -82,13 +85,50 @@ pub fn render_part(
     also: &[&str],
     is_kept: &dyn Fn(&str) -> bool,
 ) -> Result<Files> {
-    let templates = templates()?;
+    let site = Site::new(root, papers, pictures)?;
+    let mut files = assets(pictures);
+
+    let mut seen = starting_pages(root, also);
+    let mut pending: Vec<String> = seen.iter().cloned().collect();
+    while let Some(path) = pending.pop() {
+        let site_path = links::html(&path);
+        if is_kept(&site_path) {
+            continue;
+        }
+
+        let mut bytes = fs::read(root.join(&path)).with_context(|| path.clone())?;
+        let is_page = site_path != path;
+        if is_page {
+            let text = String::from_utf8(bytes).with_context(|| path.clone())?;
+            let page = site.convert(&path, &text)?;
+            for link in &page.links {
+                if seen.insert(link.clone()) {
+                    pending.push(link.clone());
+                }
+            }
+            if page.has_formula {
+                files
+                    .entry("formula.css".into())
+                    .or_insert_with(formula::style_sheet);
+            }
+            bytes = site.frame(&path, page)?.into();
+        } else if has_extension(&path, "svg") {
+            bytes = links::rewrite_svg_links(&String::from_utf8_lossy(&bytes)).into();
+        }
+        files.insert(site_path, bytes);
+    }
+    Ok(files)
+}
+
+/// Returns the style sheet, the script, and the data and wide version of each figure.
+fn assets(pictures: &Pictures) -> Files {
     let mut files = Files::new();
     files.insert(
         "site.css".into(),
         include_bytes!("../assets/site.css").into(),
     );
     files.insert("site.js".into(), include_bytes!("../assets/site.js").into());
+
     for (path, numbers) in pictures {
         let script = format!("picture = {};\n", numbers.json);
         files.insert(format!("{path}.js"), script.into_bytes());
@@ -98,76 +138,89 @@ pub fn render_part(
             numbers.wide.clone().into_bytes(),
         );
     }
-    let head: Vec<(String, &'static str)> = NAVIGATION
-        .iter()
-        .filter(|(page, _)| root.join(page).is_file())
-        .map(|(page, name)| (links::html(page), *name))
-        .collect();
-    let pages = NAVIGATION
+    files
+}
+
+/// Returns the pages that the site has even if nothing links to them.
+fn starting_pages(root: &Path, also: &[&str]) -> BTreeSet<String> {
+    let mut pages: BTreeSet<String> = NAVIGATION
         .iter()
         .map(|(page, _)| *page)
         .chain([browser::OVERVIEW])
-        .filter(|page| root.join(page).is_file());
-    let pages = std::iter::once("README.md")
-        .chain(pages)
-        .chain(also.iter().copied());
-    let mut seen: BTreeSet<String> = pages.map(str::to_owned).collect();
-    seen.extend(browser::races(root).into_values());
-    let mut pending: Vec<String> = seen.iter().cloned().collect();
-    while let Some(path) = pending.pop() {
-        if is_kept(&links::html(&path)) {
-            continue;
-        }
-        let read = fs::read(root.join(&path)).with_context(|| path.clone())?;
-        let bytes = if links::html(&path) != path {
-            let mut text = String::from_utf8(read).with_context(|| path.clone())?;
-            if path == "README.md" {
-                text = front::arranged(&text);
-            } else if has_extension(&path, "rs") {
-                text = code::source_page(&path, &text);
-            }
-            let page = markdown::convert(root, &path, &text, pictures);
-            let new = page
-                .links
-                .into_iter()
-                .filter(|link| seen.insert(link.clone()));
-            pending.extend(new);
-            let mut body = page.html;
-            if path == "README.md" {
-                let lists = browser::list(&templates, root, papers)?;
-                let (papers, claims) = lists.split_once(front::CLAIMS).unwrap_or_default();
-                body = body.replacen(front::CLAIMS, claims, 1);
-                body = body.replacen(front::PAPERS, papers, 1);
-            }
-            if page.has_formula && !files.contains_key("formula.css") {
-                files.insert("formula.css".into(), formula::style_sheet());
-            }
-            let view = PageView {
-                title: page.title,
-                body,
-                up: links::path_to_root(&path),
-                here: links::html(&path),
-                head: &head,
-                has_formula: page.has_formula,
-            };
-            templates
-                .get_template("page.html")?
-                .render(Serde(view))?
-                .into()
-        } else if has_extension(&path, "svg") {
-            links::rewrite_svg_links(&String::from_utf8_lossy(&read)).into()
-        } else {
-            read
-        };
-        files.insert(links::html(&path), bytes);
+        .filter(|page| root.join(page).is_file())
+        .map(str::to_owned)
+        .collect();
+    pages.insert(FRONT_PAGE.to_owned());
+    pages.extend(also.iter().copied().map(str::to_owned));
+    pages.extend(browser::races(root).into_values());
+    pages
+}
+
+/// The inputs that all pages share.
+struct Site<'a> {
+    root: &'a Path,
+    papers: &'a [IndexEntry<'a>],
+    pictures: &'a Pictures,
+    templates: Environment<'static>,
+    /// The path and the label of each link in the navigation bar.
+    navigation: Vec<(String, &'static str)>,
+}
+
+impl<'a> Site<'a> {
+    fn new(root: &'a Path, papers: &'a [IndexEntry<'a>], pictures: &'a Pictures) -> Result<Self> {
+        let navigation = NAVIGATION
+            .iter()
+            .filter(|(page, _)| root.join(page).is_file())
+            .map(|(page, name)| (links::html(page), *name))
+            .collect();
+        Ok(Self {
+            root,
+            papers,
+            pictures,
+            templates: templates()?,
+            navigation,
+        })
     }
-    Ok(files)
+
+    /// Converts a Markdown page or a Rust source to HTML.
+    fn convert(&self, path: &str, text: &str) -> Result<markdown::Page> {
+        let to_html = |text: &str| markdown::convert(self.root, path, text, self.pictures);
+        if has_extension(path, "rs") {
+            return Ok(to_html(&code::source_page(path, text)));
+        }
+        if path != FRONT_PAGE {
+            return Ok(to_html(text));
+        }
+
+        let mut page = to_html(&front::arranged(text));
+        let lists = browser::list(&self.templates, self.root, self.papers)?;
+        let (papers, claims) = lists.split_once(front::CLAIMS).unwrap_or_default();
+        page.html = page
+            .html
+            .replacen(front::CLAIMS, claims, 1)
+            .replacen(front::PAPERS, papers, 1);
+        Ok(page)
+    }
+
+    /// Makes a complete document of a page, with the navigation bar.
+    fn frame(&self, path: &str, page: markdown::Page) -> Result<String> {
+        let view = PageView {
+            title: page.title,
+            body: page.html,
+            up: links::path_to_root(path),
+            here: links::html(path),
+            head: &self.navigation,
+            has_formula: page.has_formula,
+        };
+        Ok(self
+            .templates
+            .get_template("page.html")?
+            .render(Serde(view))?)
+    }
 }
 
 fn has_extension(path: &str, extension: &str) -> bool {
-    Path::new(path)
-        .extension()
-        .is_some_and(|found| found == extension)
+    Path::new(path).extension() == Some(extension.as_ref())
 }
 
 fn templates() -> Result<Environment<'static>> {

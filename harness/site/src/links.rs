@@ -44,6 +44,7 @@ pub(crate) fn target(root: &Path, page: &str, link: &str) -> LinkTarget {
     if is_safe_url(link) {
         return LinkTarget::Verbatim;
     }
+
     let (file, anchor) = link.split_at(link.find('#').unwrap_or(link.len()));
     let mut folders: Vec<&str> = page.split('/').collect();
     folders.pop();
@@ -58,6 +59,7 @@ pub(crate) fn target(root: &Path, page: &str, link: &str) -> LinkTarget {
             name => folders.push(name),
         }
     }
+
     let path = folders.join("/");
     let readme = format!("{path}/README.md");
     if root.join(&path).is_file() {

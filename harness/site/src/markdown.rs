@@ -6,7 +6,7 @@ use std::path::Path;
 
 use harness_core::Size;
 use pulldown_cmark::{
-    CodeBlockKind, CowStr, Event, Options, Parser, Tag, TagEnd, TextMergeStream, html,
+    CodeBlockKind, CowStr, Event, HeadingLevel, Options, Parser, Tag, TagEnd, TextMergeStream, html,
 };
 
 use crate::html::{attribute, escaped, image, name, pieces, sanitise, strip_attributes};
@@ -46,11 +46,13 @@ pub(crate) fn convert(root: &Path, path: &str, text: &str, pictures: &Pictures) 
         block: String::new(),
         language: None,
     };
+
     let mut out = Vec::with_capacity(events.len());
     for (index, event) in events.iter().enumerate() {
         converter.event(event.clone(), &events[index + 1..], &mut out);
     }
     out.push(raw(converter.pending_html));
+
     let mut page = converter.page;
     html::push_html(&mut page.html, out.into_iter());
     page
@@ -58,8 +60,7 @@ pub(crate) fn convert(root: &Path, path: &str, text: &str, pictures: &Pictures) 
 
 /// Converts one line of Markdown to HTML, without a paragraph element or links.
 pub(crate) fn line(text: &str) -> String {
-    let events = Parser::new(text);
-    let inner = events.filter_map(|event| match event {
+    let inner = Parser::new(text).filter_map(|event| match event {
         Event::Start(Tag::Paragraph | Tag::Link { .. } | Tag::Image { .. })
         | Event::End(TagEnd::Paragraph | TagEnd::Link | TagEnd::Image) => None,
         Event::Html(html) | Event::InlineHtml(html) => Some(raw(sanitise(&html))),
@@ -81,6 +82,7 @@ struct Converter<'a> {
     open_links: Vec<bool>,
     /// The HTML that follows a figure and its caption.
     pending_html: String,
+    /// Whether the paragraph of that figure has ended, so that the next one is its caption.
     is_captioned: bool,
     tables: Tables,
     /// The current block of HTML or code, which arrives line by line.
@@ -90,6 +92,7 @@ struct Converter<'a> {
 }
 
 impl Converter<'_> {
+    /// Appends the conversion of an event to `out`. `rest` holds the events after it.
     fn event<'e>(&mut self, event: Event<'e>, rest: &[Event<'e>], out: &mut Vec<Event<'e>>) {
         let is_block = matches!(
             event,
@@ -99,18 +102,16 @@ impl Converter<'_> {
             self.is_captioned = false;
             out.push(raw(std::mem::take(&mut self.pending_html)));
         }
+
         let Some(event) = self.tables.event(event, rest, out) else {
             return;
         };
+
         match event {
             Event::Start(Tag::Heading { level, .. }) => {
-                let text = text_until_end(rest);
-                if self.page.title.is_empty() {
-                    self.page.title = marks::strip_signs(&text);
-                }
-                let anchor = self.anchor(&text);
-                out.push(raw(format!("<{level} id=\"{anchor}\">")));
+                out.push(raw(self.open_heading(level, &text_until_end(rest))))
             }
+
             Event::Start(Tag::Link { dest_url, .. }) => {
                 let href = self.resolve_link(&dest_url);
                 self.open_links.push(href.is_some());
@@ -118,18 +119,24 @@ impl Converter<'_> {
             }
             Event::End(TagEnd::Link) => {
                 let has_target = self.open_links.pop().unwrap_or_default();
-                out.extend(has_target.then(|| raw("</a>".to_owned())));
+                if has_target {
+                    out.push(raw("</a>".to_owned()));
+                }
             }
+
             Event::Start(Tag::Image { dest_url, .. }) => {
                 let svg = self.figure(&dest_url, &text_until_end(rest));
                 out.push(raw(svg));
             }
+            Event::End(TagEnd::Image) => {}
+
             Event::Html(html) => self.block.push_str(&html),
             Event::End(TagEnd::HtmlBlock) => {
                 let block = std::mem::take(&mut self.block);
                 out.push(raw(self.html(&block)));
             }
             Event::InlineHtml(html) => out.push(raw(self.html(&html))),
+
             Event::Start(Tag::CodeBlock(kind)) => {
                 self.language = Some(match kind {
                     CodeBlockKind::Fenced(language) => language.into_string(),
@@ -137,15 +144,8 @@ impl Converter<'_> {
                 });
             }
             Event::Text(text) if self.language.is_some() => self.block.push_str(&text),
-            Event::End(TagEnd::CodeBlock) => {
-                let text = std::mem::take(&mut self.block);
-                let language = self.language.take().unwrap_or_default();
-                self.page.has_formula |= language == "math";
-                out.push(raw(match language.as_str() {
-                    "math" => formula::typeset(&text),
-                    language => code::block(language, &text),
-                }));
-            }
+            Event::End(TagEnd::CodeBlock) => out.push(raw(self.close_code_block())),
+
             Event::Start(Tag::BlockQuote(kind)) => out.push(raw(quotes::opening(kind, rest))),
             // The name of a file beside the page becomes a link to it.
             Event::Code(ref name) if self.open_links.is_empty() && self.is_sibling_file(name) => {
@@ -164,7 +164,7 @@ impl Converter<'_> {
                 }
                 self.is_captioned = !self.is_captioned;
             }
-            Event::End(TagEnd::Image) => {}
+
             Event::Text(_) | Event::Code(_) if is_in_image(rest) => {}
             Event::Text(text) => {
                 for (words, sign) in marks::pieces(&text) {
@@ -176,13 +176,35 @@ impl Converter<'_> {
         }
     }
 
+    /// Returns the opening tag of a heading. The first heading is also the page's title.
+    fn open_heading(&mut self, level: HeadingLevel, text: &str) -> String {
+        if self.page.title.is_empty() {
+            self.page.title = marks::strip_signs(text);
+        }
+        format!("<{level} id=\"{}\">", self.anchor(text))
+    }
+
+    /// Returns the HTML of the code or the formula that has just ended.
+    fn close_code_block(&mut self) -> String {
+        let text = std::mem::take(&mut self.block);
+        let language = self.language.take().unwrap_or_default();
+        if language == "math" {
+            self.page.has_formula = true;
+            formula::typeset(&text)
+        } else {
+            code::block(&language, &text)
+        }
+    }
+
     /// Returns GitHub's anchor for a heading.
     fn anchor(&mut self, heading: &str) -> String {
-        let kept = heading.to_lowercase().replace(' ', "-");
-        let kept = kept
+        let name: String = heading
+            .to_lowercase()
+            .replace(' ', "-")
             .chars()
-            .filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_'));
-        let name: String = kept.collect();
+            .filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_'))
+            .collect();
+
         let uses = self.anchors.entry(name.clone()).or_default();
         *uses += 1;
         match *uses {
@@ -222,13 +244,14 @@ impl Converter<'_> {
         let mut result = String::new();
         for (text, tag) in pieces(html) {
             result.push_str(text);
-            let image = (name(tag) == "img")
-                .then(|| attribute(tag, "src"))
-                .flatten();
-            result.push_str(&match image {
-                Some(link) => self.figure(&link, &attribute(tag, "alt").unwrap_or_default()),
-                None => strip_attributes(tag),
-            });
+            if name(tag) == "img"
+                && let Some(link) = attribute(tag, "src")
+            {
+                let alt = attribute(tag, "alt").unwrap_or_default();
+                result.push_str(&self.figure(&link, &alt));
+            } else {
+                result.push_str(&strip_attributes(tag));
+            }
         }
         result
     }
@@ -244,30 +267,43 @@ impl Converter<'_> {
             let svg = svg.replacen("role=\"img\"", "role=\"group\"", 1);
             return links::rewrite_svg_links(&svg).replace('\n', "");
         }
+
         let stem = path.trim_end_matches(".svg");
         let up = links::path_to_root(self.path);
         let numbers = self.pictures.get(stem);
         if numbers.is_some() && self.open_links.is_empty() {
-            let also = other_size(stem).filter(|(_, other)| self.pictures.contains_key(other));
-            let also = also
-                .map(|(size, other)| format!(" data-also=\"{up}{other}.js\" data-size=\"{size}\""));
-            let below = format!(
-                "<details class=\"numbers\" data-picture=\"{up}{stem}.js\"{}>\n\
-                 <summary>Explore the numbers</summary>\n\
-                 <p>Download: <a href=\"{up}{stem}.csv\" download>CSV</a>, \
-                 <a href=\"{up}{path}\" download>SVG</a></p>\n</details>\n",
-                also.unwrap_or_default()
-            );
-            self.pending_html.push_str(&below);
+            self.pending_html.push_str(&self.explorer(&path));
         }
-        let wide = numbers.map(|numbers| numbers.wide.clone()).or_else(|| {
-            let svg = fs::read_to_string(self.root.join(links::wide(&path))).ok()?;
+
+        let mut wide = numbers.map(|numbers| numbers.wide.clone());
+        if wide.is_none()
+            && let Ok(svg) = fs::read_to_string(self.root.join(links::wide(&path)))
+        {
             self.page.links.insert(links::wide(&path));
-            Some(svg)
-        });
+            wide = Some(svg);
+        }
+
         let image = image(&up, &path, &svg, wide.as_deref(), alt);
         self.page.links.insert(path);
         image
+    }
+
+    /// Returns the folded section in which the script shows a figure's numbers.
+    fn explorer(&self, path: &str) -> String {
+        let stem = path.trim_end_matches(".svg");
+        let up = links::path_to_root(self.path);
+        let also = match other_size(stem) {
+            Some((size, other)) if self.pictures.contains_key(&other) => {
+                format!(" data-also=\"{up}{other}.js\" data-size=\"{size}\"")
+            }
+            _ => String::new(),
+        };
+        format!(
+            "<details class=\"numbers\" data-picture=\"{up}{stem}.js\"{also}>\n\
+             <summary>Explore the numbers</summary>\n\
+             <p>Download: <a href=\"{up}{stem}.csv\" download>CSV</a>, \
+             <a href=\"{up}{path}\" download>SVG</a></p>\n</details>\n"
+        )
     }
 }
 
@@ -289,22 +325,22 @@ pub(crate) fn raw<'e>(text: String) -> Event<'e> {
 
 /// Returns the text up to the end of the heading or image that was just opened.
 fn text_until_end(events: &[Event<'_>]) -> String {
-    let is_end =
-        |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::Heading(_) | TagEnd::Image));
-    let words = events.iter().take_while(is_end);
-    let words = words.filter_map(|event| match event {
-        Event::Text(text) | Event::Code(text) => Some(text.as_ref()),
-        _ => None,
-    });
-    words.collect()
+    events
+        .iter()
+        .take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_) | TagEnd::Image)))
+        .filter_map(|event| match event {
+            Event::Text(text) | Event::Code(text) => Some(text.as_ref()),
+            _ => None,
+        })
+        .collect()
 }
 
 /// Returns whether the text before these events is an image's alternative text.
 fn is_in_image(rest: &[Event<'_>]) -> bool {
-    let mut ends = rest
+    let next_tag = rest
         .iter()
-        .filter(|event| matches!(event, Event::Start(_) | Event::End(_)));
-    matches!(ends.next(), Some(Event::End(TagEnd::Image)))
+        .find(|event| matches!(event, Event::Start(_) | Event::End(_)));
+    matches!(next_tag, Some(Event::End(TagEnd::Image)))
 }
 
 #[cfg(test)]

@@ -52,17 +52,20 @@ pub(crate) fn leading_class(text: &str) -> Option<&'static str> {
 pub(crate) fn pieces(text: &str) -> Vec<(&str, Option<&'static str>)> {
     let mut pieces = Vec::new();
     let mut rest = text;
-    let next = |rest: &str| {
-        let signs = MARKS.iter().map(|mark| mark.0);
-        let positions = signs.filter_map(|sign| Some((rest.find(sign)?, sign)));
-        positions.min()
-    };
-    while let Some((position, sign)) = next(rest) {
+    while let Some((position, sign)) = first_sign(rest) {
         pieces.push((&rest[..position], Some(sign)));
         rest = &rest[position + sign.len()..];
     }
     pieces.push((rest, None));
     pieces
+}
+
+/// Returns the first sign in a text, with its offset.
+fn first_sign(text: &str) -> Option<(usize, &'static str)> {
+    MARKS
+        .iter()
+        .filter_map(|&(sign, ..)| Some((text.find(sign)?, sign)))
+        .min()
 }
 
 /// Removes the signs from a text.

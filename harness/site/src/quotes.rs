@@ -16,6 +16,7 @@ pub(crate) fn opening(kind: Option<BlockQuoteKind>, content: &[Event<'_>]) -> St
         };
         return format!("<blockquote class=\"alert\">\n<p><strong>{title}</strong></p>");
     }
+
     let class = match content {
         [Event::Start(Tag::Paragraph), Event::Text(text), ..] => marks::leading_class(text),
         _ => None,

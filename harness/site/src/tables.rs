@@ -55,15 +55,9 @@ impl Tables {
                 out.push(event);
             }
             Event::Start(Tag::TableCell) if self.column.is_some() => {
-                let column = self.column.as_mut()?;
-                let label = self.labels.get(*column).filter(|label| !label.is_empty());
-                let label = label.map(|label| format!(" data-label=\"{}\"", escaped(label)));
-                let class = match self.alignments.get(*column) {
-                    Some(Alignment::Right) => " class=\"right\"",
-                    _ => "",
-                };
-                *column += 1;
-                out.push(raw(format!("<td{class}{}>", label.unwrap_or_default())));
+                let column = self.column?;
+                self.column = Some(column + 1);
+                out.push(raw(self.open_cell(column)));
             }
             Event::End(TagEnd::TableCell) if self.column.is_some() => {
                 out.push(raw("</td>".to_owned()));
@@ -72,27 +66,45 @@ impl Tables {
         }
         None
     }
+
+    /// Returns the opening tag of a cell in a stacked table, which carries its column's label.
+    fn open_cell(&self, column: usize) -> String {
+        let class = match self.alignments.get(column) {
+            Some(Alignment::Right) => " class=\"right\"",
+            _ => "",
+        };
+        match self.labels.get(column) {
+            Some(label) if !label.is_empty() => {
+                format!("<td{class} data-label=\"{}\">", escaped(label))
+            }
+            _ => format!("<td{class}>"),
+        }
+    }
 }
 
 /// Returns the column labels of a stacked table, without those of the leading columns; none for other
 /// tables.
 fn labels(table: &[Event<'_>]) -> Vec<String> {
-    let is_inside = |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::Table));
-    let mut texts = table.iter().take_while(is_inside);
-    let has_sentence =
-        texts.any(|event| matches!(event, Event::Text(text) if text.len() > STACK_THRESHOLD));
-    if !has_sentence && min_width(table.iter().take_while(is_inside)) <= PHONE_CHARACTERS {
+    let content = table
+        .iter()
+        .take_while(|event| !matches!(event, Event::End(TagEnd::Table)));
+    let has_sentence = content
+        .clone()
+        .any(|event| matches!(event, Event::Text(text) if text.len() > STACK_THRESHOLD));
+    if !has_sentence && min_width(content) <= PHONE_CHARACTERS {
         return Vec::new();
     }
-    let is_head = |event: &&Event<'_>| !matches!(event, Event::End(TagEnd::TableHead));
+
     let mut names: Vec<String> = Vec::new();
-    for event in table.iter().take_while(is_head) {
+    for event in table {
         match (event, names.last_mut()) {
+            (Event::End(TagEnd::TableHead), _) => break,
             (Event::Start(Tag::TableCell), _) => names.push(String::new()),
             (Event::Text(text) | Event::Code(text), Some(name)) => name.push_str(text),
             _ => {}
         }
     }
+
     let is_sign = names.first().is_some_and(String::is_empty);
     let unlabelled = 1 + usize::from(is_sign);
     names.iter_mut().take(unlabelled).for_each(String::clear);
@@ -101,7 +113,9 @@ fn labels(table: &[Event<'_>]) -> Vec<String> {
 
 /// Returns a table's width in characters if its cells wrap at every space.
 fn min_width<'a>(table: impl Iterator<Item = &'a Event<'a>>) -> usize {
-    let (mut widths, mut column, mut cell) = (Vec::new(), 0, String::new());
+    let mut widths = Vec::new();
+    let mut column = 0;
+    let mut cell = String::new();
     for event in table {
         match event {
             Event::Start(Tag::TableRow) => column = 0,

@@ -90,6 +90,7 @@ pub fn decode(text: &str) -> Result<Axes, String> {
             .ok_or_else(|| format!("`{name}` has no value; axes are written `name=value …`"))?;
         let is_quoted = after.starts_with('"');
         let (value, after) = token(after)?;
+
         if axes.get(&name).is_some() {
             return Err(format!("axis `{name}` is given twice"));
         }
@@ -99,6 +100,7 @@ pub fn decode(text: &str) -> Result<Axes, String> {
             decode_bare(&value)
         };
         axes.set(name, value);
+
         rest = match after.strip_prefix(' ') {
             Some(next) if !next.is_empty() => next,
             None if after.is_empty() => after,
@@ -117,6 +119,7 @@ fn token(text: &str) -> Result<(String, &str), String> {
             _ => Err(format!("unclosed quote in `{text}`")),
         };
     }
+
     let end = text.find([' ', '=']).unwrap_or(text.len());
     if end == 0 {
         return Err(format!("axes are written `name=value …`, not `{text}`"));

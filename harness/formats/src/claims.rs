@@ -8,7 +8,7 @@ use harness_core::manifest::Manifest;
 use polars::prelude::DataFrame;
 
 use crate::axes_text::{ColumnDecoder, encode, encode_all};
-use crate::csv::{self, rows};
+use crate::csv::{self, Row, rows};
 use crate::error::ReportError;
 use crate::{column, table, text};
 
@@ -68,26 +68,31 @@ pub fn write(measurements: &[Measurement]) -> Vec<u8> {
     csv::write_rows(COLUMNS, rows)
 }
 
+/// Decodes the columns of [`state_columns`].
+fn read_state(row: &Row<'_>) -> Result<Measured, ReportError> {
+    let reason = row.text("reason")?.to_owned();
+    Ok(match row.text("state")? {
+        "number" => Measured::Number(row.value("value")?),
+        // Both have the state `worst`; the reason starts with the cell's outcome.
+        "worst" if reason.starts_with("out-of-budget ") => Measured::OutOfBudget(reason),
+        "worst" => Measured::Worst(reason),
+        "absent" => Measured::Absent(reason),
+        "failed" => Measured::Failed(reason),
+        other => {
+            let message =
+                format!("unknown state `{other}`; allowed: number, worst, absent, failed");
+            return Err(row.damaged(message));
+        }
+    })
+}
+
 /// Decodes `claims.csv`.
 pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<Measurement>, ReportError> {
     let mut groups = ColumnDecoder::default();
     rows(path, bytes, &COLUMNS)?
         .iter()
         .map(|row| {
-            let reason = row.text("reason")?.to_owned();
-            let value = match row.text("state")? {
-                "number" => Measured::Number(row.value("value")?),
-                // Both have the state `worst`; the reason starts with the cell's outcome.
-                "worst" if reason.starts_with("out-of-budget ") => Measured::OutOfBudget(reason),
-                "worst" => Measured::Worst(reason),
-                "absent" => Measured::Absent(reason),
-                "failed" => Measured::Failed(reason),
-                other => {
-                    let message =
-                        format!("unknown state `{other}`; allowed: number, worst, absent, failed");
-                    return Err(row.damaged(message));
-                }
-            };
+            let value = read_state(row)?;
             let control = row.text("ablation")?;
             Ok(Measurement {
                 claim: row.text("claim")?.to_owned(),
@@ -107,8 +112,10 @@ pub fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measureme
         let claim = manifest.claims.iter().position(|c| c.id == row.claim);
         let spec = claim.map(|index| &manifest.claims[index]);
         let control = row.control.as_ref().map(|name| {
-            let mut controls = spec?.controls.iter();
-            controls.position(|control| control.name == *name)
+            spec?
+                .controls
+                .iter()
+                .position(|control| control.name == *name)
         });
         let test = spec.and_then(|spec| spec.tests.iter().position(|test| test.name == row.test));
         (claim, control, test, row.group.clone(), row.replicate)
@@ -122,10 +129,15 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
     for claim in claims {
         rows.extend(claim.parts.iter().map(|part| (claim, "", part)));
         for (name, controlled) in &claim.controls {
-            let parts = controlled.parts.iter();
-            rows.extend(parts.map(|part| (claim, name.as_str(), part)));
+            rows.extend(
+                controlled
+                    .parts
+                    .iter()
+                    .map(|part| (claim, name.as_str(), part)),
+            );
         }
     }
+
     let claims = || rows.iter().map(|(claim, ..)| claim);
     let parts = || rows.iter().map(|(.., part)| part);
     table(vec![

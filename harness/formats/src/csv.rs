@@ -11,7 +11,7 @@ use std::fmt::Display;
 use std::path::Path;
 use std::str::FromStr;
 
-use polars::prelude::{AnyValue, DataFrame};
+use polars::prelude::{AnyValue, Column, DataFrame};
 
 use crate::error::ReportError;
 use crate::summaries::Summary;
@@ -51,20 +51,11 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
             );
             has_header = true;
         }
+
         let mut columns: Vec<_> = part
             .columns()
             .iter()
-            .map(|column| {
-                let values = || column.as_materialized_series().iter();
-                let fields = || values().map(move |value| field(value, audience));
-                let marks = (audience == Audience::Report).then(|| integer_marks(fields()));
-                fields().map(move |field| match marks.flatten() {
-                    Some([before, after]) if is_integer(&field) => {
-                        format!("{before}{field}{after}").into()
-                    }
-                    _ => field,
-                })
-            })
+            .map(|column| column_fields(column, audience))
             .collect();
         for _ in 0..part.height() {
             record(&mut file, columns.iter_mut().filter_map(Iterator::next));
@@ -72,6 +63,24 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
     }
     // Flushing to a vector cannot fail.
     file.into_inner().unwrap_or_default()
+}
+
+/// Formats the values of a column.
+fn column_fields(column: &Column, audience: Audience) -> impl Iterator<Item = Cow<'_, str>> {
+    let fields = || {
+        column
+            .as_materialized_series()
+            .iter()
+            .map(move |value| field(value, audience))
+    };
+    let marks = match audience {
+        Audience::Report => integer_marks(fields()),
+        Audience::Tool => None,
+    };
+    fields().map(move |field| match marks {
+        Some([before, after]) if is_integer(&field) => format!("{before}{field}{after}").into(),
+        _ => field,
+    })
 }
 
 /// polars infers the type of a column from this many rows.
@@ -92,6 +101,7 @@ fn integer_marks<'a>(mut fields: impl Iterator<Item = Cow<'a, str>>) -> Option<[
     {
         return None;
     }
+
     let others = fields.filter(is_other);
     let has_words = others.map(|field| field.parse::<f64>().is_err()).max()?;
     Some(if has_words { ["'", ""] } else { ["", ".0"] })
@@ -135,15 +145,16 @@ fn unescape(field: &str) -> &str {
 }
 
 fn record<T: AsRef<str>>(file: &mut csv::Writer<Vec<u8>>, mut fields: impl Iterator<Item = T>) {
-    let mut write_field = |field: &str| {
-        if needs_escape(field) {
-            file.write_field(["'", field].concat())
-        } else {
-            file.write_field(field)
-        }
-    };
-    let written = fields.try_for_each(|field| write_field(field.as_ref()));
-    let written = written.and_then(|()| file.write_record(None::<&[u8]>));
+    let written = fields
+        .try_for_each(|field| {
+            let field = field.as_ref();
+            if needs_escape(field) {
+                file.write_field(["'", field].concat())
+            } else {
+                file.write_field(field)
+            }
+        })
+        .and_then(|()| file.write_record(None::<&[u8]>));
     // Writing to a vector cannot fail, and all rows are as long as the header.
     debug_assert!(written.is_ok(), "{written:?}");
 }
@@ -257,21 +268,24 @@ pub fn rows<'a>(
     if bytes.is_empty() {
         return Err(damaged(path, 1, "the file is empty"));
     }
+
     let mut reader = csv::Reader::from_reader(bytes);
-    let found = read_header(path, bytes, &mut reader)?;
-    if found != columns {
+    let header = read_header(path, bytes, &mut reader)?;
+    if header != columns {
         let message = format!(
             "the columns are `{}`, not `{}`",
-            found.join(","),
+            header.join(","),
             columns.join(",")
         );
         return Err(damaged(path, 1, message));
     }
+
     // A truncated file ends inside a row, whose remainder might still parse as a shorter number.
     if bytes.last() != Some(&b'\n') {
         let line = line_of(bytes, bytes.len());
         return Err(damaged(path, line, "the file ends inside this line"));
     }
+
     reader
         .into_records()
         .map(|record| {
@@ -293,8 +307,7 @@ fn line_of(bytes: &[u8], offset: usize) -> u64 {
 }
 
 fn csv_error(path: &Path, bytes: &[u8], error: &csv::Error) -> ReportError {
-    let position = error.position();
-    let line = position.map_or(1, csv::Position::line);
+    let line = error.position().map_or(1, csv::Position::line);
     let message = match error.kind() {
         csv::ErrorKind::UnequalLengths {
             expected_len, len, ..

@@ -55,7 +55,8 @@ pub fn quote(text: &str) -> String {
 pub fn escape_markdown(text: &str) -> String {
     let mut result = String::new();
     // The number of backticks that opened the current code span, and the length of the current run.
-    let (mut span, mut run) = (0, 0);
+    let mut span = 0;
+    let mut run = 0;
     let mut characters = text.chars().peekable();
     let mut last = ' ';
     while let Some(c) = characters.next() {
@@ -63,18 +64,24 @@ pub fn escape_markdown(text: &str) -> String {
         let is_product =
             c == '*' && last.is_alphanumeric() && next.is_some_and(|next| next.is_alphanumeric());
         let is_unit = c == ' ' && last.is_ascii_digit() && next == Some(&'%');
+        let is_tag = c == '<'
+            && next
+                .is_some_and(|next| next.is_ascii_alphabetic() || matches!(next, '/' | '!' | '?'));
         last = c;
-        let opens =
-            next.is_some_and(|next| next.is_ascii_alphabetic() || matches!(next, '/' | '!' | '?'));
-        if c == '<' && opens && span == 0 {
+
+        if span > 0 {
+            result.push(c);
+        } else if is_tag {
             result.push_str("&lt;");
-        } else if is_product && span == 0 {
+        } else if is_product {
             result.push_str("\\*");
-        } else if is_unit && span == 0 {
+        } else if is_unit {
             result.push('\u{a0}');
         } else {
             result.push(c);
         }
+
+        // A run of backticks opens a span, or closes one that a run of the same length opened.
         run = if c == '`' { run + 1 } else { 0 };
         if run > 0 && next != Some(&'`') {
             span = match span {
@@ -103,7 +110,8 @@ pub fn code(text: &str) -> String {
 pub fn escape_literal(text: &str) -> String {
     let mut result = String::new();
     for (offset, c) in text.char_indices() {
-        let (before, after) = (&text[..offset], &text[offset + c.len_utf8()..]);
+        let before = &text[..offset];
+        let after = &text[offset + c.len_utf8()..];
         let is_markup = match c {
             '(' => before.ends_with(']'),
             // An underscore inside a word starts no emphasis.
@@ -129,6 +137,7 @@ pub fn escape_outside_code(text: &str) -> String {
     if pieces.len().is_multiple_of(2) || text.contains("``") {
         return escape_literal(text);
     }
+
     let escaped = pieces
         .iter()
         .enumerate()

@@ -75,27 +75,29 @@ fn cell<'a>(run: &'a Run, grids: &Grids<'_>) -> CellJson<'a> {
         outcome,
         records,
     } = run;
-    let axes = cell.axes.iter();
-    let scalars = records.scalars.iter();
+    let axes = cell.axes.iter().map(|(name, value)| (name, json(value)));
+    let scalars = records
+        .scalars
+        .iter()
+        .map(|(name, value)| (name.as_str(), JsonNumber(*value)));
     let curves = records.curves.iter().map(|(name, curve)| {
         let points = curve
             .points()
             .map(|(step, value)| (step, JsonNumber(value)));
         (name.as_str(), points.collect())
     });
+
     CellJson {
         cell: cell.id().to_string(),
         experiment: &cell.experiment,
-        axes: axes.map(|(name, value)| (name, json(value))).collect(),
+        axes: axes.collect(),
         replicate: cell.replicate,
         outcome: outcome.name(),
         step: step(outcome),
         reason: reason(outcome),
         digest: records.digest(outcome),
         control: grids.is_control(cell),
-        scalars: scalars
-            .map(|(name, value)| (name.as_str(), JsonNumber(*value)))
-            .collect(),
+        scalars: scalars.collect(),
         curves: curves.collect(),
     }
 }

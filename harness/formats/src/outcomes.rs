@@ -7,7 +7,7 @@ use harness_core::cell::Cell;
 use harness_core::run::{Outcome, Run};
 
 use crate::axes_text::{ColumnDecoder, encode_all};
-use crate::csv::{self, rows};
+use crate::csv::{self, Row, rows};
 use crate::error::ReportError;
 use crate::text;
 
@@ -98,27 +98,32 @@ pub fn write(cells: &[CellRow]) -> Vec<u8> {
     csv::write_rows(COLUMNS, rows)
 }
 
+/// Decodes the columns `outcome`, `step` and `reason`.
+fn read_outcome(row: &Row<'_>) -> Result<Outcome, ReportError> {
+    let reason = || row.text("reason").map(str::to_owned);
+    let step = || row.value("step");
+    Ok(match row.text("outcome")? {
+        "done" => Outcome::Done,
+        "diverged" => Outcome::Diverged { step: step()? },
+        "out-of-budget" => Outcome::OutOfBudget { step: step()? },
+        "converged" => Outcome::Converged { step: step()? },
+        "skipped" => Outcome::Skipped { reason: reason()? },
+        "failed" => Outcome::Failed { message: reason()? },
+        other => {
+            let allowed = Outcome::NAMES.join(", ");
+            let message = format!("unknown outcome `{other}`; allowed: {allowed}");
+            return Err(row.damaged(message));
+        }
+    })
+}
+
 /// Decodes a report's `cells.csv`.
 pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<CellRow>, ReportError> {
     let mut axes = ColumnDecoder::default();
     rows(path, bytes, &COLUMNS)?
         .iter()
         .map(|row| {
-            let reason = || row.text("reason").map(str::to_owned);
-            let step = || row.value("step");
-            let outcome = match row.text("outcome")? {
-                "done" => Outcome::Done,
-                "diverged" => Outcome::Diverged { step: step()? },
-                "out-of-budget" => Outcome::OutOfBudget { step: step()? },
-                "converged" => Outcome::Converged { step: step()? },
-                "skipped" => Outcome::Skipped { reason: reason()? },
-                "failed" => Outcome::Failed { message: reason()? },
-                other => {
-                    let allowed = Outcome::NAMES.join(", ");
-                    let message = format!("unknown outcome `{other}`; allowed: {allowed}");
-                    return Err(row.damaged(message));
-                }
-            };
+            let outcome = read_outcome(row)?;
             Ok(CellRow {
                 experiment: row.text("experiment")?.to_owned(),
                 axes: axes.decode(row, "axes")?,

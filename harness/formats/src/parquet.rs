@@ -12,22 +12,26 @@ use crate::error::ReportError;
 
 /// Encodes a table that comes in parts. The first part defines the columns.
 pub fn write(parts: impl IntoIterator<Item = DataFrame>) -> Result<Vec<u8>, ReportError> {
-    encoded(parts.into_iter()).map_err(|error| ReportError::Table(error.to_string()))
+    encode(parts.into_iter()).map_err(|error| ReportError::Table(error.to_string()))
 }
 
-fn encoded(parts: impl Iterator<Item = DataFrame>) -> Result<Vec<u8>, Box<dyn Error>> {
+fn encode(parts: impl Iterator<Item = DataFrame>) -> Result<Vec<u8>, Box<dyn Error>> {
     let options = WriteOptions {
         statistics: StatisticsOptions::default(),
         version: Version::V1,
         compression: CompressionOptions::Snappy,
         data_page_size: None,
     };
+
     let mut parts = parts.peekable();
     let first = parts.peek().ok_or("a table without columns")?;
-    let columns = first.columns().iter();
     // Declare text as `large_string`: pyarrow cannot filter, sort or join `string_view`. Both are stored alike.
-    let schema = columns.map(|column| column.field().to_arrow(CompatLevel::oldest()));
+    let schema = first
+        .columns()
+        .iter()
+        .map(|column| column.field().to_arrow(CompatLevel::oldest()));
     let mut file = FileWriter::try_new(Vec::new(), schema.collect(), options)?;
+
     for part in parts.filter(|part| part.height() > 0) {
         for batch in part.iter_chunks(CompatLevel::newest(), false) {
             let kinds = batch.schema().iter_values().map(|column| &column.dtype);

@@ -44,6 +44,7 @@ impl<'a> ParquetTable<'a> {
         let damaged = |error: &dyn Error| format!("is a damaged Parquet file: {error}");
         let metadata = read_metadata(&mut Cursor::new(bytes)).map_err(|error| damaged(&error))?;
         let schema = infer_schema(&metadata).map_err(|error| damaged(&error))?;
+
         let mut fields: Vec<Field> = schema.iter_values().cloned().collect();
         for field in &mut fields {
             // The file stores categories as plain values.
@@ -51,24 +52,20 @@ impl<'a> ParquetTable<'a> {
                 field.dtype = (**values).clone();
             }
         }
-        let groups = metadata.row_groups.iter();
+
         let mut size = 0_u64;
-        for chunk in groups.flat_map(|group| group.parquet_columns().iter()) {
-            use Compression::{Gzip, Snappy, Uncompressed, Zstd};
-            let compression = chunk.compression();
-            if !matches!(compression, Uncompressed | Snappy | Gzip | Zstd) {
-                let name = format!("{compression:?}").replace("Lz4Raw", "Lz4");
-                return Err(format!(
-                    "is compressed with {}, but only Snappy, gzip and Zstandard are supported; \
-                     convert it in Python with `polars.read_parquet(FILE).write_parquet(\"mine.parquet\")`",
-                    name.replace("Lz4", "LZ4")
-                ));
-            }
+        for chunk in metadata
+            .row_groups
+            .iter()
+            .flat_map(|group| group.parquet_columns().iter())
+        {
+            check_compression(chunk.compression())?;
             size = size.saturating_add(chunk.uncompressed_size().unsigned_abs());
         }
         if size > LARGEST {
             return Err(too_large());
         }
+
         Ok(Self {
             bytes,
             metadata,
@@ -85,11 +82,13 @@ impl<'a> ParquetTable<'a> {
 
     /// Returns the column names. A numeric name gets the prefix `x`.
     pub fn names(&self) -> Vec<String> {
-        let name = |field: &Field| match field.name.parse::<f64>() {
-            Ok(_) => format!("x{}", field.name),
-            Err(_) => field.name.to_string(),
-        };
-        self.fields.iter().map(name).collect()
+        self.fields
+            .iter()
+            .map(|field| match field.name.parse::<f64>() {
+                Ok(_) => format!("x{}", field.name),
+                Err(_) => field.name.to_string(),
+            })
+            .collect()
     }
 
     /// Returns whether [`Self::read_column`] supports a column's type.
@@ -112,12 +111,14 @@ impl<'a> ParquetTable<'a> {
             let kind = kind.split('(').next().unwrap_or_default();
             return Err(format!("is of type {kind}"));
         }
+
         let damaged = |error: &dyn Error| format!("is damaged: {error}");
         for group in &self.metadata.row_groups {
-            let chunks = group.columns_under_root_iter(&field.name);
-            let chunk = chunks.and_then(|mut chunks| chunks.next());
-            let chunk = chunk.filter(|chunk| chunk.num_values().try_into() == Ok(group.num_rows()));
-            let chunk = chunk.ok_or("is damaged: its length differs from the table's")?;
+            let chunk = group
+                .columns_under_root_iter(&field.name)
+                .and_then(|mut chunks| chunks.next())
+                .filter(|chunk| chunk.num_values().try_into() == Ok(group.num_rows()))
+                .ok_or("is damaged: its length differs from the table's")?;
             for array in decode(self.bytes, field, chunk).map_err(|error| damaged(&*error))? {
                 if let Some(texts) = array.as_any().downcast_ref::<Utf8ViewArray>() {
                     let remaining = self.text_budget.checked_sub(texts.total_bytes_len() as u64);
@@ -137,10 +138,12 @@ impl<'a> ParquetTable<'a> {
 /// A damaged or oversized file, or a column that holds neither text nor numbers.
 pub fn parquet_as_csv(bytes: &[u8]) -> Result<String, String> {
     let mut table = ParquetTable::open(bytes)?;
-    let (names, rows) = (table.names(), table.rows());
+    let names = table.names();
+    let rows = table.rows();
     if rows.saturating_mul(names.len()) > MAX_CELLS {
         return Err(format!("{rows} rows; the limit is {MAX_CELLS} numbers"));
     }
+
     let mut columns = Vec::new();
     for (index, name) in names.into_iter().enumerate() {
         let mut column = vec![name];
@@ -156,14 +159,31 @@ pub fn parquet_as_csv(bytes: &[u8]) -> Result<String, String> {
         }
         columns.push(column);
     }
-    let write = || -> Result<String, Box<dyn Error>> {
-        let mut writer = csv::Writer::from_writer(Vec::new());
-        for row in (0..=rows).take_while(|_| !columns.is_empty()) {
-            writer.write_record(columns.iter().map(|column| &column[row]))?;
-        }
-        Ok(String::from_utf8(writer.into_inner()?)?)
-    };
-    write().map_err(|error| error.to_string())
+    write_columns(&columns).map_err(|error| error.to_string())
+}
+
+/// Encodes columns of equal length as CSV.
+fn write_columns(columns: &[Vec<String>]) -> Result<String, Box<dyn Error>> {
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    for row in 0..columns.first().map_or(0, Vec::len) {
+        writer.write_record(columns.iter().map(|column| &column[row]))?;
+    }
+    Ok(String::from_utf8(writer.into_inner()?)?)
+}
+
+fn check_compression(compression: Compression) -> Result<(), String> {
+    use Compression::{Gzip, Snappy, Uncompressed, Zstd};
+
+    if matches!(compression, Uncompressed | Snappy | Gzip | Zstd) {
+        return Ok(());
+    }
+    let name = format!("{compression:?}")
+        .replace("Lz4Raw", "Lz4")
+        .replace("Lz4", "LZ4");
+    Err(format!(
+        "is compressed with {name}, but only Snappy, gzip and Zstandard are supported; \
+         convert it in Python with `polars.read_parquet(FILE).write_parquet(\"mine.parquet\")`"
+    ))
 }
 
 fn too_large() -> String {
@@ -172,7 +192,7 @@ fn too_large() -> String {
 }
 
 /// Decodes one column of one row group.
-fn decode(
+pub(crate) fn decode(
     bytes: &[u8],
     field: &Field,
     chunk: &ColumnChunkMetadata,
@@ -198,7 +218,8 @@ fn visit_values(array: &dyn Array, visit: &mut dyn FnMut(ParquetValue<'_>)) -> s
             .for_each(|number| visit(ParquetValue::Number(*number)));
     } else {
         // A 32-bit 0.1 is read as 0.1, as it would be from CSV.
-        let (write, mut text) = (get_display(array, ""), String::new());
+        let write = get_display(array, "");
+        let mut text = String::new();
         for row in 0..array.len() {
             text.clear();
             write(&mut text, row)?;

@@ -45,6 +45,7 @@ impl<'a> ExperimentRuns<'a> {
                 runs.entry(&cell.axes).or_default().push(run);
             }
         }
+
         Self {
             experiment,
             size,
@@ -64,9 +65,9 @@ impl<'a> ExperimentRuns<'a> {
         self.runs.get(point).into_iter().flatten().copied()
     }
 
-    /// Returns a figure's points, by panel, series and metric.
-    pub fn figure(&self, figure: &Figure) -> Vec<FigureRow> {
-        let mut groups: BTreeMap<(Option<Value>, Axes), Vec<Axes>> = BTreeMap::new();
+    /// Groups the grid points that a figure selects by panel and series.
+    fn groups(&self, figure: &Figure) -> BTreeMap<(Option<Value>, Axes), Vec<Axes>> {
+        let mut groups: BTreeMap<_, Vec<Axes>> = BTreeMap::new();
         for point in self.points(&figure.select) {
             let mut label = point.clone();
             if !figure.with.is_empty() {
@@ -78,12 +79,18 @@ impl<'a> ExperimentRuns<'a> {
             let group = groups.entry((panel.cloned(), series)).or_default();
             group.push(point);
         }
-        let overlays = figure.overlays.iter();
-        let metrics: Vec<_> = std::iter::once((FigureKind::Measured, &figure.y))
-            .chain(overlays.map(|overlay| (FigureKind::Overlay, &overlay.metric)))
-            .collect();
+        groups
+    }
+
+    /// Returns a figure's points, by panel, series and metric.
+    pub fn figure(&self, figure: &Figure) -> Vec<FigureRow> {
+        let mut metrics = vec![(FigureKind::Measured, &figure.y)];
+        for overlay in &figure.overlays {
+            metrics.push((FigureKind::Overlay, &overlay.metric));
+        }
+
         let mut rows = Vec::new();
-        for ((panel, series), points) in &groups {
+        for ((panel, series), points) in &self.groups(figure) {
             let panel = panel.as_ref().map(encode_value).unwrap_or_default();
             let series = encode(series);
             for (kind, metric) in &metrics {
@@ -118,6 +125,7 @@ impl<'a> ExperimentRuns<'a> {
         if kind == FigureKind::Measured {
             fill_diverged(&runs, metric, &mut values);
         }
+
         let x_values = x.map(|x| values_by_step(&runs, x));
         values
             .into_iter()
@@ -144,11 +152,13 @@ impl<'a> ExperimentRuns<'a> {
         let mut values: BTreeMap<&Value, Vec<f64>> = BTreeMap::new();
         for point in points {
             if let Some(axis_value) = point.get(axis) {
-                let runs = self.runs(point);
-                let last = runs.filter_map(|run| last_value(run, metric, kind));
+                let last = self
+                    .runs(point)
+                    .filter_map(|run| last_value(run, metric, kind));
                 values.entry(axis_value).or_default().extend(last);
             }
         }
+
         values
             .into_iter()
             .filter_map(|(axis_value, values)| {
@@ -175,6 +185,7 @@ impl<'a> ExperimentRuns<'a> {
                 }
             }
         }
+
         let axes = self.experiment.axis_names().into_iter();
         TableRows {
             axes: axes.map(str::to_owned).collect(),
@@ -194,8 +205,10 @@ fn values_by_step(runs: &[&Run], metric: &str) -> BTreeMap<u64, Vec<f64>> {
 
 /// Fills in +∞ for each diverged run at the steps that it did not reach.
 fn fill_diverged(runs: &[&Run], metric: &str, values: &mut BTreeMap<u64, Vec<f64>>) {
-    let diverged = |run: &&&Run| matches!(run.outcome, Outcome::Diverged { .. });
-    for run in runs.iter().filter(diverged) {
+    for run in runs {
+        if !matches!(run.outcome, Outcome::Diverged { .. }) {
+            continue;
+        }
         let curve = run.records.curves.get(metric);
         let last = curve.and_then(|curve| curve.steps.last());
         for (step, values) in &mut *values {

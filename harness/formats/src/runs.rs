@@ -36,10 +36,12 @@ impl<'a> Grids<'a> {
     /// Lists the grids of a paper at one size.
     pub fn new(manifest: &'a Manifest, size: Size) -> Self {
         let grids = manifest.experiments.iter().map(|spec| {
-            let claims = manifest.claims.iter();
-            let readers =
-                claims.filter(|claim| claim.tests.iter().any(|it| it.experiment == spec.name));
-            let controls = readers.flat_map(|claim| &claim.controls).collect();
+            let controls = manifest
+                .claims
+                .iter()
+                .filter(|claim| claim.tests.iter().any(|test| test.experiment == spec.name))
+                .flat_map(|claim| &claim.controls)
+                .collect();
             (spec.name.as_str(), (grid::points(spec, size), controls))
         });
         Self(grids.collect())
@@ -50,14 +52,13 @@ impl<'a> Grids<'a> {
         let Cell {
             experiment, axes, ..
         } = cell;
-        self.0
-            .get(experiment.as_str())
-            .is_some_and(|(points, controls)| {
-                points.binary_search(axes).is_err()
-                    && controls
-                        .iter()
-                        .any(|control| control.apply(experiment, axes) == *axes)
-            })
+        let Some((points, controls)) = self.0.get(experiment.as_str()) else {
+            return false;
+        };
+        points.binary_search(axes).is_err()
+            && controls
+                .iter()
+                .any(|control| control.apply(experiment, axes) == *axes)
     }
 }
 
@@ -95,27 +96,33 @@ fn parts<'a>(
     grids: Option<&'a Grids<'a>>,
 ) -> [Box<dyn Iterator<Item = DataFrame> + 'a>; 2] {
     let axes = axis_types(points(runs));
-    let groups = || once(&[][..]).chain(groups(runs));
+    let batches = || once(&[][..]).chain(batches(runs));
     [
-        Box::new(groups().map(move |runs| cells(runs, &axes, grids))),
-        Box::new(groups().map(values)),
+        Box::new(batches().map(move |runs| cells(runs, &axes, grids))),
+        Box::new(batches().map(values)),
     ]
 }
 
 /// Splits runs into batches of at most [`MAX_BATCH_ROWS`] rows, or of a single run.
-fn groups(mut rest: &[Run]) -> impl Iterator<Item = &[Run]> {
+fn batches(mut rest: &[Run]) -> impl Iterator<Item = &[Run]> {
     std::iter::from_fn(move || {
-        let mut rows = 0;
-        let mut fits = |run: &Run| {
-            let points = run.records.curves.values().map(|curve| curve.values.len());
-            rows += 1 + run.records.scalars.len() + points.sum::<usize>();
-            rows <= MAX_BATCH_ROWS
-        };
-        let count = rest.iter().position(|run| !fits(run));
-        let (group, after) = rest.split_at(count.map_or(rest.len(), |count| count.max(1)));
+        let (batch, after) = rest.split_at(batch_length(rest));
         rest = after;
-        (!group.is_empty()).then_some(group)
+        (!batch.is_empty()).then_some(batch)
     })
+}
+
+/// Returns the number of runs in the first batch.
+fn batch_length(runs: &[Run]) -> usize {
+    let mut rows = 0;
+    for (index, run) in runs.iter().enumerate() {
+        let points = run.records.curves.values().map(|curve| curve.values.len());
+        rows += 1 + run.records.scalars.len() + points.sum::<usize>();
+        if rows > MAX_BATCH_ROWS {
+            return index.max(1);
+        }
+    }
+    runs.len()
 }
 
 fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>>) -> DataFrame {
@@ -134,6 +141,7 @@ fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>
         axes.iter()
             .map(|(name, kind)| axis(name, kind, points(runs))),
     );
+
     // Last, so that the released columns keep their positions.
     if let Some(grids) = grids {
         columns.push(column(
@@ -150,6 +158,7 @@ fn values(runs: &[Run]) -> DataFrame {
     let mut metrics: Vec<&str> = Vec::new();
     let mut steps: Vec<Option<u64>> = Vec::new();
     let mut numbers: Vec<f64> = Vec::new();
+
     for run in runs {
         for (metric, value) in &run.records.scalars {
             metrics.push(metric);
@@ -164,6 +173,7 @@ fn values(runs: &[Run]) -> DataFrame {
         cells.resize(numbers.len(), run.cell.id().to_string());
         experiments.resize(numbers.len(), &run.cell.experiment);
     }
+
     table(vec![
         column("cell", cells.iter().map(String::as_str)),
         column("experiment", experiments.into_iter()),

@@ -8,11 +8,10 @@ use std::path::Path;
 
 use harness_core::run::{Curve, Records, Run, RunTable};
 use polars_arrow::array::{Array, Float64Array, UInt64Array, Utf8ViewArray};
-use polars_parquet::read::{
-    BasicDecompressor, PageReader, column_iter_to_arrays, infer_schema, read_metadata,
-};
+use polars_parquet::read::{infer_schema, read_metadata};
 
 use crate::outcomes::CellRow;
+use crate::parquet_table::decode;
 use crate::runs::VALUES_FILE;
 
 /// Returns the runs of a report's cells from the Parquet tables in a folder. Returns `None` unless the
@@ -35,26 +34,27 @@ pub fn read_runs(folder: &Path, slug: &str, cells: &[CellRow]) -> Option<RunTabl
 fn records(bytes: &[u8]) -> Result<BTreeMap<String, Records>, Box<dyn Error>> {
     let metadata = read_metadata(&mut Cursor::new(bytes))?;
     let schema = infer_schema(&metadata)?;
+
     let mut all: BTreeMap<String, Records> = BTreeMap::new();
     for group in &metadata.row_groups {
-        let column = |name: &str| -> Result<Vec<Box<dyn Array>>, Box<dyn Error>> {
-            let mut columns = schema.iter_values().zip(group.parquet_columns());
-            let found = columns.find(|(field, _)| field.name == name);
-            let (field, chunk) = found.ok_or("missing column")?;
-            let range = chunk.byte_range();
-            let data = bytes.get(range.start as usize..range.end as usize);
-            let data = Cursor::new(data.ok_or("truncated file")?.to_vec().into());
-            let pages = PageReader::new(data, chunk, Vec::new(), usize::MAX);
-            let pages = vec![BasicDecompressor::new(pages, Vec::new())];
-            let kind = &chunk.descriptor().descriptor.primitive_type;
-            Ok(column_iter_to_arrays(pages, vec![kind], field.clone(), None)?.0)
+        let column = |name: &str| {
+            let (field, chunk) = schema
+                .iter_values()
+                .zip(group.parquet_columns())
+                .find(|(field, _)| field.name == name)
+                .ok_or("missing column")?;
+            decode(bytes, field, chunk)
         };
-        let (cells, metrics) = (column("cell")?, column("metric")?);
-        let (steps, values) = (column("step")?, column("value")?);
+        let cells = column("cell")?;
+        let metrics = column("metric")?;
+        let steps = column("step")?;
+        let values = column("value")?;
+
         let cells = typed::<Utf8ViewArray>(&cells).flat_map(Utf8ViewArray::values_iter);
         let metrics = typed::<Utf8ViewArray>(&metrics).flat_map(Utf8ViewArray::values_iter);
         let steps = typed::<UInt64Array>(&steps).flat_map(UInt64Array::iter);
         let values = typed::<Float64Array>(&values).flat_map(Float64Array::values_iter);
+
         for ((cell, metric), (step, value)) in cells.zip(metrics).zip(steps.zip(values)) {
             let records = all.entry(cell.to_owned()).or_default();
             let Some(step) = step else {
@@ -71,6 +71,7 @@ fn records(bytes: &[u8]) -> Result<BTreeMap<String, Records>, Box<dyn Error>> {
 
 /// Skips arrays of another type, whose cells then fail the comparison of digests.
 fn typed<T: 'static>(arrays: &[Box<dyn Array>]) -> impl Iterator<Item = &T> {
-    let arrays = arrays.iter();
-    arrays.filter_map(|array| array.as_any().downcast_ref())
+    arrays
+        .iter()
+        .filter_map(|array| array.as_any().downcast_ref())
 }

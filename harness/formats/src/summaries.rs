@@ -75,6 +75,7 @@ impl Summary {
             }
         }
         values.sort_by(f64::total_cmp);
+
         let (first, last) = (*values.first()?, *values.last()?);
         let (low, high) = match band {
             Band::Range => (first, last),
@@ -95,7 +96,9 @@ fn quantile(sorted: &[f64], q: f64) -> f64 {
     let below = rank.floor();
     let fraction = rank - below;
     let below = below as usize;
-    let (low, high) = (sorted[below], sorted[(below + 1).min(sorted.len() - 1)]);
+    let low = sorted[below];
+    let high = sorted[(below + 1).min(sorted.len() - 1)];
+
     // Handle equal neighbours and exact ranks first, to avoid ∞ − ∞.
     if fraction <= 0.0 || low.total_cmp(&high).is_eq() {
         low
@@ -196,11 +199,11 @@ pub fn write_figure(points: &[FigureRow]) -> Vec<u8> {
 /// Encodes a table's rows as CSV.
 pub fn write_table(data: &TableRows) -> Vec<u8> {
     let all = || data.rows.iter();
-    let axis = |name: &String| {
+    let mut columns = Vec::new();
+    for name in &data.axes {
         let values = all().map(|row| row.axes.get(name).map(encode_value));
-        column(&format!("{AXIS_PREFIX}{name}"), values)
-    };
-    let mut columns: Vec<Column> = data.axes.iter().map(axis).collect();
+        columns.push(column(&format!("{AXIS_PREFIX}{name}"), values));
+    }
     columns.push(column("metric", all().map(|row| row.metric.as_str())));
     columns.push(column("replicates", all().map(|row| row.y.n as u64)));
     columns.extend(spread(all().map(|row| &row.y)));
@@ -242,13 +245,14 @@ pub fn read_table(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
         .map(String::as_str)
         .chain(TABLE_COLUMNS)
         .collect();
+
     let mut table = Vec::new();
     for row in rows(path, bytes, &columns)? {
         let mut point = Axes::new();
         for (index, name) in axes.iter().enumerate() {
             if !row.field_at(index).is_empty() {
-                let value = decode_value(csv::unmarked(row.field_at(index)));
-                let value = value.map_err(|message| row.damaged(message))?;
+                let value = decode_value(csv::unmarked(row.field_at(index)))
+                    .map_err(|message| row.damaged(message))?;
                 point.set(name.clone(), value);
             }
         }

@@ -19,7 +19,8 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
     let mut rows: Vec<(&Run, Option<u64>)> = Vec::new();
     let mut metrics: BTreeSet<&str> = BTreeSet::new();
     for run in &runs {
-        let (scalars, curves) = (&run.records.scalars, &run.records.curves);
+        let scalars = &run.records.scalars;
+        let curves = &run.records.curves;
         metrics.extend(scalars.keys().chain(curves.keys()).map(String::as_str));
         let steps: BTreeSet<&u64> = curves.values().flat_map(|curve| &curve.steps).collect();
         if steps.is_empty() {
@@ -27,6 +28,7 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
         }
         rows.extend(steps.into_iter().map(|step| (*run, Some(*step))));
     }
+
     let repeated = || rows.iter().map(|(run, _)| *run);
     let is_taken = |name: &str| FIXED.contains(&name) || metrics.contains(name);
     let mut columns = axis_columns(&repeated().map(|run| &run.cell.axes), is_taken);
@@ -49,11 +51,13 @@ pub fn axis_columns<'a>(
     points: &(impl Iterator<Item = &'a Axes> + Clone),
     is_taken: impl Fn(&str) -> bool,
 ) -> Vec<Column> {
-    let column = |(name, kind)| {
-        let label = [if is_taken(name) { AXIS_PREFIX } else { "" }, name].concat();
-        axis(name, &kind, points.clone()).with_name(label.into())
-    };
-    axis_types(points.clone()).into_iter().map(column).collect()
+    axis_types(points.clone())
+        .into_iter()
+        .map(|(name, kind)| {
+            let label = [if is_taken(name) { AXIS_PREFIX } else { "" }, name].concat();
+            axis(name, &kind, points.clone()).with_name(label.into())
+        })
+        .collect()
 }
 
 /// Returns a curve's value at a step, or a scalar.

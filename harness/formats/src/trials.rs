@@ -25,17 +25,23 @@ pub fn is_trials(bytes: &[u8]) -> bool {
 
 /// Encodes a table in which the trials of a run and metric are adjacent.
 pub fn write(data: &TableRows) -> Vec<u8> {
-    let axes = || data.axes.iter().filter(|name| *name != TRIAL);
-    let is_same_line = |a: &TableRow, b: &TableRow| {
-        a.metric == b.metric && axes().all(|name| a.axes.get(name) == b.axes.get(name))
-    };
-    let lines: Vec<&[TableRow]> = data.rows.chunk_by(is_same_line).collect();
-    let axis = |name: &String| {
-        let values = lines.iter().map(|line| line[0].axes.get(name));
-        column(name, values.map(|value| value.map(encode_value)))
-    };
-    let mut columns: Vec<_> = axes().map(axis).collect();
+    let axes: Vec<&String> = data.axes.iter().filter(|name| *name != TRIAL).collect();
+    let lines: Vec<&[TableRow]> = data
+        .rows
+        .chunk_by(|a, b| {
+            a.metric == b.metric && axes.iter().all(|name| a.axes.get(name) == b.axes.get(name))
+        })
+        .collect();
+
+    let mut columns = Vec::new();
+    for name in axes {
+        let values = lines
+            .iter()
+            .map(|line| line[0].axes.get(name).map(encode_value));
+        columns.push(column(name, values));
+    }
     columns.push(column("metric", lines.iter().map(|line| &*line[0].metric)));
+
     let mut trials: BTreeMap<&Value, Vec<Option<f64>>> = BTreeMap::new();
     for (index, line) in lines.iter().enumerate() {
         for row in *line {
@@ -59,9 +65,11 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
     let columns: Vec<&str> = names.iter().map(String::as_str).collect();
     let metric = columns.iter().rposition(|name| *name == "metric");
     let (axes, rest) = columns.split_at(metric.unwrap_or_default());
+
     let mut table = Vec::new();
     // The metrics of a run are adjacent, and share the axes of its trials.
-    let (mut run, mut trials) = (Axes::new(), Vec::new());
+    let mut run = Axes::new();
+    let mut trials = Vec::new();
     for row in rows(path, bytes, &columns)? {
         let mut point = Axes::new();
         for name in axes {
@@ -70,10 +78,14 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
             }
         }
         if trials.is_empty() || point != run {
-            let with_trial = |name| (name, point.clone().with(TRIAL, Value::parse(name)));
-            trials = rest.iter().copied().skip(1).map(with_trial).collect();
+            trials = rest
+                .iter()
+                .skip(1)
+                .map(|&name| (name, point.clone().with(TRIAL, Value::parse(name))))
+                .collect();
             run = point;
         }
+
         for (trial, axes) in &trials {
             if !row.text(trial)?.is_empty() {
                 table.push(TableRow {
@@ -84,6 +96,7 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<TableRows, ReportError> {
             }
         }
     }
+
     let axes = axes.iter().chain(&[TRIAL]).map(|name| (*name).to_owned());
     Ok(TableRows {
         axes: axes.collect(),

@@ -123,27 +123,24 @@ pub fn read(folder: &Path) -> Result<Estimates, PerformanceError> {
 /// # Errors
 /// Fails like [`read`].
 pub fn read_timings(folder: &Path) -> Result<(Vec<Timing>, Vec<String>), PerformanceError> {
-    let mut found = Vec::new();
-    for path in files_below(folder, &|path| path.ends_with("new/estimates.json"))? {
-        let written = path.metadata().and_then(|data| data.modified());
-        let recorded: Option<Recorded> = json(&path.with_file_name("origin.json")).ok();
-        let text = fs::read_to_string(&path).unwrap_or_default();
-        found.push(Timing {
-            written: written.map_err(PerformanceError::io("read", &path))?,
-            estimate: estimate(&path)?,
-            recorded: recorded.filter(|recorded| recorded.estimates == text),
-        });
-    }
-    found.sort_by_key(|timing| timing.written);
-    let Some(newest) = found.last().map(|timing| timing.written) else {
+    let paths = files_below(folder, &|path| path.ends_with("new/estimates.json"))?;
+    let mut timings: Vec<Timing> = paths
+        .iter()
+        .map(|path| read_timing(path))
+        .collect::<Result<_, _>>()?;
+    timings.sort_by_key(|timing| timing.written);
+    let Some(newest) = timings.last().map(|timing| timing.written) else {
         return Err(PerformanceError::NoEstimates(folder.to_owned()));
     };
+
     // After a change of its declared work, a benchmark has two folders. The newer one counts.
-    let named = found
-        .into_iter()
-        .map(|timing| (timing.estimate.bench.clone(), timing));
-    let (mut by_name, mut outdated, mut current) = (BTreeMap::new(), Vec::new(), Vec::new());
-    by_name.extend(named);
+    let mut by_name = BTreeMap::new();
+    for timing in timings {
+        by_name.insert(timing.estimate.bench.clone(), timing);
+    }
+
+    let mut current = Vec::new();
+    let mut outdated = Vec::new();
     for (name, timing) in by_name {
         if newest.duration_since(timing.written).unwrap_or_default() > MAX_RUN_DURATION {
             outdated.push(name);
@@ -154,9 +151,22 @@ pub fn read_timings(folder: &Path) -> Result<(Vec<Timing>, Vec<String>), Perform
     Ok((current, outdated))
 }
 
-fn estimate(path: &Path) -> Result<Estimate, PerformanceError> {
+/// Reads an `estimates.json`, and the record beside it if that describes the same run.
+fn read_timing(path: &Path) -> Result<Timing, PerformanceError> {
+    let written = path.metadata().and_then(|data| data.modified());
+    let recorded: Option<Recorded> = json(&path.with_file_name("origin.json")).ok();
+    let text = fs::read_to_string(path).unwrap_or_default();
+    Ok(Timing {
+        written: written.map_err(PerformanceError::io("read", path))?,
+        estimate: read_estimate(path)?,
+        recorded: recorded.filter(|recorded| recorded.estimates == text),
+    })
+}
+
+fn read_estimate(path: &Path) -> Result<Estimate, PerformanceError> {
     let benchmark: BenchmarkFile = json(&path.with_file_name("benchmark.json"))?;
     let times: EstimatesFile = json(path)?;
+
     let (bench, mut work) = name_and_work(&benchmark.full_id);
     let elements = match benchmark.throughput {
         Some(Throughput::Elements(count)) => count,
@@ -186,11 +196,12 @@ fn interval(statistic: &Statistic) -> Interval {
 
 /// Splits `a/b [16 B]/c` into the name `a/b/c` and the work per element, `16 B`.
 fn name_and_work(id: &str) -> (String, String) {
-    let parts = id.split_once(" [").and_then(|(before, rest)| {
-        let (work, after) = rest.split_once(']')?;
-        Some((format!("{before}{after}"), work.to_owned()))
-    });
-    parts.unwrap_or_else(|| (id.to_owned(), String::new()))
+    if let Some((before, rest)) = id.split_once(" [")
+        && let Some((work, after)) = rest.split_once(']')
+    {
+        return (format!("{before}{after}"), work.to_owned());
+    }
+    (id.to_owned(), String::new())
 }
 
 fn json<T: for<'de> Deserialize<'de>>(path: &Path) -> Result<T, PerformanceError> {

@@ -129,11 +129,10 @@ impl History {
     /// Appends a point. An existing point with the same name and CPU is replaced benchmark by
     /// benchmark, so that part of a suite can be measured again.
     pub fn add(&mut self, point: &Point, estimates: &[Estimate]) {
-        let measured = |bench: &str| estimates.iter().any(|estimate| estimate.bench == bench);
         let mut rows: Vec<Row> = self
             .rows
             .extract_if(.., |row| row.point == point.name && row.cpu == point.cpu)
-            .filter(|row| !measured(&row.bench))
+            .filter(|row| estimates.iter().all(|estimate| estimate.bench != row.bench))
             .chain(estimates.iter().map(|estimate| row(point, estimate)))
             .collect();
         rows.sort_by(|a, b| a.bench.cmp(&b.bench));
@@ -147,8 +146,9 @@ impl History {
 
     /// Returns the rows of one point on one CPU.
     pub fn point<'a>(&'a self, name: &'a str, cpu: &'a str) -> impl Iterator<Item = &'a Row> {
-        let belongs = move |row: &&Row| row.point == name && row.cpu == cpu;
-        self.rows.iter().filter(belongs)
+        self.rows
+            .iter()
+            .filter(move |row| row.point == name && row.cpu == cpu)
     }
 
     /// Returns the names of the points on a CPU, oldest first.
@@ -176,17 +176,21 @@ impl History {
 
     /// Like [`Self::last_saved`], but returns the last saved timing of one benchmark, whichever point has it.
     pub fn last_saved_row(&self, bench: &str, cpu: &str, before: &str) -> Option<&Row> {
-        let rows = self.rows.iter().filter(|row| row.cpu == cpu);
-        let earlier = rows.take_while(|row| row.point != before);
-        earlier.filter(|row| row.saved && row.bench == bench).last()
+        self.rows
+            .iter()
+            .filter(|row| row.cpu == cpu)
+            .take_while(|row| row.point != before)
+            .filter(|row| row.saved && row.bench == bench)
+            .last()
     }
 }
 
+/// Converts a time and rounds it to two decimals. More digits would only lengthen the file.
+fn nanoseconds(seconds: f64) -> f64 {
+    libm::round(seconds * 1e11) / 100.0
+}
+
 fn row(point: &Point, estimate: &Estimate) -> Row {
-    let nanoseconds = |seconds: f64| {
-        // Round to hundredths of a nanosecond; more digits would only lengthen the file.
-        libm::round(seconds * 1e11) / 100.0
-    };
     let Interval { value, low, high } = estimate.mean;
     let median = estimate.median;
     Row {

@@ -39,6 +39,7 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.starts_with("callgrind.") && name.ends_with(".out")
     })?;
+
     let mut counts = Counts::new();
     for path in profiles {
         let text = fs::read_to_string(&path).map_err(PerformanceError::io("read", &path))?;
@@ -49,11 +50,13 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
             .find_map(|totals| totals.split_whitespace().next()?.parse::<u64>().ok())
             .filter(|total| *total > 0)
             .ok_or_else(|| PerformanceError::invalid(&path, "no instruction was counted"))?;
-        // One file for each thread.
-        let name = fs::read_to_string(path.with_file_name("name"));
-        let name = name.unwrap_or_else(|_| bench_name(folder, &path));
+
+        // A benchmark has one profile for each thread.
+        let name = fs::read_to_string(path.with_file_name("name"))
+            .unwrap_or_else(|_| bench_name(folder, &path));
         *counts.entry(name).or_default() += total;
     }
+
     if counts.is_empty() {
         let message = "no instruction profiles; `just instructions` makes them";
         return Err(PerformanceError::invalid(folder, message));
@@ -76,8 +79,9 @@ fn bench_name(folder: &Path, path: &Path) -> String {
 /// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn read_limits(folder: &Path) -> Result<Counts, PerformanceError> {
     let rows: Vec<Row> = table::read(&folder.join(LIMITS_FILE))?;
-    let is_total = |row: &Row| row.function.as_ref().is_none_or(|name| name == "total");
-    let totals = rows.into_iter().filter(is_total);
+    let totals = rows
+        .into_iter()
+        .filter(|row| row.function.as_ref().is_none_or(|name| name == "total"));
     Ok(totals.map(|row| (row.bench, row.instructions)).collect())
 }
 
@@ -86,21 +90,24 @@ pub fn read_limits(folder: &Path) -> Result<Counts, PerformanceError> {
 /// # Errors
 /// Does not fail in practice, since rows hold only text and numbers.
 pub fn limits_csv(counts: &Counts) -> Result<Vec<u8>, PerformanceError> {
-    let row = |(bench, instructions): (&String, &u64)| Row {
+    let rows = counts.iter().map(|(bench, instructions)| Row {
         bench: bench.clone(),
         function: None,
         instructions: *instructions,
-    };
-    table::to_csv(Path::new(LIMITS_FILE), counts.iter().map(row))
+    });
+    table::to_csv(Path::new(LIMITS_FILE), rows)
+}
+
+fn crate_of(bench: &str) -> &str {
+    bench.split('/').next().unwrap_or_default()
 }
 
 /// Returns the limits of the crates that have no entry in `counts`.
 pub fn of_other_crates(limits: &Counts, counts: &Counts) -> Counts {
-    let crate_of = |bench: &String| bench.split('/').next().map(str::to_owned);
-    let counted: BTreeSet<_> = counts.keys().map(crate_of).collect();
-    let others = limits.iter();
-    let others = others.filter(|(bench, _)| !counted.contains(&crate_of(bench)));
-    others
+    let counted: BTreeSet<_> = counts.keys().map(|bench| crate_of(bench)).collect();
+    limits
+        .iter()
+        .filter(|(bench, _)| !counted.contains(crate_of(bench)))
         .map(|(bench, limit)| (bench.clone(), *limit))
         .collect()
 }
@@ -108,22 +115,29 @@ pub fn of_other_crates(limits: &Counts, counts: &Counts) -> Counts {
 /// Returns one message per exceeded limit, missing limit or missing count, for the crates that were
 /// measured.
 pub fn breaches(limits: &Counts, counts: &Counts) -> Vec<String> {
-    let check = |(bench, after): (&String, &u64)| match limits.get(bench) {
-        None => Some(format!("{bench}: no instruction limit yet")),
-        Some(before) if *after as f64 > *before as f64 * (1.0 + ALLOWED_GROWTH) => {
-            let percent = 100.0 * (*after as f64 / *before as f64 - 1.0);
-            Some(format!(
-                "{bench}: {before} -> {after} instructions (+{percent:.1} %)"
-            ))
+    let mut messages = Vec::new();
+    for (bench, &after) in counts {
+        match limits.get(bench) {
+            None => messages.push(format!("{bench}: no instruction limit yet")),
+            Some(&before) if after as f64 > before as f64 * (1.0 + ALLOWED_GROWTH) => {
+                let percent = 100.0 * (after as f64 / before as f64 - 1.0);
+                messages.push(format!(
+                    "{bench}: {before} -> {after} instructions (+{percent:.1} %)"
+                ));
+            }
+            Some(_) => {}
         }
-        Some(_) => None,
-    };
+    }
+
     let others = of_other_crates(limits, counts);
-    let is_missing = |bench: &&String| !counts.contains_key(*bench) && !others.contains_key(*bench);
-    let missing = limits.keys().filter(is_missing);
-    let missing =
-        missing.map(|bench| format!("{bench}: has an instruction limit but was not counted"));
-    counts.iter().filter_map(check).chain(missing).collect()
+    for bench in limits.keys() {
+        if !counts.contains_key(bench) && !others.contains_key(bench) {
+            messages.push(format!(
+                "{bench}: has an instruction limit but was not counted"
+            ));
+        }
+    }
+    messages
 }
 
 #[cfg(test)]

@@ -62,6 +62,7 @@ pub(crate) fn machine(limits: &Limits<'_>) -> Vec<[String; 2]> {
         let label = format!("triad over {}", quantity::bytes(*size));
         [label, quantity::rate(*rate, "B")]
     });
+
     let others = [
         ("operations/multiply-add-f64", "multiply and add, f64"),
         ("operations/multiply-add-f32", "multiply and add, f32"),
@@ -93,7 +94,8 @@ pub(crate) fn groups<'a>(history: &'a History, rows: &[&'a Row]) -> Vec<Benchmar
     let mut groups = BTreeMap::new();
     for &row in rows {
         let (group, name) = group_and_name(row);
-        let (origin, cpu) = (Origin::new(&row.date, &row.revision), row.cpu.as_str());
+        let cpu = row.cpu.as_str();
+        let origin = Origin::new(&row.date, &row.revision);
         let measured = origin.to_string();
         let group = groups
             .entry((group, origin, cpu))
@@ -104,27 +106,34 @@ pub(crate) fn groups<'a>(history: &'a History, rows: &[&'a Row]) -> Vec<Benchmar
                 baselines: BTreeSet::new(),
                 rows: Vec::new(),
             });
+
         let before = history.last_saved_row(&row.bench, cpu, &row.point);
-        group
-            .baselines
-            .extend(before.map(|before| before.point.as_str()));
-        let change = match before {
-            Some(before) if before.has_workload(row.elements, &row.work) => {
-                quantity::percent(Change::between(before.median(), row.median()).value)
-            }
-            Some(_) => "workload changed".to_owned(),
-            None if history.last_saved(cpu, &row.point).is_some() => "new".to_owned(),
-            None => String::new(),
-        };
-        let peaks = || Limits::of(newest_on(history, cpu).into_iter());
-        let limits = limits.entry(cpu).or_insert_with(peaks);
+        if let Some(before) = before {
+            group.baselines.insert(&before.point);
+        }
+
+        let limits = limits
+            .entry(cpu)
+            .or_insert_with(|| Limits::of(newest_on(history, cpu).into_iter()));
         group.rows.push(Kernel {
             name,
             median: row.median(),
             elements: row.elements,
             reached: limits.reached(row).unwrap_or_default(),
-            change,
+            change: describe_change(history, row, before),
         });
     }
     groups.into_values().collect()
+}
+
+/// Compares a row with the last saved timing of its benchmark; empty if nothing was saved before it.
+fn describe_change(history: &History, row: &Row, before: Option<&Row>) -> String {
+    match before {
+        Some(before) if before.has_workload(row.elements, &row.work) => {
+            quantity::percent(Change::between(before.median(), row.median()).value)
+        }
+        Some(_) => "workload changed".to_owned(),
+        None if history.last_saved(&row.cpu, &row.point).is_some() => "new".to_owned(),
+        None => String::new(),
+    }
 }

@@ -14,6 +14,9 @@ use crate::quantity;
 /// The prefix of benchmarks that measure the machine rather than our code.
 pub const MACHINE: &str = "machine/";
 
+/// The bytes that the triad moves per element: it reads two `f64` and writes one.
+const TRIAD_BYTES: f64 = 24.0;
+
 /// The limits of one machine at one point.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Limits<'a> {
@@ -43,8 +46,8 @@ impl<'a> Limits<'a> {
             };
             let rate = row.elements as f64 / row.median().value;
             if name.starts_with("triad/") {
-                let bytes = row.elements as f64 * 24.0;
-                limits.bandwidth.push((bytes, rate * 24.0));
+                let bytes = row.elements as f64 * TRIAD_BYTES;
+                limits.bandwidth.push((bytes, rate * TRIAD_BYTES));
             } else {
                 limits.rates.insert(name, rate);
             }
@@ -58,25 +61,19 @@ impl<'a> Limits<'a> {
     pub fn reached(&self, row: &Row) -> Option<Reached> {
         let (amount, unit) = row.work.split_once(' ')?;
         let amount: f64 = amount.parse().ok()?;
-        let arithmetic = |precision: &str| {
-            let names =
-                ["multiply-add", "fused"].map(|form| format!("operations/{form}-{precision}"));
-            let rates = names
-                .iter()
-                .filter_map(|name| self.rates.get(name.as_str()));
-            rates.copied().reduce(f64::max)
-        };
+
         let (unit, limit) = match unit {
             "B" => {
                 let working_set = amount * row.elements as f64;
                 let smallest_fitting = self.bandwidth.iter().find(|(size, _)| *size >= working_set);
                 (unit, Some(smallest_fitting.or(self.bandwidth.last())?.1))
             }
-            "flop" => (unit, Some(arithmetic("f64")?)),
-            "flop-f32" => ("flop", Some(arithmetic("f32")?)),
+            "flop" => (unit, Some(self.peak_flops("f64")?)),
+            "flop-f32" => ("flop", Some(self.peak_flops("f32")?)),
             "exp" | "tanh" => (unit, None),
             _ => return None,
         };
+
         let rate = row.elements as f64 / row.median().value * amount;
         Some(Reached {
             rate: quantity::rate(rate, unit),
@@ -84,5 +81,15 @@ impl<'a> Limits<'a> {
                 format!("{:.0} %", 100.0 * rate / limit)
             }),
         })
+    }
+
+    /// Returns the higher of the rates with and without fused multiply-add.
+    fn peak_flops(&self, precision: &str) -> Option<f64> {
+        let names = ["multiply-add", "fused"].map(|form| format!("operations/{form}-{precision}"));
+        names
+            .iter()
+            .filter_map(|name| self.rates.get(name.as_str()))
+            .copied()
+            .reduce(f64::max)
     }
 }

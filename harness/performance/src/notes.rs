@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use minijinja::Environment;
 
 use crate::PerformanceError;
 use crate::history::Row;
@@ -46,25 +48,32 @@ pub(crate) struct RenderedNote {
     pub(crate) origins: BTreeSet<Origin>,
 }
 
-/// The measured medians, and the origins of those that a note has used.
+/// The measured medians, and the origins of the numbers that a note has shown so far.
 struct Measurements {
-    medians: BTreeMap<String, (f64, u64, Origin)>,
-    /// The processor of each median.
-    cpus: BTreeMap<String, String>,
+    /// The last row of each benchmark.
+    rows: BTreeMap<String, Row>,
+    /// The origins of the medians that the note has used.
     used: Mutex<BTreeSet<Origin>>,
+    /// The origins that the note states for its literal numbers.
+    literal: Mutex<BTreeSet<Origin>>,
+}
+
+fn lock(origins: &Mutex<BTreeSet<Origin>>) -> MutexGuard<'_, BTreeSet<Origin>> {
+    origins.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Measurements {
     /// Formats a benchmark with `write(seconds, elements)`, and records its origin.
     fn format(&self, bench: &str, write: impl Fn(f64, f64) -> String) -> String {
-        let Some((seconds, elements, origin)) = self.medians.get(bench) else {
+        let Some(row) = self.rows.get(bench) else {
             return NOT_MEASURED.to_owned();
         };
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
-        used.insert(origin.clone());
-        // Release the lock, because `write` may look up other benchmarks.
-        drop(used);
-        write(*seconds, *elements.max(&1) as f64)
+        lock(&self.used).insert(Origin::new(&row.date, &row.revision));
+        write(row.median().value, row.elements.max(1) as f64)
+    }
+
+    fn cpu(&self, bench: &str) -> Option<&str> {
+        self.rows.get(bench).map(|row| row.cpu.as_str())
     }
 }
 
@@ -81,33 +90,50 @@ pub(crate) fn render_notes(
 
 fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceError> {
     let path = Path::new(&note.path);
-    let mut environment = environment(path)?;
-    let median = |row: &&Row| {
-        let origin = Origin::new(&row.date, &row.revision);
-        let median = (row.median().value, row.elements, origin);
-        (row.bench.clone(), median)
-    };
     let measurements = Arc::new(Measurements {
-        medians: rows.iter().map(median).collect(),
-        cpus: rows
+        rows: rows
             .iter()
-            .map(|row| (row.bench.clone(), row.cpu.clone()))
+            .map(|&row| (row.bench.clone(), row.clone()))
             .collect(),
         used: Mutex::default(),
+        literal: Mutex::default(),
     });
+    let mut environment = environment(path)?;
+    add_functions(&mut environment, &measurements);
+    let text = environment
+        .render_str(&note.text, ())
+        .map_err(|error| template_error(path, &error))?;
+
+    let mut text = text.trim().to_owned();
+    let mut origins = lock(&measurements.used).clone();
+    if !origins.is_empty() {
+        text = format!("{text}\n\nBenchmarks measured {}.", origin::list(&origins));
+    }
+    origins.append(&mut lock(&measurements.literal));
+    Ok(RenderedNote {
+        subject: note.subject().to_owned(),
+        text,
+        origins,
+    })
+}
+
+/// Defines the functions that a [`Note`] can call.
+fn add_functions(environment: &mut Environment<'_>, measurements: &Arc<Measurements>) {
     let times = measurements.clone();
     environment.add_function("time", move |bench: String| {
         times.format(&bench, |seconds, _| quantity::time(seconds))
     });
+
     let times = measurements.clone();
     environment.add_function("per_element", move |bench: String| {
         times.format(&bench, |seconds, elements| {
             quantity::time(seconds / elements)
         })
     });
+
     let times = measurements.clone();
     environment.add_function("ratio", move |numerator: String, denominator: String| {
-        if times.cpus.get(&numerator) != times.cpus.get(&denominator) {
+        if times.cpu(&numerator) != times.cpu(&denominator) {
             return NOT_MEASURED.to_owned();
         }
         times.format(&numerator, |numerator, _| {
@@ -116,32 +142,12 @@ fn render_note(note: &Note, rows: &[&Row]) -> Result<RenderedNote, PerformanceEr
             })
         })
     });
-    // Collects the origins of literal numbers.
-    let literal_origins: Arc<Mutex<BTreeSet<Origin>>> = Arc::default();
-    let recorded = literal_origins.clone();
+
+    let times = measurements.clone();
     environment.add_function("measured", move |date: String, revision: String| {
         let origin = Origin { date, revision };
         let text = origin.to_string();
-        let mut recorded = recorded.lock().unwrap_or_else(PoisonError::into_inner);
-        recorded.insert(origin);
+        lock(&times.literal).insert(origin);
         text
     });
-    let text = environment
-        .render_str(&note.text, ())
-        .map_err(|error| template_error(path, &error))?;
-    let [used, literal_origins] = [&measurements.used, &*literal_origins].map(|origins| {
-        origins
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
-    });
-    let mut text = text.trim().to_owned();
-    if !used.is_empty() {
-        text = format!("{text}\n\nBenchmarks measured {}.", origin::list(&used));
-    }
-    Ok(RenderedNote {
-        subject: note.subject().to_owned(),
-        text,
-        origins: used.into_iter().chain(literal_origins).collect(),
-    })
 }

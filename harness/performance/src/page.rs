@@ -13,7 +13,7 @@ pub use crate::input::Input;
 use crate::instructions::{ALLOWED_GROWTH, Counts};
 use crate::kernels::{self, BenchmarkGroup, group_and_name};
 use crate::limits::{Limits, MACHINE};
-use crate::notes;
+use crate::notes::{self, RenderedNote};
 use crate::origin::{self, Origin};
 use crate::peers;
 use crate::regression::Regression;
@@ -96,7 +96,7 @@ pub fn render(input: &Input<'_>) -> Result<Page, PerformanceError> {
 pub fn render_report(input: &Input<'_>, trend: &Trend) -> Result<Report, PerformanceError> {
     let mut summary = Summary::default();
     summary.peers = peers::compared(input.peers, None)?;
-    render_pages(input, trend, &summary, (&[], &Histories::new()))
+    render_pages(input, trend, &summary, &[], &Histories::new())
 }
 
 /// Like [`render_report`], with the trend, timings of releases and known slowdowns in `folder`. The front page opens
@@ -110,16 +110,17 @@ pub fn render_folder(
     core: &[&str],
 ) -> Result<Report, PerformanceError> {
     let rows = revisions::read(folder)?;
-    let timed = (core, &revisions::histories(&rows));
-    let summary = Summary::read(input, folder, timed)?;
-    render_pages(input, &Trend::read(folder)?, &summary, timed)
+    let histories = revisions::histories(&rows);
+    let summary = Summary::read(input, folder, core, &histories)?;
+    render_pages(input, &Trend::read(folder)?, &summary, core, &histories)
 }
 
 fn render_pages(
     input: &Input<'_>,
     trend: &Trend,
     summary: &Summary<'_>,
-    (core, histories): (&[&str], &Histories<'_>),
+    core: &[&str],
+    histories: &Histories<'_>,
 ) -> Result<Report, PerformanceError> {
     let rows = kernels::newest(input.history.rows().iter());
     let point = kernels::main_processor(&rows);
@@ -128,6 +129,7 @@ fn render_pages(
     });
     // The notes compare timings, so they prefer those of one processor.
     let notes = notes::render_notes(input.notes, &[&rows[..], &on_main].concat())?;
+
     let is_machine_benchmark = |row: &&Row| row.bench.starts_with(MACHINE);
     let (peaks, kernels): (Vec<&Row>, Vec<&Row>) = rows.into_iter().partition(is_machine_benchmark);
     let calibrated = kernels::main_processor(&peaks);
@@ -135,23 +137,8 @@ fn render_pages(
     let machine_rows = peaks.iter().copied().filter(is_machine_benchmark);
     let limits = Limits::of(machine_rows.clone());
     let machine_origins = machine_rows.map(|row| Origin::new(&row.date, &row.revision));
-    let mut origins = BTreeSet::new();
-    for rendered in &notes {
-        let subject = |origin: &Origin| (rendered.subject.clone(), origin.clone());
-        origins.extend(rendered.origins.iter().map(subject));
-    }
-    let mut add = |subject: &str, date: &str, revision: &str| {
-        origins.insert((subject.to_owned(), Origin::new(date, revision)));
-    };
-    for row in &kernels {
-        add(group_and_name(row).0, &row.date, &row.revision);
-    }
-    for row in input.seconds {
-        add(&row.paper, &row.date, &row.revision);
-    }
-    for row in input.peers {
-        add(&row.paper, &row.date, &row.revision);
-    }
+
+    let origins = origins_by_subject(input, &notes, &kernels);
     let overview = revisions::overview(histories, core);
     let values = TemplateData {
         point,
@@ -169,12 +156,14 @@ fn render_pages(
         instructions: input.instructions,
         has_trend: trend.chart().is_some(),
     };
+
     let mut files = Vec::new();
     for (name, template) in PAGES {
         let path = Path::new(name);
         let text = environment(path)?.render_str(template, Serde(&values));
         files.push((name, text.map_err(|error| template_error(path, &error))?));
     }
+
     let mut charts = revisions::paper_charts(histories);
     charts.extend(overview.into_iter().chain(trend.chart()));
     Ok(Report {
@@ -182,4 +171,29 @@ fn render_pages(
         charts,
         origins,
     })
+}
+
+/// Pairs each paper or crate with the origins of its measurements.
+fn origins_by_subject(
+    input: &Input<'_>,
+    notes: &[RenderedNote],
+    kernels: &[&Row],
+) -> BTreeSet<(String, Origin)> {
+    let mut origins = BTreeSet::new();
+    for note in notes {
+        for origin in &note.origins {
+            origins.insert((note.subject.clone(), origin.clone()));
+        }
+    }
+    for row in kernels {
+        let (group, _) = group_and_name(row);
+        origins.insert((group.to_owned(), Origin::new(&row.date, &row.revision)));
+    }
+    for row in input.seconds {
+        origins.insert((row.paper.clone(), Origin::new(&row.date, &row.revision)));
+    }
+    for row in input.peers {
+        origins.insert((row.paper.clone(), Origin::new(&row.date, &row.revision)));
+    }
+    origins
 }

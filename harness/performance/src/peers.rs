@@ -46,6 +46,25 @@ pub(crate) struct Compared<'a> {
     is_plain: bool,
 }
 
+impl<'a> Compared<'a> {
+    fn new(time: &'a PeerTime, intervals: &[Interval]) -> Self {
+        let mut ratio = vec![time.seconds / time.peer_seconds];
+        let interval = intervals.iter().find(|row| {
+            row.paper == time.paper && row.experiment == time.experiment && row.peer == time.peer
+        });
+        if let Some(interval) = interval
+            && let (Some(low), Some(high)) = (interval.low, interval.high)
+        {
+            ratio.extend([low, high]);
+        }
+        Self {
+            time,
+            ratio,
+            is_plain: time.is_plain(),
+        }
+    }
+}
+
 /// The columns that [`PeerTime`] lacks.
 #[derive(Deserialize)]
 struct Interval {
@@ -61,27 +80,14 @@ pub(crate) fn compared<'a>(
     times: &'a [PeerTime],
     folder: Option<&Path>,
 ) -> Result<Vec<Compared<'a>>, PerformanceError> {
-    let read = |folder: &Path| table::read::<Interval>(&folder.join(PEERS_FILE));
-    let intervals = folder.map(read).transpose()?.unwrap_or_default();
-    let compare = |time: &'a PeerTime| {
-        let key = [&time.paper, &time.experiment, &time.peer];
-        let own = intervals
-            .iter()
-            .find(|it| [&it.paper, &it.experiment, &it.peer] == key);
-        let mut ratio = vec![time.seconds / time.peer_seconds];
-        ratio.extend(
-            own.and_then(|it| Some([it.low?, it.high?]))
-                .into_iter()
-                .flatten(),
-        );
-        let is_plain = time.is_plain();
-        Compared {
-            time,
-            ratio,
-            is_plain,
-        }
+    let intervals = match folder {
+        Some(folder) => table::read(&folder.join(PEERS_FILE))?,
+        None => Vec::new(),
     };
-    Ok(times.iter().map(compare).collect())
+    Ok(times
+        .iter()
+        .map(|time| Compared::new(time, &intervals))
+        .collect())
 }
 
 /// Reads the timings from `folder`. A missing file gives no rows.

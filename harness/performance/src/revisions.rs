@@ -29,7 +29,27 @@ pub(crate) struct Timing<'a> {
     pub(crate) ratio: Option<Ratio>,
 }
 
-impl Timing<'_> {
+impl<'a> Timing<'a> {
+    /// Completes a row from those of the `earlier` revisions. `default_ratio` applies if it has no ratio.
+    fn new(row: &'a Row, earlier: &[Option<&Row>], default_ratio: Option<Ratio>) -> Self {
+        let previous = match &row.previous {
+            Some(commit) => earlier
+                .iter()
+                .position(|other| other.is_some_and(|other| other.revision == *commit)),
+            None => earlier.len().checked_sub(1),
+        };
+        let change = row.change().or_else(|| {
+            let preceding = earlier.last().copied().flatten()?;
+            Some(row.ratio()?.divided_by(preceding.ratio()?))
+        });
+        Self {
+            row,
+            previous,
+            change,
+            ratio: row.ratio().or(default_ratio),
+        }
+    }
+
     /// Returns the time relative to the baseline's. In older files, the baseline is the previous revision.
     fn since(&self) -> Option<Ratio> {
         self.row.since().or(self.change)
@@ -71,6 +91,7 @@ pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
             revisions.push(row);
         }
     }
+
     for row in rows {
         let (paper, name) = row.split();
         let PaperHistory {
@@ -78,9 +99,14 @@ pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
             benchmarks,
         } = papers.entry(paper).or_default();
         if benchmarks.iter().all(|(known, _)| *known != name) {
-            let own = || rows.iter().filter(|other| other.bench == row.bench);
-            let at = |first: &&Row| own().find(|other| other.revision == first.revision);
-            benchmarks.push((name, series(&revisions.iter().map(at).collect::<Vec<_>>())));
+            let by_revision: Vec<_> = revisions
+                .iter()
+                .map(|first| {
+                    rows.iter()
+                        .find(|other| other.bench == row.bench && other.revision == first.revision)
+                })
+                .collect();
+            benchmarks.push((name, series(&by_revision)));
         }
     }
     papers
@@ -88,28 +114,15 @@ pub(crate) fn histories(rows: &[Row]) -> Histories<'_> {
 
 /// Returns a benchmark's changes and ratios. Older files have only one of them, from which the other follows.
 fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
-    let (mut timings, mut chained) = (Vec::new(), Some(Ratio::ONE));
+    let mut timings = Vec::new();
+    // The ratio that follows from the next revision's ratio and change.
+    let mut chained = Some(Ratio::ONE);
     for (index, row) in rows.iter().enumerate().rev() {
-        let preceding = index.checked_sub(1);
-        let timing = row.map(|row| {
-            let derived = || Some(row.ratio()?.divided_by(rows[preceding?]?.ratio()?));
-            let previous = match &row.previous {
-                Some(commit) => rows[..index]
-                    .iter()
-                    .position(|it| it.is_some_and(|it| it.revision == *commit)),
-                None => preceding,
-            };
-            Timing {
-                row,
-                previous,
-                change: row.change().or_else(derived),
-                ratio: row.ratio().or(chained),
-            }
-        });
+        let timing = row.map(|row| Timing::new(row, &rows[..index], chained));
         chained = timing
             .as_ref()
-            .filter(|it| it.previous == preceding)
-            .and_then(|it| Some(it.ratio?.divided_by(it.change?)));
+            .filter(|timing| timing.previous == index.checked_sub(1))
+            .and_then(|timing| Some(timing.ratio?.divided_by(timing.change?)));
         timings.push(timing);
     }
     timings.reverse();
@@ -121,24 +134,28 @@ fn series<'a>(rows: &[Option<&'a Row>]) -> Series<'a> {
 /// # Errors
 /// Fails if the file is unreadable or a row is malformed, giving its line number.
 pub fn render(folder: &Path) -> Result<Vec<(String, String)>, PerformanceError> {
-    let (path, rows) = (folder.join(REVISIONS_FILE), read(folder)?);
-    let template = include_str!("../templates/history.md.j2");
+    let rows = read(folder)?;
     let papers = histories(&rows);
     let sections: Vec<_> = papers
         .iter()
         .map(|(slug, history)| history.section(slug))
         .collect();
     let values = BTreeMap::from([("papers", sections)]);
-    let text = environment(&path)?.render_str(template, Serde(&values));
-    let text = text.map_err(|error| template_error(&path, &error))?;
+
+    let path = folder.join(REVISIONS_FILE);
+    let template = include_str!("../templates/history.md.j2");
+    let text = environment(&path)?
+        .render_str(template, Serde(&values))
+        .map_err(|error| template_error(&path, &error))?;
     Ok(vec![("history.md".to_owned(), text)])
 }
 
 impl<'a> PaperHistory<'a> {
     /// Returns the timings at the newest revision, with the names of their benchmarks.
     pub(crate) fn newest(&self) -> impl Iterator<Item = (&'a str, &Timing<'a>)> {
-        let benchmarks = self.benchmarks.iter();
-        benchmarks.filter_map(|(name, series)| Some((*name, series.last()?.as_ref()?)))
+        self.benchmarks
+            .iter()
+            .filter_map(|(name, series)| Some((*name, series.last()?.as_ref()?)))
     }
 
     /// Returns each benchmark's baseline and its newest time relative to that.
@@ -165,21 +182,25 @@ impl<'a> PaperHistory<'a> {
 
     /// Returns the index of the revision that this one was compared with, and the selected benchmarks' mean change.
     fn step(&self, index: usize, is_selected: impl Fn(&str) -> bool) -> Option<(usize, [f64; 3])> {
-        let selected = self.benchmarks.iter().filter(|(name, _)| is_selected(name));
-        let timings = selected.filter_map(|(_, series)| series[index].as_ref());
-        let steps: Vec<_> = timings
-            .filter_map(|it| it.previous.zip(it.change))
-            .collect();
-        let previous = steps.iter().map(|step| step.0).max()?;
-        let changes = steps
+        let steps: Vec<_> = self
+            .benchmarks
             .iter()
-            .filter(|step| step.0 == previous)
-            .map(|step| step.1);
-        Some((previous, geometric_mean(&changes.collect::<Vec<_>>())?))
+            .filter(|(name, _)| is_selected(name))
+            .filter_map(|(_, series)| series[index].as_ref())
+            .filter_map(|timing| timing.previous.zip(timing.change))
+            .collect();
+
+        let latest = steps.iter().map(|(previous, _)| *previous).max()?;
+        let changes: Vec<Ratio> = steps
+            .iter()
+            .filter(|(previous, _)| *previous == latest)
+            .map(|(_, change)| *change)
+            .collect();
+        Some((latest, geometric_mean(&changes)?))
     }
 
     fn section(&self, slug: &'a str) -> Section<'a> {
-        let revision = |(index, row): (usize, &&'a Row)| {
+        let revisions = self.revisions.iter().enumerate().map(|(index, row)| {
             let (previous, change) = self.step(index, |_| true).unzip();
             let other = previous.filter(|previous| previous + 1 != index);
             (
@@ -187,13 +208,13 @@ impl<'a> PaperHistory<'a> {
                 change,
                 other.map(|other| self.revisions[other].version.as_str()),
             )
-        };
+        });
         let benchmarks = self
             .newest()
-            .map(|(name, it)| (name, it.row.seconds, it.since()));
+            .map(|(name, timing)| (name, timing.row.seconds, timing.since()));
         Section {
             slug,
-            revisions: self.revisions.iter().enumerate().map(revision).collect(),
+            revisions: revisions.collect(),
             benchmarks: benchmarks.collect(),
         }
     }
@@ -201,47 +222,68 @@ impl<'a> PaperHistory<'a> {
 
 /// Returns the regressions of today's benchmarks, against their baselines and between neighbouring revisions.
 pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
-    let mut found: Vec<Regression<'a>> = Vec::new();
-    let mut add = |row: &'a Row, older: &'a str, change: Ratio, newest: Option<f64>| {
-        let (bench, commits) = (&*row.bench, [older, &row.revision]);
-        let is_listed = found
-            .iter()
-            .any(|it| (it.bench, it.commits) == (bench, commits));
-        found.extend((change.is_regression() && !is_listed).then(|| Regression {
-            bench,
+    let mut regressions = Vec::new();
+    for history in papers.values() {
+        for (row, baseline, since) in history.since_baseline() {
+            add_if_regression(&mut regressions, row, baseline, since, Some(since.0[0]));
+        }
+
+        for (_, series) in &history.benchmarks {
+            let is_current = matches!(series.last(), Some(Some(_)));
+            if !is_current {
+                continue;
+            }
+            for after in series.iter().flatten() {
+                if let Some((previous, change)) = after.previous.zip(after.change)
+                    && let Some(before) = &series[previous]
+                {
+                    let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
+                    add_if_regression(
+                        &mut regressions,
+                        after.row,
+                        &before.row.revision,
+                        change,
+                        newest,
+                    );
+                }
+            }
+        }
+    }
+    regressions
+}
+
+/// Lists a row's change since the revision `older`, if that is a regression and not yet listed.
+fn add_if_regression<'a>(
+    regressions: &mut Vec<Regression<'a>>,
+    row: &'a Row,
+    older: &'a str,
+    change: Ratio,
+    newest: Option<f64>,
+) {
+    let commits = [older, &row.revision];
+    let is_listed = regressions
+        .iter()
+        .any(|other| other.bench == row.bench && other.commits == commits);
+    if change.is_regression() && !is_listed {
+        regressions.push(Regression {
+            bench: &row.bench,
             // The older row may come from another machine.
             before: row.seconds / change.0[0],
             after: row.seconds,
             change: change.0,
             commits,
             newest,
-        }));
-    };
-    for history in papers.values() {
-        for (row, baseline, since) in history.since_baseline() {
-            add(row, baseline, since, Some(since.0[0]));
-        }
-        let all = history.benchmarks.iter().map(|(_, series)| series);
-        let current = all.filter(|series| matches!(series.last(), Some(Some(_))));
-        for series in current {
-            for after in series.iter().flatten() {
-                if let Some((previous, change)) = after.previous.zip(after.change)
-                    && let Some(before) = &series[previous]
-                {
-                    let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
-                    add(after.row, &before.row.revision, change, newest);
-                }
-            }
-        }
+        });
     }
-    found
 }
 
 /// Returns the geometric means of some ratios and of their intervals' ends; `None` if there are none.
 pub(crate) fn geometric_mean(ratios: &[Ratio]) -> Option<[f64; 3]> {
-    let mean = |index: usize| {
+    if ratios.is_empty() {
+        return None;
+    }
+    Some(std::array::from_fn(|index| {
         let sum: f64 = ratios.iter().map(|ratio| libm::log(ratio.0[index])).sum();
         libm::exp(sum / ratios.len() as f64)
-    };
-    (!ratios.is_empty()).then(|| std::array::from_fn(mean))
+    }))
 }

@@ -65,13 +65,14 @@ impl<'a> Summary<'a> {
     pub(crate) fn read(
         input: &Input<'a>,
         folder: &Path,
-        (core, histories): (&[&'a str], &Histories<'a>),
+        core: &[&'a str],
+        histories: &Histories<'a>,
     ) -> Result<Self, PerformanceError> {
         let mut slowdowns: Vec<Slowdown> = table::read(&folder.join(SLOWDOWNS_FILE))?;
         let peers = peers::compared(input.peers, Some(folder))?;
         let behind = peers
             .iter()
-            .filter(|it| !it.time.is_plain() && it.ratio[0] > 1.0);
+            .filter(|peer| !peer.time.is_plain() && peer.ratio[0] > 1.0);
         slowdowns.extend(behind.map(|Compared { time: row, .. }| Slowdown {
             what: format!(
                 "{}'s cell `{}` is slower than {}",
@@ -79,13 +80,16 @@ impl<'a> Summary<'a> {
             ),
             link: "times.md#against-optimised-python".to_owned(),
         }));
+
         let others = histories.keys().filter(|paper| !core.contains(paper));
         let mut papers = Vec::new();
         for &paper in core.iter().chain(others) {
             let history = histories.get(paper);
-            let row = |cpu| PaperRow::new(input, &peers, paper, history, cpu);
-            papers.extend(processors(input, paper, history).into_iter().map(row));
+            for cpu in processors(input, paper, history) {
+                papers.push(PaperRow::new(input, &peers, paper, history, cpu));
+            }
         }
+
         Ok(Self {
             papers,
             slowdowns,
@@ -108,6 +112,7 @@ fn processors<'a>(
         .filter(|row| row.paper == paper && !row.is_plain());
     let mut others: BTreeSet<&str> = seconds.map(|row| row.cpu.as_str()).collect();
     others.extend(peers.map(|row| row.cpu.as_str()));
+
     let newest = history.and_then(|history| history.revisions.last().copied());
     let first = newest
         .map(|row| row.cpu.as_str())
@@ -115,6 +120,16 @@ fn processors<'a>(
         .unwrap_or_default();
     others.remove(first);
     [first].into_iter().chain(others).collect()
+}
+
+/// Returns the newest time of `forms/fast` relative to `forms/plain`, with its interval if that was measured.
+fn form_ratio(history: &PaperHistory<'_>) -> Option<Vec<f64>> {
+    let (_, fast) = history.newest().find(|(name, _)| *name == "forms/fast")?;
+    let (_, plain) = history.newest().find(|(name, _)| *name == "forms/plain")?;
+    Some(match fast.row.plain() {
+        Some(Ratio(numbers)) => numbers.into(),
+        None => vec![fast.row.seconds / plain.row.seconds],
+    })
 }
 
 impl<'a> PaperRow<'a> {
@@ -131,23 +146,22 @@ impl<'a> PaperRow<'a> {
             .filter(|row| row.paper == paper && row.cpu == cpu);
         let ratios = peers
             .iter()
-            .filter(|it| it.time.paper == paper && it.time.cpu == cpu && !it.time.is_plain())
-            .map(|it| &it.ratio);
+            .filter(|peer| {
+                peer.time.paper == paper && peer.time.cpu == cpu && !peer.time.is_plain()
+            })
+            .map(|peer| &peer.ratio);
+
+        // The history belongs to the processor that timed its newest revision.
+        let history =
+            history.filter(|history| history.revisions.last().is_some_and(|row| row.cpu == cpu));
         let newest = history.and_then(|history| history.revisions.last().copied());
-        let (history, newest) = history.zip(newest.filter(|row| row.cpu == cpu)).unzip();
-        let form = |wanted| Some(history?.newest().find(|(name, _)| *name == wanted)?.1.row);
-        let form_ratio = form("forms/fast")
-            .zip(form("forms/plain"))
-            .map(|(fast, plain)| {
-                fast.plain()
-                    .map_or(vec![fast.seconds / plain.seconds], |it| it.0.into())
-            });
+
         Self {
             paper,
             cpu,
             seconds: seconds.map(|row| row.seconds).reduce(|a, b| a + b),
             peer_ratio: ratios.max_by(|a, b| a[0].total_cmp(&b[0])).cloned(),
-            form_ratio,
+            form_ratio: history.and_then(form_ratio),
             progress: history.and_then(Progress::new),
             revision: newest.map_or("", |row| &row.version),
         }
@@ -157,15 +171,22 @@ impl<'a> PaperRow<'a> {
 impl<'a> Progress<'a> {
     /// Returns `None` if no benchmark has a baseline.
     fn new(history: &PaperHistory<'a>) -> Option<Self> {
-        let found = history.since_baseline();
-        let labelled = found.map(|(_, baseline, ratio)| (history.label(baseline), ratio));
-        let (since, changes): (_, Vec<Ratio>) = labelled.unzip();
+        let (since, changes): (_, Vec<Ratio>) = history
+            .since_baseline()
+            .map(|(_, baseline, ratio)| (history.label(baseline), ratio))
+            .unzip();
         Some(Self {
             since,
             ratio: geometric_mean(&changes)?,
             benchmarks: changes.len(),
-            regressions: changes.iter().filter(|it| it.is_regression()).count(),
-            undecided: changes.iter().filter(|it| it.admits_regression()).count(),
+            regressions: changes
+                .iter()
+                .filter(|change| change.is_regression())
+                .count(),
+            undecided: changes
+                .iter()
+                .filter(|change| change.admits_regression())
+                .count(),
         })
     }
 }

@@ -19,18 +19,11 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
         .build()
         .map_err(|error| template_error(path, &error))?;
     environment.set_syntax(syntax);
+
     environment.add_filter("time", quantity::time);
     environment.add_filter("digits", quantity::digits);
     environment.add_filter("ratio", quantity::ratio);
-    environment.add_filter("estimate", |numbers: Vec<f64>| {
-        let texts: Vec<String> = numbers.into_iter().map(quantity::ratio).collect();
-        match &texts[..] {
-            [value, low, high] => {
-                format!("{value} {}", format!("[{low}, {high}]").replace('×', ""))
-            }
-            _ => texts.concat(),
-        }
-    });
+    environment.add_filter("estimate", format_estimate);
     environment.add_filter("interval", |ratio: Vec<f64>| {
         let [value, low, high] = [0, 1, 2].map(|index| quantity::digits(ratio[index]));
         format!("{value}× [{low}, {high}]")
@@ -39,6 +32,18 @@ pub(crate) fn environment(path: &Path) -> Result<Environment<'static>, Performan
         text.replace('<', "&lt;").replace('|', "&#124;")
     });
     Ok(environment)
+}
+
+/// Formats a ratio, with its interval if the two ends follow it, as in `0.81× [0.78, 0.85]`.
+fn format_estimate(numbers: Vec<f64>) -> String {
+    let texts: Vec<String> = numbers.into_iter().map(quantity::ratio).collect();
+    match &texts[..] {
+        [value, low, high] => {
+            let interval = format!("[{low}, {high}]").replace('×', "");
+            format!("{value} {interval}")
+        }
+        _ => texts.concat(),
+    }
 }
 
 /// Converts a template error, including its line number.

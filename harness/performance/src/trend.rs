@@ -34,12 +34,26 @@ pub struct Trend {
 
 /// Returns each comparable benchmark's count at `before` divided by its count at `after`.
 fn ratios<'a>(before: &[Row], after: &'a [Row]) -> BTreeMap<&'a str, f64> {
-    let ratio = |new: &'a Row| {
-        let old = before.iter().find(|old| old.bench == new.bench)?;
-        let ratio = old.instructions as f64 / new.instructions as f64;
-        new.comparable.then_some((new.bench.as_str(), ratio))
-    };
-    after.iter().filter_map(ratio).collect()
+    after
+        .iter()
+        .filter(|new| new.comparable)
+        .filter_map(|new| {
+            let old = before.iter().find(|old| old.bench == new.bench)?;
+            let ratio = old.instructions as f64 / new.instructions as f64;
+            Some((new.bench.as_str(), ratio))
+        })
+        .collect()
+}
+
+/// Returns a benchmark's count at each of these points; `None` if one lacks it or gives it another workload.
+fn comparable_counts(points: &[&[Row]], bench: &str) -> Option<Vec<f64>> {
+    points
+        .iter()
+        .map(|point| {
+            let row = point.iter().find(|row| row.bench == bench)?;
+            row.comparable.then_some(row.instructions as f64)
+        })
+        .collect()
 }
 
 impl Trend {
@@ -61,13 +75,15 @@ impl Trend {
     /// the same revision.
     pub fn add(&mut self, origin: &Origin, counts: &Counts) {
         self.rows.retain(|row| row.revision != origin.revision);
-        let last = self.points().pop().unwrap_or_default().iter();
-        let last: Counts = last
+        let last_point = self.points().pop().unwrap_or_default();
+        let last: Counts = last_point
+            .iter()
             .map(|row| (row.bench.clone(), row.instructions))
             .collect();
         if last == *counts {
             return;
         }
+
         self.rows.extend(counts.iter().map(|(bench, count)| Row {
             date: origin.date.clone(),
             revision: origin.revision.clone(),
@@ -105,17 +121,24 @@ impl Trend {
 
     /// Returns the chart of the index, if it has two points.
     pub(crate) fn chart(&self) -> Option<Chart> {
-        let (points, indices) = (self.points(), self.indices());
-        let label = |point: &&[Row]| point[0].revision.chars().take(7).collect();
+        let points = self.points();
+        if points.len() < 2 {
+            return None;
+        }
+
+        let labels = points
+            .iter()
+            .map(|point| point[0].revision.chars().take(7).collect());
+        let indices = self.indices();
         let line = indices
             .iter()
             .map(|index| [index / indices[0]; 3])
             .enumerate();
-        (points.len() > 1).then(|| Chart {
+        Some(Chart {
             stem: "trend".to_owned(),
             title: "Instruction counts by revision".to_owned(),
             y_label: "instructions relative to the first revision (above 1 is slower)".to_owned(),
-            revisions: points.iter().map(label).collect(),
+            revisions: labels.collect(),
             lines: vec![(String::new(), line.collect())],
         })
     }
@@ -123,30 +146,29 @@ impl Trend {
     /// Returns the counts that grew by more than continuous integration allows, newest first. Omits the
     /// benchmarks that have since been removed or given another workload.
     pub(crate) fn regressions(&self) -> Vec<Regression<'_>> {
-        let (points, mut found) = (self.points(), Vec::new());
+        let points = self.points();
+        let mut regressions = Vec::new();
         for (index, pair) in points.windows(2).enumerate().rev() {
             for (bench, ratio) in ratios(pair[0], pair[1]) {
-                let counts =
-                    |point: &&'_ [Row]| point.iter().find(|row| row.bench == bench).cloned();
-                let later: Vec<Row> = points[index + 1..].iter().map_while(counts).collect();
-                let (after, change) = (later[0].instructions as f64, 1.0 / ratio);
-                let is_unchanged = later.iter().all(|row| row.comparable)
-                    && index + 1 + later.len() == points.len();
-                let newest = later.last();
-                found.extend(
-                    (is_unchanged && change > 1.0 + ALLOWED_GROWTH).then(|| Regression {
+                let change = 1.0 / ratio;
+                if change > 1.0 + ALLOWED_GROWTH
+                    && let Some(later) = comparable_counts(&points[index + 1..], bench)
+                {
+                    let after = later[0];
+                    let before = after * ratio;
+                    regressions.push(Regression {
                         bench,
-                        before: (after * ratio).round(),
+                        before: before.round(),
                         after,
                         change: [change; 3],
                         commits: [pair[0], pair[1]]
                             .map(|point| point[0].revision.trim_end_matches('+')),
-                        newest: newest.map(|row| row.instructions as f64 / (after * ratio)),
-                    }),
-                );
+                        newest: later.last().map(|count| count / before),
+                    });
+                }
             }
         }
-        found
+        regressions
     }
 }
 

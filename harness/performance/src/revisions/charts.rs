@@ -28,24 +28,28 @@ impl PaperHistory<'_> {
                 None => (index, 1.0),
             });
         }
+
         let is_linked = |index: &usize| levels[*index].0 == levels[end].0;
         let unit = if is_linked(&reference) {
             levels[reference].1
         } else {
             1.0
         };
-        let linked = (0..levels.len()).filter(is_linked);
-        linked
+        (0..levels.len())
+            .filter(is_linked)
             .map(|index| (index, [levels[index].1 / unit; 3]))
             .collect()
     }
 
     /// Returns a line for each part of the history that no comparison links to the newest revision, as after a squash.
     fn unlinked_lines(&self) -> Vec<(String, Vec<ChartPoint>)> {
-        let (mut lines, mut starts) = (Vec::new(), BTreeSet::new());
+        let mut lines = Vec::new();
+        let mut starts = BTreeSet::new();
         for (end, row) in self.revisions.iter().enumerate().rev() {
             let points = self.line(|_| true, end, end);
-            if starts.insert(points[0].0) && starts.len() > 1 && points.len() > 1 {
+            let is_new_chain = starts.insert(points[0].0);
+            // The first chain is that of the newest revision.
+            if is_new_chain && starts.len() > 1 && points.len() > 1 {
                 lines.push((format!("all, relative to {}", row.version), points));
             }
         }
@@ -54,27 +58,24 @@ impl PaperHistory<'_> {
 
     /// Returns a chart with a line for each group of benchmarks.
     fn chart(&self, paper: &str) -> Chart {
-        fn group(name: &str) -> &str {
-            name.split('/').next().unwrap_or_default()
-        }
         let newest = self.revisions.len() - 1;
         let baselines = self
             .since_baseline()
             .filter_map(|(_, commit, _)| self.position(commit));
         let first_linked = || self.line(|_| true, newest, newest)[0].0;
         let baseline = baselines.min().unwrap_or_else(first_linked);
-        let groups: BTreeSet<&str> = self.newest().map(|(name, _)| group(name)).collect();
-        let line = |own: &str| {
-            (
-                own.to_owned(),
-                self.line(|name| group(name) == own, baseline, newest),
-            )
-        };
-        let mut lines: Vec<_> = groups.into_iter().map(line).collect();
+
+        let groups: BTreeSet<&str> = self.newest().map(|(name, _)| group_of(name)).collect();
+        let mut lines = Vec::new();
+        for group in groups {
+            let points = self.line(|name| group_of(name) == group, baseline, newest);
+            lines.push((group.to_owned(), points));
+        }
         if lines.iter().any(|(_, points)| points.len() > 1) {
             lines.retain(|(_, points)| points.len() > 1);
         }
         lines.extend(self.unlinked_lines());
+
         let mut revisions: Vec<String> = self
             .revisions
             .iter()
@@ -87,6 +88,7 @@ impl PaperHistory<'_> {
         if revisions.len() > MAX_HASHES && !self.revisions[newest].is_release() {
             LAST.clone_into(&mut revisions[newest]);
         }
+
         Chart {
             stem: format!("history-{paper}"),
             title: format!("Benchmark times of {paper} by revision"),
@@ -95,6 +97,26 @@ impl PaperHistory<'_> {
             lines,
         }
     }
+
+    /// Returns the mean times relative to `reference` at the releases of `axis`. An unreleased newest revision gets the
+    /// position after those.
+    fn line_over_releases(&self, axis: &[&Row], reference: &Row) -> Option<Vec<ChartPoint>> {
+        let reference = self.position(&reference.revision)?;
+        let mut points = Vec::new();
+        for (index, ratio) in self.line(|_| true, reference, reference) {
+            let commit = &self.revisions[index].revision;
+            if let Some(release) = axis.iter().position(|row| row.revision == *commit) {
+                points.push((release, ratio));
+            } else if index + 1 == self.revisions.len() {
+                points.push((axis.len(), ratio));
+            }
+        }
+        Some(points)
+    }
+}
+
+fn group_of(benchmark: &str) -> &str {
+    benchmark.split('/').next().unwrap_or_default()
 }
 
 /// Returns a chart for each paper.
@@ -105,11 +127,10 @@ pub(crate) fn paper_charts(papers: &Histories<'_>) -> Vec<Chart> {
         .collect()
 }
 
-/// Returns a chart of the core papers by release. Their newest revisions may differ, and share the last position.
-pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
-    let timed = || core.iter().filter_map(|paper| papers.get_key_value(paper));
+/// Merges the releases of several papers into one sequence, oldest first.
+fn merge_releases<'a>(histories: impl Iterator<Item = &'a PaperHistory<'a>>) -> Vec<&'a Row> {
     let mut axis: Vec<&Row> = Vec::new();
-    for (_, history) in timed() {
+    for history in histories {
         // A release that is new to the axis goes before its successor, and after all older days.
         let mut end = axis.len();
         for row in history
@@ -118,31 +139,37 @@ pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
             .rev()
             .filter(|row| row.is_release())
         {
-            let known = axis.iter().position(|it| it.revision == row.revision);
-            end = known.unwrap_or_else(|| axis[..end].partition_point(|it| it.date <= row.date));
-            if known.is_none() {
+            if let Some(index) = axis.iter().position(|other| other.revision == row.revision) {
+                end = index;
+            } else {
+                end = axis[..end].partition_point(|other| other.date <= row.date);
                 axis.insert(end, row);
             }
         }
     }
+    axis
+}
+
+/// Returns a chart of the core papers by release. Their newest revisions may differ, and share the last position.
+pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
+    let timed: Vec<_> = core
+        .iter()
+        .filter_map(|paper| papers.get_key_value(paper))
+        .collect();
+    let axis = merge_releases(timed.iter().map(|(_, history)| *history));
+
     // The reference is the last of the releases that the most papers have.
-    let having = |row: &Row| {
-        timed()
-            .filter_map(|(_, it)| it.position(&row.revision))
+    let reference = axis.iter().max_by_key(|row| {
+        timed
+            .iter()
+            .filter_map(|(_, history)| history.position(&row.revision))
             .count()
-    };
-    let reference = axis.iter().max_by_key(|row| having(row))?;
-    let lines = timed().filter_map(|(paper, history)| {
-        let own = history.position(&reference.revision)?;
-        let on_axis = |(index, ratio): ChartPoint| {
-            let commit = &history.revisions[index].revision;
-            let release = axis.iter().position(|row| row.revision == *commit);
-            let last = (index + 1 == history.revisions.len()).then_some(axis.len());
-            Some((release.or(last)?, ratio))
-        };
-        let points = history.line(|_| true, own, own).into_iter();
-        Some(((*paper).to_owned(), points.filter_map(on_axis).collect()))
+    })?;
+    let lines = timed.into_iter().filter_map(|(paper, history)| {
+        let points = history.line_over_releases(&axis, reference)?;
+        Some(((*paper).to_owned(), points))
     });
+
     let labels = axis.iter().map(|row| row.version.as_str()).chain([LAST]);
     Some(Chart {
         stem: "releases".to_owned(),

@@ -116,6 +116,7 @@ pub(crate) fn read(folder: &Path) -> Result<Vec<Row>, PerformanceError> {
         let message = format!("line {}: {expected}; delete that line", index + 2);
         return Err(PerformanceError::invalid(&path, message));
     }
+
     let labels: Vec<_> = rows
         .iter()
         .map(|row| (row.version.clone(), row.revision.clone()))

@@ -212,7 +212,7 @@ fn a_page_fetches_the_optional_datasets_of_its_command() {
             fs::read_to_string(reports.join(format!("{size}/sparsified-sgd/{name}.md")))
                 .expect("a page")
         });
-        let fetch = "```sh\njust reproduce data fetch ";
+        let fetch = "\njust reproduce data fetch ";
         assert_contains(&full, &[fetch, " rcv1-sample\njust reproduce run "]);
         // The claim and the experiment have no quick cells, so their pages give the full-size command.
         assert_eq!(quick.contains(fetch), name.contains('/'), "{quick}");

@@ -15,4 +15,5 @@ mod parquet;
 mod properties;
 mod race;
 mod stability;
+mod statements;
 mod synthetic;

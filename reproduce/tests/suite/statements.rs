@@ -146,8 +146,8 @@ fn another_seed_shows_two_sets_of_numbers() {
     let folder = levels();
     folder.succeed(&["run"]);
     let lines = [
-        "Measured: small 1.0 [0.6, 1.4]\n",
-        "In the committed report: small 1.0 [0.6, 1.4]\n",
+        "Measured: small 1.0 [0.6, 1.4] (passes if at most 10)\n",
+        "In the committed report: small 1.0 [0.6, 1.4] (passes if at most 10)\n",
         "From the full-size report: held in our setting\n",
     ];
     assert_contains(&folder.succeed(&["run", "--seed", "7"]), &lines);
@@ -161,7 +161,7 @@ fn a_quick_page_names_its_sources_and_links_the_gain() {
     let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
     let parts = [
         REASON,
-        "small 1.0 [0.6, 1.4]<br>*From the full-size report:* large 3.0 [2.6, 3.4] |",
+        "small 1.0 [0.6, 1.4] (passes if at most 10)<br>*From the full-size report:* large 3.0 [2.6, 3.4] |",
         "**What does it gain?** The [full-size report](../../paper/halving/README.md#results)",
         "Sources: abstract, a language model’s memory of the paper; no full text.",
     ];

@@ -115,7 +115,7 @@ fn without(text: &str, open: &str, close: &str) -> String {
 }
 
 #[test]
-fn a_papers_page_has_at_most_900_words_and_no_claim_links() {
+fn a_papers_page_has_at_most_1000_words_and_no_claim_links() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports");
     let mut pages = Vec::new();
     files_below(&root, "md", &mut pages);

@@ -43,3 +43,10 @@ fn a_full_size_page_offers_the_quick_run_first() {
         assert!(page.contains(&section), "{page}");
     }
 }
+
+#[test]
+fn a_row_without_a_published_number_names_its_criterion() {
+    let page = front_page(Size::Quick, None);
+    let criterion = " (passes if between −1.05 and −0.95) |";
+    assert!(page.contains(criterion), "{page}");
+}

@@ -106,6 +106,8 @@ impl CardView {
 
 #[cfg(test)]
 mod tests {
+    use minijinja::context;
+
     use super::*;
 
     const PAGE: &str = "# A\n\n<!-- begin papers (x) -->\n| a |\n<!-- end papers -->\n";
@@ -115,6 +117,20 @@ mod tests {
         let expected = format!("# A\n\n{PAPERS}\n\n## More\n\n{CLAIMS}\n");
         assert_eq!(arranged(&format!("{PAGE}\n## More\n")), expected);
         assert_eq!(arranged("# A\n"), arranged(PAGE));
+    }
+
+    #[test]
+    fn a_cards_summary_precedes_its_numbers() {
+        let card = context! { says => "σ is the condition number.", numbers => "Measured: √σ." };
+        let group = context! { cards => vec![card] };
+        let templates = crate::templates().unwrap();
+        let template = templates.get_template("claims.html").unwrap();
+        let page = template
+            .render(context! { groups => vec![group], rows => Vec::<String>::new() })
+            .unwrap();
+
+        let (_, after_summary) = page.split_once("σ is the condition number.").unwrap();
+        assert!(after_summary.contains("Measured: √σ."), "{page}");
     }
 
     #[test]

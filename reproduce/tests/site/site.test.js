@@ -166,7 +166,8 @@ test("the start page opens with the papers, and the rest of the README follows",
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   for (const card of await page.locator("#cards .featured li").all()) {
     const numbers = await card.getByText("Measured:").boundingBox();
-    assert.ok(numbers.y + numbers.height <= DESK.height, `a core paper's numbers end at ${numbers.y + numbers.height} px`);
+    const summary = await card.locator(".says").boundingBox();
+    assert.ok(summary.y < Math.min(numbers.y, DESK.height), `a core paper's summary starts at ${summary.y} px`);
     assert.equal(await card.locator(".sign").count(), 1);
   }
   assert.match(await page.locator("#shortcuts").textContent(), /compression, decentralised, networks, optimisers/);

@@ -74,6 +74,10 @@ impl Plot {
             .tests
             .iter()
             .find_map(|test| Some((test, shape(test, figure)?)))?;
+        // A slope has no meaning on an axis that is not to scale.
+        if matches!(shape, CriterionShape::Slope(_)) && !self.x_names.is_empty() {
+            return None;
+        }
 
         let mut plot = self.clone();
         for limit in [test.criterion.low, test.criterion.high] {

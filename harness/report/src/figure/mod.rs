@@ -20,6 +20,7 @@ mod range;
 mod scale;
 mod scene;
 mod simplify;
+mod spacing;
 mod study;
 mod style;
 mod values;

@@ -262,7 +262,11 @@ pub(super) fn plot(
     if let Some(study) = manifest.study() {
         study::adapt(manifest, study, figure, rows, &mut plot);
     } else if report.has_sweep(&experiment.name) {
-        plot.cut_explosions(matches!(figure.x, FigureX::Axis(_)));
+        let is_over_axis = matches!(figure.x, FigureX::Axis(_));
+        plot.cut_explosions(is_over_axis);
+        if is_over_axis && figure.lines.is_empty() {
+            plot.spread_crowded_values();
+        }
     }
     plot
 }

@@ -16,4 +16,5 @@ mod properties;
 mod race;
 mod stability;
 mod statements;
+mod sweeps;
 mod synthetic;

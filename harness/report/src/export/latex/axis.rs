@@ -15,6 +15,8 @@ const MIN_DECADES: f64 = 1.0;
 /// pgfplots is given no numbers beyond this power of ten, or its reciprocal.
 const MAX_EXPONENT: f64 = 100.0;
 const MAX_LABELS: usize = 5;
+/// An axis that is not to scale gets more labels, because a reader cannot infer the missing ones.
+const MAX_NAMES: usize = 8;
 
 /// The scale of an axis, and its range in coordinates (logarithms if the scale is logarithmic).
 #[derive(Clone, Copy)]
@@ -74,6 +76,25 @@ impl Axis {
         let ticks = self.ticks(name);
         format!(
             "{name}mode={mode}, {name}min={low}, {name}max={high}, {name}label={{{label}}}{ticks}"
+        )
+    }
+
+    /// Returns the options that label the horizontal positions 0, 1, and so on; empty if there are no names.
+    pub(super) fn named_ticks(self, names: &[String]) -> String {
+        if names.is_empty() {
+            return String::new();
+        }
+
+        let mut positions = Vec::new();
+        let mut labels = Vec::new();
+        for index in (0..names.len()).step_by(names.len().div_ceil(MAX_NAMES)) {
+            positions.push(self.number(index as f64));
+            labels.push(format!("{{{}}}", escape_with_code_spans(&names[index])));
+        }
+        format!(
+            ",\n  xtick={{{}}}, xticklabels={{{}}}",
+            positions.join(","),
+            labels.join(",")
         )
     }
 

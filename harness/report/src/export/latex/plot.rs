@@ -142,7 +142,7 @@ fn begin_picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis) -> String {
          width={width}\\linewidth, height={height}\\linewidth, title={{{}}},\n  \
          title style={{text width={:.2}\\linewidth}}, xlabel style={{text width={:.2}\\linewidth}},\n  \
          ylabel style={{text width={:.2}\\linewidth}},\n]\n",
-        x.options('x', &plot.x_label),
+        x.options('x', &plot.x_label) + &x.named_ticks(&plot.x_names),
         y.options('y', &plot.y_label),
         escape(&panel.title),
         width - 0.1,

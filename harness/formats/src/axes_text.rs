@@ -3,14 +3,14 @@
 use harness_core::axes::Axes;
 use harness_core::value::Value;
 
-use crate::csv::Row;
+use crate::csv::{Row, unmarked};
 use crate::error::ReportError;
 
 /// Returns the canonical text that [`decode`] reads back. An ambiguous word is quoted as a JSON string.
 pub fn encode(axes: &Axes) -> String {
     let pairs: Vec<String> = axes
         .iter()
-        .map(|(name, value)| format!("{}={}", word(name), encode_value(value)))
+        .map(|(name, value)| format!("{}={}", word(name), value_word(value)))
         .collect();
     pairs.join(" ")
 }
@@ -45,8 +45,22 @@ impl ColumnDecoder {
     }
 }
 
-/// Encodes one value, as in [`encode`].
+/// Encodes a value that has a CSV field to itself. Text is quoted only if it would be read back as something else.
 pub fn encode_value(value: &Value) -> String {
+    let Value::Text(text) = value else {
+        return value_word(value);
+    };
+    let is_ambiguous =
+        text.is_empty() || text.starts_with('"') || decode_bare(unmarked(text)) != *value;
+    if is_ambiguous {
+        quoted(text)
+    } else {
+        text.clone()
+    }
+}
+
+/// Encodes a value as one word of [`encode`].
+fn value_word(value: &Value) -> String {
     match value {
         Value::Text(text) if decode_bare(text) != *value => quoted(text),
         Value::Text(text) => word(text),

@@ -210,6 +210,16 @@ pub fn write_table(data: &TableRows) -> Vec<u8> {
     csv::write([table(columns)], Audience::Report)
 }
 
+/// Returns a panel's value in its current encoding. Earlier releases also quoted names such as `Random Forest`.
+fn read_panel(field: &str) -> String {
+    if field.starts_with('"')
+        && let Ok(value) = decode_value(field)
+    {
+        return encode_value(&value);
+    }
+    csv::unmarked(field).to_owned()
+}
+
 /// Decodes a figure's points.
 pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportError> {
     rows(path, bytes, &FIGURE_COLUMNS)?
@@ -224,7 +234,7 @@ pub fn read_figure(path: &Path, bytes: &[u8]) -> Result<Vec<FigureRow>, ReportEr
                 }
             };
             Ok(FigureRow {
-                panel: csv::unmarked(row.text("panel")?).to_owned(),
+                panel: read_panel(row.text("panel")?),
                 series: row.text("series")?.to_owned(),
                 kind,
                 metric: row.text("metric")?.to_owned(),
@@ -296,6 +306,56 @@ mod tests {
             assert_eq!(text.lines().nth(1), Some(first_line));
             assert_eq!(read_figure(Path::new("a"), &bytes).expect("valid"), rows);
         }
+    }
+
+    fn table_of(method: &str) -> TableRows {
+        TableRows {
+            axes: vec!["method".to_owned()],
+            rows: vec![TableRow {
+                axes: Axes::new().with("method", method),
+                metric: "loss".to_owned(),
+                y: Summary::of_one(2.0),
+            }],
+        }
+    }
+
+    #[test]
+    fn a_csv_reader_gets_a_name_as_it_is() {
+        for name in [
+            "Random Forest",
+            "k=5",
+            "a\\b",
+            "the \"best\", tuned",
+            " a\tb\n",
+        ] {
+            let bytes = write_table(&table_of(name));
+            let mut records = ::csv::Reader::from_reader(&bytes[..]).into_records();
+            assert_eq!(&records.next().unwrap().unwrap()[0], name);
+            assert_eq!(read_table(Path::new("a"), &bytes).unwrap(), table_of(name));
+        }
+    }
+
+    #[test]
+    fn an_ambiguous_name_is_read_back_as_text() {
+        for name in ["", "5", "'5", "5.0", "true", "inf", "\"a\"", "=a b"] {
+            let bytes = write_table(&table_of(name));
+            assert_eq!(read_table(Path::new("a"), &bytes).unwrap(), table_of(name));
+        }
+    }
+
+    #[test]
+    fn the_quoted_names_of_earlier_releases_still_load() {
+        let name = r#""""Random Forest""""#;
+        let text = format!("method,{}\n{name},loss,1,2,2,2\n", TABLE_COLUMNS.join(","));
+        let table = read_table(Path::new("a"), text.as_bytes()).unwrap();
+        assert_eq!(table, table_of("Random Forest"));
+
+        let text = format!(
+            "{}\n{name},,measured,loss,1,2,2,2,1\n",
+            FIGURE_COLUMNS.join(",")
+        );
+        let rows = read_figure(Path::new("a"), text.as_bytes()).unwrap();
+        assert_eq!(rows[0].panel, "Random Forest");
     }
 
     #[test]

@@ -255,6 +255,19 @@ def test_executables_are_reused_only_with_the_same_compiler_and_flags(monkeypatc
 
 
 @pytest.mark.usefixtures("released")
+def test_a_change_of_cargos_settings_gets_a_warning():
+    warning = "may miss the change of .cargo/config.toml"
+    Path(".cargo").mkdir()
+    Path(".cargo/config.toml").write_text("[build]")
+    assert warning in run("compare.py HEAD p")
+    commit("101")
+    assert warning in run("compare.py HEAD~1..HEAD p")
+    assert warning not in run("compare.py HEAD p")
+    Path(".cargo/config.toml").write_text('[build]\nrustflags = ["-Copt-level=0"]')
+    assert warning in run("compare.py HEAD p")
+
+
+@pytest.mark.usefixtures("released")
 def test_the_history_only_grows():
     commit("50")
     commit("200")

@@ -176,7 +176,7 @@ impl<'a> PaperHistory<'a> {
         row.map_or(commit.get(..7).unwrap_or(commit), |row| &row.version)
     }
 
-    fn position(&self, commit: &str) -> Option<usize> {
+    pub(crate) fn position(&self, commit: &str) -> Option<usize> {
         self.revisions.iter().position(|row| row.revision == commit)
     }
 

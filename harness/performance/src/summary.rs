@@ -41,8 +41,8 @@ struct PaperRow<'a> {
 /// The change of a paper's benchmarks since their baselines.
 #[derive(Serialize)]
 struct Progress<'a> {
-    /// The labels of the baselines.
-    since: BTreeSet<&'a str>,
+    /// The label of the oldest baseline. A newer benchmark starts at its own first commit.
+    since: &'a str,
     /// The geometric mean of the new times divided by the old.
     ratio: [f64; 3],
     benchmarks: usize,
@@ -171,12 +171,15 @@ impl<'a> PaperRow<'a> {
 impl<'a> Progress<'a> {
     /// Returns `None` if no benchmark has a baseline.
     fn new(history: &PaperHistory<'a>) -> Option<Self> {
-        let (since, changes): (_, Vec<Ratio>) = history
+        let (baselines, changes): (Vec<&str>, Vec<Ratio>) = history
             .since_baseline()
-            .map(|(_, baseline, ratio)| (history.label(baseline), ratio))
+            .map(|(_, baseline, ratio)| (baseline, ratio))
             .unzip();
+        let oldest = baselines
+            .into_iter()
+            .min_by_key(|commit| history.position(commit))?;
         Some(Self {
-            since,
+            since: history.label(oldest),
             ratio: geometric_mean(&changes)?,
             benchmarks: changes.len(),
             regressions: changes

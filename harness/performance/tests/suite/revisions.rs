@@ -187,7 +187,7 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         "| toy | – | 0.25× | – | – | not measured |",
         "| new | – | – | – | – | not measured |",
         "| Undecided in 1 of 1 benchmarks |",
-        "- Slow start ([details](build.md))",
+        "## Where it is slow\n\n- Slow start ([details](build.md))",
         "`one` is slower than JAX",
     ] {
         assert!(page.contains(part), "{part}: {page}");
@@ -196,6 +196,18 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         !page.contains("toy/noisy") && !page.contains("than numba"),
         "{page}"
     );
+}
+
+#[test]
+fn the_front_page_names_only_the_oldest_baseline() {
+    let table = "bench,date,revision,seconds,rounds,cpu,version,baseline,since,since_low,since_high
+toy/old,2026-01-29,ffff,1,6,Toy,0.1,,,,
+toy/new,2026-01-30,bbbb,1,6,Toy,,,,,
+toy/new,2026-01-31,cccc,1,6,Toy,,bbbb,1,1,1
+toy/old,2026-01-31,cccc,1,6,Toy,,ffff,1,1,1
+";
+    let page = &report(table, &[]).files[0].1;
+    assert!(page.contains("] since 0.1 | No |"), "{page}");
 }
 
 #[test]

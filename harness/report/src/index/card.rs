@@ -1,0 +1,174 @@
+//! The phrases that summarise one paper, on the site's cards and in the lists of papers.
+
+use harness_core::claims::{Conclusion, Holds, Kind, Verdict};
+use harness_core::manifest::{Manifest, Model};
+
+use super::IndexEntry;
+use crate::page::{answer_sign, typeset};
+use crate::results::{TypedResults, file_stem};
+use crate::templates::escape_markdown;
+
+/// A summary of one paper for a list.
+#[derive(Clone, Debug)]
+pub struct Card {
+    /// Its short name.
+    pub slug: String,
+    /// Its title, in Markdown.
+    pub title: String,
+    /// The answer to "Does it hold?", such as `Partly`.
+    pub holds: &'static str,
+    /// Its result in one sentence, in Markdown.
+    pub says: String,
+    /// The count of statements, or else of main claims, such as `5 of 6 (2 revised)`; empty if it has none.
+    pub headline: String,
+    /// Its largest report, relative to the repository.
+    pub report: String,
+    /// The figure that shows the answer, relative to that report.
+    pub figure: Option<String>,
+}
+
+/// Returns a card for each paper that has a report.
+pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
+    entries.iter().filter_map(card).collect()
+}
+
+fn card(entry: &IndexEntry<'_>) -> Option<Card> {
+    let (size, results) = entry.results.last_key_value()?;
+    let paper = &entry.manifest.paper;
+    let model = &Model::new(entry.manifest);
+    let conclusion = results.typed(model).conclusion();
+    Some(Card {
+        slug: paper.slug.clone(),
+        title: escape_markdown(&paper.title),
+        holds: conclusion.answer.name(),
+        says: summary_sentence(model),
+        headline: reproduced_count(conclusion),
+        report: format!("reports/{size}/{}", paper.slug),
+        figure: lead_figure(entry.manifest),
+    })
+}
+
+/// Returns the path of the figure that shows a paper's answer, relative to its report.
+fn lead_figure(manifest: &Manifest) -> Option<String> {
+    let (experiment, id) = manifest.paper.lead.as_ref()?;
+    Some(format!("figures/{}.svg", file_stem(experiment, id)))
+}
+
+/// Returns the sign of a paper's answer, the answer with its setting, and its numbers and its reason in Markdown.
+#[doc(hidden)]
+pub fn card_result(entry: &IndexEntry<'_>) -> [String; 4] {
+    let Some(results) = entry.results.values().next_back() else {
+        return Default::default();
+    };
+    let model = Model::new(entry.manifest);
+    let results = results.typed(&model);
+    let conclusion = results.conclusion();
+    let sign = answer_sign(conclusion.answer).to_owned();
+    [
+        sign,
+        conclusion.headline(),
+        typeset(&lead_numbers(&results)),
+        typeset(&reason(&conclusion)),
+    ]
+}
+
+/// Explains an answer other than a yes, in Markdown.
+pub(super) fn reason(conclusion: &Conclusion) -> String {
+    if conclusion.answer >= Holds::YesInTheseTests {
+        return String::new();
+    }
+    escape_markdown(format!("{} {}", conclusion.failures(), conclusion.scope).trim())
+}
+
+/// Returns one published number beside ours, in Markdown; empty if there is no such pair.
+pub(super) fn lead_numbers(results: &TypedResults<'_>) -> String {
+    match results.lead_statement() {
+        Some(row) if !row.judged.statement.published.is_empty() => {
+            let published = escape_markdown(&row.judged.statement.published);
+            let measured = escape_markdown(&row.own[0]);
+            format!("*Published:* {published}. *Measured:* {measured}.")
+        }
+        _ => String::new(),
+    }
+}
+
+/// Says for how many of the tested statements a second run gave the same result.
+pub(super) fn describe_confirmation(conclusion: &Conclusion) -> String {
+    let runs: Vec<_> = conclusion
+        .statements
+        .iter()
+        .filter(|statement| statement.verdict != Verdict::Untested)
+        .map(|statement| statement.runs)
+        .collect();
+    if runs.is_empty() {
+        return "no tested statement".to_owned();
+    }
+    if runs.iter().all(Option::is_none) {
+        return "not yet".to_owned();
+    }
+
+    let count = runs
+        .iter()
+        .flatten()
+        .filter(|[first, second]| first == second)
+        .count();
+    if conclusion.answer == Holds::NotTestedAsPublished {
+        let total = conclusion.statements.len();
+        format!("{count} of {total} statements, not the central one")
+    } else if count == runs.len() {
+        "yes".to_owned()
+    } else {
+        format!("{count} of {} statements", runs.len())
+    }
+}
+
+/// Counts the statements, or else the main claims, as in `5 of 6 (2 revised; 1 failed and reclassified)`; empty if
+/// there are neither.
+///
+/// Revised claims were changed after their results were seen. Reclassified claims are not among the total.
+pub(super) fn reproduced_count(conclusion: Conclusion) -> String {
+    if let Some(counts) = conclusion.statement_counts() {
+        return counts;
+    }
+    let Conclusion {
+        main, reclassified, ..
+    } = conclusion;
+    let total = main.total();
+    if total == 0 {
+        return String::new();
+    }
+
+    let mut caveats = Vec::new();
+    let count = if main.untested.len() == total {
+        format!("{total} untested")
+    } else {
+        caveats.push((main.untested.len(), "untested"));
+        caveats.push((main.revised.len(), "revised"));
+        format!("{} of {total}", main.reproduced.len())
+    };
+    caveats.push((reclassified.len(), "failed and reclassified"));
+
+    let caveats: Vec<String> = caveats
+        .into_iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, word)| format!("{count} {word}"))
+        .collect();
+    if caveats.is_empty() {
+        count
+    } else {
+        format!("{count} ({})", caveats.join("; "))
+    }
+}
+
+/// Returns the paper's result in one sentence: `says`, or else its first main claim, or else its first claim.
+pub(super) fn summary_sentence(manifest: &Model<'_>) -> String {
+    let first = manifest
+        .claims
+        .iter()
+        .find(|claim| claim.kind == Kind::Headline)
+        .or(manifest.claims.first());
+    match (manifest.paper.says.as_str(), first) {
+        ("", Some(claim)) => crate::page::statement_of(manifest, claim),
+        (given, _) => escape_markdown(given),
+    }
+}

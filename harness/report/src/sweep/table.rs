@@ -1,0 +1,407 @@
+//! Reads a sweep's table from one or two reports, and formats it as text and JSON.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::axes::Axes;
+use harness_core::statistics::median_is_bounded;
+use harness_formats::summaries::{Summary, TableRow};
+use serde_json::{Value, json};
+
+use super::{LEVEL, SUFFIX, Sweep, extend_distinct};
+use crate::json::json_number;
+use crate::number::{alike, decimal_place_for, join_interval, magnitude, scientific, significant};
+use crate::results::Report;
+
+/// The outcomes that the table counts, because their runs did not reach a regular end.
+const COUNTED: [&str; 4] = ["diverged", "out-of-budget", "failed", "skipped"];
+
+/// The table of one experiment, from one report or from the two sides of a comparison.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct SweepTable {
+    /// The experiment's name.
+    pub experiment: String,
+    /// The metrics, most important first.
+    pub metrics: Vec<String>,
+    /// The axes that vary: those with the same values in every report, and the others.
+    axes: [Vec<String>; 2],
+    rows: Vec<Row>,
+}
+
+#[derive(Clone, Debug)]
+struct Row {
+    /// The name of the report; empty if there is only one.
+    side: String,
+    axes: Axes,
+    /// Whether this is a setting of the paper's own run.
+    is_default: bool,
+    values: BTreeMap<String, Summary>,
+    outcomes: Vec<&'static str>,
+}
+
+impl SweepTable {
+    /// Returns a table for each experiment that one report has swept and the other has numbers for.
+    pub fn of_pair(sides: [(&str, &Report); 2]) -> Vec<Self> {
+        let stems = sides.iter().flat_map(|(_, report)| report.tables.keys());
+        let mut names: Vec<&str> = stems.filter_map(|stem| stem.strip_suffix(SUFFIX)).collect();
+        names.sort_unstable();
+        names.dedup();
+        names
+            .into_iter()
+            .filter_map(|name| Self::new(name, &sides, compared_metrics(name, &sides)))
+            .collect()
+    }
+
+    pub(super) fn new(
+        experiment: &str,
+        sides: &[(&str, &Report)],
+        metrics: Vec<String>,
+    ) -> Option<Self> {
+        let stem = format!("{experiment}{SUFFIX}");
+        let mut axes = Vec::new();
+        for table in sides
+            .iter()
+            .filter_map(|(_, report)| report.tables.get(&stem))
+        {
+            extend_distinct(&mut axes, &table.axes);
+        }
+
+        let mut rows: Vec<Row> = Vec::new();
+        for (side, report) in sides {
+            let mut side_rows = read_rows(experiment, side, report);
+            for row in &mut side_rows {
+                row.values.retain(|metric, _| metrics.contains(metric));
+            }
+            side_rows.retain(|row| !row.values.is_empty());
+            if side_rows.is_empty() {
+                return None;
+            }
+            rows.extend(side_rows);
+        }
+
+        let first = rows.first()?.axes.clone();
+        axes.retain(|axis| rows.iter().any(|row| row.axes.get(axis) != first.get(axis)));
+        let (shared, differing): (Vec<_>, Vec<_>) = axes
+            .into_iter()
+            .partition(|axis| has_same_values_on_each_side(&rows, axis));
+
+        // The rows of one setting are adjacent, in the order of the sides.
+        let mut order = BTreeMap::new();
+        rows.sort_by_cached_key(|row| {
+            let next = order.len();
+            let setting = row.axes.only(shared.iter().map(String::as_str));
+            *order.entry(setting).or_insert(next)
+        });
+        Some(Self {
+            experiment: experiment.to_owned(),
+            metrics,
+            axes: [shared, differing],
+            rows,
+        })
+    }
+
+    /// Marks the rows at the grid points of the paper's own run.
+    pub(super) fn mark_defaults(&mut self, points: &[Axes]) {
+        for row in &mut self.rows {
+            row.is_default = points.contains(&row.axes);
+        }
+    }
+
+    /// Returns whether some rows are the paper's own setting.
+    pub(crate) fn has_own_setting(&self) -> bool {
+        self.rows.iter().any(|row| row.is_default)
+    }
+
+    /// Returns the axes that have the same value in every row.
+    pub fn fixed(&self) -> Axes {
+        let first = self.rows.first();
+        first.map_or_else(Axes::new, |row| row.axes.without(&self.axes.concat()))
+    }
+
+    fn has_marks(&self) -> bool {
+        self.has_own_setting() && !self.rows.iter().all(|row| row.is_default)
+    }
+
+    /// Returns the header and the rows as plain text, with a column for each of these metrics.
+    pub fn texts(&self, metrics: &[String]) -> Vec<Vec<String>> {
+        let has_marks = self.has_marks();
+        let [shared, differing] = &self.axes;
+
+        let mut columns = vec![self.column("", |row| {
+            if has_marks && row.is_default { "*" } else { "" }.to_owned()
+        })];
+        columns.extend(shared.iter().map(|axis| self.axis_column(axis)));
+        columns.push(self.column("run", |row| row.side.clone()));
+        columns.extend(differing.iter().map(|axis| self.axis_column(axis)));
+        columns.extend(metrics.iter().map(|metric| self.metric_column(metric)));
+        columns.push(self.column("unfinished runs", Row::describe_unfinished));
+        columns.retain(|column| column[1..].iter().any(|text| !text.is_empty()));
+
+        (0..=self.rows.len())
+            .map(|index| columns.iter().map(|column| column[index].clone()).collect())
+            .collect()
+    }
+
+    /// Returns a header, followed by a text for each row.
+    fn column(&self, header: &str, text: impl Fn(&Row) -> String) -> Vec<String> {
+        std::iter::once(header.to_owned())
+            .chain(self.rows.iter().map(text))
+            .collect()
+    }
+
+    fn axis_column(&self, axis: &str) -> Vec<String> {
+        self.column(axis, |row| {
+            row.axes
+                .get(axis)
+                .map(ToString::to_string)
+                .unwrap_or_default()
+        })
+    }
+
+    /// Uses one notation for the whole column, so that its numbers can be compared at a glance.
+    fn metric_column(&self, metric: &str) -> Vec<String> {
+        let is_plain = self
+            .rows
+            .iter()
+            .filter_map(|row| row.values.get(metric))
+            .map(|summary| summary.median.abs())
+            .filter(|size| size.is_normal())
+            .all(|size| (1e-3..1e7).contains(&size));
+        self.column(metric, |row| {
+            format_estimate(row.values.get(metric), is_plain)
+        })
+    }
+
+    /// Explains the numbers and the marks.
+    pub fn note(&self) -> String {
+        let counts = self.rows.iter().map(|row| row.outcomes.len());
+        let fewest = counts.clone().min().unwrap_or(0);
+        let most = counts.max().unwrap_or(0);
+        let mut text = if most == 1 {
+            "Final values of one run.".to_owned()
+        } else if fewest < most {
+            format!("Final values: median of {fewest} to {most} runs.")
+        } else {
+            format!("Final values: median of {most} runs.")
+        };
+
+        let bounded: Vec<bool> = self
+            .rows
+            .iter()
+            .flat_map(|row| row.values.values())
+            .filter(|summary| summary.low < summary.high)
+            .map(|summary| median_is_bounded(summary.n, LEVEL))
+            .collect();
+
+        text.push_str(match (bounded.contains(&true), bounded.contains(&false)) {
+            (false, false) => "",
+            (true, false) => " Brackets hold a 95 % confidence interval.",
+            (true, true) => {
+                " Brackets hold a 95 % confidence interval, or the range of fewer than 6 runs."
+            }
+            (false, true) => {
+                " Brackets hold their range; a 95 % confidence interval needs `--replicates 6`."
+            }
+        });
+
+        if self
+            .rows
+            .iter()
+            .any(|row| row.count("diverged") + row.undefined() > 0)
+        {
+            text.push_str(" The numbers leave out runs that diverged or have no value.");
+        }
+        if self.has_marks() {
+            text.push_str(" An asterisk marks the default setting.");
+        }
+        text
+    }
+
+    /// Returns an object for each row and metric, with all axes.
+    pub fn json(&self) -> impl Iterator<Item = Value> {
+        let pairs = self
+            .rows
+            .iter()
+            .flat_map(|row| self.metrics.iter().map(move |metric| (row, metric)));
+        pairs.filter_map(|(row, metric)| {
+            let y = row.values.get(metric)?;
+            let mut object = json!({
+                "experiment": self.experiment, "metric": metric, "median": json_number(y.median),
+                "low": json_number(y.low), "high": json_number(y.high),
+                "replicates": row.outcomes.len(), "diverged": row.count("diverged"),
+            });
+            if !row.side.is_empty() {
+                object["run"] = json!(row.side);
+            }
+
+            for (axis, value) in row.axes.iter() {
+                let text = value.to_string();
+                object[format!("axis.{axis}")] = if value.as_text().is_some() {
+                    Value::String(text)
+                } else {
+                    serde_json::from_str(&text).unwrap_or(Value::String(text))
+                };
+            }
+            Some(object)
+        })
+    }
+}
+
+impl Row {
+    /// Counts the runs without a regular result, as in `2 of 10 diverged`.
+    fn describe_unfinished(&self) -> String {
+        let total = self.outcomes.len();
+        COUNTED
+            .into_iter()
+            .map(|name| (self.count(name), name))
+            .chain([(self.undefined(), "without a value")])
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, name)| format!("{count} of {total} {name}"))
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+
+    /// Counts the runs that ended normally, but recorded NaN or nothing for some metric.
+    fn undefined(&self) -> usize {
+        let lost = self.count("diverged") + self.count("failed") + self.count("skipped");
+        let fewest = self
+            .values
+            .values()
+            .map(|summary| summary.n)
+            .min()
+            .unwrap_or(0);
+        self.outcomes.len().saturating_sub(lost + fewest)
+    }
+
+    fn count(&self, outcome: &str) -> usize {
+        self.outcomes
+            .iter()
+            .filter(|name| **name == outcome)
+            .count()
+    }
+}
+
+fn has_same_values_on_each_side(rows: &[Row], axis: &str) -> bool {
+    let mut by_side: BTreeMap<&str, BTreeSet<_>> = BTreeMap::new();
+    for row in rows {
+        by_side
+            .entry(&row.side)
+            .or_default()
+            .insert(row.axes.get(axis));
+    }
+    by_side.values().min() == by_side.values().max()
+}
+
+/// Returns the first metrics of each side's sweep, without those that none of its figures and tables shows.
+fn compared_metrics(experiment: &str, sides: &[(&str, &Report)]) -> Vec<String> {
+    let mut metrics = Vec::new();
+    for (_, report) in sides {
+        let Some(sweep) = report.tables.get(&format!("{experiment}{SUFFIX}")) else {
+            continue;
+        };
+
+        let is_in_experiment = |stem: &str| report.experiment_of(stem) == Some(experiment);
+        let mut shown = BTreeSet::new();
+        for (_, table) in report
+            .tables
+            .iter()
+            .filter(|(stem, _)| is_in_experiment(stem))
+        {
+            shown.extend(table.rows.iter().map(|row| &row.metric));
+        }
+
+        let has_tables = !shown.is_empty();
+        for (stem, rows) in &report.figures {
+            if is_in_experiment(stem) && experiment != Sweep::DEMO {
+                shown.extend(rows.first().map(|row| &row.metric));
+            }
+        }
+
+        let mut names = Vec::new();
+        extend_distinct(&mut names, sweep.rows.iter().map(|row| &row.metric));
+        names.retain(|name| !has_tables || shown.contains(name));
+        extend_distinct(&mut metrics, names.iter().take(Sweep::MAX_METRICS));
+    }
+    metrics
+}
+
+/// Reads an experiment's rows from a report. A report without a sweep offers the medians of its own tables.
+fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
+    let mut outcomes: BTreeMap<&Axes, Vec<&'static str>> = BTreeMap::new();
+    for cell in report
+        .cells
+        .iter()
+        .filter(|cell| cell.experiment == experiment)
+    {
+        let outcome = cell.outcome.name();
+        outcomes.entry(&cell.axes).or_default().push(outcome);
+    }
+
+    let sweep = report.tables.get(&format!("{experiment}{SUFFIX}"));
+    let tables = match sweep {
+        Some(table) => vec![table],
+        None => report
+            .tables
+            .iter()
+            .filter(|(stem, _)| report.experiment_of(stem) == Some(experiment))
+            .map(|(_, table)| table)
+            .collect(),
+    };
+
+    let mut rows = Vec::new();
+    let mut indices = BTreeMap::new();
+    for TableRow { axes, metric, y } in tables.iter().flat_map(|table| &table.rows) {
+        let index = *indices.entry(axes).or_insert(rows.len());
+        if index == rows.len() {
+            rows.push(Row {
+                side: side.to_owned(),
+                axes: axes.clone(),
+                is_default: false,
+                values: BTreeMap::new(),
+                outcomes: outcomes.get(axes).cloned().unwrap_or_default(),
+            });
+        }
+
+        // A declared table holds the range, which from 9 runs on is wider than the interval, and ranks diverged runs.
+        let is_comparable = sweep.is_some() || rows[index].count("diverged") == 0;
+        let y = match y.n {
+            9.. if sweep.is_none() => Summary {
+                low: y.median,
+                high: y.median,
+                ..*y
+            },
+            _ => *y,
+        };
+        if is_comparable {
+            rows[index].values.insert(metric.clone(), y);
+        }
+    }
+    rows
+}
+
+/// Formats an estimate as `0.91 [0.89, 0.93]` or `9.10e-5 [8.90e-5, 9.30e-5]`, with up to four significant digits.
+fn format_estimate(summary: Option<&Summary>, is_plain: bool) -> String {
+    let Some(&Summary {
+        median, low, high, ..
+    }) = summary.filter(|summary| summary.n > 0)
+    else {
+        return "–".to_owned();
+    };
+
+    let values = [median, low, high];
+    if !is_plain {
+        join_interval(values.map(scientific))
+    } else if high - low < 10.0 * median.abs() && low.abs() > 0.1 * median.abs() {
+        let are_integers = values.iter().all(|value| value.fract() == 0.0);
+        let finest = magnitude(median) - 3;
+        let place = decimal_place_for(median, low, high, [f64::INFINITY; 2]);
+        alike(
+            values,
+            if are_integers { 0 } else { place.max(finest) },
+            join_interval,
+        )
+    } else {
+        // Ends of other magnitudes would lose their digits at a common decimal place.
+        join_interval(values.map(|value| significant(value, 3)))
+    }
+}

@@ -109,7 +109,7 @@ impl Converter<'_> {
 
         match event {
             Event::Start(Tag::Heading { level, .. }) => {
-                out.push(raw(self.open_heading(level, &text_until_end(rest))))
+                out.push(raw(self.open_heading(level, &text_until_end(rest))));
             }
 
             Event::Start(Tag::Link { dest_url, .. }) => {

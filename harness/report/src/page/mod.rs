@@ -283,7 +283,7 @@ impl Renderer<'_> {
             match &exhibit.content {
                 Content::Table { .. } => {}
                 Content::Sketch(sketch) => {
-                    self.add_scene(&path, &sketch.scene(&exhibit.caption))?
+                    self.add_scene(&path, &sketch.scene(&exhibit.caption))?;
                 }
                 Content::Plot(plot) => self.add_plot(&path, plot, plot.width())?,
             }

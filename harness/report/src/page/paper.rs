@@ -79,8 +79,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         cells => outcomes(cells.iter()),
         failed => failed.count(),
         program => program.map(|worker| worker.command.join(" ")),
-        ..conclusion_view(results, seeds),
-        ..statements_view(results)
+        ..context! { ..conclusion_view(results, seeds), ..statements_view(results) }
     }
 }
 

@@ -20,6 +20,28 @@ const AMOUNTS: [&str; 6] = [
     "frames",
 ];
 
+/// Less usual names of steps. They often mean something else, so they count only if they increase with each value.
+const OTHER_STEPS: [&str; 18] = [
+    "steps",
+    "global-steps",
+    "train-step",
+    "total-steps",
+    "timesteps",
+    "total-timesteps",
+    "update",
+    "updates",
+    "num-updates",
+    "iterations",
+    "iters",
+    "itr",
+    "it",
+    "epochs",
+    "ep",
+    "episodes",
+    "generation",
+    "batch",
+];
+
 /// A word with a number after it.
 static LABELLED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let names: Vec<String> = STEPS
@@ -36,6 +58,17 @@ static LABELLED: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 /// The highest value of each counter, by the script's name for it.
 pub(super) type Lengths = BTreeMap<String, f64>;
+
+/// Returns all names that steps may have, most likely first.
+pub(super) fn step_names() -> impl Iterator<Item = &'static str> {
+    STEPS.into_iter().chain(OTHER_STEPS)
+}
+
+/// Returns the position of a column's name among the [`step_names`].
+pub(super) fn step_rank(path: &str) -> Option<usize> {
+    let name = Study::name_of(path.rsplit('.').next().unwrap_or(path));
+    step_names().position(|step| step == name)
+}
 
 /// Returns whether a column has the usual name of a counter.
 pub(super) fn is_counter(column: &str) -> bool {

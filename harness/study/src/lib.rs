@@ -32,8 +32,10 @@ pub use self::run_folder::{count_outputs, remove_outputs};
 use self::script::Script;
 use self::table::Table;
 
-/// The version of the readers in this crate. Raise it when they read the same bytes as other numbers.
+/// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
 const READERS: &str = "3";
+/// The same for the output of scripts, which includes tables. Saved runs are then read again, without training.
+const SCRIPT_READERS: &str = "4";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
     "step",
@@ -96,7 +98,7 @@ impl Source for Script {
         let is_repeated = script::is_repeated(experiment, point);
         let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
         Some(digest([
-            READERS,
+            SCRIPT_READERS,
             &details,
             &self.reading_keys(),
             &self.divergence_keys(),

@@ -5,12 +5,14 @@ mod matches;
 mod number;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use harness_core::manifest::Study;
 use regex::Regex;
 
 pub(crate) use self::kind::Split;
 use self::matches::{Found, Matches};
+use super::counters::step_names;
 use super::output::Output;
 
 /// The characters between a name and its number.
@@ -20,6 +22,19 @@ pub(super) const STEP_SEPARATORS: &str = r#"[ \t'":=|│\[#]+"#;
 /// The number of lines that an error shows, and their maximum length.
 const TAIL: (usize, usize) = (12, 400);
 
+/// A name that steps may have, and the number after it.
+static COUNTER: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    let names: Vec<String> = step_names()
+        .map(|name| name.replace('-', "[-_/]"))
+        .collect();
+    let names = names.join("|");
+    let number = number::expression(true);
+    Regex::new(&format!(
+        "(?:^|[^A-Za-z0-9_/.-])(?:train/)?((?i-u:{names})){STEP_SEPARATORS}{number}"
+    ))
+    .ok()
+});
+
 /// A study's patterns.
 #[derive(Debug)]
 pub(super) struct Patterns {
@@ -27,6 +42,8 @@ pub(super) struct Patterns {
     all: Vec<(Regex, Vec<String>)>,
     /// Whether the user wrote them. Otherwise each is a name with a number after it.
     is_given: bool,
+    /// Whether the study names its `step`.
+    has_step: bool,
     metrics: Vec<String>,
     /// The axes whose values are printed, not passed.
     labels: Vec<String>,
@@ -66,6 +83,7 @@ impl Patterns {
         Ok(Self {
             all: all.map_err(|error| format!("`pattern`: {error}"))?,
             is_given,
+            has_step: study.step.is_some(),
             metrics,
             labels: labels.to_vec(),
         })
@@ -80,6 +98,9 @@ impl Patterns {
         let mut numbers: BTreeMap<(&str, usize), Matches<'_>> = BTreeMap::new();
         for line in &lines {
             let first_row = output.lines.len();
+            if !self.has_step {
+                read_counters(line, &mut output);
+            }
             for (index, (regex, names)) in self.all.iter().enumerate() {
                 for (row, groups) in (first_row..).zip(regex.captures_iter(line)) {
                     if row == output.lines.len() {
@@ -121,6 +142,19 @@ impl Patterns {
         }
         output.sort();
         Ok(output)
+    }
+}
+
+/// Adds the counters of a line, such as `Epoch 3/10`, in a new row.
+fn read_counters(line: &str, output: &mut Output) {
+    let row = output.lines.len();
+    for groups in COUNTER.iter().flat_map(|regex| regex.captures_iter(line)) {
+        if row == output.lines.len() {
+            output.lines.push(shortened(line));
+        }
+        if let Some(value) = number::parse(&groups[2], false) {
+            output.push_counter(&groups[1], row, value);
+        }
     }
 }
 

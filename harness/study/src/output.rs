@@ -1,12 +1,14 @@
 //! The numbers and labels that one run printed or wrote.
 
 mod curve;
+mod steps;
 
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
+pub(crate) use self::steps::Steps;
 use super::columns::{Columns, Events, Wanted, is_empty, number};
 
 /// Named values in the order in which a script reported them. Each has the index of its row.
@@ -16,6 +18,8 @@ pub(super) struct Output {
     columns: BTreeMap<String, Vec<(usize, Option<f64>)>>,
     /// Texts, which may say which method or part of the data a row describes.
     labels: BTreeMap<String, Vec<(usize, String)>>,
+    /// Printed numbers that may be steps, although the study does not name them.
+    counters: BTreeMap<String, Vec<(usize, f64)>>,
     /// The line of each row, if they were printed.
     pub(super) lines: Vec<String>,
     rows: usize,
@@ -36,6 +40,14 @@ impl Output {
             .or_default()
             .push((row, text.to_owned()));
         self.rows = self.rows.max(row + 1);
+    }
+
+    /// Adds a printed counter. In `epoch 5, best epoch 3`, only the first counts.
+    pub(super) fn push_counter(&mut self, name: &str, row: usize, value: f64) {
+        let entries = self.counters.entry(name.to_owned()).or_default();
+        if entries.last().is_none_or(|last| last.0 < row) {
+            entries.push((row, value));
+        }
     }
 
     fn push_cell(&mut self, name: &str, row: usize, cell: &str) {

@@ -10,7 +10,7 @@ use harness_core::user_file;
 use super::counters::{self, Lengths};
 use super::failure::Failure;
 use super::log::{self, Patterns, Split};
-use super::output::{Curve, Output, Query, is_called};
+use super::output::{Curve, Output, Query, Steps, is_called};
 use super::run_folder::{Call, RunFolder, RunRecord};
 use super::{listed, unknown_column};
 
@@ -23,6 +23,8 @@ pub(super) struct Reading {
     pub(super) origins: Vec<String>,
     /// How long it trained.
     pub(super) lengths: Lengths,
+    /// Whether the steps of a curve come from a counter.
+    pub(super) has_steps: bool,
     /// What a reader of the report must know about the run.
     pub(super) notes: Vec<String>,
 }
@@ -79,11 +81,10 @@ impl Reader<'_> {
             reading.notes.extend(best.map(|best| format!(
                 "Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."
             )));
-            reading.notes.extend(curve.is_numbered.then(|| {
-                "Steps are fractional or negative, so each run's values are numbered from 1. Compare only runs that log equally often, or name a column of integers in `step`.".to_owned()
-            }));
-            reading.curves.push(curve.points);
+            reading.notes.extend(curve.steps.note(metric));
             reading.lengths.extend(counters::in_columns(output, step));
+            reading.has_steps |= matches!(curve.steps, Steps::Counted(_));
+            reading.curves.push(curve.points);
         }
         match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {
             Some(step) => Err(absent(step)),

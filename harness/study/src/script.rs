@@ -341,7 +341,7 @@ impl Script {
         for note in BTreeSet::from_iter(reading.notes) {
             context.scalar(&format!("{}{note}", Study::NOTE), 1.0)?;
         }
-        if reading.lengths.is_empty() && self.study.step.is_none() {
+        if reading.lengths.is_empty() && !reading.has_steps && self.study.step.is_none() {
             context.scalar(Study::UNCOUNTED, 1.0)?;
         }
         for (counter, length) in reading.lengths {

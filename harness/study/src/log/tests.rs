@@ -163,3 +163,42 @@ fn a_printed_label_selects_a_method() {
         );
     }
 }
+
+#[test]
+fn values_are_at_their_printed_steps() {
+    for (log, expected) in [
+        ("step: 10 loss: 3\nstep: 20 loss: 2", &[10, 20][..]),
+        (
+            "loss=3 global_step=500\nloss=2 global_step=1,000",
+            &[500, 1000],
+        ),
+        (
+            "{'loss': 3, 'epoch': 2.0}\n{'loss': 2, 'epoch': 4.0}",
+            &[2, 4],
+        ),
+        ("it 0 loss 3\nit 7 loss 2", &[0, 7]),
+        ("Epoch 0/9\nloss 3\nEpoch 1/9\nloss 2", &[0, 1]),
+        ("loss 3\nepoch 5 done\nloss 2\nepoch 10 done", &[5, 10]),
+        ("loss 4\nstep 5\nloss 3\nstep 10\nloss 2", &[0, 5, 10]),
+        ("step 5 loss 4\nstep 10 loss 3\nFinal loss 2", &[5, 10, 11]),
+        (
+            "step 5 loss 3\nstep 5 loss 3\nstep 9 loss 2\nstep 9 loss 2",
+            &[5, 9],
+        ),
+        (
+            "epoch 1 step 50 loss 3\nepoch 2 step 100 loss 2",
+            &[50, 100],
+        ),
+        ("epoch 0 step 50 loss 3\nepoch 1 step 50 loss 2", &[0, 1]),
+        ("step 40\nepoch 0 loss 3\nstep 90\nepoch 1 loss 2", &[0, 1]),
+        // An echoed setting is no step, and a counter that repeats discards no value.
+        ("step=5\nloss 3\nloss 2", &[1, 2]),
+        ("epoch 0 loss 4\nepoch 0 loss 3\nepoch 1 loss 2", &[1, 2, 3]),
+    ] {
+        for patterns in [&[][..], &[r"loss[':= ]+(?P<loss>\d)"]] {
+            let points = read(patterns, None, log).unwrap();
+            let steps: Vec<u64> = points.iter().map(|point| point.0).collect();
+            assert_eq!(steps, expected, "{log}");
+        }
+    }
+}

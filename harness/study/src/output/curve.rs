@@ -6,9 +6,9 @@ use harness_core::Value;
 use harness_core::manifest::Study;
 use harness_core::user_file::excerpt;
 
-use super::{Output, is_called, is_called_in_any_case, only_called};
+use super::{Output, Steps, is_called_in_any_case, only_called};
+use crate::listed;
 use crate::log::Split;
-use crate::{STEPS, is_natural, listed};
 
 /// A row and its number; `None` is blank.
 type Entry = (usize, Option<f64>);
@@ -30,12 +30,11 @@ pub(crate) struct Curve<'a> {
     pub(crate) points: Vec<(u64, f64)>,
     pub(crate) column: &'a str,
     pub(crate) last_row: usize,
-    /// Whether the values are numbered because a step is fractional or negative.
-    pub(crate) is_numbered: bool,
+    pub(crate) steps: Steps<'a>,
 }
 
 impl Output {
-    /// Returns a metric's steps and values; `None` if it is absent. Of several values at one step, the last counts.
+    /// Returns a metric's steps and values; `None` if it is absent.
     ///
     /// # Errors
     /// Its rows belong to several parts of the data, or none has the selected label.
@@ -45,22 +44,17 @@ impl Output {
             return Ok(None);
         };
         self.check_splits(query.metric, &entries)?;
+
         let values = self.with_divergence(&entries);
-        let (Some((first_row, _)), Some((last_row, _))) = (values.first(), values.last()) else {
+        let Some(&(last_row, _)) = values.last() else {
             return Ok(None);
         };
-        let steps = self.steps(query.step, *first_row);
-        let mut points: Vec<(f64, f64)> = Vec::new();
-        for (row, value) in &values {
-            let step = latest(&steps, *row).map_or(points.len() as f64 + 1.0, |step| step.1);
-            points.pop_if(|last| last.0.total_cmp(&step).is_eq());
-            points.push((step, *value));
-        }
+        let (points, steps) = self.assign_steps(query, &values);
         Ok(Some(Curve {
-            points: crate::curve(&points).collect(),
+            points,
             column,
-            last_row: *last_row,
-            is_numbered: points.len() > 1 && !points.iter().all(|(step, _)| is_natural(*step)),
+            last_row,
+            steps,
         }))
     }
 
@@ -76,7 +70,7 @@ impl Output {
 
     /// Returns a metric's column and its selected entries. A value is selected by a label of its row, or else by a
     /// word of its column's name.
-    fn select(&self, query: &Query<'_>) -> Result<Option<(&str, Vec<Entry>)>, String> {
+    pub(super) fn select(&self, query: &Query<'_>) -> Result<Option<(&str, Vec<Entry>)>, String> {
         let (mut filters, mut words) = (Vec::new(), Vec::new());
         for (axis, value) in query.selection {
             match self.rows_labelled(axis, value)? {
@@ -233,28 +227,9 @@ impl Output {
         }
         values
     }
-
-    /// Returns the rows and steps of a metric that starts in the row `first`. The steps must be in the metric's rows,
-    /// or else precede them, as the heading of an epoch does.
-    fn steps(&self, step: Option<&str>, first: usize) -> Vec<(usize, f64)> {
-        let find = |is_step: &dyn Fn(&str) -> bool| {
-            let columns = self.columns.iter().filter(|(name, _)| is_step(name));
-            columns
-                .map(|(_, entries)| numbers(entries))
-                .filter_map(|steps| Some((latest(&steps, first)?.0, steps)))
-                .max_by_key(|(row, _)| *row)
-        };
-        let found = match step {
-            Some(step) => find(&|name| is_called(name, step)),
-            None => STEPS.iter().find_map(|step| {
-                find(&|name| Study::name_of(name.rsplit('.').next().unwrap_or(name)) == *step)
-            }),
-        };
-        found.unwrap_or_default().1
-    }
 }
 
-fn numbers(entries: &[Entry]) -> Vec<(usize, f64)> {
+pub(super) fn numbers(entries: &[Entry]) -> Vec<(usize, f64)> {
     entries
         .iter()
         .filter_map(|(row, value)| Some((*row, (*value)?)))
@@ -262,6 +237,6 @@ fn numbers(entries: &[Entry]) -> Vec<(usize, f64)> {
 }
 
 /// Returns the last entry in or before a row.
-fn latest<T>(entries: &[(usize, T)], row: usize) -> Option<&(usize, T)> {
+pub(super) fn latest<T>(entries: &[(usize, T)], row: usize) -> Option<&(usize, T)> {
     entries[..entries.partition_point(|entry| entry.0 <= row)].last()
 }

@@ -143,3 +143,17 @@ fn a_comment_in_json_is_named_with_its_line() {
         assert_eq!(problem, expected);
     }
 }
+
+#[test]
+fn values_are_at_their_written_steps() {
+    for text in [
+        "num_updates,y\n0,3\n5,2",
+        "epoch,step,y\n0,99,3\n5,99,2",
+        "step,y\n,3\n5,2\n9,",
+    ] {
+        assert!(
+            curve(text, "y", None).starts_with("[(0, 3.0), (5, 2.0)"),
+            "{text}"
+        );
+    }
+}

@@ -15,6 +15,7 @@ mod proposals;
 mod remedies;
 mod scripts;
 mod stale;
+mod steps;
 mod tables;
 mod tasks;
 

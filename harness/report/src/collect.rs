@@ -70,7 +70,7 @@ pub(crate) fn reduce(
 
     crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);
-    crate::study::collect(manifest, table, &mut report);
+    crate::study::collect(manifest, size, table, &mut report);
     race::collect(manifest, size, table, &mut report);
     report
 }

@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::{Figure, Model, Study};
-use harness_core::{Axes, Run, RunTable};
+use harness_core::{Axes, Run, RunTable, Size};
 use harness_formats::axes_text::{encode, encode_value};
+use harness_formats::reduce::ExperimentRuns;
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
 
 use super::aggregate;
+use super::alignment::align;
 use super::mean::{Mean, cost, row};
 use crate::results::{Report, file_stem};
 
@@ -23,7 +25,7 @@ pub(super) const MAX_POINTS: usize = 400;
 pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;
 
 /// Completes the report of a study. Other reports stay as they are.
-pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report: &mut Report) {
     let Some((study, experiment)) = manifest.study().zip(manifest.experiments.first()) else {
         return;
     };
@@ -66,6 +68,9 @@ pub(crate) fn collect(manifest: &Model<'_>, table: &RunTable, report: &mut Repor
             .figures
             .get_mut(&file_stem(&experiment.name, &figure.id))
         {
+            if let Some(aligned) = align(&settings, &figure.y) {
+                *rows = ExperimentRuns::new(manifest, experiment, size, &aligned).figure(figure);
+            }
             *rows = curves(figure, rows, &drawn);
         }
     }

@@ -1,6 +1,7 @@
 //! The report of a study: the mean of every setting, and where the numbers come from.
 
 mod aggregate;
+mod alignment;
 mod bootstrap;
 mod collect;
 mod exhibit;

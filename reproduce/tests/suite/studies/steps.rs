@@ -2,7 +2,7 @@
 
 use super::observing::run_with;
 use super::scripts::shell;
-use super::{assert_contains, edit};
+use super::{assert_contains, edit, page, read, study};
 
 #[test]
 fn a_claim_reads_the_printed_step() {
@@ -25,4 +25,33 @@ fn steps_that_start_again_get_a_warning() {
     for folder in [printed, written] {
         assert_contains(&run_with(&folder, &[]), &["are numbered from 1"]);
     }
+}
+
+#[test]
+fn a_figure_summarises_runs_that_log_at_different_steps() {
+    let mut rows = vec!["method,seed,step,loss".to_owned()];
+    for method in ["a", "b"] {
+        for (seed, loss) in [(0, 1), (1, 2), (2, 9)] {
+            rows.extend([0, 10, 20].map(|step| format!("{method},{seed},{},{loss}", step + seed)));
+        }
+    }
+    let folder = study(
+        &[("runs.csv", &rows.join("\n"))],
+        &["--results", "runs.csv"],
+        &[],
+    );
+    page(&folder);
+
+    let figure = read(&folder, "study/reports/quick/study/figures/runs-loss.csv");
+    let mut lines = figure.lines();
+    let column = lines
+        .next()
+        .unwrap()
+        .split(',')
+        .position(|name| name == "median")
+        .unwrap();
+    let medians: Vec<_> = lines
+        .map(|line| line.split(',').nth(column).unwrap())
+        .collect();
+    assert_eq!(medians, ["2"; 14], "{figure}");
 }

@@ -11,6 +11,7 @@ import io
 import os
 import sys
 from _thread import get_ident
+from importlib.machinery import SourceFileLoader
 
 # Importing `typing` would take longer than everything else here.
 TYPE_CHECKING = False
@@ -56,6 +57,11 @@ def is_installed(path: str) -> bool:
     return "/site-packages/" in path or "/dist-packages/" in path
 
 
+def is_cached_bytecode(path: str) -> bool:
+    """Returns whether a file is the compiled form of a source file, wherever Python keeps those."""
+    return path.endswith(".pyc") and f".{sys.implementation.cache_tag}." in path
+
+
 def read_list(name: str) -> "list[str]":
     """Returns the NUL-terminated entries of a file beside this one."""
     with raw_open(os.path.join(HERE, name), "rb") as file:
@@ -83,8 +89,7 @@ class Observer:
         self.in_place = (self.store, *read_list("in-place"))
         prefixes = [sys.prefix, sys.base_prefix]
         installed = [os.path.join(prefix, name) for prefix in prefixes for name in ["lib", "lib64"]]
-        self.bytecode = getattr(sys, "pycache_prefix", None)
-        ignored = folders([*SYSTEM, *installed, HERE, self.bytecode or HERE])
+        ignored = folders([*SYSTEM, *installed, HERE])
         self.ignored = tuple(folder for folder in ignored if not self.root.startswith(folder))
         self.caches = folders([os.environ[name] for name in CACHES if os.environ.get(name)])
         home, temporary = folders([os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp")])
@@ -193,10 +198,13 @@ class Observer:
         name = as_path(name)
         if is_installed(name):
             return
-        if name.endswith(".pyc"):
-            folder, cached = os.path.split(name[len(self.bytecode) :] if self.bytecode else name)
-            name = os.path.join(folder if self.bytecode else os.path.dirname(folder), cached.split(".")[0] + ".py")
-        kind = "module" if name.endswith((".py", ".so")) else "data"
+        if name.endswith(".pyc") and "__pycache__/" in name:
+            folder, cached = os.path.split(name)
+            name = os.path.join(os.path.dirname(folder), cached.split(".")[0] + ".py")
+        elif is_cached_bytecode(name):
+            # `bypass_bytecode_folder` leaves only installed modules here.
+            return
+        kind = "module" if name.endswith((".py", ".pyc", ".so")) else "data"
         path = self.locate(name)
         if not path or path.startswith(self.store) or path in self.reported.get(kind, ()):
             return
@@ -216,7 +224,7 @@ class Observer:
             return
         path = self.locate(path)
         # Python looks for a module's bytecode before it writes it. `read` reports the source instead.
-        if not path or "/__pycache__/" in path or path in self.reported.get(kind, ()):
+        if not path or "/__pycache__/" in path or is_cached_bytecode(path) or path in self.reported.get(kind, ()):
             return
         # Resolving a path only prepares it.
         if not any(frame.f_code.co_name in ("realpath", "resolve") for frame in self.callers()):
@@ -424,6 +432,23 @@ def trace_files() -> None:
         trace_module(sys.modules["shutil"])
 
 
+def bypass_bytecode_folder() -> None:
+    """Makes Python compile the user's modules from their source if it keeps bytecode under `sys.pycache_prefix`.
+
+    That bytecode outlives a run's copy, whose files all have one time, so it would hide both a read and an edit.
+    """
+    loader: Any = SourceFileLoader
+    original = loader.path_stats
+
+    def path_stats(self: object, path: str) -> "Any":
+        if observer and getattr(sys, "pycache_prefix", None) and observer.locate(path):
+            # Without the source's time, Python neither reads nor writes bytecode.
+            raise OSError
+        return original(self, path)
+
+    loader.path_stats = path_stats
+
+
 def trace_aliases() -> None:
     """Replaces the original functions in the modules that `.pth` files have imported, and in their classes."""
     modules = [module for name, module in sys.modules.items() if name not in ("posix", __name__)]
@@ -454,6 +479,7 @@ observer.handle(observer.search, ("sitecustomize", list(sys.path_importer_cache)
 observer.handle(observer.read, (getattr(sys, "argv", [""])[0],))
 trace_files()
 trace_variables()
+bypass_bytecode_folder()
 observer.handle(trace_aliases, ())
 sys.meta_path.insert(0, observer)
 observer.report("started", "")

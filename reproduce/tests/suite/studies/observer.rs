@@ -113,3 +113,30 @@ fn modules_that_were_imported_before_the_observer_are_traced() {
         &["8 because `../data/` changed"],
     );
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_folder_of_bytecode_hides_no_edit() {
+    for program in ["python3", "python3 -X pycache_prefix=PREFIX/"] {
+        let folder = python("import data, model\nloss *= model.SIGN");
+        let prefix = beside(&folder, "bytecode");
+        edit(
+            &folder,
+            "python3 train.py",
+            &format!("{} train.py", program.replace("PREFIX", &prefix)),
+        );
+        let variables = [
+            ("PYTHONPYCACHEPREFIX", prefix.as_str()),
+            ("PYTHONDONTWRITEBYTECODE", ""),
+        ];
+
+        folder.write("model.py", "SIGN = +1");
+        for text in ["", "# Edited."] {
+            folder.write("data.py", text);
+            assert_contains(&run_with(&folder, &variables), &["C1  reproduced"]);
+        }
+        // The size stays the same, so Python would accept the old bytecode.
+        folder.write("model.py", "SIGN = -1");
+        assert_contains(&run_with(&folder, &variables), &["C1  not reproduced"]);
+    }
+}

@@ -56,6 +56,8 @@ pub fn prepared(command: &[String], folder: &Path) -> Command {
         .envs(THREAD_COUNTS.map(|name| (name, "1")))
         // Otherwise Python iterates over a set of strings in a different order in every process.
         .env("PYTHONHASHSEED", "0")
+        // Bytecode that is kept elsewhere would hide which source files Python uses.
+        .env_remove("PYTHONPYCACHEPREFIX")
         .env("PYTHONUTF8", "1")
         .env("PYTHONIOENCODING", "utf-8:surrogateescape");
     for name in THREAD_OVERRIDES {

@@ -117,7 +117,7 @@ fn modules_that_were_imported_before_the_observer_are_traced() {
 #[test]
 #[ignore = "needs Python"]
 fn a_folder_of_bytecode_hides_no_edit() {
-    for program in ["python3", "python3 -X pycache_prefix=PREFIX/"] {
+    for program in ["python3", "python3 -S", "python3 -X pycache_prefix=PREFIX/"] {
         let folder = python("import data, model\nloss *= model.SIGN");
         let prefix = beside(&folder, "bytecode");
         edit(

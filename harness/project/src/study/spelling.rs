@@ -1,5 +1,5 @@
 //! Passes axis values from the command line to a study's script as they were typed, since `1.0` and `1` may mean
-//! different things to it.
+//! different things to it. A value that is pasted from our output must still find its runs.
 
 use harness_core::manifest::{Manifest, Study};
 use harness_core::{Size, Value};
@@ -9,16 +9,35 @@ pub(crate) fn replace_value(manifest: &mut Manifest, size: Size, axis: &str, tex
     let value = parse(&known_values(manifest, size, axis), text);
     if manifest.worker.is_some() {
         manifest.edit(|_, annotations| {
-            let mut axes = annotations
-                .study
-                .iter_mut()
-                .flat_map(|study| &mut study.axes);
-            if let Some(field) = axes.find(|field| field.name == axis) {
-                field.spellings.insert(value.to_string(), text.to_owned());
+            if let Some(study) = &mut annotations.study {
+                record_spelling(study, axis, &value, text);
             }
         });
     }
     value
+}
+
+/// Makes the script receive a value as it was `typed`, unless that is how reports show a value of the manifest.
+fn record_spelling(study: &mut Study, axis: &str, value: &Value, typed: &str) {
+    let Some(field) = study.axes.iter_mut().find(|field| field.name == axis) else {
+        return;
+    };
+    let shown = value.to_string();
+    let is_fraction = matches!(value, Value::Float(_));
+
+    // `0.001` means the manifest's `1e-3`, and `1000` its `1e3`, but `1` does not mean `1.0`.
+    if typed == shown
+        && let Some(spelling) = field.spellings.get(&shown)
+        && (is_fraction || spelling.contains(['e', 'E']))
+    {
+        return;
+    }
+    field.spellings.insert(shown.clone(), typed.to_owned());
+
+    // The manifest does not know this spelling, so the report has to show it.
+    if is_fraction && typed != shown {
+        study.names.entry(shown).or_insert_with(|| typed.to_owned());
+    }
 }
 
 /// Parses a value of `--case`. One that other cases have too keeps their spelling.

@@ -277,3 +277,19 @@ fn values_reach_the_script_as_they_were_typed() {
         }
     }
 }
+
+#[test]
+fn a_shown_value_finds_its_runs() {
+    let folder = shell("echo loss $loss", &[]);
+    edit(
+        &folder,
+        "[\"a\", \"b\"]",
+        "[\"a\", \"b\", 3e-4, 0.00001, 0.10, 1e3]",
+    );
+    page(&folder);
+    let run = |values: &str| folder.succeed(&[&RUN[..], &["--set", values, "--plan"]].concat());
+    assert_contains(&run("method=a,0.0003,1e-5,0.1,1000"), &[" 0 to run"]);
+
+    let printed = folder.succeed(&[&RUN[..], &["--set", "method=a,b,7e-3"]].concat());
+    assert_contains(&printed, &["\n7e-3 "]);
+}

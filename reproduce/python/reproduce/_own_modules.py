@@ -11,6 +11,7 @@ import os
 import sys
 import types
 from collections.abc import Iterator
+from importlib.machinery import ModuleSpec
 from pathlib import Path
 from typing import Dict, Optional, Set
 
@@ -52,14 +53,16 @@ def is_own(module: object) -> bool:
     if sys.modules.get(name) is not module or name.partition(".")[0] in ("__main__", _PACKAGE):
         return False
     if file is None:
-        folders = _folders(attributes.get("__path__"))
+        folders = _folders(attributes.get("__spec__"))
         return bool(folders) and all(map(is_own_path, folders))
     return is_own_path(file) and file.endswith(".py")
 
 
-def _folders(path: object) -> list[str]:
+def _folders(spec: object) -> list[str]:
     """Returns the folders of a package without `__init__.py`."""
-    return list(path) if type(path).__name__ == "_NamespacePath" else []  # type: ignore[call-overload]
+    if not isinstance(spec, ModuleSpec) or spec.origin is not None:
+        return []
+    return list(spec.submodule_search_locations or ())
 
 
 def use(usage: Usage, module: types.ModuleType, attributes: list[str]) -> None:

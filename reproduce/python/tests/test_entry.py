@@ -191,6 +191,12 @@ def method(x):
     assert result(written(cell)) == "(8, 1, 10, 101)"
 
 
+def test_a_folder_of_modules_is_embedded_whatever_python_calls_its_path() -> None:
+    write_files({"utils/steps.py": "def double(x): return 2 * x"})
+    cell = "import utils.steps\ntype(utils.__path__).__name__ = 'Other'\ndef method(x): return utils.steps.double(x)"
+    assert result(written(cell)) == "6"
+
+
 def test_an_object_that_can_only_be_imported_is_found_and_tracked() -> None:
     module = "class Kernel:\n    rate = 2\n    def __reduce__(self): return 'kernel'\nkernel = Kernel()"
     for rate in (2, 5):

@@ -68,7 +68,8 @@ pub struct Study {
     pub(crate) scoring: super::Scoring,
     /// The manifest's `[names]`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) names: BTreeMap<String, String>,
+    #[doc(hidden)]
+    pub names: BTreeMap<String, String>,
 }
 
 /// An axis or a metric of a study.

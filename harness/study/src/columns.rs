@@ -23,6 +23,8 @@ use crate::output::only_called;
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
 const MAX_ROWS: usize = 50_000_000;
+/// The number of digits that every `f64` holds exactly.
+const EXACT_DIGITS: usize = 15;
 
 /// One column. Its cells share a buffer.
 #[derive(Clone, Debug, Default)]
@@ -80,21 +82,11 @@ impl Column {
     pub(crate) fn levels(&self) -> (Vec<Value>, Vec<u32>) {
         let mut texts = IndexSet::with_hasher(FixedState::default());
         let codes: Vec<usize> = self.cells().map(|cell| texts.insert_full(cell).0).collect();
-        let value = |text: &str| match text {
-            "" => Value::from(NONE),
-            "True" | "False" => Value::from(text == "True"),
-            // Long identifiers would be rounded to the same number.
-            _ if text.len() > 15 && text.bytes().all(|byte| byte.is_ascii_digit()) => {
-                Value::from(text)
-            }
-            _ if text.contains(char::is_control) => {
-                Value::from(text.replace(char::is_control, " "))
-            }
-            _ => Value::parse(text),
-        };
-        let mut sorted: Vec<(Value, usize)> = texts.into_iter().map(value).zip(0..).collect();
+        let mut sorted: Vec<(Value, usize)> = texts.into_iter().map(axis_value).zip(0..).collect();
         sorted.sort();
-        let (mut values, mut ranks) = (Vec::new(), vec![0; sorted.len()]);
+
+        let mut values = Vec::new();
+        let mut ranks = vec![0; sorted.len()];
         for (value, code) in sorted {
             if values.last() != Some(&value) {
                 values.push(value);
@@ -105,15 +97,50 @@ impl Column {
     }
 }
 
-/// Groups rows by their group and their code. Returns the number of groups, and each row's new group.
-pub(crate) fn refined(groups: &[u32], codes: &[u32]) -> (usize, Vec<u32>) {
+/// Parses a cell of an axis or of the seeds.
+fn axis_value(text: &str) -> Value {
+    match text {
+        "" => Value::from(NONE),
+        "True" | "False" => Value::from(text == "True"),
+        // Long identifiers would be rounded to the same number.
+        _ if text.len() > EXACT_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit()) => {
+            Value::from(text)
+        }
+        _ if text.contains(char::is_control) => Value::from(text.replace(char::is_control, " ")),
+        _ => Value::parse(text),
+    }
+}
+
+/// A division of a table's rows into groups, which are numbered in the order of their first rows.
+pub(crate) struct Partition {
+    /// The number of groups.
+    pub(crate) count: usize,
+    /// The group of each row.
+    pub(crate) codes: Vec<u32>,
+}
+
+impl Partition {
+    /// Puts all rows into one group.
+    pub(crate) fn single(rows: usize) -> Self {
+        Self {
+            count: 1,
+            codes: vec![0; rows],
+        }
+    }
+}
+
+/// Divides each of the `groups` by the `codes` of its rows.
+pub(crate) fn refine(groups: &[u32], codes: &[u32]) -> Partition {
     let mut pairs = IndexSet::with_hasher(FixedState::default());
     let keys = groups
         .iter()
         .zip(codes)
         .map(|(group, code)| u64::from(*group) << 32 | u64::from(*code));
-    let groups = keys.map(|key| pairs.insert_full(key).0 as u32).collect();
-    (pairs.len(), groups)
+    let codes = keys.map(|key| pairs.insert_full(key).0 as u32).collect();
+    Partition {
+        count: pairs.len(),
+        codes,
+    }
 }
 
 /// The source of a row.
@@ -194,8 +221,8 @@ impl Columns {
 
     /// Returns the column with this name.
     pub(crate) fn get(&self, name: &str) -> Result<&Column, String> {
-        let mut found = self.all.iter().filter(|column| column.name == name);
-        match (found.next(), found.next()) {
+        let mut matching = self.all.iter().filter(|column| column.name == name);
+        match (matching.next(), matching.next()) {
             (Some(column), None) if column.ends.len() == self.rows => Ok(column),
             (Some(_), None) => Err(format!("column `{name}` holds neither numbers nor text")),
             (Some(_), Some(_)) => Err(format!("two columns are called `{name}`; rename one")),
@@ -266,37 +293,52 @@ impl Columns {
                 std::iter::repeat_n(value, other.rows),
             ));
         }
-        let (start, end) = (self.rows, self.rows + other.rows);
+
+        let start = self.rows;
+        let end = start + other.rows;
+        let file_index = self.files.len() as u32;
         check_size(end, self.loaded().count())?;
+
         for column in other.all {
-            let is_match = |own: &Column| own.name == column.name && own.ends.len() <= start;
-            let index = self.all.iter().position(is_match).unwrap_or(self.all.len());
-            self.all
-                .extend((index == self.all.len()).then(|| Column::new(&column.name)));
-            self.all[index].files.push(self.files.len() as u32);
+            let target = self.column_to_extend(&column.name);
+            target.files.push(file_index);
             if column.ends.len() == other.rows {
-                self.all[index].pad(start);
-                column.cells().for_each(|cell| self.all[index].push(cell));
+                target.pad(start);
+                column.cells().for_each(|cell| target.push(cell));
             }
         }
-        let loaded = self.all.iter_mut().filter(|column| !column.ends.is_empty());
-        loaded.for_each(|column| column.pad(end));
-        let index = self.files.len() as u32;
-        self.origins
-            .extend(other.origins.iter().map(|origin| Origin {
-                file: index,
-                ..*origin
-            }));
+        for column in &mut self.all {
+            if !column.ends.is_empty() {
+                column.pad(end);
+            }
+        }
+
+        for origin in other.origins {
+            self.origins.push(Origin {
+                file: file_index,
+                ..origin
+            });
+        }
         self.files.push((file.to_owned(), other.files[0].1));
-        self.remarks.extend(
-            other
-                .remarks
-                .iter()
-                .map(|remark| format!("{file}: {remark}")),
-        );
+        for remark in other.remarks {
+            self.remarks.push(format!("{file}: {remark}"));
+        }
         self.has_guessed_seeds |= other.has_guessed_seeds;
         self.rows = end;
         Ok(())
+    }
+
+    /// Returns a column of this name that has no cells of the next file yet. It is created if necessary.
+    fn column_to_extend(&mut self, name: &str) -> &mut Column {
+        let index = self
+            .all
+            .iter()
+            .position(|column| column.name == name && column.ends.len() <= self.rows)
+            .unwrap_or(self.all.len());
+        if index == self.all.len() {
+            self.all.push(Column::new(name));
+        }
+        &mut self.all[index]
     }
 
     fn text(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
@@ -304,26 +346,29 @@ impl Columns {
         if json::is_json(&text) {
             return json::read(&text, wanted);
         }
+
         let records = Records::new(&text)?;
-        let named = (1..)
+        let mut all: Vec<Column> = (1..)
             .zip(&records.names)
             .map(|(number, name)| match name.as_str() {
                 "" => Column::new(&format!("column {number}")),
                 name => Column::new(name),
-            });
-        let mut all: Vec<Column> = named.collect();
+            })
+            .collect();
         let is_chart = wide::is_chart(&records.names);
         let wanted: Vec<usize> = (0..all.len())
             .filter(|index| is_chart || (wanted.column)(&all[*index].name))
             .collect();
+
         let mut lines = Vec::new();
         let remarks = records.for_each(|record| {
-            wanted
-                .iter()
-                .for_each(|index| all[*index].push(record.cell(*index)));
+            for &index in &wanted {
+                all[index].push(record.cell(index));
+            }
             lines.push(record.line() as u32);
             check_size(lines.len(), wanted.len())
         })?;
+
         let mut table = Self::new(all, "line", lines.into_iter());
         table.remarks = remarks;
         table.normalise_numbers(records.separator)?;
@@ -337,6 +382,7 @@ impl Columns {
         let mut table = ParquetTable::open(bytes)?;
         let rows = table.rows();
         check_size(rows, 1)?;
+
         let mut all: Vec<Column> = table.names().iter().map(|name| Column::new(name)).collect();
         for (index, column) in all.iter_mut().enumerate() {
             // Timestamps and lists are an error only if they are used.

@@ -78,14 +78,16 @@ pub(super) fn is_counter(column: &str) -> bool {
 
 /// Returns the lengths in a run's columns. `step` is the study's own counter, if it names one.
 pub(super) fn in_columns(output: &Output, step: Option<&str>) -> Lengths {
-    let of_column = |path: &str| {
-        let last = path.rsplit('.').next().unwrap_or(path);
-        let name = step
-            .filter(|step| is_called(path, step))
-            .or(is_counter(last).then_some(last))?;
-        Some((name.to_owned(), length(&output.values(path))?))
-    };
-    output.names().filter_map(of_column).collect()
+    output
+        .names()
+        .filter_map(|path| {
+            let last = path.rsplit('.').next().unwrap_or(path);
+            let name = step
+                .filter(|step| is_called(path, step))
+                .or(is_counter(last).then_some(last))?;
+            Some((name.to_owned(), length(&output.values(path))?))
+        })
+        .collect()
 }
 
 /// Returns the lengths in printed lines such as `Epoch 3/10`.
@@ -99,8 +101,9 @@ pub(super) fn in_log(log: &[u8]) -> Lengths {
                 .extend(groups[2].parse::<f64>());
         }
     }
-    let counters = counters.into_iter();
+
     counters
+        .into_iter()
         .filter_map(|(name, values)| Some((name, length(&values)?)))
         .collect()
 }

@@ -27,8 +27,10 @@ pub(super) struct Cause {
 impl Cause {
     pub(super) fn new(ending: &str, last_lines: &str) -> Self {
         // Hydra ends with advice, after the error.
-        let error = last_lines.lines().rfind(|line| line.contains("Error"));
-        let error = error.or_else(|| last_lines.lines().next_back());
+        let error = last_lines
+            .lines()
+            .rfind(|line| line.contains("Error"))
+            .or_else(|| last_lines.lines().next_back());
         Self {
             ending: ending.to_owned(),
             error: error.unwrap_or_default().trim().to_owned(),

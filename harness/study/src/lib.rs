@@ -66,6 +66,7 @@ pub fn open(
         shared: PROTOCOL,
         packages: packages.leak(),
     };
+
     if study.is_imported() {
         let name = study.results.clone();
         let table = Table::read(folder, study, is_output)
@@ -73,6 +74,7 @@ pub fn open(
         let facts = facts(&table.digest, String::new());
         return Ok((Box::new(table), facts));
     }
+
     let version = match worker.version.as_slice() {
         [] => String::new(),
         command => output_of(command, &folder.join(&study.folder))?,

@@ -19,8 +19,10 @@ use super::output::Output;
 const SEPARATORS: &str = r#"[ \t'":=|│]+"#;
 /// The same for a step, as in `Epoch [3/10]`.
 pub(super) const STEP_SEPARATORS: &str = r#"[ \t'":=|│\[#]+"#;
-/// The number of lines that an error shows, and their maximum length.
-const TAIL: (usize, usize) = (12, 400);
+/// The number of lines that an error shows.
+const TAIL_LINES: usize = 12;
+/// The number of characters at which a message cuts a line.
+const MAX_LINE_LENGTH: usize = 400;
 
 /// A name that steps may have, and the number after it.
 static COUNTER: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -57,13 +59,7 @@ impl Patterns {
             .iter()
             .map(|metric| metric.column.clone())
             .collect();
-        let labelled = |name: &String, separators: &str| {
-            let (label, number) = (regex::escape(name), number::expression(true));
-            let regex = Regex::new(&format!(
-                "(?:^|[^A-Za-z0-9_/.-]){label}{separators}{number}"
-            ))?;
-            Ok((regex, vec![name.clone()]))
-        };
+
         let is_given = !study.patterns.is_empty();
         let mut all: Vec<Result<_, regex::Error>> = if is_given {
             let patterns = study.patterns.iter();
@@ -71,14 +67,15 @@ impl Patterns {
         } else {
             metrics
                 .iter()
-                .map(|name| labelled(name, SEPARATORS))
+                .map(|name| compile_name(name, SEPARATORS))
                 .collect()
         };
-        let is_described =
-            |step: &String| all.iter().flatten().any(|(_, names)| names.contains(step));
-        if let Some(step) = study.step.as_ref().filter(|step| !is_described(step)) {
-            all.push(labelled(step, STEP_SEPARATORS));
+        if let Some(step) = &study.step
+            && !all.iter().flatten().any(|(_, names)| names.contains(step))
+        {
+            all.push(compile_name(step, STEP_SEPARATORS));
         }
+
         let all: Result<_, _> = all.into_iter().collect();
         Ok(Self {
             all: all.map_err(|error| format!("`pattern`: {error}"))?,
@@ -94,54 +91,71 @@ impl Patterns {
     /// # Errors
     /// It is unclear which number a name means.
     pub(super) fn read(&self, log: &[u8]) -> Result<Output, String> {
-        let (lines, mut output) = (lines(log), Output::default());
-        let mut numbers: BTreeMap<(&str, usize), Matches<'_>> = BTreeMap::new();
+        let lines = lines(log);
+        let mut output = Output::default();
+        let mut numbers = BTreeMap::new();
         for line in &lines {
-            let first_row = output.lines.len();
-            if !self.has_step {
-                read_counters(line, &mut output);
-            }
-            for (index, (regex, names)) in self.all.iter().enumerate() {
-                for (row, groups) in (first_row..).zip(regex.captures_iter(line)) {
-                    if row == output.lines.len() {
-                        output.lines.push(shortened(line));
-                    }
-                    for (name, group) in names.iter().zip(groups.iter().skip(1)) {
-                        let Some(group) = group else { continue };
-                        if self.labels.contains(name) {
-                            output.push_label(
-                                name,
-                                row,
-                                group.as_str().trim_matches([' ', ',', ';', '|']),
-                            );
-                            continue;
-                        }
-                        let matches = numbers.entry((name.as_str(), index)).or_default();
-                        let found = Found {
-                            row,
-                            line,
-                            number: group.range(),
-                        };
-                        if row > first_row && !names.iter().any(|name| self.labels.contains(name)) {
-                            return Err(found.second_in_line(matches.last(), name));
-                        }
-                        let whole = groups.get(0).filter(|_| self.metrics.contains(name));
-                        matches.add(
-                            name,
-                            found,
-                            whole.map(|whole| whole.range()),
-                            self.is_given,
-                        )?;
-                    }
-                }
-            }
+            self.read_line(line, &mut output, &mut numbers)?;
         }
+
         for ((name, _), matches) in &numbers {
             matches.check_kinds(name)?;
             matches.parse_into(name, &mut output)?;
         }
         output.sort();
         Ok(output)
+    }
+
+    /// Adds a line's labels and counters to `output`, and its other numbers to `numbers`, by their name and the index of
+    /// their pattern. Each further match of a pattern is a further row.
+    fn read_line<'a>(
+        &'a self,
+        line: &'a str,
+        output: &mut Output,
+        numbers: &mut BTreeMap<(&'a str, usize), Matches<'a>>,
+    ) -> Result<(), String> {
+        let first_row = output.lines.len();
+        if !self.has_step {
+            read_counters(line, output);
+        }
+
+        for (index, (regex, names)) in self.all.iter().enumerate() {
+            for (row, groups) in (first_row..).zip(regex.captures_iter(line)) {
+                if row == output.lines.len() {
+                    output.lines.push(shortened(line));
+                }
+
+                for (name, group) in names.iter().zip(groups.iter().skip(1)) {
+                    let Some(group) = group else { continue };
+                    if self.labels.contains(name) {
+                        let label = group.as_str().trim_matches([' ', ',', ';', '|']);
+                        output.push_label(name, row, label);
+                        continue;
+                    }
+
+                    let matches = numbers.entry((name.as_str(), index)).or_default();
+                    let found = Found {
+                        row,
+                        line,
+                        number: group.range(),
+                    };
+                    if row > first_row && !names.iter().any(|name| self.labels.contains(name)) {
+                        return Err(found.second_in_line(matches.last(), name));
+                    }
+                    if self.metrics.contains(name) {
+                        matches.add_metric(
+                            name,
+                            found,
+                            groups.get_match().range(),
+                            self.is_given,
+                        )?;
+                    } else {
+                        matches.add(found);
+                    }
+                }
+            }
+        }
+        Ok(())
     }
 }
 
@@ -158,6 +172,16 @@ fn read_counters(line: &str, output: &mut Output) {
     }
 }
 
+/// Compiles the pattern of a name with a number after it.
+fn compile_name(name: &str, separators: &str) -> Result<(Regex, Vec<String>), regex::Error> {
+    let label = regex::escape(name);
+    let number = number::expression(true);
+    let regex = Regex::new(&format!(
+        "(?:^|[^A-Za-z0-9_/.-]){label}{separators}{number}"
+    ))?;
+    Ok((regex, vec![name.to_owned()]))
+}
+
 /// Compiles a line with placeholders, or a regular expression with named groups.
 fn compile(pattern: &str, labels: &[String]) -> Result<(Regex, Vec<String>), regex::Error> {
     if pattern.contains("(?P<") || pattern.contains("(?<") {
@@ -169,13 +193,16 @@ fn compile(pattern: &str, labels: &[String]) -> Result<(Regex, Vec<String>), reg
             .collect();
         return Ok((regex, names));
     }
+
     let (start, pattern) = match pattern.strip_prefix('^') {
         Some(rest) => (r"^\s*", rest),
         // `loss` must not match the end of `val_loss`.
         None if pattern.starts_with(|c: char| c.is_ascii_alphabetic()) => (r"(?-u:\b)", pattern),
         None => ("", pattern),
     };
+
     let mut names = Vec::new();
+    // Control characters survive escaping, so U+0001 stands for each label and U+0000 for each number.
     let marked = Study::fill(pattern, |name| {
         names.push(name.to_owned());
         let is_label = labels.iter().any(|label| label == name);
@@ -185,6 +212,7 @@ fn compile(pattern: &str, labels: &[String]) -> Result<(Regex, Vec<String>), reg
         // A heading that holds only the label.
         return Ok((Regex::new(r"^\s*([^:=]+?)\s*$")?, names));
     }
+
     let words: Vec<String> = marked.split_whitespace().map(regex::escape).collect();
     let number = number::expression(!marked.contains("\0,\0") && !marked.contains("\0,*"));
     let end = if marked.ends_with('\u{1}') {
@@ -206,37 +234,40 @@ pub(super) fn names(log: &[u8]) -> BTreeSet<String> {
     let regex = Regex::new(&format!(
         r"(?:^|[^\w/.-])(\p{{L}}[\w/.@-]*){SEPARATORS}{number}"
     ));
-    let (lines, mut names) = (lines(log), BTreeSet::new());
-    for (regex, line) in regex.iter().cycle().zip(&lines) {
-        names.extend(regex.captures_iter(line).map(|groups| groups[1].to_owned()));
+
+    let mut names = BTreeSet::new();
+    for line in lines(log) {
+        let matches = regex.iter().flat_map(|regex| regex.captures_iter(&line));
+        names.extend(matches.map(|groups| groups[1].to_owned()));
     }
     names
 }
 
 /// Returns the lines without colour codes. Each state of a progress bar is a line.
 pub(super) fn lines(log: &[u8]) -> Vec<String> {
-    let plain = |line: &str| {
-        let mut parts = line.split("\u{1b}[");
-        let first = parts.next().into_iter();
-        let rest = parts.map(|part| {
-            part.split_once(char::is_alphabetic)
-                .map_or("", |(_, text)| text)
-        });
-        first.chain(rest).collect::<String>()
-    };
-    let text = String::from_utf8_lossy(log);
-    text.split(['\n', '\r'])
-        .map(plain)
+    String::from_utf8_lossy(log)
+        .split(['\n', '\r'])
+        .map(without_colours)
         .filter(|line| !line.trim().is_empty())
         .collect()
 }
 
+fn without_colours(line: &str) -> String {
+    let mut parts = line.split("\u{1b}[");
+    let first = parts.next().into_iter();
+    let rest = parts.map(|part| {
+        part.split_once(char::is_alphabetic)
+            .map_or("", |(_, text)| text)
+    });
+    first.chain(rest).collect()
+}
+
 fn shortened(line: &str) -> String {
-    let visible = line
-        .trim()
+    line.trim()
         .chars()
-        .filter(|c| *c == '\t' || !c.is_control());
-    visible.take(TAIL.1).collect()
+        .filter(|c| *c == '\t' || !c.is_control())
+        .take(MAX_LINE_LENGTH)
+        .collect()
 }
 
 /// Returns the last lines, indented for a message. The report that `torchrun` adds would hide the script's error.
@@ -251,8 +282,10 @@ pub(super) fn tail(log: &[u8]) -> String {
         .position(is_launcher)
         .filter(|end| *end > 0)
         .unwrap_or(lines.len());
-    let last = lines[end.saturating_sub(TAIL.0)..end].iter();
-    last.flat_map(|line| "\n    ".chars().chain(line.chars().take(TAIL.1)))
+
+    lines[end.saturating_sub(TAIL_LINES)..end]
+        .iter()
+        .flat_map(|line| "\n    ".chars().chain(line.chars().take(MAX_LINE_LENGTH)))
         .collect()
 }
 

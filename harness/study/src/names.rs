@@ -46,13 +46,17 @@ fn is_in(list: &str, word: &str) -> bool {
 
 impl Name {
     pub(crate) fn new(column: &str) -> Self {
-        let (mut spaced, mut lower_case) = (String::new(), 0);
+        let mut spaced = String::new();
+        let mut lower_case = 0;
         for c in column.chars() {
             // `mAP` and `IoU` are one word.
-            spaced.extend((c.is_uppercase() && lower_case > 1).then_some(' '));
+            if c.is_uppercase() && lower_case > 1 {
+                spaced.push(' ');
+            }
             spaced.push(c);
             lower_case = if c.is_lowercase() { lower_case + 1 } else { 0 };
         }
+
         let prefix = column
             .split_once(['.', '_', '/', ' '])
             .unwrap_or_default()

@@ -104,6 +104,7 @@ impl Output {
     fn add_json(&mut self, prefix: &str, document: &Value) {
         let mut leaves = Vec::new();
         flatten(prefix.to_owned(), document, &mut leaves);
+
         let first = self.rows;
         for (name, leaf) in &leaves {
             for (index, item) in leaf.as_array().into_iter().flatten().enumerate() {
@@ -114,6 +115,7 @@ impl Output {
                 }
             }
         }
+
         let last = self.rows;
         for (name, leaf) in &leaves {
             if let Some(cell) = leaf.as_str() {
@@ -126,12 +128,14 @@ impl Output {
     pub(super) fn earlier_best(&self) -> Option<&str> {
         let best = self.columns.get("best_metric")?.last()?.1?.to_bits();
         let is_best = |(_, value): &(usize, Option<f64>)| value.map(f64::to_bits) == Some(best);
-        let mut columns = self.columns.iter();
-        let (name, values) = columns.find(|(name, values)| {
+        let (name, values) = self.columns.iter().find(|(name, values)| {
             name.starts_with("log_history.eval_") && values.iter().any(is_best)
         })?;
+
+        if values.last().is_some_and(is_best) {
+            return None;
+        }
         name.strip_prefix("log_history.")
-            .filter(|_| !values.last().is_some_and(is_best))
     }
 }
 
@@ -147,18 +151,17 @@ pub(super) fn only_called<'a>(
     name: &str,
 ) -> Option<usize> {
     let is_spelt = paths.clone().any(|path| is_called(path, name));
-    let is_meant = |path: &str| {
-        if is_spelt {
-            is_called(path, name)
-        } else {
-            is_called_in_any_case(path, name)
-        }
+    let is_meant = if is_spelt {
+        is_called
+    } else {
+        is_called_in_any_case
     };
-    let mut found = paths.enumerate().filter(|(_, path)| is_meant(path));
-    found
-        .next()
-        .filter(|_| found.next().is_none())
-        .map(|(index, _)| index)
+
+    let mut matching = paths.enumerate().filter(|(_, path)| is_meant(path, name));
+    match (matching.next(), matching.next()) {
+        (Some((index, _)), None) => Some(index),
+        _ => None,
+    }
 }
 
 pub(super) fn is_called_in_any_case(path: &str, name: &str) -> bool {
@@ -167,8 +170,12 @@ pub(super) fn is_called_in_any_case(path: &str, name: &str) -> bool {
 
 /// Parses JSON or JSON Lines. Each document comes with its last line, and all its values are strings.
 pub(super) fn documents(bytes: &[u8]) -> Result<Vec<(u32, Value)>, String> {
-    let (quoted, mut all, mut start, mut line) = (quote_numbers(bytes), Vec::new(), 0, 1);
+    let quoted = quote_numbers(bytes);
     let mut stream = serde_json::Deserializer::from_slice(&quoted).into_iter();
+
+    let mut all = Vec::new();
+    let mut start = 0;
+    let mut line = 1;
     while let Some(document) = stream.next() {
         let document = document.map_err(|error| invalid_json(bytes, error.line()))?;
         let text = &quoted[start..stream.byte_offset()];
@@ -188,35 +195,36 @@ pub(super) fn is_comment(line: &str) -> bool {
 /// Describes a syntax error in a line, counted from 1.
 fn invalid_json(bytes: &[u8], line: usize) -> String {
     let text = String::from_utf8_lossy(bytes);
-    let found = text.lines().nth(line.saturating_sub(1));
-    if found.is_some_and(is_comment) {
+    let faulty_line = text.lines().nth(line.saturating_sub(1));
+    if faulty_line.is_some_and(is_comment) {
         format!("line {line}: JSON does not allow comments; remove them")
     } else {
         format!("line {line}: invalid JSON")
     }
 }
 
+/// Adds every value that is not an object to `leaves`, with its dotted path.
 pub(super) fn flatten<'a>(path: String, value: &'a Value, leaves: &mut Vec<(String, &'a Value)>) {
     let Some(object) = value.as_object() else {
         return leaves.push((path, value));
     };
     for (key, value) in object {
-        flatten(
-            if path.is_empty() {
-                key.clone()
-            } else {
-                format!("{path}.{key}")
-            },
-            value,
-            leaves,
-        );
+        let nested = if path.is_empty() {
+            key.clone()
+        } else {
+            format!("{path}.{key}")
+        };
+        flatten(nested, value, leaves);
     }
 }
 
 /// Puts every bare token of a JSON text in quotes. This keeps the last bit of numbers, and admits Python's `NaN`.
 fn quote_numbers(json: &[u8]) -> Vec<u8> {
     let mut quoted = Vec::with_capacity(json.len());
-    let (mut in_string, mut is_escaped, mut in_token) = (false, false, false);
+    let mut in_string = false;
+    let mut is_escaped = false;
+    let mut in_token = false;
+
     for &byte in json {
         let is_token = !in_string && (byte.is_ascii_alphanumeric() || b"+-.".contains(&byte));
         if is_token != in_token {

@@ -25,11 +25,14 @@ impl Pattern {
                 parts.push(Part::Placeholder(piece.to_owned()));
                 continue;
             }
+
             for (index, text) in piece.split('*').enumerate() {
-                parts.extend(
-                    (index > 0 && !matches!(parts.last(), Some(Part::Star))).then_some(Part::Star),
-                );
-                parts.extend((!text.is_empty()).then(|| Part::Text(text.to_owned())));
+                if index > 0 && !matches!(parts.last(), Some(Part::Star)) {
+                    parts.push(Part::Star);
+                }
+                if !text.is_empty() {
+                    parts.push(Part::Text(text.to_owned()));
+                }
             }
         }
         Self(parts)
@@ -55,27 +58,37 @@ impl Pattern {
     /// Returns up to two readings of a name that extend `known`. In the first, earlier parts are shortest. Seeds and
     /// folds are digits if they can be.
     pub(crate) fn matches(&self, name: &str, known: &[(String, String)]) -> Vec<Values> {
-        let mut found = Vec::new();
+        let mut readings = Vec::new();
         for wants_digits in [true, false] {
-            if found.is_empty() {
-                search(&self.0, name, wants_digits, &mut known.to_vec(), &mut found);
+            if readings.is_empty() {
+                search(
+                    &self.0,
+                    name,
+                    wants_digits,
+                    &mut known.to_vec(),
+                    &mut readings,
+                );
             }
         }
-        found
+        readings
     }
 }
 
+/// Adds the ways in which `text` matches `parts` to `readings`, by backtracking. `values` holds the placeholders so far.
 fn search(
     parts: &[Part],
     text: &str,
     wants_digits: bool,
     values: &mut Values,
-    found: &mut Vec<Values>,
+    readings: &mut Vec<Values>,
 ) {
     let Some((part, rest)) = parts.split_first() else {
-        found.extend((text.is_empty() && !found.contains(values)).then(|| values.clone()));
+        if text.is_empty() && !readings.contains(values) {
+            readings.push(values.clone());
+        }
         return;
     };
+
     let literal = match part {
         Part::Text(literal) => Some(literal),
         Part::Placeholder(name) => values
@@ -86,21 +99,22 @@ fn search(
     };
     if let Some(literal) = literal {
         if let Some(after) = text.strip_prefix(literal.as_str()) {
-            search(rest, after, wants_digits, values, found);
+            search(rest, after, wants_digits, values, readings);
         }
         return;
     }
+
     for end in (0..=text.len()).filter(|end| text.is_char_boundary(*end)) {
         let (value, after) = text.split_at(end);
         // Digits are never split, so that `{method}{seed}` reads `sgd12` in one way.
         let is_digit = |c: char| c.is_ascii_digit();
-        if found.len() > 1
-            || value.ends_with(is_digit)
-                && after.starts_with(is_digit)
-                && !matches!(rest, [Part::Text(_), ..])
-        {
+        let splits_digits = value.ends_with(is_digit)
+            && after.starts_with(is_digit)
+            && !matches!(rest, [Part::Text(_), ..]);
+        if readings.len() > 1 || splits_digits {
             continue;
         }
+
         let count = values.len();
         if let Part::Placeholder(name) = part {
             let is_index = wants_digits && ["seed", "fold"].contains(&name.as_str());
@@ -109,7 +123,7 @@ fn search(
             }
             values.push((name.clone(), value.to_owned()));
         }
-        search(rest, after, wants_digits, values, found);
+        search(rest, after, wants_digits, values, readings);
         values.truncate(count);
     }
 }

@@ -19,6 +19,13 @@ use crate::table::files::Files;
 use crate::table::{Table, totals};
 
 const MAX_METRICS: usize = 8;
+/// The words that put a metric first, in order of their weight.
+const PREFERRED_WORDS: [&str; 4] = [
+    "test",
+    "val valid validation eval dev",
+    "reward rew return returns",
+    "accuracy acc loss",
+];
 
 /// A first description of a table, for the user to correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -70,6 +77,7 @@ impl Proposal {
         };
         let (mut columns, _) = files.read(Wanted::ALL)?;
         totals::remove(&mut columns, &|_| false);
+
         let mut proposal = Self {
             rows: columns.rows,
             ..Self::default()
@@ -78,6 +86,7 @@ impl Proposal {
         if let Some(wide) = &wide {
             wide.apply(&mut columns, &mut proposal)?;
         }
+
         let mut rest = proposal.choose_roles(&columns, candidates(&columns));
         if let Some(wide) = &wide {
             rest.retain(|candidate| wide.allows_metric(&candidate.column.name));
@@ -88,6 +97,7 @@ impl Proposal {
         }
         let directions = proposal.choose_directions(&columns);
         proposal.is_relative = proposal.has_relative_scale(&columns);
+
         let names = columns.all.iter().map(|column| &column.name);
         proposal.unused = names.filter(|name| !proposal.uses(name)).cloned().collect();
         if let Some(wide) = wide {
@@ -111,21 +121,17 @@ impl Proposal {
 
     /// Returns the proposed study, as far as importing needs it.
     fn study(&self) -> Study {
-        let field = |column: &String| {
-            let mut field = Field::default();
-            (field.name, field.column) = (column.clone(), column.clone());
-            field
-        };
         let mut study = Study::default();
         study.axes = self
             .axes
             .iter()
             .map(|axis| &axis.0)
             .chain(&self.folds)
-            .map(field)
+            .map(|column| field(column))
             .collect();
         study.metrics = self.metrics.iter().map(|metric| field(&metric.0)).collect();
-        (study.seed, study.step) = (self.seed.clone(), self.step.clone());
+        study.seed.clone_from(&self.seed);
+        study.step.clone_from(&self.step);
         study.folds.clone_from(&self.folds);
         study
     }
@@ -136,58 +142,22 @@ impl Proposal {
         columns: &Columns,
         mut rest: Vec<Candidate<'_>>,
     ) -> Result<(), String> {
-        // scikit-learn's means repeat the results of its folds.
-        let is_derived = |candidate: &Candidate<'_>| {
-            self.columns.is_some()
-                && candidate.name.whole.starts_with("mean-")
-                && candidate.name.is_result()
-        };
-        rest.retain(|candidate| {
-            let name = &candidate.name;
-            candidate.is_numeric
-                && !name.is_setting()
-                && !name.has("start end rank")
-                && !is_derived(candidate)
-                // Sacred stores a metric's steps beside its values.
-                && candidate.column.name.strip_suffix(".steps").is_none()
-        });
-        let preferences: [fn(&Candidate<'_>) -> bool; 2] = [
-            |candidate| !candidate.name.is_counter(),
-            |candidate| candidate.column.varies(),
-        ];
-        for is_preferred in preferences {
-            if rest.iter().any(is_preferred) {
-                rest.retain(is_preferred);
-            }
-        }
-        let is_quality =
-            |candidate: &Candidate<'_>| candidate.name.is_result() && !candidate.name.is_cost();
-        if rest
-            .iter()
-            .any(|candidate| is_quality(candidate) && candidate.direction().is_some())
-        {
-            rest.retain(|candidate| candidate.direction().is_some());
-        } else if rest.iter().any(is_quality) {
-            rest.retain(|candidate| candidate.name.is_result());
-        }
+        rest.retain(|candidate| self.could_be_metric(candidate));
+        keep_likeliest_metrics(&mut rest);
         rest.sort_by_key(|Candidate { name, .. }| {
-            let preferred = [
-                "test",
-                "val valid validation eval dev",
-                "reward rew return returns",
-                "accuracy acc loss",
-            ];
             (
                 name.is_cost(),
                 !name.is_result(),
-                preferred.map(|words| !name.has(words)),
+                PREFERRED_WORDS.map(|words| !name.has(words)),
             )
         });
+
         let first = rest.first().ok_or(
             "no column of results was found; the table needs a header, and a row of numbers for each run or step",
         )?;
         columns.numbers(&first.column.name)?;
         rest.retain(|candidate| columns.numbers(&candidate.column.name).is_ok());
+
         if let Some(index) = validation(&rest) {
             // The test metric can be read at the best validation step only if it was logged there.
             let mut cells = rest[index].column.cells().zip(rest[0].column.cells());
@@ -196,6 +166,7 @@ impl Proposal {
             self.validation = Some((rest[index].column.name.clone(), has_curves));
             rest[1..=index].rotate_right(1);
         }
+
         rest.truncate(MAX_METRICS);
         self.metrics = rest
             .iter()
@@ -204,10 +175,29 @@ impl Proposal {
         Ok(())
     }
 
+    fn could_be_metric(&self, candidate: &Candidate<'_>) -> bool {
+        let name = &candidate.name;
+        // scikit-learn's means repeat the results of its folds.
+        let is_derived =
+            self.columns.is_some() && name.whole.starts_with("mean-") && name.is_result();
+        // Sacred stores a metric's steps beside its values.
+        let holds_steps = candidate.column.name.strip_suffix(".steps").is_some();
+
+        candidate.is_numeric
+            && !name.is_setting()
+            && !name.has("start end rank")
+            && !is_derived
+            && !holds_steps
+    }
+
     /// Marks the metrics whose direction is only assumed.
     fn doubt_directions(&mut self) {
-        let unknown = self.metrics.iter().filter(|metric| metric.1.is_none());
-        let unknown: Vec<&str> = unknown.map(|metric| metric.0.as_str()).collect();
+        let unknown: Vec<&str> = self
+            .metrics
+            .iter()
+            .filter(|(_, direction)| direction.is_none())
+            .map(|(name, _)| name.as_str())
+            .collect();
         if !unknown.is_empty() {
             let names = unknown.join(", ");
             self.unconfirmed.push(format!(
@@ -217,16 +207,46 @@ impl Proposal {
     }
 }
 
+fn field(column: &str) -> Field {
+    let mut field = Field::default();
+    column.clone_into(&mut field.name);
+    column.clone_into(&mut field.column);
+    field
+}
+
+/// Removes counters, constants and columns with unfamiliar names, each only if something better remains.
+fn keep_likeliest_metrics(candidates: &mut Vec<Candidate<'_>>) {
+    if candidates
+        .iter()
+        .any(|candidate| !candidate.name.is_counter())
+    {
+        candidates.retain(|candidate| !candidate.name.is_counter());
+    }
+    if candidates.iter().any(|candidate| candidate.column.varies()) {
+        candidates.retain(|candidate| candidate.column.varies());
+    }
+
+    let is_quality =
+        |candidate: &Candidate<'_>| candidate.name.is_result() && !candidate.name.is_cost();
+    if candidates
+        .iter()
+        .any(|candidate| is_quality(candidate) && candidate.direction().is_some())
+    {
+        candidates.retain(|candidate| candidate.direction().is_some());
+    } else if candidates.iter().any(is_quality) {
+        candidates.retain(|candidate| candidate.name.is_result());
+    }
+}
+
 /// Returns the index of the validation metric that goes with the first metric, if that is a test metric.
 fn validation(metrics: &[Candidate<'_>]) -> Option<usize> {
     let test = &metrics.first().filter(|first| first.name.has("test"))?.name;
-    let is_validation = |index: &usize| {
-        let metric = &metrics[*index];
-        metric.name.has("val valid validation dev")
-            && !metric.name.is_cost()
-            && metric.direction().is_some()
-    };
     (1..metrics.len())
-        .filter(is_validation)
+        .filter(|&index| {
+            let metric = &metrics[index];
+            metric.name.has("val valid validation dev")
+                && !metric.name.is_cost()
+                && metric.direction().is_some()
+        })
         .min_by_key(|index| metrics[*index].name.quantity() != test.quantity())
 }

@@ -1,7 +1,7 @@
 //! Reads a study's metrics from a saved run, and says where each came from.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use harness_core::diagnostics::nearest;
 use harness_core::manifest::Study;
@@ -33,8 +33,9 @@ impl Reading {
     /// Compares the curves to the bit, with NaN equal to itself.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         let bits = |(step, value): &(u64, f64)| (*step, value.to_bits());
-        let [own, other] = [self, other].map(|reading| reading.curves.iter().flatten().map(bits));
-        own.eq(other)
+        let [first, second] =
+            [self, other].map(|reading| reading.curves.iter().flatten().map(bits));
+        first.eq(second)
     }
 }
 
@@ -50,23 +51,21 @@ pub(super) struct Reader<'a> {
 impl Reader<'_> {
     /// Reads the metrics. Each comes from the newest matching file that has it.
     pub(super) fn read(&self) -> Result<Reading, Failure> {
-        let (outputs, step) = (self.outputs()?, self.study.step.as_deref());
+        let outputs = self.outputs()?;
+        let step = self.study.step.as_deref();
         let known: Vec<&str> = outputs
             .iter()
             .flat_map(|(_, output)| output.names())
             .collect();
         let absent =
             |name: &str| Failure::Unreadable(self.absent(name, &known, outputs.is_empty()));
+
         let mut reading = Reading::default();
         if self.call.results.is_empty() {
             reading.lengths = counters::in_log(&bytes(&self.run.log()).unwrap_or_default());
         }
-        for metric in self
-            .study
-            .metrics
-            .iter()
-            .map(|metric| metric.column.as_str())
-        {
+        for field in &self.study.metrics {
+            let metric = field.column.as_str();
             let query = Query {
                 metric,
                 step,
@@ -74,77 +73,88 @@ impl Reader<'_> {
                 is_only: self.study.metrics.len() == 1,
             };
             let (file, output, curve) = find(&outputs, &query)?.ok_or_else(|| absent(metric))?;
+
             reading.origins.push(origin(metric, file, output, &curve));
-            let best = output
-                .earlier_best()
-                .filter(|_| curve.column.starts_with("log_history.eval_"));
-            reading.notes.extend(best.map(|best| format!(
-                "Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."
-            )));
+            if curve.column.starts_with("log_history.eval_")
+                && let Some(best) = output.earlier_best()
+            {
+                reading.notes.push(format!("Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."));
+            }
             reading.notes.extend(curve.steps.note(metric));
             reading.lengths.extend(counters::in_columns(output, step));
             reading.has_steps |= matches!(curve.steps, Steps::Counted(_));
             reading.curves.push(curve.points);
         }
-        match step.filter(|step| !known.iter().any(|name| is_called(name, step))) {
-            Some(step) => Err(absent(step)),
-            None => Ok(reading),
+
+        if let Some(step) = step
+            && !known.iter().any(|name| is_called(name, step))
+        {
+            return Err(absent(step));
         }
+        Ok(reading)
     }
 
     /// Parses the log, or else the files of results with their names, newest first.
     fn outputs(&self) -> Result<Vec<(String, Output)>, Failure> {
-        let (run, results) = (self.run, &self.call.results);
+        let results = &self.call.results;
         if results.is_empty() {
-            let log = bytes(&run.log()).map_err(Failure::Unreadable)?;
-            return Ok(vec![(
-                String::new(),
-                self.patterns.read(&log).map_err(Failure::Fatal)?,
-            )]);
+            let log = bytes(&self.run.log()).map_err(Failure::Unreadable)?;
+            let output = self.patterns.read(&log).map_err(Failure::Fatal)?;
+            return Ok(vec![(String::new(), output)]);
         }
-        let directory = run.0.join(&self.record.directory);
-        let parse = |file: &Path| {
-            let own = file
-                .strip_prefix(run.out())
-                .map(|name| Path::new("{out}").join(name));
-            let own = own.or_else(|_| file.strip_prefix(&directory).map(Path::to_owned));
-            let name = own.map_or_else(|_| results.clone(), |name| name.display().to_string());
-            match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
-                Ok(output) => Ok((name, output)),
-                Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
-            }
+
+        let files = self.run.results(results, &self.directory());
+        files.iter().rev().map(|file| self.parse(file)).collect()
+    }
+
+    /// Returns the run's working directory.
+    fn directory(&self) -> PathBuf {
+        self.run.0.join(&self.record.directory)
+    }
+
+    /// Parses a file of results, and returns it with the name by which the user knows it.
+    fn parse(&self, file: &Path) -> Result<(String, Output), Failure> {
+        let name = if let Ok(name) = file.strip_prefix(self.run.out()) {
+            Path::new("{out}").join(name).display().to_string()
+        } else if let Ok(name) = file.strip_prefix(self.directory()) {
+            name.display().to_string()
+        } else {
+            self.call.results.clone()
         };
-        run.results(results, &directory)
-            .iter()
-            .rev()
-            .map(|file| parse(file))
-            .collect()
+
+        match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
+            Ok(output) => Ok((name, output)),
+            Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
+        }
     }
 
     /// Says that a name is absent, and which names or files there are instead.
     fn absent(&self, name: &str, known: &[&str], has_no_file: bool) -> String {
         let results = &self.study.results;
-        let written = || self.run.written(&self.run.0.join(&self.record.directory));
-        if !results.is_empty() {
-            let selection = self
-                .call
-                .selection
-                .iter()
-                .map(|(axis, value)| format!("`{axis}` = `{value}`"));
-            return match listed(selection, 5, ", ") {
-                _ if has_no_file => format!(
-                    "the script wrote no `{results}`; correct `results`{}",
-                    written()
-                ),
-                selection if selection.is_empty() => {
-                    format!("{results}: {}", unknown_column(name, known))
-                }
-                selection => format!(
-                    "{results}: no row or column gives `{name}` for {selection}, which the command does not pass; found: {}",
-                    listed(known.iter().map(|name| format!("`{name}`")), 40, ", ")
-                ),
-            };
+        if results.is_empty() {
+            return self.absent_from_log(name);
         }
+        if has_no_file {
+            let written = self.run.written(&self.directory());
+            return format!("the script wrote no `{results}`; correct `results`{written}");
+        }
+        if self.call.selection.is_empty() {
+            return format!("{results}: {}", unknown_column(name, known));
+        }
+
+        let selection = self
+            .call
+            .selection
+            .iter()
+            .map(|(axis, value)| format!("`{axis}` = `{value}`"));
+        format!(
+            "{results}: no row or column gives `{name}` for {}, which the command does not pass; found: {}",
+            listed(selection, 5, ", "),
+            listed(known.iter().map(|name| format!("`{name}`")), 40, ", ")
+        )
+    }
+
+    fn absent_from_log(&self, name: &str) -> String {
         let mut seen = Vec::from_iter(log::names(&bytes(&self.run.log()).unwrap_or_default()));
         let near = nearest(name, seen.iter().map(String::as_str)).map(str::to_owned);
         let overlaps = |other: &str| {
@@ -152,6 +162,7 @@ impl Reader<'_> {
         };
         seen.sort_by_key(|other| (Some(other) != near.as_ref(), !overlaps(other)));
         let seen = listed(seen.iter().map(|name| format!("`{name}`")), 12, ", ");
+
         let remedy = if !self.study.patterns.is_empty() {
             "correct `pattern`".to_owned()
         } else if seen.is_empty() {
@@ -161,7 +172,8 @@ impl Reader<'_> {
                 "the script printed {seen}; use one of these in `metrics`, describe the line in `pattern`, or name a file in `results`"
             )
         };
-        format!("no printed line gives `{name}`; {remedy}{}", written())
+        let written = self.run.written(&self.directory());
+        format!("no printed line gives `{name}`; {remedy}{written}")
     }
 }
 
@@ -174,7 +186,8 @@ fn find<'a>(
     outputs: &'a [(String, Output)],
     query: &Query<'_>,
 ) -> Result<Option<(&'a str, &'a Output, Curve<'a>)>, Failure> {
-    let (mut found, mut splits) = (None, BTreeSet::new());
+    let mut newest = None;
+    let mut splits = BTreeSet::new();
     for (file, output) in outputs {
         let place = if file.is_empty() {
             String::new()
@@ -187,8 +200,12 @@ fn find<'a>(
         else {
             continue;
         };
-        let (first, ..) = found.get_or_insert((file.as_str(), output, curve));
-        splits.extend(Some(Split::all_in(file)).filter(|named| !named.is_empty()));
+
+        let (first, ..) = newest.get_or_insert((file.as_str(), output, curve));
+        let named_splits = Split::all_in(file);
+        if !named_splits.is_empty() {
+            splits.insert(named_splits);
+        }
         if splits.len() > 1 {
             return Err(Failure::Fatal(format!(
                 "`{}` is in both `{first}` and `{file}`; choose one in `results`",
@@ -196,7 +213,7 @@ fn find<'a>(
             )));
         }
     }
-    Ok(found)
+    Ok(newest)
 }
 
 fn origin(metric: &str, file: &str, output: &Output, curve: &Curve<'_>) -> String {

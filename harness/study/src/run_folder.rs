@@ -38,8 +38,9 @@ pub(super) struct Call {
 impl Call {
     /// Returns the arguments, with only the value of each `--option=value`.
     pub(super) fn values(&self) -> impl Iterator<Item = &str> {
-        let words = self.arguments.iter();
-        words.filter_map(|word| word.rsplit('=').next())
+        self.arguments
+            .iter()
+            .filter_map(|word| word.rsplit('=').next())
     }
 }
 
@@ -111,10 +112,11 @@ impl RunFolder {
 
     /// Changes the run's record, if it has one.
     pub(super) fn amend(&self, change: impl FnOnce(&mut RunRecord)) -> io::Result<()> {
-        self.record().map_or(Ok(()), |mut record| {
-            change(&mut record);
-            self.finish(&record)
-        })
+        let Some(mut record) = self.record() else {
+            return Ok(());
+        };
+        change(&mut record);
+        self.finish(&record)
     }
 
     /// Marks the run as unfinished.
@@ -139,9 +141,9 @@ impl RunFolder {
         else {
             return Ok(());
         };
-        let mut folders = (1..u32::MAX)
-            .map(|number| PathBuf::from(format!("{}{EARLIER}{number}", folder.display())));
-        let free = folders
+
+        let free = (1..u32::MAX)
+            .map(|number| PathBuf::from(format!("{}{EARLIER}{number}", folder.display())))
             .find(|folder| !folder.join(name).exists())
             .unwrap_or_default();
         // The lock file also marks the folder as ours.
@@ -155,26 +157,27 @@ impl RunFolder {
         if let Some(rest) = results.strip_prefix("{out}") {
             return glob(&self.0, &format!("out{rest}"));
         }
+
         let name = results.rsplit('/').next().unwrap_or_default();
-        let mut found = glob(&self.collected(), &format!("*/{name}"));
+        let mut files = glob(&self.collected(), &format!("*/{name}"));
         if !is_outside(results) {
-            found.extend([glob(&self.out(), results), glob(directory, results)].concat());
+            files.extend(glob(&self.out(), results));
+            files.extend(glob(directory, results));
         }
-        found
+        files
     }
 
     /// Lists the files that the run wrote, for a message.
     pub(super) fn written(&self, directory: &Path) -> String {
         let mut names = Vec::new();
         for (prefix, folder) in [("{out}/", self.out().as_path()), ("", directory)] {
-            let files = glob(folder, "**/*");
-            names.extend(files.iter().filter_map(|file| {
-                Some(format!(
-                    "`{prefix}{}`",
-                    file.strip_prefix(folder).ok()?.display()
-                ))
-            }));
+            for file in glob(folder, "**/*") {
+                if let Ok(name) = file.strip_prefix(folder) {
+                    names.push(format!("`{prefix}{}`", name.display()));
+                }
+            }
         }
+
         names.sort_by_key(|name| {
             (
                 !name.contains(".csv") && !name.contains(".json"),
@@ -200,30 +203,38 @@ pub(super) fn is_outside(path: &str) -> bool {
 
 /// Returns the files that match a path with `*` and `**`, oldest first.
 pub(super) fn glob(folder: &Path, pattern: &str) -> Vec<PathBuf> {
-    let mut found = vec![if pattern.starts_with('/') {
-        "/".into()
+    let start = if pattern.starts_with('/') {
+        Path::new("/")
     } else {
-        folder.to_owned()
-    }];
+        folder
+    };
+    let mut paths = vec![start.to_owned()];
+
     for part in pattern.split('/').filter(|part| !part.is_empty()) {
         if part == "**" {
-            let below = found.iter().flat_map(WalkDir::new).flatten();
-            let folders = below.filter(|entry| entry.depth() == 0 || entry.file_type().is_dir());
-            found = folders.map(DirEntry::into_path).collect();
+            paths = paths
+                .iter()
+                .flat_map(WalkDir::new)
+                .flatten()
+                .filter(|entry| entry.depth() == 0 || entry.file_type().is_dir())
+                .map(DirEntry::into_path)
+                .collect();
         } else if part.contains('*') {
-            let below = found.iter().flat_map(|folder| entries(folder));
-            found = below
+            paths = paths
+                .iter()
+                .flat_map(|folder| entries(folder))
                 .filter(|entry| matches_pattern(&entry.file_name().to_string_lossy(), part))
                 .map(|entry| entry.path())
                 .collect();
         } else {
-            found.iter_mut().for_each(|path| path.push(part));
+            paths.iter_mut().for_each(|path| path.push(part));
         }
     }
-    found.retain(|path| path.is_file());
+
+    paths.retain(|path| path.is_file());
     // The length orders `checkpoint-9` before `checkpoint-10`.
-    found.sort_by_cached_key(|path| (modified(path), path.as_os_str().len(), path.clone()));
-    found
+    paths.sort_by_cached_key(|path| (modified(path), path.as_os_str().len(), path.clone()));
+    paths
 }
 
 /// Waits for a lock that excludes other threads, processes and cluster nodes.
@@ -234,6 +245,7 @@ pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, Fa
     let file = fs::create_dir_all(folder)
         .and_then(|()| File::create(&path))
         .map_err(fail)?;
+
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),

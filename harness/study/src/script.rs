@@ -40,6 +40,9 @@ use super::reading::Reading;
 use super::run_folder::{Call, OUTPUTS, RunFolder, Stop, lock};
 use super::workspace::{Inputs, Listing, Provided, content, entries, is_code};
 
+/// The number of characters of a setting in the name of a run's folder.
+const MAX_SETTING_LENGTH: usize = 80;
+
 /// A script with its folder.
 #[derive(Debug)]
 pub(crate) struct Script {
@@ -113,6 +116,53 @@ pub(super) fn is_repeated(experiment: &ExperimentSpec, point: &Axes) -> bool {
         })
 }
 
+/// Returns whether a task's run is the one that is made twice.
+fn is_first_run(task: &Task<'_>) -> bool {
+    task.cell.replicate == 0 && is_repeated(task.experiment, &task.cell.axes)
+}
+
+/// Returns whether a real path belongs to a study, and not to its script. `home` is the study's folder as it was given.
+fn belongs_to_study(
+    path: &Path,
+    home: &Path,
+    real_home: &Path,
+    is_output: &dyn Fn(&Path) -> bool,
+) -> bool {
+    // `is_output` knows the project by the path that it was opened with.
+    let given = path
+        .strip_prefix(real_home)
+        .map_or_else(|_| path.to_owned(), |name| home.join(name));
+    // The first report adds this folder.
+    let is_manual = given == home.join("docs")
+        && entries(path).all(|page| is_output(&given.join(page.file_name())));
+
+    is_manual
+        || path.ends_with("paper.toml")
+        || path.join("paper.toml").is_file()
+        || is_output(&given)
+}
+
+/// Returns the digest in the name of a folder of runs. `code` holds source files with their fingerprints.
+fn version_digest(
+    code: &[(PathBuf, String)],
+    sources: &Sources,
+    command: &[String],
+    version: &str,
+) -> String {
+    let files: Vec<_> = code
+        .iter()
+        .map(|(name, content)| format!("{} {content}", name.display()))
+        .collect();
+    let code = short_digest(files.iter().map(String::as_str)).to_string();
+
+    let parts = [&code, &sources.digest]
+        .into_iter()
+        .chain(command)
+        .map(String::as_str)
+        .chain([version]);
+    format!("{:016x}", short_digest(parts))
+}
+
 impl Script {
     pub(super) fn open(
         slug: &'static str,
@@ -124,61 +174,42 @@ impl Script {
     ) -> Result<Self, String> {
         let fail = |error| format!("`folder` {}: {error}", study.folder);
         let real_home = home.canonicalize().map_err(fail)?;
-        let is_excluded = |path: &Path| {
-            // `is_output` knows the project by the path that it was opened with.
-            let given = path
-                .strip_prefix(&real_home)
-                .map_or_else(|_| path.to_owned(), |name| home.join(name));
-            // The first report adds this folder.
-            let is_manual = given == home.join("docs")
-                && entries(path).all(|page| is_output(&given.join(page.file_name())));
-            is_manual
-                || path.ends_with("paper.toml")
-                || path.join("paper.toml").is_file()
-                || is_output(&given)
-        };
+        let is_excluded = |path: &Path| belongs_to_study(path, home, &real_home, is_output);
         let mut listing =
             Listing::read(&home.join(&study.folder), &study.shared, &is_excluded).map_err(fail)?;
         listing.include_named(&[&study.command[..], &worker.sources].concat());
-        let code = listing.copied.iter().filter(|name| is_code(name));
-        let all: Vec<_> = code
+
+        let all_code: Vec<_> = listing
+            .copied
+            .iter()
+            .filter(|name| is_code(name))
             .map(|name| (name.clone(), content(&listing.root.join(name))))
             .collect();
-        let mut named = all.clone();
-        named.retain(|(name, _)| {
+        let mut named_code = all_code.clone();
+        named_code.retain(|(name, _)| {
             study
                 .command
                 .iter()
                 .any(|word| name == Path::new(word.trim_start_matches("./")))
         });
+
         // Files in the command may be outputs; each run's record covers those that are not.
         let worker = Worker {
             command: Vec::new(),
             ..worker.clone()
         };
         let sources = Sources::read(&listing.root, &worker, &is_excluded)?;
-        let [digest, former_digest] = [&named, &all].map(|code| {
-            let files: Vec<_> = code
-                .iter()
-                .map(|(name, content)| format!("{} {content}", name.display()))
-                .collect();
-            let code = short_digest(files.iter().map(String::as_str)).to_string();
-            let parts = [&code, &sources.digest].into_iter().chain(&study.command);
-            format!(
-                "{:016x}",
-                short_digest(parts.map(String::as_str).chain([version]))
-            )
-        });
+
         let passed = Study::placeholders(&study.command);
         let axes = study.axes.iter().map(|axis| axis.column.clone());
         let selecting: Vec<String> = axes.filter(|axis| !passed.contains(axis)).collect();
         Ok(Self {
-            digest,
-            former_digest,
+            digest: version_digest(&named_code, &sources, &study.command, version),
+            former_digest: version_digest(&all_code, &sources, &study.command, version),
             setup: format!("{:016x}", short_digest([&sources.digest, version])),
             patterns: Patterns::new(&study, &selecting)?,
             selecting,
-            named_code: named.into_iter().collect(),
+            named_code: named_code.into_iter().collect(),
             provided: Mutex::default(),
             devices: OnceLock::new(),
             environment: Environment::new(&listing),
@@ -221,11 +252,14 @@ impl Script {
 
     /// Returns the command of a run. An argument that becomes empty is dropped, so that an axis can switch a flag.
     pub(super) fn arguments(&self, study: Option<&Study>, point: &Axes, seed: u64) -> Vec<String> {
-        let argument = |word: &String| {
-            Some(self.fill(word, study, point, seed))
-                .filter(|filled| word.is_empty() || !filled.is_empty())
-        };
-        self.study.command.iter().filter_map(argument).collect()
+        let mut arguments = Vec::new();
+        for word in &self.study.command {
+            let argument = self.fill(word, study, point, seed);
+            if word.is_empty() || !argument.is_empty() {
+                arguments.push(argument);
+            }
+        }
+        arguments
     }
 
     /// Returns the folder of this version's runs.
@@ -243,14 +277,13 @@ impl Script {
 
     /// Returns a replicate's `{seed}`. Replicates beyond the study's `seeds`, and all under another root seed, get new ones.
     fn seed(&self, task: &Task<'_>, replicate: u32) -> u64 {
-        let chosen = self
-            .study
-            .seeds
-            .get(replicate as usize)
-            .filter(|_| task.root_seed == ROOT_SEED);
+        if task.root_seed == ROOT_SEED
+            && let Some(&seed) = self.study.seeds.get(replicate as usize)
+        {
+            return seed;
+        }
         // 31 of a worker's 53 bits, which every library accepts.
-        let derived = || task.seed(Study::STREAM, replicate).unwrap_or_default() >> 22;
-        chosen.copied().unwrap_or_else(derived)
+        task.seed(Study::STREAM, replicate).unwrap_or_default() >> 22
     }
 
     /// Returns the name of a run's folder, and its call.
@@ -260,67 +293,65 @@ impl Script {
         let selection = self
             .selecting
             .iter()
-            .filter(|axis| !in_results.contains(axis));
+            .filter(|axis| !in_results.contains(axis))
+            .map(|axis| {
+                let value = self.fill(&format!("{{{axis}}}"), task.study, point, seed);
+                (axis.clone(), value)
+            })
+            .collect();
+
         let call = Call {
             arguments: self.arguments(task.study, point, seed),
             results: self.fill(&self.study.results, task.study, point, seed),
-            selection: selection
-                .map(|axis| {
-                    (
-                        axis.clone(),
-                        self.fill(&format!("{{{axis}}}"), task.study, point, seed),
-                    )
-                })
-                .collect(),
+            selection,
         };
+        (self.run_name(point, seed, &call.arguments), call)
+    }
+
+    /// Names a run's folder after its setting, its seed and a digest of its arguments.
+    fn run_name(&self, point: &Axes, seed: u64, arguments: &[String]) -> String {
         let passed = self
             .study
             .axes
             .iter()
-            .filter(|axis| !self.selecting.contains(&axis.column));
+            .filter(|axis| !self.selecting.contains(&axis.column))
+            .map(|axis| axis.name.as_str());
         // Hydra's parser refuses most punctuation in a path.
-        let setting: String = Study::name_of(
-            &point
-                .only(passed.map(|axis| axis.name.as_str()))
-                .to_string(),
-        )
-        .chars()
-        .filter(char::is_ascii)
-        .take(80)
-        .collect();
-        let digest = short_digest(call.arguments.iter().map(String::as_str)) >> 16;
-        (
-            Study::name_of(&format!("{setting} seed {seed} {digest:012x}")),
-            call,
-        )
+        let setting: String = Study::name_of(&point.only(passed).to_string())
+            .chars()
+            .filter(char::is_ascii)
+            .take(MAX_SETTING_LENGTH)
+            .collect();
+
+        let digest = short_digest(arguments.iter().map(String::as_str)) >> 16;
+        Study::name_of(&format!("{setting} seed {seed} {digest:012x}"))
     }
 
+    /// Makes or reuses a cell's run, and records its metrics.
     pub(super) fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
         let stop = || context.check_stop().map_err(|_| Failure::Interrupted);
         let callbacks = Callbacks {
             stop: &stop,
             progress: task.progress,
         };
-        let (cell, folder) = (task.cell, self.folder(task.store));
-        let (name, call) = self.call(task, &cell.axes, cell.replicate);
-        let mut result = self.examined(task, callbacks);
-        let keep_diverged = |name: &str| {
-            let _lock = lock(&folder, name, &stop);
-            let keys = Some(self.divergence_keys());
-            // If this fails, the run is only made again.
-            drop(RunFolder(folder.join(name)).amend(|record| record.diverged_under = keys));
-        };
-        let is_first = cell.replicate == 0 && is_repeated(task.experiment, &cell.axes);
-        if is_first && let Ok(reading) = &result {
-            match self.obtain(&folder, &format!("{name}-again"), &call, callbacks) {
+        let folder = self.folder(task.store);
+        let (name, call) = self.call(task, &task.cell.axes, task.cell.replicate);
+
+        let mut result = self.obtain_for_cell(task, callbacks);
+        if is_first_run(task)
+            && let Ok(reading) = &result
+        {
+            let second_name = format!("{name}-again");
+            match self.obtain(&folder, &second_name, &call, callbacks) {
                 Ok(again) => context.scalar(Study::REPEATS, f64::from(reading.is_same(&again)))?,
                 Err(Failure::Crash(..)) if self.study.failures_diverge => {
-                    keep_diverged(&format!("{name}-again"));
+                    self.keep_diverged(&folder, &second_name, &stop);
                     context.scalar(Study::REPEATS, 0.0)?;
                 }
                 Err(failure) => result = Err(failure),
             }
         }
+
         let (reading, outcome) = match result {
             Ok(reading) => (reading, Outcome::Done),
             Err(Failure::Interrupted) => return Err(CellError::Interrupted),
@@ -329,7 +360,7 @@ impl Script {
                 return Ok(Outcome::Skipped { reason });
             }
             Err(Failure::Crash(_, cause)) if self.study.failures_diverge => {
-                keep_diverged(&name);
+                self.keep_diverged(&folder, &name, &stop);
                 self.as_diverged(&RunFolder(folder.join(name)), &call, &cause)
             }
             Err(Failure::Crash(message, _)) => {
@@ -338,6 +369,20 @@ impl Script {
             }
             Err(failure) => return Err(CellError::Bug(failure.message().to_owned())),
         };
+        self.record(reading, context)?;
+        Ok(outcome)
+    }
+
+    /// Notes that a run's crash counts as a divergence, so that the run is reused.
+    fn keep_diverged(&self, folder: &Path, name: &str, stop: Stop<'_>) {
+        let _lock = lock(folder, name, stop);
+        let keys = Some(self.divergence_keys());
+        // If this fails, the run is only made again.
+        drop(RunFolder(folder.join(name)).amend(|record| record.diverged_under = keys));
+    }
+
+    /// Records a run's notes, lengths and curves in its cell.
+    fn record(&self, reading: Reading, context: &CellContext<'_>) -> Result<(), CellError> {
         for note in BTreeSet::from_iter(reading.notes) {
             context.scalar(&format!("{}{note}", Study::NOTE), 1.0)?;
         }
@@ -347,12 +392,13 @@ impl Script {
         for (counter, length) in reading.lengths {
             context.scalar(&format!("{}{counter}", Study::LENGTH), length)?;
         }
+
         for (metric, curve) in self.study.metrics.iter().zip(reading.curves) {
             for (step, value) in curve {
                 context.at(step, &[(&metric.name, value)])?;
             }
         }
-        Ok(outcome)
+        Ok(())
     }
 
     /// Returns what a crashed run had reported, followed by NaN.
@@ -362,12 +408,12 @@ impl Script {
             .and_then(|record| self.read(run, &record, call).ok());
         let mut reading = partial.unwrap_or_default();
         reading.curves.resize(self.study.metrics.len(), Vec::new());
+
         let last_steps = reading.curves.iter().filter_map(|curve| curve.last());
         let step = last_steps.map(|(step, _)| step + 1).max().unwrap_or(1);
-        reading
-            .curves
-            .iter_mut()
-            .for_each(|curve| curve.push((step, f64::NAN)));
+        for curve in &mut reading.curves {
+            curve.push((step, f64::NAN));
+        }
         reading.notes.push(cause.note());
         (reading, Outcome::Diverged { step })
     }

@@ -17,7 +17,7 @@ use harness_core::{Axes, Cell, CellResult, Outcome, Value};
 
 use self::files::Files;
 use self::notes::Notes;
-use crate::columns::{Column, Columns, NONE, Wanted, refined};
+use crate::columns::{Column, Columns, NONE, Wanted, refine};
 use crate::counters::{is_counter, length};
 use crate::names::Name;
 use crate::output::is_called_in_any_case;
@@ -33,6 +33,12 @@ fn is_state(column: &str) -> bool {
     ["state", "status"]
         .iter()
         .any(|name| column.eq_ignore_ascii_case(name))
+}
+
+fn is_unfinished(state: &str) -> bool {
+    UNFINISHED
+        .split(' ')
+        .any(|word| word.eq_ignore_ascii_case(state))
 }
 
 /// A row's position in the study.
@@ -71,8 +77,10 @@ impl Table {
         study: Study,
         is_output: &dyn Fn(&Path) -> bool,
     ) -> Result<Self, String> {
-        let fields = study.axes.iter().chain(&study.metrics);
-        let named: Vec<&String> = fields
+        let named: Vec<&String> = study
+            .axes
+            .iter()
+            .chain(&study.metrics)
             .map(|field| &field.column)
             .chain(&study.seed)
             .chain(&study.step)
@@ -83,6 +91,7 @@ impl Table {
                 || Name::new(name).is_fold()
                 || study.step.is_some() && study.columns.is_none() && is_counter(name)
         };
+
         let wide = study.columns.as_deref().map(Pattern::new);
         let is_wide = |name: &str| {
             let is_match = wide
@@ -90,6 +99,7 @@ impl Table {
                 .is_some_and(|wide| !wide.matches(name, &[]).is_empty());
             is_match && !study.ignore.iter().any(|ignored| ignored == name)
         };
+
         let files = Files {
             folder,
             results: &study.results,
@@ -106,8 +116,11 @@ impl Table {
             step: study.step.as_deref(),
             is_run: false,
         })?;
-        for name in named.iter().filter(|_| wide.is_none()) {
-            columns.shorten(name);
+
+        if wide.is_none() {
+            for name in &named {
+                columns.shorten(name);
+            }
         }
         let indices = [&study.seed, &study.step, &study.tasks, &study.folds];
         totals::remove(&mut columns, &|name| {
@@ -116,6 +129,7 @@ impl Table {
         if let (Some(pattern), Some(metric)) = (&study.columns, study.metrics.first()) {
             columns.unpivot(pattern, &metric.column, &is_named, study.step.is_some())?;
         }
+
         Ok(Self {
             digest,
             ..Self::new(&columns, study)?
@@ -139,6 +153,7 @@ impl Table {
             ranked_steps: Vec::new(),
             study,
         };
+
         let (points, spellings) = table.locate_rows(columns)?;
         // Unfinished runs stay listed, so that claims count them as missing.
         for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
@@ -148,42 +163,34 @@ impl Table {
                 .runs
                 .insert(points[rows[0].setting as usize].clone(), replicates);
         }
+
         let states = table.states(columns);
-        let is_unfinished = |row: &mut Row| {
-            states.is_some_and(|states| {
-                UNFINISHED
-                    .split(' ')
-                    .any(|state| state.eq_ignore_ascii_case(states.cell(row.index)))
-            })
+        let unfinished: Vec<Row> = match states {
+            Some(states) => table
+                .rows
+                .extract_if(.., |row| is_unfinished(states.cell(row.index)))
+                .collect(),
+            None => Vec::new(),
         };
-        let unfinished: Vec<Row> = table.rows.extract_if(.., is_unfinished).collect();
         if table.rows.is_empty() {
             return Err("the table has no finished runs".to_owned());
         }
+
         let mut start = 0;
         for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
             let point = points[rows[0].setting as usize].clone();
             table.settings.insert(point, start..start + rows.len());
             start += rows.len();
         }
+
         if table.study.step.is_some() {
             blanks::mark_divergence(&table.rows, &columns.origins, &mut table.metrics);
         }
         table.rank_steps();
         table.counters = table.read_counters(columns);
         table.imported.unused_folds = table.unused_folds(columns);
-        let is_used = |name: &str| {
-            table.identifies_runs(name)
-                || table.study.step.as_deref() == Some(name)
-                || table
-                    .study
-                    .metrics
-                    .iter()
-                    .any(|metric| metric.column == name)
-                || states.is_some_and(|states| states.name == name)
-        };
-        let names = columns.all.iter().map(|column| &column.name);
-        table.imported.unused_columns = names.filter(|name| !is_used(name)).cloned().collect();
+        table.imported.unused_columns = table.unused_columns(columns, states);
+
         let notes = Notes {
             table: &table,
             columns,
@@ -196,21 +203,46 @@ impl Table {
     /// Finds the setting, replicate and step of every row. Returns the grid point of each setting, and notes on
     /// values that differ only in spelling.
     fn locate_rows(&mut self, columns: &Columns) -> Result<(Vec<Axes>, Vec<String>), String> {
-        let (mut settings, mut axes, mut spellings) =
-            (vec![0; columns.rows], Vec::new(), Vec::new());
+        let mut settings = vec![0; columns.rows];
+        let mut axes = Vec::new();
+        let mut spellings = Vec::new();
         for axis in &self.study.axes {
             let (values, codes) = columns.get(&axis.column)?.levels();
-            let count;
-            (count, settings) = refined(&settings, &codes);
+            let finer = refine(&settings, &codes);
+            let count = finer.count;
             if count > MAX_SETTINGS {
                 let column = &axis.column;
                 return Err(format!(
                     "`{column}` gives {count} settings; the limit is {MAX_SETTINGS}, so remove it from `axes`"
                 ));
             }
+            settings = finer.codes;
             spellings.extend(notes::spellings(&axis.column, &values));
             axes.push((&axis.name, values, codes));
         }
+
+        // Settings are numbered in the order of their first rows.
+        let mut points = Vec::new();
+        for (index, &setting) in settings.iter().enumerate() {
+            if setting as usize == points.len() {
+                let values = axes.iter().map(|(name, values, codes)| {
+                    ((*name).clone(), values[codes[index] as usize].clone())
+                });
+                points.push(values.collect::<Axes>());
+            }
+        }
+
+        self.add_rows(columns, &settings, points.len())?;
+        Ok((points, spellings))
+    }
+
+    /// Adds the rows with their replicates and steps, given the setting of each.
+    fn add_rows(
+        &mut self,
+        columns: &Columns,
+        settings: &[u32],
+        setting_count: usize,
+    ) -> Result<(), String> {
         let steps = self
             .study
             .step
@@ -222,25 +254,21 @@ impl Table {
             (self.seeds, seed_codes) = columns.get(name)?.levels();
         }
         let no_seed = self.seeds.binary_search(&Value::from(NONE)).ok();
-        let (mut points, mut latest) = (Vec::new(), Vec::<Option<Row>>::new());
+
+        // The latest row without a seed in each setting.
+        let mut latest: Vec<Option<Row>> = vec![None; setting_count];
         let mut unseeded = self.seeds.len() as u32..;
-        for (index, setting) in settings.into_iter().enumerate() {
-            if setting as usize == points.len() {
-                let values = axes.iter().map(|(name, values, codes)| {
-                    ((*name).clone(), values[codes[index] as usize].clone())
-                });
-                points.push(values.collect::<Axes>());
-                latest.push(None);
-            }
+        for (index, &setting) in settings.iter().enumerate() {
             let step = steps
                 .as_ref()
                 .and_then(|steps| steps[index])
-                .filter(|step| !step.is_nan());
-            let step = step.unwrap_or(f64::INFINITY);
+                .filter(|step| !step.is_nan())
+                .unwrap_or(f64::INFINITY);
             let seed = seed_codes
                 .get(index)
                 .copied()
                 .filter(|code| Some(*code as usize) != no_seed);
+
             // Without a seed, a run ends with its file, or where its steps start again.
             let previous = &mut latest[setting as usize];
             let file = |index: usize| columns.origins[index].file;
@@ -251,27 +279,34 @@ impl Table {
                 .or(continued)
                 .or_else(|| unseeded.next())
                 .unwrap_or_default();
+
             let row = Row {
                 setting,
                 replicate,
                 step,
                 index,
             };
-            *previous = seed.is_none().then_some(row).or(*previous);
+            if seed.is_none() {
+                *previous = Some(row);
+            }
             self.rows.push(row);
         }
+
         self.rows.sort_by(|a, b| {
             (a.setting, a.replicate)
                 .cmp(&(b.setting, b.replicate))
                 .then(a.step.total_cmp(&b.step))
         });
-        Ok((points, spellings))
+        Ok(())
     }
 
     /// Lists the steps if curves cannot hold them. Ranks over the whole table keep equal steps of different runs equal.
     fn rank_steps(&mut self) {
-        let steps = self.rows.iter().map(|row| row.step);
-        let steps = steps.filter(|step| step.is_finite());
+        let steps = self
+            .rows
+            .iter()
+            .map(|row| row.step)
+            .filter(|step| step.is_finite());
         if !steps.clone().all(is_natural) {
             self.ranked_steps = steps.collect();
             self.ranked_steps.sort_by(f64::total_cmp);
@@ -301,31 +336,53 @@ impl Table {
             .find(|column| is_state(&column.name) && !self.identifies_runs(&column.name))
     }
 
+    /// Returns the names of the columns that have no role.
+    fn unused_columns(&self, columns: &Columns, states: Option<&Column>) -> Vec<String> {
+        let mut unused = Vec::new();
+        for Column { name, .. } in &columns.all {
+            let is_used = self.identifies_runs(name)
+                || self.study.step.as_ref() == Some(name)
+                || self
+                    .study
+                    .metrics
+                    .iter()
+                    .any(|metric| metric.column == *name)
+                || states.is_some_and(|states| states.name == *name);
+            if !is_used {
+                unused.push(name.clone());
+            }
+        }
+        unused
+    }
+
     /// Returns a column of folds that the study ignores, although a setting has several runs on one fold.
     fn unused_folds(&self, columns: &Columns) -> Option<String> {
-        let is_unused = |column: &&Column| {
+        let column = columns.loaded().find(|column| {
             Name::new(&column.name).is_fold()
                 && !self.identifies_runs(&column.name)
                 && column.varies()
-        };
-        let is_repeated = |column: &&Column| {
-            let (values, codes) = column.levels();
-            let mut uses: Vec<_> = self
-                .rows
-                .iter()
-                .map(|row| (row.setting, codes[row.index], row.replicate))
-                .collect();
-            uses.sort_unstable();
-            let is_numbered = values
-                .iter()
-                .all(|value| value.to_string().ends_with(|c: char| c.is_ascii_digit()));
-            is_numbered
-                && uses.windows(2).any(|pair| {
-                    (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && pair[0].2 != pair[1].2
-                })
-        };
-        let found = columns.loaded().filter(is_unused).find(is_repeated);
-        found.map(|column| column.name.clone())
+                && self.repeats_a_fold(column)
+        })?;
+        Some(column.name.clone())
+    }
+
+    /// Returns whether a column's values are numbered, and several runs of a setting have the same one.
+    fn repeats_a_fold(&self, column: &Column) -> bool {
+        let (values, codes) = column.levels();
+        let mut uses: Vec<_> = self
+            .rows
+            .iter()
+            .map(|row| (row.setting, codes[row.index], row.replicate))
+            .collect();
+        uses.sort_unstable();
+
+        let is_numbered = values
+            .iter()
+            .all(|value| value.to_string().ends_with(|c: char| c.is_ascii_digit()));
+        is_numbered
+            && uses.windows(2).any(|pair| {
+                (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && pair[0].2 != pair[1].2
+            })
     }
 
     /// Reads the columns in which the audit may compare the lengths of runs, such as `epoch` beside `step`.
@@ -333,20 +390,21 @@ impl Table {
         let Some(step) = &self.study.step else {
             return Vec::new();
         };
-        let names = columns.loaded().map(|column| &column.name);
-        let names: Vec<&String> = names
+        let names: Vec<&String> = columns
+            .loaded()
+            .map(|column| &column.name)
             .filter(|name| *name == step || is_counter(name))
             .collect();
-        let read = |name: &&String| {
-            Some((
-                format!("{}{name}", Study::LENGTH),
-                columns.numbers(name).ok()?,
-            ))
-        };
+        if names.len() < 2 {
+            return Vec::new();
+        }
+
         names
-            .iter()
-            .filter(|_| names.len() > 1)
-            .filter_map(read)
+            .into_iter()
+            .filter_map(|name| {
+                let values = columns.numbers(name).ok()?;
+                Some((format!("{}{name}", Study::LENGTH), values))
+            })
             .collect()
     }
 
@@ -355,19 +413,19 @@ impl Table {
         let rows = &self.rows[self.settings.get(&cell.axes).cloned().unwrap_or_default()];
         let rows = &rows[rows.partition_point(|row| row.replicate < cell.replicate)..];
         let run = &rows[..rows.partition_point(|row| row.replicate == cell.replicate)];
-        let (mut points, mut repeats) = (Vec::new(), Vec::new());
+
+        let mut points = Vec::new();
+        let mut repeats = Vec::new();
         let after_last = self.step_number(last_step(run)) + 1.0;
         for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
             points.clear();
             for rows in steps(run) {
                 repeats.clear();
                 repeats.extend(rows.iter().filter_map(|row| values[row.index]));
-                points.extend((!repeats.is_empty()).then(|| {
-                    (
-                        self.step_number(rows[0].step).min(after_last),
-                        mean(&repeats),
-                    )
-                }));
+                if !repeats.is_empty() {
+                    let step = self.step_number(rows[0].step).min(after_last);
+                    points.push((step, mean(&repeats)));
+                }
             }
             for (step, value) in curve(&points) {
                 match self.study.step {
@@ -376,6 +434,7 @@ impl Table {
                 }
             }
         }
+
         for (name, values) in &self.counters {
             let values: Vec<f64> = run.iter().filter_map(|row| values[row.index]).collect();
             if let Some(length) = length(&values) {

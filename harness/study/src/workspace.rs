@@ -69,7 +69,9 @@ impl<'a> Workspace<'a> {
             fs::create_dir_all(directory.join(folder))?;
         }
         workspace.has_access_times = has_access_times(base)?;
-        let (mut files, mut links) = (listing.copied.clone(), listing.in_place.clone());
+
+        let mut files = listing.copied.clone();
+        let mut links = listing.in_place.clone();
         for name in listing.deferred.iter().filter(|name| !is_omitted(name)) {
             match provided.get(name).map(AsRef::as_ref) {
                 None if workspace.has_access_times => {
@@ -88,6 +90,7 @@ impl<'a> Workspace<'a> {
                 }
             }
         }
+
         for name in links {
             let real = listing.root.join(&name);
             link(&real, &directory.join(&name))?;
@@ -95,6 +98,7 @@ impl<'a> Workspace<'a> {
                 .in_place
                 .insert(name, real.is_file().then(|| stamp(&real)));
         }
+
         // A file that has gone or is unreadable is none that the script could use.
         files.retain(|name| !is_omitted(name) && File::open(listing.root.join(name)).is_ok());
         for name in &files {
@@ -111,8 +115,9 @@ impl<'a> Workspace<'a> {
 
     /// Returns the deferred paths that the run has tried to use in vain.
     pub(super) fn missed(&self) -> Vec<PathBuf> {
-        let names = self.placeholders.iter().copied();
-        names
+        self.placeholders
+            .iter()
+            .copied()
             .filter(|name| self.has_followed(name))
             .cloned()
             .collect()
@@ -148,6 +153,7 @@ impl<'a> Workspace<'a> {
     pub(super) fn listed(&self) -> Option<Vec<PathBuf>> {
         let is_listed = |name: &&PathBuf| is_accessed(&self.directory.join(name));
         let listed = self.folders.iter().filter(is_listed).cloned().collect();
+
         backdate(&self.base).ok()?;
         entries(&self.base).next()?;
         (self.has_access_times && is_accessed(&self.base)).then_some(listed)
@@ -155,16 +161,16 @@ impl<'a> Workspace<'a> {
 
     /// Returns the name of a real path, which may be in this copy or in a common one; `None` if it is elsewhere.
     pub(super) fn name_of(&self, path: &Path, used: &Provided) -> Option<PathBuf> {
-        let own = path.strip_prefix(&self.base).ok();
-        own.map(|rest| self.listing.name_of(&self.listing.top().join(rest)))
-            .or_else(|| {
-                used.iter()
-                    .find_map(|(name, provision)| match &**provision {
-                        Provision::Common { copy, .. } => {
-                            Some(tree::below(name, path.strip_prefix(copy).ok()?))
-                        }
-                        _ => None,
-                    })
+        if let Ok(rest) = path.strip_prefix(&self.base) {
+            return Some(self.listing.name_of(&self.listing.top().join(rest)));
+        }
+
+        used.iter()
+            .find_map(|(name, provision)| match &**provision {
+                Provision::Common { copy, .. } => {
+                    Some(tree::below(name, path.strip_prefix(copy).ok()?))
+                }
+                _ => None,
             })
     }
 
@@ -173,9 +179,11 @@ impl<'a> Workspace<'a> {
         &self,
         names: impl Iterator<Item = &'n PathBuf>,
     ) -> BTreeSet<String> {
-        let (mut rewritten, mut searched) = (BTreeSet::new(), BTreeSet::new());
+        let mut rewritten = BTreeSet::new();
+        let mut searched = BTreeSet::new();
         for name in names {
-            let (copy, pattern) = (self.directory.join(name), series(name));
+            let copy = self.directory.join(name);
+            let pattern = series(name);
             let is_rewritten = if is_unchanged(&copy) {
                 let is_saved = |file: &PathBuf| {
                     !file.is_symlink() && !is_unchanged(file) && series(file) == series(&copy)
@@ -186,7 +194,9 @@ impl<'a> Workspace<'a> {
                 // A checkpoint of finished training is saved again as it was.
                 is_checkpoint(name) || content(&copy) != content(&self.listing.root.join(name))
             };
-            rewritten.extend(is_rewritten.then_some(pattern));
+            if is_rewritten {
+                rewritten.insert(pattern);
+            }
         }
         rewritten
     }
@@ -195,11 +205,12 @@ impl<'a> Workspace<'a> {
     pub(super) fn inputs(&self, read: &[&PathBuf], used: &Provided) -> (Inputs, Vec<PathBuf>) {
         let root = &self.listing.root;
         // A shared file that changed during the run is an output.
-        let is_input = |name: &&PathBuf| self.in_place[*name] == Some(stamp(&root.join(name)));
-        let shared = self.used_in_place().filter(is_input);
-        let mut inputs: Inputs = shared
+        let mut inputs: Inputs = self
+            .used_in_place()
+            .filter(|name| self.in_place[*name] == Some(stamp(&root.join(name))))
             .map(|name| (name.clone(), fingerprint(&root.join(name))))
             .collect();
+
         for &name in read {
             let copy = self.directory.join(name);
             let version = if is_unchanged(&copy) {
@@ -209,10 +220,11 @@ impl<'a> Workspace<'a> {
             };
             inputs.insert(name.clone(), version);
         }
-        let listed = used.iter().flat_map(|(name, provision)| {
-            provision.add_reads((root, name), !self.has_access_times, &mut inputs)
-        });
-        let listed = listed.collect();
+
+        let mut listed = Vec::new();
+        for (name, provision) in used {
+            listed.extend(provision.add_reads(root, name, !self.has_access_times, &mut inputs));
+        }
         (inputs, listed)
     }
 }
@@ -287,7 +299,7 @@ pub(super) fn series(name: &Path) -> String {
 
 pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension()
-        .is_some_and(|own| extensions.iter().any(|other| own == *other))
+        .is_some_and(|extension| extensions.iter().any(|other| extension == *other))
 }
 
 fn backdated_time() -> SystemTime {
@@ -323,6 +335,7 @@ fn link(target: &Path, name: &Path) -> io::Result<()> {
         last_access: time,
         last_modification: time,
     };
+
     symlink(target, name)?;
     // `has_access_times` notices if this fails.
     let _ = utimensat(CWD, name, &times, AtFlags::SYMLINK_NOFOLLOW);
@@ -336,6 +349,7 @@ pub(super) fn has_access_times(base: &Path) -> io::Result<bool> {
     backdate(&probes[0])?;
     link(&probes[0], &probes[1])?;
     let is_reset = !probes.iter().any(|probe| is_accessed(probe));
+
     fs::read(&probes[1])?;
     let is_recorded = probes.iter().all(|probe| is_accessed(probe));
     probes.iter().try_for_each(fs::remove_file)?;

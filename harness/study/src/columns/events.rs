@@ -93,18 +93,19 @@ fn checksum(bytes: &[u8]) -> [u8; 4] {
 
 /// Removes `length` bytes and their checksum from `rest`. Returns `None` if it ends before that.
 fn take<'a>(rest: &mut &'a [u8], length: u64) -> Result<Option<&'a [u8]>, ()> {
-    let parts = usize::try_from(length)
-        .ok()
-        .and_then(|length| rest.split_at_checked(length));
-    let Some((bytes, (stated, after))) =
-        parts.and_then(|(bytes, after)| Some((bytes, after.split_first_chunk()?)))
-    else {
+    let length = usize::try_from(length).unwrap_or(usize::MAX);
+    let Some((bytes, after_bytes)) = rest.split_at_checked(length) else {
         return Ok(None);
     };
-    *rest = after;
-    (*stated == checksum(bytes))
-        .then_some(Some(bytes))
-        .ok_or(())
+    let Some((stated, after_checksum)) = after_bytes.split_first_chunk() else {
+        return Ok(None);
+    };
+
+    *rest = after_checksum;
+    if *stated != checksum(bytes) {
+        return Err(());
+    }
+    Ok(Some(bytes))
 }
 
 /// Removes one event from `rest`. Returns `None` if it is incomplete.
@@ -162,9 +163,11 @@ impl Series {
     }
 
     fn push(&mut self, step: i64, value: &str) {
-        let is_repeat =
-            |&(last, index): &(i64, usize)| last == step && self.values.cell(index) == value;
-        if self.is_wanted && !self.points.last().is_some_and(is_repeat) {
+        let is_repeat = self
+            .points
+            .last()
+            .is_some_and(|&(last, index)| last == step && self.values.cell(index) == value);
+        if self.is_wanted && !is_repeat {
             self.discard_from(step);
             self.points.push((step, self.values.ends.len()));
             self.values.push(value);
@@ -192,7 +195,8 @@ impl Events {
         subfolder: &Subfolder,
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> Result<(), String> {
-        let (mut rest, mut step) = (bytes, 0);
+        let mut rest = bytes;
+        let mut step = 0;
         let mut indices = IndexMap::<String, usize, FixedState>::default();
         while !rest.is_empty() {
             let offset = bytes.len() - rest.len();
@@ -204,6 +208,7 @@ impl Events {
                     .push(format!("an event file is truncated after step {step}"));
                 break;
             };
+
             step = event.step;
             if event.session.is_some_and(|session| session.status == START) {
                 self.tags
@@ -211,6 +216,7 @@ impl Events {
                     .filter(|series| series.subfolder.prefix == subfolder.prefix)
                     .for_each(|series| series.discard_from(step));
             }
+
             let entries = event.summary.into_iter().flat_map(|all| all.entries);
             for entry in entries.filter(|entry| !entry.tag.starts_with("_hparams_")) {
                 let value = entry.scalar();
@@ -234,14 +240,15 @@ impl Events {
         is_wanted: &dyn Fn(&str) -> bool,
     ) -> usize {
         let tag = if tag == "step" { "logged step" } else { tag };
-        let [mut name, whole] =
-            [&subfolder.prefix, &subfolder.path].map(|start| [start, tag].concat());
+        let mut name = [&subfolder.prefix, tag].concat();
+        let full_name = [&subfolder.path, tag].concat();
         let is_curve = |series: &Series| !series.subfolder.is_summary;
-        if !is_wanted(&name) && is_wanted(&whole) {
-            name = whole;
+        if !is_wanted(&name) && is_wanted(&full_name) {
+            name = full_name;
         } else if subfolder.is_summary && self.tags.get(&name).is_some_and(is_curve) {
             name = format!("final/{name}");
         }
+
         let entry = self.tags.entry(name);
         let index = entry.index();
         entry.or_insert_with_key(|name| Series {
@@ -259,12 +266,14 @@ impl Events {
                 "no scalar was logged; remove this run, or leave it out of the pattern".to_owned(),
             );
         }
+
         let points = self.tags.values().flat_map(|series| &series.points);
         let mut steps: Vec<i64> = points.map(|point| point.0).collect();
         steps.sort_unstable();
         steps.dedup();
         let wanted = self.tags.values().filter(|series| series.is_wanted);
         check_size(steps.len(), wanted.count())?;
+
         // A run without any wanted tag still counts as a run.
         let rows = steps.len().max(1);
         let mut all = vec![Column::from_cells("step", steps.iter().map(i64::to_string))];
@@ -280,16 +289,19 @@ impl Events {
             }
             all.push(column);
         }
-        self.remarks.extend(self.restart());
+
+        self.remarks.extend(self.restart_remark());
         let mut table = Columns::new(all, "", std::iter::repeat_n(0, rows));
         table.remarks = self.remarks;
         Ok(table)
     }
 
     /// Says which values were discarded, if any were.
-    fn restart(&self) -> Option<String> {
-        let tags = self.tags.iter();
-        let tags = tags.filter_map(|(tag, series)| Some((tag, series.discarded_from?)));
+    fn restart_remark(&self) -> Option<String> {
+        let tags = self
+            .tags
+            .iter()
+            .filter_map(|(tag, series)| Some((tag, series.discarded_from?)));
         let first = tags.clone().map(|(_, step)| step).min()?;
         Some(format!(
             "the run restarted or repeated a step, so earlier values of {} are discarded from step {first} on, as in TensorBoard",

@@ -31,57 +31,90 @@ struct Reader<'a> {
     lengths: usize,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    /// Collects the rows of some documents, each of which comes with its line.
+    fn new(documents: &[(u32, Value)], step: &'a str, is_metric: &'a dyn Fn(&str) -> bool) -> Self {
+        let mut reader = Self {
+            is_metric,
+            step,
+            keys: IndexMap::new(),
+            rows: Vec::new(),
+            lengths: 0,
+        };
+
+        for (line, document) in documents {
+            let objects = document.as_array().map(Vec::as_slice);
+            for object in objects.unwrap_or(std::slice::from_ref(document)) {
+                let row = Row {
+                    line: *line,
+                    ..Row::default()
+                };
+                reader.add("", object, row);
+            }
+        }
+        reader.apply_headings();
+        reader
+    }
+
     fn has_metric(&self, row: &Row) -> bool {
         row.cells.keys().any(|key| self.keys[*key])
     }
 
     /// Adds the rows of an object. Its settings apply to all of them, and its own results come last.
     fn add(&mut self, prefix: &str, object: &Value, mut shared: Row) {
-        let (mut leaves, mut lists, mut nested, mut results) = (vec![], vec![], vec![], vec![]);
-        let (first, mut lengths) = (self.rows.len(), BTreeSet::new());
+        let first_row = self.rows.len();
+        let mut leaves = Vec::new();
         flatten(prefix.to_owned(), object, &mut leaves);
+
+        let mut lists = Vec::new();
+        let mut nested = Vec::new();
+        let mut results = Vec::new();
+        let mut lengths = BTreeSet::new();
         for (name, leaf) in &leaves {
             let entry = self.keys.entry(name.clone());
-            let (key, is_metric) = (
-                entry.index(),
-                *entry.or_insert_with(|| (self.is_metric)(name)),
-            );
+            let key = entry.index();
+            let is_metric = *entry.or_insert_with(|| (self.is_metric)(name));
             match leaf.as_array() {
                 Some(items) if items.iter().any(Value::is_object) => nested.push((name, items)),
                 Some(items) => {
-                    lengths
-                        .extend((is_metric || is_called(name, self.step)).then_some(items.len()));
+                    if is_metric || is_called(name, self.step) {
+                        lengths.insert(items.len());
+                    }
                     lists.push((key, items.iter().map(text).collect::<Vec<_>>()));
                 }
                 None if is_metric => results.push((key, text(leaf))),
                 None => drop(shared.cells.insert(key, text(leaf))),
             }
         }
+
         // A list of another length than any curve is a setting, such as the widths of layers.
         for (key, items) in lists.extract_if(.., |list| !lengths.contains(&list.1.len())) {
             shared.cells.insert(key, format!("[{}]", items.join(", ")));
         }
+
         self.lengths = self.lengths.max(lengths.len());
         for index in 0..lengths.last().copied().unwrap_or(0) {
             let mut row = shared.clone();
             for (key, items) in &lists {
-                row.cells
-                    .extend(items.get(index).map(|item| (*key, item.clone())));
+                if let Some(item) = items.get(index) {
+                    row.cells.insert(*key, item.clone());
+                }
             }
             row.number = Some(index + 1);
             self.rows.push(row);
         }
+
         for (name, items) in nested {
             let start = self.rows.len();
-            items
-                .iter()
-                .for_each(|item| self.add(name, item, shared.clone()));
+            for item in items {
+                self.add(name, item, shared.clone());
+            }
             if !self.rows[start..].iter().any(|row| self.has_metric(row)) {
                 self.rows.truncate(start);
             }
         }
-        shared.number = (self.rows.len() == first).then_some(first + 1);
+
+        shared.number = (self.rows.len() == first_row).then_some(first_row + 1);
         if shared.number.is_some() || !results.is_empty() {
             shared.cells.extend(results);
             self.rows.push(shared);
@@ -92,6 +125,7 @@ impl Reader<'_> {
     fn apply_headings(&mut self) {
         let results = self.rows.iter().filter(|row| self.has_metric(row));
         let used: BTreeSet<usize> = results.flat_map(|row| row.cells.keys().copied()).collect();
+
         let mut heading = BTreeMap::new();
         self.rows.retain_mut(|row| {
             if !used.is_empty() && !row.cells.keys().any(|key| used.contains(key)) {
@@ -103,6 +137,16 @@ impl Reader<'_> {
         });
     }
 
+    /// Returns whether a column is a step or a seed that changes within a curve.
+    fn tells_rows_apart(&self, column: &Column) -> bool {
+        let name = Name::new(&column.name);
+        (name.is_step() || name.is_seed())
+            && self.lengths <= 1
+            && (1..self.rows.len()).any(|row| {
+                self.rows[row].number > Some(1) && column.cell(row) != column.cell(row - 1)
+            })
+    }
+
     fn column(&self, key: usize, name: &str) -> Column {
         let cells = self.rows.iter().map(|row| row.cells.get(&key));
         Column::from_cells(name, cells.map(|cell| cell.map_or("", String::as_str)))
@@ -110,8 +154,9 @@ impl Reader<'_> {
 }
 
 fn text(value: &Value) -> String {
-    let text = value.as_str();
-    text.map_or_else(|| value.to_string(), str::to_owned)
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
 }
 
 /// Returns whether a text starts like a JSON object or a list of them, after any comments. A CSV header such as
@@ -127,25 +172,9 @@ pub(super) fn is_json(text: &str) -> bool {
 
 /// Reads a file. A study without metrics, such as a proposal, goes by the names of the keys.
 pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
-    let (documents, step) = (documents(text.as_bytes())?, wanted.step.unwrap_or(STEP));
-    let read = |is_metric| {
-        let mut reader = Reader {
-            is_metric,
-            step,
-            keys: IndexMap::new(),
-            rows: Vec::new(),
-            lengths: 0,
-        };
-        for (line, document) in &documents {
-            let objects = document.as_array().map(Vec::as_slice);
-            for object in objects.unwrap_or(std::slice::from_ref(document)) {
-                let (line, row) = (*line, Row::default());
-                reader.add("", object, Row { line, ..row });
-            }
-        }
-        reader.apply_headings();
-        reader
-    };
+    let documents = documents(text.as_bytes())?;
+    let step = wanted.step.unwrap_or(STEP);
+
     let is_metric = |key: &str| match wanted.metrics {
         [] => Name::new(key).is_result(),
         metrics => metrics
@@ -153,11 +182,13 @@ pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
             .any(|metric| is_called_in_any_case(key, &metric.column)),
     };
     let is_unfamiliar = |key: &str| !Name::new(key).is_setting() && !Name::new(key).is_seed();
-    let mut reader = read(&is_metric);
+    let mut reader = Reader::new(&documents, step, &is_metric);
     if wanted.metrics.is_empty() && !reader.keys.values().any(|is_metric| *is_metric) {
-        reader = read(&is_unfamiliar);
+        reader = Reader::new(&documents, step, &is_unfamiliar);
     }
-    let (keys, rows) = (reader.keys.keys(), &reader.rows);
+
+    let keys = reader.keys.keys();
+    let rows = &reader.rows;
     check_size(rows.len(), keys.len())?;
     let has_step = keys.clone().any(|key| is_called(key, step));
     if reader.lengths > 1 && has_step && wanted.step.is_some() {
@@ -165,16 +196,16 @@ pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
             "the metrics and `{step}` are lists of different lengths; remove the metrics that do not belong to that step"
         ));
     }
-    let all = keys.enumerate().map(|(key, name)| reader.column(key, name));
-    let mut all: Vec<Column> = all.collect();
-    let tells_rows_apart = |column: &Column| {
-        let name = Name::new(&column.name);
-        let changes =
-            |row: usize| rows[row].number > Some(1) && column.cell(row) != column.cell(row - 1);
-        (name.is_step() || name.is_seed()) && reader.lengths <= 1 && (1..rows.len()).any(changes)
-    };
+
+    let mut all: Vec<Column> = keys
+        .enumerate()
+        .map(|(key, name)| reader.column(key, name))
+        .collect();
+
     let is_curve = rows.len() > 1 && (wanted.is_run || reader.lengths > 0);
-    let is_proposed = wanted.metrics.is_empty() && is_curve && !all.iter().any(tells_rows_apart);
+    let is_proposed = wanted.metrics.is_empty()
+        && is_curve
+        && !all.iter().any(|column| reader.tells_rows_apart(column));
     if !has_step && step == STEP && (wanted.step.is_some() || is_proposed) {
         let number = |row: &Row| row.number.map_or_else(String::new, |n| n.to_string());
         all.push(Column::from_cells(STEP, rows.iter().map(number)));

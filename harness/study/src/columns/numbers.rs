@@ -8,34 +8,42 @@ use super::{Column, Columns};
 
 /// The characters besides points and commas that group thousands.
 const GROUP_MARKS: [char; 4] = [' ', '\u{a0}', '\u{202f}', '\''];
+/// The calls that libraries print around a number.
+const WRAPPERS: [&str; 6] = [
+    "tensor(",
+    "np.float32(",
+    "np.float64(",
+    "array(",
+    "Array(",
+    "tf.Tensor(",
+];
 
 /// Parses a number, which may be a percentage, a printed tensor or `1,234.5`. `NaN` is a number: that of a
 /// diverged run.
 pub(crate) fn number(cell: &str) -> Option<f64> {
-    cell.parse().ok().or_else(|| {
-        let wrappers = [
-            "tensor(",
-            "np.float32(",
-            "np.float64(",
-            "array(",
-            "Array(",
-            "tf.Tensor(",
-        ];
-        let argument = wrappers.iter().find_map(|start| cell.strip_prefix(start));
-        let bare = argument.map_or(Some(cell), |rest| rest.split([',', ')']).next())?;
-        let element = bare
-            .strip_prefix('[')
-            .and_then(|rest| rest.strip_suffix(']'));
-        let bare = element.or(bare.strip_suffix('%')).unwrap_or(bare).trim();
-        // `[64,128]` is a list, and `1,234` could be a fraction.
-        let is_grouped =
-            element.is_none() && bare.contains(',') && decimal_sign(bare) == Some(Sign::Point);
-        match bare {
-            _ if is_grouped => canonical(bare, '.').parse().ok(),
-            _ if bare.contains('−') => bare.replace('−', "-").parse().ok(),
-            _ => bare.parse().ok(),
-        }
-    })
+    if let Ok(plain) = cell.parse() {
+        return Some(plain);
+    }
+
+    let bare = match WRAPPERS.iter().find_map(|start| cell.strip_prefix(start)) {
+        Some(arguments) => arguments.split([',', ')']).next()?,
+        None => cell,
+    };
+    let element = bare
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'));
+    let bare = element.or(bare.strip_suffix('%')).unwrap_or(bare).trim();
+
+    // `[64,128]` is a list, and `1,234` could be a fraction.
+    let is_grouped =
+        element.is_none() && bare.contains(',') && decimal_sign(bare) == Some(Sign::Point);
+    if is_grouped {
+        canonical(bare, '.').parse().ok()
+    } else if bare.contains('−') {
+        bare.replace('−', "-").parse().ok()
+    } else {
+        bare.parse().ok()
+    }
 }
 
 pub(crate) fn is_empty(cell: &str) -> bool {
@@ -75,28 +83,17 @@ enum Sign {
 
 /// Returns `None` if the cell is no number with either decimal sign.
 fn decimal_sign(cell: &str) -> Option<Sign> {
-    let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let digits = cell
         .trim_start_matches(['-', '+', '−'])
         .trim_end_matches(['%', ' ']);
-    let is_valid = |decimal: char, other: char| {
-        let (integer, _) = digits.split_once(decimal).unwrap_or((digits, ""));
-        let mut groups = integer.split(|c| c == other || GROUP_MARKS.contains(&c));
-        let first = groups.next().unwrap_or_default();
-        let is_grouped = (1..=3).contains(&first.len())
-            && !first.starts_with('0')
-            && groups.all(|group| group.len() == 3 && is_digits(group));
-        (first == integer || is_grouped)
-            && digits[integer.len()..]
-                .matches(|c| c == other || GROUP_MARKS.contains(&c))
-                .count()
-                == 0
-            && canonical(digits, decimal).parse::<f64>().is_ok()
-    };
     if !digits.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
         return None;
     }
-    match (is_valid('.', ','), is_valid(',', '.')) {
+
+    match (
+        is_valid_with(digits, '.', ','),
+        is_valid_with(digits, ',', '.'),
+    ) {
         (true, true) => Some(
             digits
                 .chars()
@@ -109,6 +106,22 @@ fn decimal_sign(cell: &str) -> Option<Sign> {
     }
 }
 
+/// Returns whether `digits` are a number with this decimal sign and this separator of thousands.
+fn is_valid_with(digits: &str, decimal: char, thousands: char) -> bool {
+    let is_separator = |c: char| c == thousands || GROUP_MARKS.contains(&c);
+    let (integer, fraction) = digits.split_once(decimal).unwrap_or((digits, ""));
+
+    let mut groups = integer.split(is_separator);
+    let first = groups.next().unwrap_or_default();
+    let is_grouped = (1..=3).contains(&first.len())
+        && !first.starts_with('0')
+        && groups.all(|group| group.len() == 3 && group.bytes().all(|byte| byte.is_ascii_digit()));
+
+    (first == integer || is_grouped)
+        && !fraction.contains(is_separator)
+        && canonical(digits, decimal).parse::<f64>().is_ok()
+}
+
 /// Rewrites a number with a decimal point and without groups.
 fn canonical(cell: &str, decimal: char) -> String {
     let convert = |c: char| match c {
@@ -119,90 +132,107 @@ fn canonical(cell: &str, decimal: char) -> String {
     cell.chars().filter_map(convert).collect()
 }
 
+/// Says why a cell is not a number.
+fn why_unreadable(cell: &str) -> String {
+    let notation = unsupported_notation(cell);
+    let problem = if is_summary(cell) {
+        "is a mean ± standard deviation, which lacks the seeds behind it; give each run its own row, \
+         or keep only the means if there are several datasets"
+    } else if decimal_sign(cell).is_some() {
+        "could have a decimal comma or group digits; write numbers as 1234.5"
+    } else if let Some(notation) = &notation {
+        notation
+    } else {
+        "is not a number; each cell needs the result of one run, `nan` if it diverged, or nothing if it is missing"
+    };
+    problem.to_owned()
+}
+
+/// Returns whether some number in a column has a comma or groups its digits.
+fn has_marked_number(column: &Column) -> bool {
+    let is_mark = |c: char| c == ',' || GROUP_MARKS.contains(&c);
+    column.text.contains(is_mark)
+        && column
+            .cells()
+            .any(|cell| cell.contains(is_mark) && decimal_sign(cell).is_some())
+}
+
+fn first_row_with(column: &Column, sign: Sign) -> Option<usize> {
+    column
+        .cells()
+        .position(|cell| decimal_sign(cell) == Some(sign))
+}
+
 impl Columns {
     /// Parses every cell of a column; `None` is an empty one.
     pub(crate) fn numbers(&self, name: &str) -> Result<Vec<Option<f64>>, String> {
-        let parse = |(row, cell): (usize, &str)| match number(cell) {
-            None if !is_empty(cell) => {
-                let notation = unsupported_notation(cell);
-                let problem = if is_summary(cell) {
-                    "is a mean ± standard deviation, which lacks the seeds behind it; give each run its own row, \
-                     or keep only the means if there are several datasets"
-                } else if decimal_sign(cell).is_some() {
-                    "could have a decimal comma or group digits; write numbers as 1234.5"
-                } else if let Some(notation) = &notation {
-                    notation
-                } else {
-                    "is not a number; each cell needs the result of one run, `nan` if it diverged, or nothing if it is missing"
-                };
-                Err(format!(
-                    "{}: `{}` in column `{name}` {problem}",
+        self.get(name)?
+            .cells()
+            .enumerate()
+            .map(|(row, cell)| match number(cell) {
+                None if !is_empty(cell) => Err(format!(
+                    "{}: `{}` in column `{name}` {}",
                     self.position(row),
-                    excerpt(cell)
-                ))
-            }
-            parsed => Ok(parsed),
-        };
-        self.get(name)?.cells().enumerate().map(parse).collect()
+                    excerpt(cell),
+                    why_unreadable(cell)
+                )),
+                parsed => Ok(parsed),
+            })
+            .collect()
     }
 
     /// Removes decimal commas and thousands separators where the column or the file shows which is which.
     pub(super) fn normalise_numbers(&mut self, separator: Separator) -> Result<(), String> {
-        let has_marks = |column: &Column| {
-            column
-                .text
-                .contains(|c| c == ',' || GROUP_MARKS.contains(&c))
-        };
-        let is_marked = |cell: &str| {
-            cell.contains(|c| c == ',' || GROUP_MARKS.contains(&c)) && decimal_sign(cell).is_some()
-        };
-        if !self
-            .loaded()
-            .any(|column| has_marks(column) && column.cells().any(is_marked))
-        {
+        if !self.loaded().any(has_marked_number) {
             return Ok(());
         }
-        let find = |column: &Column, sign| {
-            column
-                .cells()
-                .position(|cell| decimal_sign(cell) == Some(sign))
-        };
-        let signs = |column| [Sign::Point, Sign::Comma].map(|sign| find(column, sign).is_some());
-        let signs: Vec<[bool; 2]> = self.all.iter().map(signs).collect();
-        let [has_points, has_commas] = [0, 1].map(|index| signs.iter().any(|own| own[index]));
+
+        let signs: Vec<[bool; 2]> = self
+            .all
+            .iter()
+            .map(|column| {
+                [Sign::Point, Sign::Comma].map(|sign| first_row_with(column, sign).is_some())
+            })
+            .collect();
+        let file_has_points = signs.iter().any(|[has_points, _]| *has_points);
+        let file_has_commas = signs.iter().any(|[_, has_commas]| *has_commas);
         let is_continental = separator == Separator::Semicolon;
-        for (index, own) in signs.into_iter().enumerate() {
+
+        for (index, [has_points, has_commas]) in signs.into_iter().enumerate() {
             let column = &self.all[index];
-            let decimal = match own {
-                [true, false] => '.',
-                [true, true] if separator == Separator::Semicolon => ',',
+            let decimal = match (has_points, has_commas) {
+                (true, false) => '.',
+                (true, true) if is_continental => ',',
                 // Beside decimal points, `64,32` is a list.
-                [false, true] if is_continental || !has_points => ',',
-                [false, false] if has_points && !(has_commas && is_continental) => '.',
-                [false, false] if has_commas || is_continental => {
-                    if let Some(row) = find(column, Sign::Either('.')).filter(|_| !has_points) {
-                        let (position, cell) = (self.position(row), column.cell(row));
-                        return Err(format!(
-                            "{position}: the point in `{cell}` could be a decimal sign or group thousands; \
-                             remove thousands separators, and use one decimal sign"
-                        ));
-                    }
-                    if find(column, Sign::Either('.')).is_some() {
-                        '.'
-                    } else {
-                        ','
+                (false, true) if is_continental || !file_has_points => ',',
+                (false, false) if file_has_points && !(file_has_commas && is_continental) => '.',
+                (false, false) if file_has_commas || is_continental => {
+                    match first_row_with(column, Sign::Either('.')) {
+                        None => ',',
+                        Some(_) if file_has_points => '.',
+                        Some(row) => return Err(self.ambiguous_point(column, row)),
                     }
                 }
                 _ => continue,
             };
+
             let cells = column.cells().map(|cell| match decimal_sign(cell) {
-                Some(Sign::Point | Sign::Either('.')) if own[0] => canonical(cell, '.'),
+                Some(Sign::Point | Sign::Either('.')) if has_points => canonical(cell, '.'),
                 Some(_) => canonical(cell, decimal),
                 None => cell.to_owned(),
             });
             self.all[index] = Column::from_cells(&column.name, cells);
         }
         Ok(())
+    }
+
+    fn ambiguous_point(&self, column: &Column, row: usize) -> String {
+        format!(
+            "{}: the point in `{}` could be a decimal sign or group thousands; \
+             remove thousands separators, and use one decimal sign",
+            self.position(row),
+            column.cell(row)
+        )
     }
 }
 

@@ -18,6 +18,22 @@ struct Series {
     metric: String,
 }
 
+/// Groups series by their keys and the number of their copy. Two with the same keys and metric stay apart, as repeated runs.
+fn group_by_run(series: &[Series]) -> IndexMap<(&[String], usize), Vec<&Series>, FixedState> {
+    let mut runs: IndexMap<_, Vec<&Series>, FixedState> = IndexMap::default();
+    for one in series {
+        let keys = one.keys.as_slice();
+        let copy = (0..series.len())
+            .find(|&copy| {
+                runs.get(&(keys, copy))
+                    .is_none_or(|run| run.iter().all(|other| other.metric != one.metric))
+            })
+            .unwrap_or_default();
+        runs.entry((keys, copy)).or_default().push(one);
+    }
+    runs
+}
+
 /// Returns whether a header is that of a Weights & Biases chart, with a column `RUN - METRIC` for each curve.
 pub(super) fn is_chart(names: &[String]) -> bool {
     names
@@ -39,26 +55,30 @@ impl Columns {
         let matcher = Pattern::new(pattern);
         let mut names = matcher.placeholders();
         names.retain(|name| name != METRIC);
-        let series = self.all.iter().enumerate().filter_map(|(index, column)| {
+
+        let mut series = Vec::new();
+        for (index, column) in self.all.iter().enumerate() {
             let is_result = !is_kept(&column.name)
                 && column.ends.len() == self.rows
                 && !(column.text.is_empty() && Name::new(&column.name).is_unnamed());
-            let mut values = matcher
-                .matches(&column.name, &[])
-                .into_iter()
-                .next()
-                .filter(|_| is_result)?;
+            if !is_result {
+                continue;
+            }
+            let Some(mut values) = matcher.matches(&column.name, &[]).into_iter().next() else {
+                continue;
+            };
+
             let named = values.extract_if(.., |(name, _)| name == METRIC).last();
-            Some(Series {
+            series.push(Series {
                 index,
                 metric: named.map_or_else(|| metric.to_owned(), |(_, value)| value),
                 keys: values.into_iter().map(|(_, value)| value).collect(),
-            })
-        });
-        let series: Vec<Series> = series.collect();
+            });
+        }
         if series.is_empty() {
             return Err(format!("no column matches `columns = \"{pattern}\"`"));
         }
+
         self.remarks.extend(self.failures(&series));
         self.stack(&names, &series, !has_steps)?;
         self.placeholders.extend(names);
@@ -79,41 +99,37 @@ impl Columns {
 
     /// Unpivots a chart to the columns `group`, `seed` and `step`, and one for each metric.
     pub(super) fn unpivot_chart(&mut self) -> Result<(), String> {
-        let is_curve = |column: &Column| {
+        self.all.retain(|column| {
             !["__MIN", "__MAX", " - _step"]
                 .iter()
                 .any(|end| column.name.ends_with(end))
-        };
-        self.all.retain(is_curve);
+        });
         "step".clone_into(&mut self.all[0].name);
-        let curves = self.all.iter().enumerate();
-        let curves: Vec<_> = curves
+
+        let curves: Vec<_> = self
+            .all
+            .iter()
+            .enumerate()
             .filter_map(|(index, column)| Some((index, column.name.rsplit_once(" - ")?)))
             .collect();
         let runs: Vec<RunName<'_>> = curves
             .iter()
             .map(|(_, (run, _))| RunName::new(run))
             .collect();
+
         let mut series = Vec::new();
-        for ((index, (whole, metric)), run) in curves.iter().zip(&runs) {
-            // Sizes are powers of two; seeds rarely all are.
-            let is_size = |other: &RunName<'_>| {
-                other
-                    .number
-                    .parse()
-                    .is_ok_and(|size: u64| size > 2 && size.is_power_of_two())
-            };
+        for ((index, (full_name, metric)), run) in curves.iter().zip(&runs) {
             let is_seed = run.is_seed.unwrap_or_else(|| {
                 !runs
                     .iter()
                     .filter(|other| other.group == run.group)
-                    .all(is_size)
+                    .all(RunName::could_end_in_size)
             });
             self.has_guessed_seeds |= is_seed && run.is_seed.is_none();
             let keys = if is_seed {
                 [run.group, run.number]
             } else {
-                [*whole, ""]
+                [*full_name, ""]
             };
             series.push(Series {
                 index: *index,
@@ -131,20 +147,6 @@ impl Columns {
         series: &[Series],
         keeps_empty: bool,
     ) -> Result<(), String> {
-        // Two series with the same keys and metric stay apart, as repeated runs.
-        let mut blocks: IndexMap<(&[String], usize), Vec<&Series>, FixedState> =
-            IndexMap::default();
-        for one in series {
-            let is_free = |copy: &usize| {
-                let block = blocks.get(&(one.keys.as_slice(), *copy));
-                block.is_none_or(|block| block.iter().all(|other| other.metric != one.metric))
-            };
-            let copy = (0..series.len()).find(is_free).unwrap_or_default();
-            blocks
-                .entry((one.keys.as_slice(), copy))
-                .or_default()
-                .push(one);
-        }
         let metrics: IndexSet<&str, FixedState> =
             series.iter().map(|one| one.metric.as_str()).collect();
         let width = self.loaded().count() - series.len() + names.len() + metrics.len();
@@ -153,35 +155,39 @@ impl Columns {
             .map(String::as_str)
             .chain(metrics.iter().copied());
         let mut added: Vec<Column> = new_names.map(Column::new).collect();
+
         let mut rows = Vec::new();
-        for ((keys, _), block) in &blocks {
-            let source = |metric: &&str| {
-                Some(&self.all[block.iter().find(|one| one.metric == *metric)?.index])
-            };
-            let sources: Vec<Option<&Column>> = metrics.iter().map(source).collect();
+        for ((keys, _), run) in group_by_run(series) {
+            let sources: Vec<Option<&Column>> = metrics
+                .iter()
+                .map(|metric| {
+                    let source = run.iter().find(|one| one.metric == *metric)?;
+                    Some(&self.all[source.index])
+                })
+                .collect();
+
             for row in 0..self.rows {
                 let values = sources
                     .iter()
-                    .map(|source| source.map_or("", |column| column.cell(row)));
-                let values = values.map(|value| if is_failure(value) { "" } else { value });
+                    .map(|source| source.map_or("", |column| column.cell(row)))
+                    .map(|value| if is_failure(value) { "" } else { value });
                 let is_listed = |column: &&Column| column.exists_at(self.origins[row]);
                 if keeps_empty && sources.iter().flatten().any(is_listed)
                     || values.clone().any(|value| !value.is_empty())
                 {
                     let cells = keys.iter().map(String::as_str).chain(values);
-                    added
-                        .iter_mut()
-                        .zip(cells)
-                        .for_each(|(column, cell)| column.push(cell));
+                    for (column, cell) in added.iter_mut().zip(cells) {
+                        column.push(cell);
+                    }
                     rows.push(row);
                 }
             }
             check_size(rows.len(), width)?;
         }
-        series
-            .iter()
-            .rev()
-            .for_each(|one| drop(self.all.remove(one.index)));
+
+        for one in series.iter().rev() {
+            self.all.remove(one.index);
+        }
         self.select(&rows);
         self.all.splice(..0, added);
         Ok(())
@@ -202,6 +208,7 @@ impl<'a> RunName<'a> {
         let stem = run.trim_end_matches(|c: char| c.is_ascii_digit());
         let labelled = stem.trim_end_matches(SEPARATORS);
         let word = labelled.rsplit(SEPARATORS).next().unwrap_or_default();
+
         let is_exponent = word
             .strip_suffix('e')
             .is_some_and(|rest| rest.ends_with(|c: char| c.is_ascii_digit()));
@@ -215,6 +222,7 @@ impl<'a> RunName<'a> {
             let is_setting = labelled == stem || stem[labelled.len()..].contains([':', '=']);
             (is_setting || is_exponent || name.is_setting()).then_some(false)
         };
+
         let group = labelled
             .trim_end_matches("seed")
             .trim_end_matches(SEPARATORS);
@@ -223,5 +231,12 @@ impl<'a> RunName<'a> {
             number: &run[stem.len()..],
             is_seed,
         }
+    }
+
+    /// Returns whether the number is a power of two. Sizes usually are, but seeds rarely all are.
+    fn could_end_in_size(&self) -> bool {
+        self.number
+            .parse()
+            .is_ok_and(|size: u64| size > 2 && size.is_power_of_two())
     }
 }

@@ -48,13 +48,15 @@ pub(super) struct Kind {
 impl Kind {
     /// Describes a line by its text before a name and after the number.
     pub(super) fn of(before: &str, after: &str) -> Self {
-        let (mut kind, before) = (Self::default(), tokens(before));
+        let mut kind = Self::default();
+        let before = tokens(before);
         for (index, token) in before.iter().enumerate() {
             let value = before.get(index + 1).filter(|next| is_value(next));
             let word = token.replace(char::is_numeric, "");
             if is_value(token) || NOISE.contains(&word.as_str()) {
                 continue;
             }
+
             if let Some(split) = Split::of(token) {
                 kind.splits.push(split);
             } else if token == "final" {
@@ -68,6 +70,7 @@ impl Kind {
                 kind.words.push(word);
             }
         }
+
         let mut after = tokens(after);
         after.pop_if(|last| last == "set" || last == "data");
         kind.splits

@@ -23,6 +23,14 @@ impl Found<'_> {
         &self.line[self.number.clone()]
     }
 
+    fn before(&self) -> &str {
+        &self.line[..self.number.start]
+    }
+
+    fn after(&self) -> &str {
+        &self.line[self.number.end..]
+    }
+
     fn is_blank(&self) -> bool {
         ["None", "null"].contains(&self.text())
     }
@@ -34,13 +42,9 @@ impl Found<'_> {
 
     /// Returns the part of the data that the nearest word before the number names, or else the line's last word.
     fn split(&self) -> Option<Split> {
-        let [before, after] = [
-            &self.line[..self.number.start],
-            &self.line[self.number.end..],
-        ];
-        Split::all_in(before)
+        Split::all_in(self.before())
             .pop()
-            .or_else(|| Kind::of("", after).splits.pop())
+            .or_else(|| Kind::of("", self.after()).splits.pop())
     }
 
     /// Describes two numbers of one name in one line, and suggests that of held-out data.
@@ -55,69 +59,81 @@ impl Found<'_> {
 
     /// Suggests a pattern that reads this number and none of the `others`, and in which counters may vary.
     fn remedy(&self, name: &str, others: &[&Self]) -> String {
-        let general = |text: &str| {
-            let has_digit = |text: &str| text.contains(|c: char| c.is_ascii_digit());
-            let masked = |word: &str| {
-                // The name stays, with the sign that follows it.
-                let pieces =
-                    word.split(name)
-                        .map(|piece| match piece.find(|c| !":='\"".contains(c)) {
-                            Some(start) if has_digit(piece) && word.contains(name) => {
-                                format!("{}*", &piece[..start])
-                            }
-                            _ if has_digit(piece) => "*".to_owned(),
-                            _ => piece.to_owned(),
-                        });
-                pieces.collect::<Vec<_>>().join(name)
-            };
-            let mut words = masked_words(text, masked);
-            words.dedup();
-            words.join(" ")
-        };
-        let (before, after) = (
-            self.line[..self.number.start].trim_start(),
-            &self.line[self.number.end..],
-        );
+        let before = self.before().trim_start();
         let anchor = if before.starts_with(name) { "^" } else { "" };
         // In `loss: 0.3 (test)`, only the end tells the kinds of line apart.
         let is_named_after = Split::all_in(before).is_empty() && self.split().is_some();
         let end = if is_named_after {
-            general(after.trim_end())
+            generalise(self.after().trim_end(), name)
         } else {
             String::new()
         };
-        let plain = format!("{}{{{name}}}{end}", general(before));
-        // `*` also matches the words that tell two kinds of line apart. A regular expression need not.
-        let exact = masked_words(before, |word| match word.split_once(char::is_numeric) {
-            Some((start, _)) if !word.contains(name) => format!("{start}\0"),
-            _ => word.to_owned(),
-        });
-        let exact = regex::escape(&exact.join(" ")).replace('\0', r"\S*");
-        let exact = format!(r"^\s*{}(?P<{name}>[-+.\w]+)", exact.replace(' ', r"\s+"));
-        let selects = |pattern: &String| {
-            compile(pattern, &[]).is_ok_and(|(regex, _)| {
-                regex.is_match(self.line) && !others.iter().any(|other| regex.is_match(other.line))
-            })
-        };
-        let patterns = [format!("{anchor}{plain}"), format!("^{plain}"), exact];
-        patterns.into_iter().find(selects).map_or_else(
-            || "describe one of them in `pattern`".to_owned(),
-            |pattern| format!("choose one, as with `pattern = {}`", json!(pattern)),
-        )
+        let plain = format!("{}{{{name}}}{end}", generalise(before, name));
+
+        for pattern in [
+            format!("{anchor}{plain}"),
+            format!("^{plain}"),
+            exact_pattern(before, name),
+        ] {
+            if let Ok((regex, _)) = compile(&pattern, &[])
+                && regex.is_match(self.line)
+                && !others.iter().any(|other| regex.is_match(other.line))
+            {
+                return format!("choose one, as with `pattern = {}`", json!(pattern));
+            }
+        }
+        "describe one of them in `pattern`".to_owned()
     }
+}
+
+/// Replaces the words that have digits by `*`.
+fn generalise(text: &str, name: &str) -> String {
+    let mut words = masked_words(text, |word| mask_digits(word, name));
+    words.dedup();
+    words.join(" ")
+}
+
+/// Replaces the parts of a word that have digits by `*`. The name stays, with the sign that follows it.
+fn mask_digits(word: &str, name: &str) -> String {
+    let pieces = word.split(name).map(|piece| {
+        if !piece.contains(|c: char| c.is_ascii_digit()) {
+            return piece.to_owned();
+        }
+        match piece.find(|c| !":='\"".contains(c)) {
+            Some(start) if word.contains(name) => format!("{}*", &piece[..start]),
+            _ => "*".to_owned(),
+        }
+    });
+    pieces.collect::<Vec<_>>().join(name)
+}
+
+/// Returns a regular expression for the number after `before`. Unlike `*`, it does not match the words that tell two
+/// kinds of line apart.
+fn exact_pattern(before: &str, name: &str) -> String {
+    let words = masked_words(before, |word| match word.split_once(char::is_numeric) {
+        Some((start, _)) if !word.contains(name) => format!("{start}\0"),
+        _ => word.to_owned(),
+    });
+    let start = regex::escape(&words.join(" "))
+        .replace('\0', r"\S*")
+        .replace(' ', r"\s+");
+    format!(r"^\s*{start}(?P<{name}>[-+.\w]+)")
 }
 
 /// Splits a text into words, and masks all but those that name an instance, such as `[RANK0]` or the 1 of `Fold 1`.
 fn masked_words(text: &str, mask: impl Fn(&str) -> String) -> Vec<String> {
-    let (mut words, mut end, mut instances) = (Vec::new(), 0, Vec::new());
+    let mut words = Vec::new();
+    let mut start = 0;
+    let mut earlier_instances = Vec::new();
     for word in text.split([' ', '\t']) {
-        let own = Kind::of(&text[..end + word.len()], "").instances;
-        words.push(if own == instances {
+        let instances = Kind::of(&text[..start + word.len()], "").instances;
+        words.push(if instances == earlier_instances {
             mask(word)
         } else {
             word.to_owned()
         });
-        (end, instances) = (end + word.len() + 1, own);
+        start += word.len() + 1;
+        earlier_instances = instances;
     }
     words
 }
@@ -135,47 +151,50 @@ impl<'a> Matches<'a> {
         self.all.last()
     }
 
-    /// Adds a number. That of a metric comes with the range of its `whole` match, by a pattern that the user may have
-    /// given.
-    pub(super) fn add(
+    /// Adds a number that is not a metric, such as a step.
+    pub(super) fn add(&mut self, found: Found<'a>) {
+        self.all.push(found);
+    }
+
+    /// Adds a metric's number, with the range of its `whole` match. `is_given` says that the user wrote the pattern.
+    pub(super) fn add_metric(
         &mut self,
         name: &str,
         found: Found<'a>,
-        whole: Option<Range<usize>>,
+        whole: Range<usize>,
         is_given: bool,
     ) -> Result<(), String> {
-        if let Some(whole) = whole {
-            let after = &found.line[whole.end..];
-            if !is_given && number::continues(after) {
-                return Err(found.unreadable(name));
-            }
-            let mut kind = Kind::of(&found.line[..whole.start], after);
-            if is_given {
-                // The user has chosen the words that matter, but may not have seen that several ranks print.
-                kind.words.clear();
-                kind.instances.retain(|word| word.starts_with("rank"));
-            }
-            if !found.is_blank() {
-                self.kinds.insert(kind, self.all.len());
-            } else if !self.kinds.is_empty() && !self.kinds.contains_key(&kind) {
-                return Ok(());
-            }
+        let after = &found.line[whole.end..];
+        if !is_given && number::continues(after) {
+            return Err(found.unreadable(name));
+        }
+
+        let mut kind = Kind::of(&found.line[..whole.start], after);
+        if is_given {
+            // The user has chosen the words that matter, but may not have seen that several ranks print.
+            kind.words.clear();
+            kind.instances.retain(|word| word.starts_with("rank"));
+        }
+
+        if !found.is_blank() {
+            self.kinds.insert(kind, self.all.len());
+        } else if !self.kinds.is_empty() && !self.kinds.contains_key(&kind) {
+            return Ok(());
         }
         self.all.push(found);
         Ok(())
     }
 
     /// Refuses several kinds of line, unless they only repeat one final value.
+    /// The error suggests a pattern for one of them.
     pub(super) fn check_kinds(&self, name: &str) -> Result<(), String> {
-        let concludes = |kind: &Kind| {
-            kind.is_final
-                && self
-                    .kinds
-                    .keys()
-                    .any(|other| !other.is_final && other.splits == kind.splits)
-        };
-        let kinds = self.kinds.iter().filter(|(kind, _)| !concludes(kind));
-        let mut kinds: Vec<_> = kinds.map(|(kind, last)| (kind, &self.all[*last])).collect();
+        let mut kinds: Vec<_> = self
+            .kinds
+            .iter()
+            .filter(|(kind, _)| !self.concludes_another(kind))
+            .map(|(kind, last)| (kind, &self.all[*last]))
+            .collect();
+
         // The last is suggested: that of held-out data if there is one, and of the first rank.
         kinds.sort_by_key(|&(kind, found)| {
             let is_held_out = kind.splits.iter().max() > Some(&Split::Train);
@@ -185,6 +204,7 @@ impl<'a> Matches<'a> {
         let Some((kind, found)) = kinds.pop() else {
             return Ok(());
         };
+
         let others: Vec<_> = kinds.iter().map(|other| other.1).collect();
         match kinds
             .iter()
@@ -200,12 +220,22 @@ impl<'a> Matches<'a> {
         }
     }
 
+    /// Returns whether a kind of line gives the final value of another kind.
+    fn concludes_another(&self, kind: &Kind) -> bool {
+        kind.is_final
+            && self
+                .kinds
+                .keys()
+                .any(|other| !other.is_final && other.splits == kind.splits)
+    }
+
     pub(super) fn parse_into(&self, name: &str, output: &mut Output) -> Result<(), String> {
         let is_comma_decimal = self
             .all
             .iter()
             .map(Found::text)
             .any(number::has_decimal_comma);
+
         for found in &self.all {
             match number::parse(found.text(), is_comma_decimal) {
                 Some(value) => output.push(name, found.row, Some(value)),

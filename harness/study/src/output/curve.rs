@@ -71,61 +71,69 @@ impl Output {
     /// Returns a metric's column and its selected entries. A value is selected by a label of its row, or else by a
     /// word of its column's name.
     pub(super) fn select(&self, query: &Query<'_>) -> Result<Option<(&str, Vec<Entry>)>, String> {
-        let (mut filters, mut words) = (Vec::new(), Vec::new());
+        let mut filters = Vec::new();
+        let mut words = Vec::new();
         for (axis, value) in query.selection {
             match self.rows_labelled(axis, value)? {
                 Some(filter) => filters.push(filter),
                 None => words.push(value.as_str()),
             }
         }
+
         let column = if !words.is_empty() {
-            let (words, metric) = (words.join(" "), query.metric);
-            let names = [
-                format!("{words} {metric}"),
-                format!("{metric} {words}"),
-                words,
-            ];
-            let names = names.iter().take(if query.is_only { 3 } else { 2 });
-            names.map(|name| Study::name_of(name)).find_map(|name| {
-                let is_named = |path: &&String| {
-                    let ends = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
-                    ends.chain([path.as_str()])
-                        .any(|end| Study::name_of(end) == name)
-                };
-                self.columns.keys().find(is_named)
-            })
-        } else if let (None, Some((split, name))) =
-            (self.column(query.metric), query.metric.split_once('.'))
+            self.column_with_words(&words.join(" "), query)
+        } else if let Some(column) = self.column(query.metric) {
+            Some(column)
+        } else if let Some((split, name)) = query.metric.split_once('.')
+            && let Some(filter) = self.rows_of_split(split)
         {
             // `val.loss` is the column `loss` in the rows that are labelled `val`.
-            let has_split =
-                |labels: &&Vec<(usize, String)>| labels.iter().any(|(_, text)| text == split);
-            let labels = self.labels.values().find(has_split);
-            filters.extend(labels.map(|labels| {
-                labels
-                    .iter()
-                    .map(|(row, text)| (*row, text == split))
-                    .collect()
-            }));
-            labels.and(self.column(name))
+            filters.push(filter);
+            self.column(name)
         } else {
-            self.column(query.metric)
+            None
         };
-        let is_selected = |(row, _): &&Entry| {
-            filters
+        let Some(column) = column else {
+            return Ok(None);
+        };
+
+        let mut entries = self.columns[column].clone();
+        for filter in &filters {
+            entries.retain(|(row, _)| matches!(latest(filter, *row), Some((_, true))));
+        }
+        Ok(Some((column, entries)))
+    }
+
+    /// Returns the column whose name combines the metric with some words, as `sgd_loss` and `loss.sgd` do.
+    fn column_with_words(&self, words: &str, query: &Query<'_>) -> Option<&String> {
+        let metric = query.metric;
+        let mut names = vec![format!("{words} {metric}"), format!("{metric} {words}")];
+        if query.is_only {
+            names.push(words.to_owned());
+        }
+
+        names.iter().find_map(|name| {
+            let name = Study::name_of(name);
+            self.columns.keys().find(|path| {
+                let ends = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
+                ends.chain([path.as_str()])
+                    .any(|end| Study::name_of(end) == name)
+            })
+        })
+    }
+
+    /// Returns the rows that name a part of the data, and whether each names this one; `None` if none does.
+    fn rows_of_split(&self, split: &str) -> Option<Vec<(usize, bool)>> {
+        let labels = self
+            .labels
+            .values()
+            .find(|labels| labels.iter().any(|(_, text)| text == split))?;
+        Some(
+            labels
                 .iter()
-                .all(|filter| latest(filter, *row).is_some_and(|label| label.1))
-        };
-        Ok(column.map(|name| {
-            (
-                name.as_str(),
-                self.columns[name]
-                    .iter()
-                    .filter(is_selected)
-                    .copied()
-                    .collect(),
-            )
-        }))
+                .map(|(row, text)| (*row, text == split))
+                .collect(),
+        )
     }
 
     /// Returns the rows that state an axis, and whether each has the value; `None` if no row states it.
@@ -140,10 +148,14 @@ impl Output {
             .columns
             .iter()
             .filter(|(name, _)| is_axis(name))
-            .flat_map(|(_, entries)| entries);
-        let numbers = numbers.filter_map(|(row, number)| Some((*row, (*number)?.to_string())));
+            .flat_map(|(_, entries)| entries)
+            .filter_map(|(row, number)| Some((*row, (*number)?.to_string())));
         let mut labels: Vec<(usize, String)> = texts.chain(numbers).collect();
         labels.sort();
+        if labels.is_empty() {
+            return Ok(None);
+        }
+
         let is_equal = |text: &str| Value::parse(text) == Value::parse(value);
         let is_exact = labels.iter().any(|(_, text)| is_equal(text));
         // A pattern that starts with the label also takes in a logger's prefix.
@@ -155,13 +167,14 @@ impl Output {
             .iter()
             .map(|(row, text)| (*row, matches(text)))
             .collect();
-        if rows.is_empty() || rows.iter().any(|row| row.1) {
-            return Ok((!rows.is_empty()).then_some(rows));
+        if rows.iter().any(|(_, is_selected)| *is_selected) {
+            return Ok(Some(rows));
         }
-        let found: BTreeSet<String> = labels.iter().map(|(_, text)| format!("`{text}`")).collect();
+
+        let known: BTreeSet<String> = labels.iter().map(|(_, text)| format!("`{text}`")).collect();
         Err(format!(
             "no `{axis}` is `{value}`; found: {}",
-            listed(found.into_iter(), 12, ", ")
+            listed(known.into_iter(), 12, ", ")
         ))
     }
 
@@ -183,13 +196,15 @@ impl Output {
         let has_value = |row: usize| {
             latest(entries, row).is_some_and(|entry| entry.0 == row && entry.1.is_some())
         };
+
         for (column, labels) in &self.labels {
-            let own = labels.iter().filter(|(row, _)| has_value(*row));
-            let splits: BTreeSet<_> = own
+            let splits: BTreeSet<_> = labels
+                .iter()
+                .filter(|(row, _)| has_value(*row))
                 .filter_map(|(_, text)| Some((Split::of(text)?, text)))
                 .collect();
-            if let (Some((_, first)), Some((_, last)), 2..) =
-                (splits.first(), splits.last(), splits.len())
+            if splits.len() > 1
+                && let (Some((_, first)), Some((_, last))) = (splits.first(), splits.last())
             {
                 return Err(format!(
                     "`{metric}` is in two kinds of row, whose `{column}` is `{first}` or `{last}`; choose one in `metrics`, as with \"{last}.{metric}\""
@@ -206,20 +221,28 @@ impl Output {
         if entries.last().map(|last| last.0) == last_row {
             return values;
         }
+
         // A row with a column that never accompanies the metric is of another kind, such as a final test.
-        let own: BTreeSet<usize> = values.iter().map(|(row, _)| *row).collect();
-        let others = self.columns.values().map(|column| numbers(column));
-        let foreign: BTreeSet<usize> = others
-            .filter(|column| !own.is_empty() && !column.iter().any(|(row, _)| own.contains(row)))
+        let filled: BTreeSet<usize> = values.iter().map(|(row, _)| *row).collect();
+        let foreign: BTreeSet<usize> = self
+            .columns
+            .values()
+            .map(|column| numbers(column))
+            .filter(|column| {
+                !filled.is_empty() && !column.iter().any(|(row, _)| filled.contains(row))
+            })
             .flat_map(|column| column.into_iter().map(|(row, _)| row))
             .collect();
-        let (mut gaps, mut blanks) = (Vec::new(), Vec::new());
+
+        let mut gaps = Vec::new();
+        let mut blanks = Vec::new();
         for (row, value) in entries.iter().filter(|(row, _)| !foreign.contains(row)) {
             match value {
                 Some(_) => gaps.push(std::mem::take(&mut blanks).len() + 1),
                 None => blanks.push((*row, f64::NAN)),
             }
         }
+
         // An irregular metric, such as the return of an episode, is never due.
         let interval = gaps.iter().copied().max().unwrap_or(1);
         if gaps.iter().skip(1).all(|gap| gap + 1 >= interval) {

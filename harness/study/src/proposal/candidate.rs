@@ -15,7 +15,23 @@ pub(super) struct Candidate<'a> {
     pub(super) is_placeholder: bool,
 }
 
-impl Candidate<'_> {
+impl<'a> Candidate<'a> {
+    fn new(column: &'a Column, is_placeholder: bool) -> Self {
+        let sample = column.cells().filter(|cell| !is_empty(cell)).take(SAMPLE);
+        let numbers = sample.clone().filter(|cell| looks_numeric(cell)).count();
+        let total = sample.filter(|cell| !is_failure(cell)).count();
+
+        // A corner such as `folds:` describes the other headers, and not the cells below it.
+        let is_corner = column.name.ends_with(':') && numbers == 0;
+        Self {
+            column,
+            name: Name::new(if is_corner { "" } else { &column.name }),
+            // A few stray words do not make a column text; the import reports their lines.
+            is_numeric: numbers > 0 && 5 * numbers >= 4 * total,
+            is_placeholder,
+        }
+    }
+
     /// Returns whether higher values are better; `None` if the name does not tell, or the values contradict it.
     pub(super) fn direction(&self) -> Option<bool> {
         // `cross_val_score` negates errors, and users keep their names.
@@ -26,7 +42,10 @@ impl Candidate<'_> {
                 .cells()
                 .filter_map(number)
                 .all(|value| value < 0.0);
-        self.name.higher_is_better().filter(|_| !is_negated)
+        if is_negated {
+            return None;
+        }
+        self.name.higher_is_better()
     }
 
     pub(super) fn is_integer(&self) -> bool {
@@ -39,40 +58,24 @@ impl Candidate<'_> {
     }
 }
 
+fn looks_numeric(cell: &str) -> bool {
+    number(cell).is_some() || number(&cell.replacen(',', "", 1)).is_some() || is_summary(cell)
+}
+
 pub(super) fn candidates(columns: &Columns) -> Vec<Candidate<'_>> {
-    let all = filled(columns);
-    all.filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
+    filled(columns)
+        .filter(|candidate| candidate.is_placeholder || !candidate.name.is_incidental())
         .collect()
 }
 
 /// Returns the columns that are not empty, including those of bookkeeping.
 pub(super) fn filled(columns: &Columns) -> impl Iterator<Item = Candidate<'_>> {
-    let readable = columns
+    columns
         .all
         .iter()
-        .filter_map(|column| columns.get(&column.name).ok());
-    readable
+        .filter_map(|column| columns.get(&column.name).ok())
         .filter(|column| !column.cells().all(is_empty))
-        .map(|column| {
-            // A few stray words do not make a column text; the import reports their lines.
-            let sample = column.cells().filter(|cell| !is_empty(cell)).take(SAMPLE);
-            let numbers = sample.clone().filter(|cell| {
-                number(cell)
-                    .or(number(&cell.replacen(',', "", 1)))
-                    .is_some()
-                    || is_summary(cell)
-            });
-            let numbers = numbers.count();
-            let others = sample.filter(|cell| !is_failure(cell)).count();
-            // A corner such as `folds:` describes the other headers, and not the cells below it.
-            let is_corner = column.name.ends_with(':') && numbers == 0;
-            Candidate {
-                column,
-                name: Name::new(if is_corner { "" } else { &column.name }),
-                is_numeric: numbers > 0 && 5 * numbers >= 4 * others,
-                is_placeholder: columns.placeholders.contains(&column.name),
-            }
-        })
+        .map(|column| Candidate::new(column, columns.placeholders.contains(&column.name)))
 }
 
 /// Removes the columns with these names, and returns them in the order of the names.

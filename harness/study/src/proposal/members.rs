@@ -52,27 +52,40 @@ pub(super) fn members<'a, 'c>(
                 || is_index(candidate)
                 || is_summary_label(&candidate.column.name))
     });
+
     // Beside fractions, integers are usually sizes. Tasks, however, may have any scale.
     let has_fractions = !has_methods
         && eligible
             .clone()
             .any(|candidate| is_unfamiliar(candidate) && !candidate.is_integer());
-    let is_plain = |candidate: &Candidate<'_>| {
-        is_unfamiliar(candidate) && !(has_fractions && candidate.is_integer())
-    };
-    let mut plain: Vec<&Candidate<'_>> = eligible.clone().filter(|it| is_plain(it)).collect();
-    if let Some(limit) = scale_limit(&plain).filter(|_| !has_methods) {
+    let mut plain: Vec<&Candidate<'_>> = eligible
+        .clone()
+        .filter(|candidate| is_unfamiliar(candidate) && !(has_fractions && candidate.is_integer()))
+        .collect();
+    if !has_methods && let Some(limit) = scale_limit(&plain) {
         plain.retain(|candidate| size(candidate).is_none_or(|size| size <= limit));
     }
-    let is_kept = |own: &Candidate<'_>| plain.iter().any(|other| std::ptr::eq(*other, own));
+
+    let is_kept =
+        |candidate: &Candidate<'_>| plain.iter().any(|other| std::ptr::eq(*other, candidate));
     let members: Vec<&Candidate<'_>> = eligible
         .filter(|candidate| is_kept(candidate) || resembles(candidate, &plain))
         .collect();
+    is_wide(all, &members, &plain, has_methods).then_some(members)
+}
 
+/// Returns whether the `members` are methods or tasks, rather than metrics. The `plain` ones have unfamiliar names.
+fn is_wide(
+    all: &[Candidate<'_>],
+    members: &[&Candidate<'_>],
+    plain: &[&Candidate<'_>],
+    has_methods: bool,
+) -> bool {
     let has_tasks = all.iter().any(|candidate| candidate.name.is_task());
     let labels = all
         .iter()
         .filter(|candidate| !candidate.is_numeric || candidate.is_placeholder);
+
     // `MAE` is a method if nothing else names the methods, or if it stands among many of them.
     let mut names = all.iter().filter(|candidate| is_quality(candidate));
     let are_acronyms = names.all(|other| other.column.name.matches(char::is_uppercase).count() > 1);
@@ -84,19 +97,24 @@ pub(super) fn members<'a, 'c>(
     let results = all.iter().filter(|candidate| is_quality(candidate)).count();
     let has_metrics = needed * results > members.len().saturating_sub(results)
         || results > members.iter().filter(|member| is_quality(member)).count();
+
     // These are the reward and the length of an episode in the monitor files of Stable-Baselines.
     let is_monitor = plain.iter().all(|member| member.name.is("r l"));
     let is_long = has_methods && (has_tasks || all.iter().any(is_index));
-    let is_wide = members.len() > 1
-        && (has_tasks || has_one_scale(&plain) || results == 0 && plain.len() >= MANY)
-        && !(has_metrics || is_monitor || is_long);
-    is_wide.then_some(members)
+    members.len() > 1
+        && (has_tasks || has_one_scale(plain) || results == 0 && plain.len() >= MANY)
+        && !(has_metrics || is_monitor || is_long)
 }
 
 /// Returns the median magnitude of a column.
 fn size(candidate: &Candidate<'_>) -> Option<f64> {
-    let values = candidate.column.cells().filter_map(number).map(f64::abs);
-    let values: Vec<f64> = values.filter(|value| value.is_finite()).collect();
+    let values: Vec<f64> = candidate
+        .column
+        .cells()
+        .filter_map(number)
+        .map(f64::abs)
+        .filter(|value| value.is_finite())
+        .collect();
     (!values.is_empty()).then(|| median(&values))
 }
 
@@ -105,9 +123,11 @@ fn size(candidate: &Candidate<'_>) -> Option<f64> {
 fn scale_limit(columns: &[&Candidate<'_>]) -> Option<f64> {
     let mut sizes: Vec<f64> = columns.iter().filter_map(|column| size(column)).collect();
     sizes.sort_by(f64::total_cmp);
-    let mut pairs = sizes.windows(2).skip((sizes.len() / 2).max(1));
-    let gap = pairs.find(|pair| pair[0] > 0.0 && pair[1] > MAX_RATIO * pair[0]);
-    gap.map(|pair| pair[0])
+    sizes
+        .windows(2)
+        .skip((sizes.len() / 2).max(1))
+        .find(|pair| pair[0] > 0.0 && pair[1] > MAX_RATIO * pair[0])
+        .map(|pair| pair[0])
 }
 
 fn has_one_scale(columns: &[&Candidate<'_>]) -> bool {
@@ -131,6 +151,7 @@ fn resembles(candidate: &Candidate<'_>, plain: &[&Candidate<'_>]) -> bool {
     if plain.iter().any(describes) || plain.iter().all(is_coarser) {
         return false;
     }
+
     let votes = column.cells().enumerate().filter_map(|(row, cell)| {
         let value = number(cell)?;
         let others = plain

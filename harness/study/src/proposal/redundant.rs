@@ -3,7 +3,7 @@
 use super::Proposal;
 use super::roles::Groups;
 use super::wide::METHODS;
-use crate::columns::{Column, Columns, number, refined};
+use crate::columns::{Column, Columns, Partition, number, refine};
 use crate::names::Name;
 
 impl Proposal {
@@ -12,9 +12,10 @@ impl Proposal {
         let Some(tasks) = self.tasks.as_ref().and_then(|name| columns.get(name).ok()) else {
             return;
         };
+
         let (names, codes) = tasks.levels();
         self.axes.retain(|(axis, _)| {
-            let varies = |column: &Column| refined(&codes, &column.levels().1).0 > names.len();
+            let varies = |column: &Column| refine(&codes, &column.levels().1).count > names.len();
             *axis == tasks.name
                 || columns.placeholders.contains(axis)
                 || columns.get(axis).is_ok_and(varies)
@@ -29,6 +30,7 @@ impl Proposal {
             .filter_map(|axis| columns.get(&axis.0).ok())
             .map(|column| (column, column.levels().1))
             .collect();
+
         for index in (0..axes.len()).rev() {
             let column = axes[index].0;
             let name = Name::new(&column.name);
@@ -40,20 +42,10 @@ impl Proposal {
             {
                 continue;
             }
-            let start = (1, vec![0; columns.rows]);
-            let without = others().fold(start, |all, other| refined(&all.1, &other.1));
-            let [before, after] =
-                [&groups.settings, &without].map(|settings| groups.sizes(settings));
-            let is_redundant = match &groups.replicates {
-                // Identifiers that differ in every run would make any axis look redundant.
-                Some(seeds) => {
-                    refined(seeds, seeds).0 < after.iter().sum()
-                        && groups.distinct(&without.1) == groups.distinct(&groups.settings.1)
-                }
-                None => is_remark(column) && before.iter().any(|runs| *runs > 1),
-            };
-            let singles = |sizes: &[usize]| sizes.iter().filter(|runs| **runs == 1).count();
-            if is_redundant && (singles(&before) > singles(&after) || is_remark(column)) {
+
+            let start = Partition::single(columns.rows);
+            let without = others().fold(start, |all, other| refine(&all.codes, &other.1));
+            if groups.describes_single_runs(column, &without) {
                 self.axes.retain(|axis| axis.0 != column.name);
                 let doubt = format!("{} has few values", column.name);
                 self.unconfirmed.retain(|other| !other.starts_with(&doubt));
@@ -69,10 +61,28 @@ impl Proposal {
 }
 
 impl Groups {
+    /// Returns whether an axis only sets single runs apart, given the settings `without` it.
+    fn describes_single_runs(&self, axis: &Column, without: &Partition) -> bool {
+        let before = self.sizes(&self.settings);
+        let after = self.sizes(without);
+        let is_redundant = match &self.replicates {
+            // Identifiers that differ in every run would make any axis look redundant.
+            Some(seeds) => {
+                refine(seeds, seeds).count < after.iter().sum()
+                    && self.distinct(&without.codes) == self.distinct(&self.settings.codes)
+            }
+            None => is_remark(axis) && before.iter().any(|runs| *runs > 1),
+        };
+
+        let singles = |sizes: &[usize]| sizes.iter().filter(|runs| **runs == 1).count();
+        is_redundant && (singles(&before) > singles(&after) || is_remark(axis))
+    }
+
     /// Returns the number of runs of each setting. Without replicates, each row counts as one.
-    fn sizes(&self, (count, settings): &(usize, Vec<u32>)) -> Vec<usize> {
-        let (mut sizes, mut seen) = (vec![0; *count], 0);
-        for (setting, run) in settings.iter().zip(self.runs(settings).1) {
+    fn sizes(&self, settings: &Partition) -> Vec<usize> {
+        let mut sizes = vec![0; settings.count];
+        let mut seen = 0;
+        for (setting, run) in settings.codes.iter().zip(self.runs(&settings.codes).codes) {
             // Runs are numbered in the order of their first rows.
             if self.replicates.is_none() || run == seen {
                 sizes[*setting as usize] += 1;

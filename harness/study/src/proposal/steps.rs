@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::candidate::Candidate;
 use crate::STEPS;
-use crate::columns::{number, refined};
+use crate::columns::{number, refine};
 use crate::names::Name;
 
 /// With fewer values, a column whose name is not a usual one could as well be a setting.
@@ -27,22 +27,26 @@ impl Course {
         // The first and the latest value of each group.
         let mut ends: Vec<Option<(f64, f64)>> = vec![None; groups.len()];
         let (mut ascents, mut restarts, mut descents) = (0, 0, 0);
-        let (mut previous, mut counts_rows) = (f64::NEG_INFINITY, true);
-        let values = candidate.column.cells().map(number).zip(groups);
-        for (value, group) in values.filter_map(|(value, group)| Some((value?, group))) {
+        let mut previous = f64::NEG_INFINITY;
+        let mut counts_rows = true;
+
+        for (cell, group) in candidate.column.cells().zip(groups) {
+            let Some(value) = number(cell) else { continue };
             let (first, latest) = ends[*group as usize].get_or_insert((value, value));
             ascents += usize::from(value > *latest);
             descents += usize::from(value < *latest);
             restarts += usize::from(value < *latest && value.total_cmp(first).is_eq());
             counts_rows &= value > previous;
-            (*latest, previous) = (value, value);
+            *latest = value;
+            previous = value;
         }
+
         let (values, codes) = candidate.column.levels();
         Self {
             rises: ascents > descents && (descents == restarts || ascents >= FEW_STEPS * descents),
             counts_rows,
             levels: values.len(),
-            points: refined(groups, &codes).0,
+            points: refine(groups, &codes).count,
         }
     }
 }
@@ -52,7 +56,7 @@ pub(super) fn rank(candidate: &Candidate<'_>) -> Option<usize> {
     let last = Name::new(candidate.column.name.rsplit('.').next()?).whole;
     STEPS
         .iter()
-        .position(|name| [&last, &candidate.name.whole].iter().any(|own| own == name))
+        .position(|name| *name == last || *name == candidate.name.whole)
 }
 
 /// Returns the index of the step among `candidates`, and whether it is certain. `runs` groups the rows by all that
@@ -62,46 +66,50 @@ pub(super) fn choose(
     runs: &[u32],
     is_complete: bool,
 ) -> Option<(usize, bool)> {
-    let count = runs.iter().max().map_or(0, |last| *last as usize + 1);
-    let assessed = candidates
-        .iter()
-        .enumerate()
-        .filter_map(|(index, candidate)| {
-            let name = &candidate.name;
-            if !candidate.is_numeric
-                || candidate.is_placeholder
-                || candidate.is_result() && !name.is_cost()
-            {
-                return None;
-            }
-            let course = Course::new(candidate, runs);
-            let (is_usual, is_long) = (rank(candidate).is_some(), course.levels >= FEW_STEPS);
-            let is_step = if is_usual {
-                course.rises || is_complete
-            } else if name.is_step() {
-                course.rises && (is_long || !name.is_setting())
-            } else {
-                // An index that restarts for each method may number its seeds.
-                course.rises
-                    && is_long
-                    && !name.is_setting()
-                    && !course.counts_rows
-                    && (is_complete || !name.is_unnamed())
-            };
-            let is_certain = name.is_step()
-                && (is_usual || is_long)
-                && (course.rises || 2 * course.levels <= course.points);
-            // The finest steps first; among equals, those that the runs share.
-            let order = (
-                !name.is_step(),
-                name.is_cost(),
-                Reverse(course.points),
-                course.levels,
-                rank(candidate).unwrap_or(usize::MAX),
-            );
-            (is_step && course.points > count).then_some((order, index, is_certain))
-        });
-    assessed
-        .min()
-        .map(|(_, index, is_certain)| (index, is_certain))
+    let run_count = runs.iter().max().map_or(0, |last| *last as usize + 1);
+    let mut possible = Vec::new();
+    for (index, candidate) in candidates.iter().enumerate() {
+        let name = &candidate.name;
+        if !candidate.is_numeric
+            || candidate.is_placeholder
+            || candidate.is_result() && !name.is_cost()
+        {
+            continue;
+        }
+
+        let course = Course::new(candidate, runs);
+        let is_usual = rank(candidate).is_some();
+        let is_long = course.levels >= FEW_STEPS;
+        let is_step = if is_usual {
+            course.rises || is_complete
+        } else if name.is_step() {
+            course.rises && (is_long || !name.is_setting())
+        } else {
+            // An index that restarts for each method may number its seeds.
+            course.rises
+                && is_long
+                && !name.is_setting()
+                && !course.counts_rows
+                && (is_complete || !name.is_unnamed())
+        };
+        if !is_step || course.points <= run_count {
+            continue;
+        }
+
+        let is_certain = name.is_step()
+            && (is_usual || is_long)
+            && (course.rises || 2 * course.levels <= course.points);
+        // The finest steps first; among equals, those that the runs share.
+        let order = (
+            !name.is_step(),
+            name.is_cost(),
+            Reverse(course.points),
+            course.levels,
+            rank(candidate).unwrap_or(usize::MAX),
+        );
+        possible.push((order, index, is_certain));
+    }
+
+    let (_, index, is_certain) = possible.into_iter().min()?;
+    Some((index, is_certain))
 }

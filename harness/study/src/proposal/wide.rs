@@ -36,72 +36,86 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
     let has_methods = all
         .iter()
         .any(|candidate| candidate.name.has(METHODS) && !candidate.is_numeric);
-    let label = all.iter().find(|candidate| {
-        !candidate.is_numeric && !candidate.is_placeholder && !candidate.name.has(METHODS)
-    });
-    let numeric = all
-        .iter()
-        .filter(|candidate| candidate.is_numeric && !candidate.is_placeholder);
-    let matching = |pattern: &str, is_member: &dyn Fn(&str) -> bool| -> Vec<&Candidate<'_>> {
-        let pattern = Pattern::new(pattern);
-        let is_match = |name: &str| {
-            pattern
-                .matches(name, &[])
-                .first()
-                .is_some_and(|values| is_member(&values[0].1))
-        };
-        numeric
-            .clone()
-            .filter(|candidate| is_match(&candidate.column.name))
-            .collect()
+
+    let (pattern, members) = if let Some(numbered) = numbered_members(&all) {
+        numbered
+    } else {
+        let pattern = if has_methods { "{task}" } else { "{method}" };
+        (pattern.to_owned(), members(&all, has_methods)?)
     };
-    let is_integer = |text: &str| text.parse::<u32>().is_ok();
-    let numbered = numeric.clone().find_map(|candidate| {
-        let name = &candidate.column.name;
-        let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
-        let word = Name::new(stem);
-        let role = if word.is_fold() { "fold" } else { "seed" };
-        let is_index = stem.is_empty() || word.is_fold() || word.is_seed() || word.is_run();
-        (stem != name && is_index).then(|| format!("{stem}{{{role}}}"))
-    });
-    let mut patterns =
-        std::iter::once(SEARCH.to_owned()).chain(numbered.filter(|_| !has_result(&all)));
-    let (pattern, members) = patterns
-        .find_map(|pattern| {
-            Some(matching(&pattern, &is_integer))
-                .filter(|members| members.len() > 1)
-                .map(|members| (pattern, members))
-        })
-        .or_else(|| {
-            Some((
-                if has_methods { "{task}" } else { "{method}" }.to_owned(),
-                members(&all, has_methods)?,
-            ))
-        })?;
     let members: BTreeSet<String> = members
         .iter()
         .map(|member| member.column.name.clone())
         .collect();
-    let names = columns.all.iter().map(|column| &column.name);
-    // The file's name may say what was measured, as in `accuracy.csv`.
-    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    let mut words = stem.split(|c: char| !c.is_alphanumeric());
-    let metric = words.rfind(|word| {
-        Name::new(word).higher_is_better().is_some()
-            && Name::new(&stem).higher_is_better() == Name::new(word).higher_is_better()
-    });
+    let others = columns
+        .all
+        .iter()
+        .map(|column| column.name.clone())
+        .filter(|name| !members.contains(name))
+        .collect();
+
+    let label = if pattern == SEARCH || pattern == "{task}" {
+        None
+    } else {
+        all.iter().find(|candidate| {
+            !candidate.is_numeric && !candidate.is_placeholder && !candidate.name.has(METHODS)
+        })
+    };
     Some(Wide {
-        others: names
-            .filter(|name| !members.contains(*name))
-            .cloned()
-            .collect(),
-        metric: metric.unwrap_or("value").to_owned(),
-        label: label
-            .filter(|_| pattern != SEARCH && pattern != "{task}")
-            .map(|label| label.column.name.clone()),
         pattern,
         members,
+        others,
+        metric: metric_name(path),
+        label: label.map(|label| label.column.name.clone()),
     })
+}
+
+/// Returns the pattern and the columns of a table with a column per seed or fold.
+fn numbered_members<'a, 'c>(all: &'a [Candidate<'c>]) -> Option<(String, Vec<&'a Candidate<'c>>)> {
+    let numeric = all
+        .iter()
+        .filter(|candidate| candidate.is_numeric && !candidate.is_placeholder);
+    let mut patterns = vec![SEARCH.to_owned()];
+    if !has_result(all) {
+        patterns.extend(
+            numeric
+                .clone()
+                .find_map(|candidate| numbered_pattern(&candidate.column.name)),
+        );
+    }
+
+    patterns.into_iter().find_map(|pattern| {
+        let matcher = Pattern::new(&pattern);
+        let members: Vec<_> = numeric
+            .clone()
+            .filter(|candidate| {
+                let readings = matcher.matches(&candidate.column.name, &[]);
+                readings
+                    .first()
+                    .is_some_and(|values| values[0].1.parse::<u32>().is_ok())
+            })
+            .collect();
+        (members.len() > 1).then_some((pattern, members))
+    })
+}
+
+/// Returns `run_{seed}` for `run_1`; `None` if a name does not end in the number of a seed or fold.
+fn numbered_pattern(name: &str) -> Option<String> {
+    let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+    let word = Name::new(stem);
+    let role = if word.is_fold() { "fold" } else { "seed" };
+    let is_index = stem.is_empty() || word.is_fold() || word.is_seed() || word.is_run();
+    (stem != name && is_index).then(|| format!("{stem}{{{role}}}"))
+}
+
+/// Names the metric of a wide table. The file's name may say what was measured, as in `accuracy.csv`.
+fn metric_name(path: &Path) -> String {
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    let direction = Name::new(&stem).higher_is_better();
+    stem.split(|c: char| !c.is_alphanumeric())
+        .rfind(|word| direction.is_some() && Name::new(word).higher_is_better() == direction)
+        .unwrap_or("value")
+        .to_owned()
 }
 
 impl Wide {
@@ -121,6 +135,7 @@ impl Wide {
         // The label is certainly an axis.
         columns.placeholders.extend(self.label.clone());
         proposal.columns = Some(self.pattern.clone());
+
         let role = Pattern::new(&self.pattern).placeholders().remove(0);
         if self.pattern == format!("{{{role}}}") {
             let names = self.members.iter().cloned().collect::<Vec<_>>().join(", ");
@@ -150,14 +165,16 @@ impl Wide {
         let is_ignored =
             |name: &String| !proposal.uses(name) && !pattern.matches(name, &[]).is_empty();
         proposal.ignore = self.others.into_iter().filter(is_ignored).collect();
+
         let doubtful = proposal
             .ignore
             .iter()
             .filter(|name| Some(name.as_str()) != directions);
         let names = doubtful.cloned().collect::<Vec<_>>().join(", ");
-        proposal.unconfirmed.extend(
-            (!names.is_empty())
-                .then(|| format!("These columns are not compared: {names} (ignore).")),
-        );
+        if !names.is_empty() {
+            proposal
+                .unconfirmed
+                .push(format!("These columns are not compared: {names} (ignore)."));
+        }
     }
 }

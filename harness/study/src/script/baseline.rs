@@ -38,29 +38,35 @@ pub(super) fn left(listing: &Listing, outputs: &Path) -> BTreeSet<PathBuf> {
 
 impl Baseline {
     pub(super) fn read(listing: &Listing, outputs: &Path) -> Self {
-        let (left, mut own) = (left(listing, outputs), BTreeSet::new());
-        let scan = |path: &PathBuf| {
+        let left = left(listing, outputs);
+        let mut written_by_runs = BTreeSet::new();
+        let mut originals = BTreeMap::new();
+        for path in &listing.shared {
             let name = listing.name_of(path);
             let mut files = stamps(&listing.root, &name);
             for file in &left {
-                own.extend(files.remove(&*file.to_string_lossy()).map(|_| file.clone()));
+                if files.remove(&*file.to_string_lossy()).is_some() {
+                    written_by_runs.insert(file.clone());
+                }
             }
+
             let parts = files.iter().flat_map(|(name, stamp)| [&**name, stamp]);
             let fingerprint = format!("{SHARED}{:016x}", short_digest(parts));
-            (name, (fingerprint, files))
-        };
-        let originals = listing.shared.iter().map(scan).collect();
+            originals.insert(name, (fingerprint, files));
+        }
+
         Self {
             left,
             originals,
-            outputs: Mutex::new(own),
+            outputs: Mutex::new(written_by_runs),
             rewritten: Mutex::default(),
         }
     }
 
     /// Returns one input for each path in `shared`, and saves the stamps that [`Self::changes`] will need.
     pub(super) fn inputs(&self, outputs: &Path) -> Result<Inputs, Failure> {
-        let input = |(name, (fingerprint, files)): (&PathBuf, &(String, Stamps))| {
+        let mut inputs = Inputs::new();
+        for (name, (fingerprint, files)) in &self.originals {
             let _lock = lock(&outputs.join(STAMPS), STAMPS, &|| Ok(()))?;
             let file = stamps_file(outputs, fingerprint);
             if !file.exists() {
@@ -68,25 +74,36 @@ impl Baseline {
                 fs::write(file, json).map_err(|error| unwritable(&error))?;
             }
             // The folder itself is another input if a run has listed it.
-            Ok((name.join("**"), fingerprint.clone()))
-        };
-        self.originals.iter().map(input).collect()
+            inputs.insert(name.join("**"), fingerprint.clone());
+        }
+        Ok(inputs)
     }
 
     /// Returns the files that the user has added, changed or removed since one of the [`Self::inputs`] was recorded.
     pub(super) fn changes(&self, input: &Path, fingerprint: &str, outputs: &Path) -> Vec<PathBuf> {
-        let changes = || {
-            let (own, now) = self.originals.get(input.parent()?)?;
-            if own == fingerprint {
-                return Some(Vec::new());
-            }
-            let old =
-                serde_json::from_slice(&fs::read(stamps_file(outputs, fingerprint)).ok()?).ok()?;
-            let names = differing(&old, now).chain(differing(now, &old));
-            let names: BTreeSet<_> = names.filter(|name| !self.left.contains(name)).collect();
-            Some(Vec::from_iter(names))
-        };
-        changes().unwrap_or_else(|| vec![input.to_owned()])
+        self.changed_files(input, fingerprint, outputs)
+            .unwrap_or_else(|| vec![input.to_owned()])
+    }
+
+    /// Returns `None` if the input is no longer in `shared`, or its stamps are gone.
+    fn changed_files(
+        &self,
+        input: &Path,
+        fingerprint: &str,
+        outputs: &Path,
+    ) -> Option<Vec<PathBuf>> {
+        let (current_fingerprint, now) = self.originals.get(input.parent()?)?;
+        if current_fingerprint == fingerprint {
+            return Some(Vec::new());
+        }
+
+        let json = fs::read(stamps_file(outputs, fingerprint)).ok()?;
+        let old = serde_json::from_slice(&json).ok()?;
+        let names: BTreeSet<_> = differing(&old, now)
+            .chain(differing(now, &old))
+            .filter(|name| !self.left.contains(name))
+            .collect();
+        Some(Vec::from_iter(names))
     }
 
     /// Lists `shared` again. Returns the files that runs have added to it, and the user's files that have changed.
@@ -110,8 +127,7 @@ fn stamps_file(outputs: &Path, fingerprint: &str) -> PathBuf {
 
 /// Returns the files of `one` that `other` lacks, or has in another version.
 fn differing<'a>(one: &'a Stamps, other: &'a Stamps) -> impl Iterator<Item = PathBuf> + 'a {
-    let files = one
-        .iter()
-        .filter(|(name, stamp)| other.get(*name) != Some(stamp));
-    files.map(|(name, _)| name.into())
+    one.iter()
+        .filter(|(name, stamp)| other.get(*name) != Some(stamp))
+        .map(|(name, _)| name.into())
 }

@@ -9,7 +9,7 @@ use harness_core::{Axes, Value};
 use harness_scheduler::Quiet;
 use harness_scheduler::source::{Task, budget, is_neutral};
 
-use super::{Callbacks, Script, is_repeated};
+use super::{Callbacks, Script, is_first_run};
 use crate::listed;
 use crate::reading::Reading;
 use crate::run_folder::{Call, RunFolder, RunRecord, lock};
@@ -82,64 +82,73 @@ enum Doubt {
     Unreadable,
 }
 
+/// Lists the hints that have changed: all variables, and a few files. Returns `None` if there are none.
+fn changed_hints(reused: &[Reused]) -> Option<String> {
+    let names: BTreeSet<&String> = reused.iter().flat_map(|cell| &cell.doubts).collect();
+    if names.is_empty() {
+        return None;
+    }
+    let variables = names.iter().filter(|name| name.starts_with("`$")).count();
+    Some(listed(names.into_iter().cloned(), variables + 3, ", "))
+}
+
+/// Says that the check ended after `count` runs.
+fn incomplete_check(count: usize, reason: &str) -> String {
+    match count {
+        0 => format!("none was checked, because {reason}. {UNTRACKED}. {REMEDY}"),
+        _ => format!("only {count} could be checked, because {reason}. {UNTRACKED}. {REMEDY}"),
+    }
+}
+
 impl Script {
     /// Checks the saved runs that `tasks` would reuse. Returns whether they are outdated, and a line for the user.
     pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<(bool, String)> {
         let reused: Vec<_> = tasks.iter().filter_map(|task| self.reused(task)).collect();
+        if reused.is_empty() {
+            return None;
+        }
+
         let mut confirmed = Confirmed::default();
-        let doubt = self.repeat_sample(folder, &reused, &mut confirmed).err();
-        let names: BTreeSet<&String> = reused.iter().flat_map(|cell| &cell.doubts).collect();
-        let variables = names.iter().filter(|name| name.starts_with("`$")).count();
-        let cause = listed(
-            names.iter().map(|name| (*name).clone()),
-            variables + 3,
-            ", ",
-        );
-        let reason = match doubt {
-            _ if reused.is_empty() => return None,
-            Some(Doubt::Unreadable) => return None,
-            Some(Doubt::Differs) => {
-                let cause = if names.is_empty() {
-                    "a package or an untracked file"
-                } else {
-                    &cause
-                };
-                return Some((
-                    true,
-                    format!(
-                        "a repeated run no longer gives its cached result, so the runs start again; {cause} changed"
-                    ),
-                ));
-            }
-            Some(Doubt::Varies) => Some("the script does not repeat bit for bit"),
-            Some(Doubt::Fails) => Some("the script failed when a run was repeated"),
-            Some(Doubt::Slow) => Some("the runs are slow to repeat"),
-            None => None,
-        };
-        let remaining = match reason {
-            None => self.settle_doubts(&reused, &confirmed),
-            Some(_) => String::new(),
-        };
+        let result = self.repeat_sample(folder, &reused, &mut confirmed);
+        let cause = changed_hints(&reused);
         let count = confirmed.runs;
-        let although = (!names.is_empty()).then(|| format!(", although {cause} changed"));
-        let checked = match (count, reason) {
-            (1, None) => "one was repeated as a check, and gave the same result".to_owned(),
-            (_, None) => format!("{count} were repeated as a check, and gave the same results"),
-            (0, Some(reason)) => {
-                format!("none was checked, because {reason}. {UNTRACKED}. {REMEDY}")
+
+        let checked = match result {
+            Ok(()) => {
+                let remaining = self.settle_doubts(&reused, &confirmed);
+                match count {
+                    1 => {
+                        format!("one was repeated as a check, and gave the same result{remaining}")
+                    }
+                    _ => format!(
+                        "{count} were repeated as a check, and gave the same results{remaining}"
+                    ),
+                }
             }
-            (_, Some(reason)) => {
-                format!("only {count} could be checked, because {reason}. {UNTRACKED}. {REMEDY}")
+            Err(Doubt::Varies) => incomplete_check(count, "the script does not repeat bit for bit"),
+            Err(Doubt::Fails) => {
+                incomplete_check(count, "the script failed when a run was repeated")
+            }
+            Err(Doubt::Slow) => incomplete_check(count, "the runs are slow to repeat"),
+            Err(Doubt::Unreadable) => return None,
+            Err(Doubt::Differs) => {
+                let cause = cause.as_deref().unwrap_or("a package or an untracked file");
+                let line = format!(
+                    "a repeated run no longer gives its cached result, so the runs start again; {cause} changed"
+                );
+                return Some((true, line));
             }
         };
-        let (cells, although) = (reused.len(), although.unwrap_or_default());
-        Some((
-            false,
-            format!(
-                "reusing {cells} of {} runs{although}; {checked}{remaining}",
-                tasks.len()
-            ),
-        ))
+
+        let although = cause
+            .map(|cause| format!(", although {cause} changed"))
+            .unwrap_or_default();
+        let line = format!(
+            "reusing {} of {} runs{although}; {checked}",
+            reused.len(),
+            tasks.len()
+        );
+        Some((false, line))
     }
 
     /// Accepts the changed hints of the cells whose axis values were all checked. The other cells stay in doubt, so
@@ -152,12 +161,14 @@ impl Script {
                 unchecked.extend(confirmed.unchecked(cell));
                 continue;
             }
-            let mut own = cell.record.hints.clone().unwrap_or_default();
-            own.retain(|name, old| self.changed(name, old, cell.run.outputs()).is_empty());
-            own.extend(confirmed.hints.clone());
+
+            let mut hints = cell.record.hints.clone().unwrap_or_default();
+            hints.retain(|name, old| self.changed(name, old, cell.run.outputs()).is_empty());
+            hints.extend(confirmed.hints.clone());
             // If this fails, the next command names the same changes.
-            drop(cell.run.amend(|record| record.hints = Some(own)));
+            drop(cell.run.amend(|record| record.hints = Some(hints)));
         }
+
         if unchecked.is_empty() {
             return String::new();
         }
@@ -171,28 +182,27 @@ impl Script {
     }
 
     fn reused(&self, task: &Task<'_>) -> Option<Reused> {
-        let (None, run, record) = self.nearest(&self.run_folder(task))? else {
-            return None;
-        };
-        let (cell, call) = (
-            task.cell,
-            self.call(task, &task.cell.axes, task.cell.replicate).1,
-        );
-        let varies = || {
-            let (None, again, ended) = self.nearest(&self.run_folder(task).again())? else {
-                return None;
-            };
-            let again = self.read(&again, &ended, &call).ok()?;
-            Some(!self.read(&run, &record, &call).ok()?.is_same(&again))
-        };
-        let is_first = cell.replicate == 0 && is_repeated(task.experiment, &cell.axes);
-        let hints = record.hints.iter();
+        let (run, record) = self.valid_run(&self.run_folder(task))?;
+        let (_, call) = self.call(task, &task.cell.axes, task.cell.replicate);
+
+        let mut varies = false;
+        if is_first_run(task)
+            && let Some((second_run, second_record)) =
+                self.valid_run(&self.run_folder(task).again())
+            && let Ok(second) = self.read(&second_run, &second_record, &call)
+            && let Ok(first) = self.read(&run, &record, &call)
+        {
+            varies = !first.is_same(&second);
+        }
+
         Some(Reused {
-            varies: is_first && varies() == Some(true),
-            doubts: hints
+            varies,
+            doubts: record
+                .hints
+                .iter()
                 .flat_map(|hints| self.changes(hints, run.outputs()))
                 .collect(),
-            axes: cell.axes.clone(),
+            axes: task.cell.axes.clone(),
             run,
             record,
             call,
@@ -210,11 +220,14 @@ impl Script {
         if reused.iter().any(|cell| cell.varies) {
             return Err(Doubt::Varies);
         }
+
         let mut allowed = budget(reused.iter().map(|cell| cell.record.duration).sum());
         let names: BTreeSet<_> = reused.iter().flat_map(Reused::names).collect();
         let cheap = allowed / names.len().max(1) as u32;
-        let finished = reused.iter().filter(|cell| cell.record.crash.is_none());
-        let mut finished: Vec<_> = finished.collect();
+        let mut finished: Vec<_> = reused
+            .iter()
+            .filter(|cell| cell.record.crash.is_none())
+            .collect();
         // Among cheap runs the oldest is best, because it also predates a change in the middle of the study.
         finished.sort_by_cached_key(|cell| {
             (
@@ -223,10 +236,12 @@ impl Script {
                 modified(&cell.run.log()),
             )
         });
+
         for &needed in &finished {
             if confirmed.represent(needed) {
                 continue;
             }
+
             let limit = needed.record.duration.max(cheap).min(allowed);
             let chosen = finished
                 .iter()
@@ -239,6 +254,7 @@ impl Script {
                     Reverse(weights.sum::<usize>())
                 })
                 .ok_or(Doubt::Slow)?;
+
             // One call of the script may give the results of several cells.
             let cells: Vec<_> = reused
                 .iter()
@@ -252,7 +268,11 @@ impl Script {
             confirmed.runs += 1;
             allowed = allowed.saturating_sub(chosen.record.duration);
         }
-        (confirmed.runs > 0).then_some(()).ok_or(Doubt::Fails)
+
+        if confirmed.runs == 0 {
+            return Err(Doubt::Fails);
+        }
+        Ok(())
     }
 
     /// Repeats a run, and compares the results of its `cells`. A difference counts only if it repeats too.
@@ -263,15 +283,12 @@ impl Script {
         cells: &[&Reused],
         hints: &mut Inputs,
     ) -> Result<(), Doubt> {
-        let read = |run: &RunFolder, record: &RunRecord| -> Option<Vec<Reading>> {
-            let readings = cells
-                .iter()
-                .map(|cell| self.read(run, record, &cell.call).ok());
-            readings.collect()
-        };
         let is_same =
             |one: &[Reading], other: &[Reading]| one.iter().zip(other).all(|(a, b)| a.is_same(b));
-        let before = read(&saved.run, &saved.record).ok_or(Doubt::Unreadable)?;
+        let before = self
+            .read_cells(&saved.run, &saved.record, cells)
+            .ok_or(Doubt::Unreadable)?;
+
         let callbacks = Callbacks {
             stop: &|| Ok(()),
             progress: &Quiet,
@@ -280,17 +297,34 @@ impl Script {
         let _lock = lock(folder, "check", callbacks.stop).map_err(|_| Doubt::Fails)?;
         let mut repeat = || {
             let launched = self.launch(&check, &saved.call, false, callbacks).ok();
-            let ended = launched.and_then(|()| check.record());
-            let ended = ended.filter(|ended| ended.crash.is_none());
-            let readings = ended.as_ref().and_then(|ended| read(&check, ended));
-            hints.extend(ended.and_then(|ended| ended.hints).into_iter().flatten());
+            let record = launched
+                .and_then(|()| check.record())
+                .filter(|record| record.crash.is_none());
+            let readings = record
+                .as_ref()
+                .and_then(|record| self.read_cells(&check, record, cells));
+            hints.extend(record.and_then(|record| record.hints).unwrap_or_default());
             drop(fs::remove_dir_all(&check.0));
             readings.ok_or(Doubt::Fails)
         };
+
         match repeat()? {
             now if is_same(&before, &now) => Ok(()),
             now if is_same(&now, &repeat()?) => Err(Doubt::Differs),
             _ => Err(Doubt::Varies),
         }
+    }
+
+    /// Reads the results that one run gives for each of some cells; `None` if any is unreadable.
+    fn read_cells(
+        &self,
+        run: &RunFolder,
+        record: &RunRecord,
+        cells: &[&Reused],
+    ) -> Option<Vec<Reading>> {
+        cells
+            .iter()
+            .map(|cell| self.read(run, record, &cell.call).ok())
+            .collect()
     }
 }

@@ -66,8 +66,9 @@ impl Script {
         alone: bool,
         callbacks: Callbacks<'_>,
     ) -> Result<Slot<'_>, Failure> {
-        let devices = self.devices.get_or_init(|| self.find_devices(callbacks));
-        let devices = devices
+        let devices = self
+            .devices
+            .get_or_init(|| self.find_devices(callbacks))
             .as_ref()
             .map_err(|problem| Failure::Fatal(problem.clone()))?;
         let mut slot = Slot {
@@ -77,12 +78,15 @@ impl Script {
             alone_since: None,
             device: None,
         };
+
         loop {
             let mut state = self.state();
             let occupancy = &mut state.occupancy;
             if alone && !occupancy.is_reserved {
-                (occupancy.is_reserved, slot.has_reserved) = (true, true);
+                occupancy.is_reserved = true;
+                slot.has_reserved = true;
             }
+
             let running = occupancy.busy.len();
             let is_free = if slot.has_reserved {
                 running == 0
@@ -99,6 +103,7 @@ impl Script {
                 slot.alone_since = (running == 0).then_some(occupancy.starts);
                 return Ok(slot);
             }
+
             drop(state);
             (callbacks.stop)()?;
             std::thread::sleep(POLL_INTERVAL);
@@ -108,19 +113,23 @@ impl Script {
     /// Returns the value of [`VARIABLE`] for each run that may be running; empty if there is no limit.
     fn find_devices(&self, callbacks: Callbacks<'_>) -> Result<Vec<String>, String> {
         let granted = env::var_os(VARIABLE).map(|value| value.to_string_lossy().into_owned());
-        let (wanted, command) = (&self.study.devices, &self.study.command);
+        let wanted = &self.study.devices;
+        let command = &self.study.command;
         if !wanted.is_empty() {
             let names = available(wanted, granted.as_deref());
-            return Some(names).filter(|names| !names.is_empty()).ok_or_else(|| {
-                format!(
+            if names.is_empty() {
+                return Err(format!(
                     "none of `devices = {wanted:?}` is granted by {VARIABLE}=\"{}\"; they count from 0 within that list",
                     granted.unwrap_or_default()
-                )
-            });
+                ));
+            }
+            return Ok(names);
         }
+
         if self.study.shares_devices || command.iter().any(|word| word.starts_with(VARIABLE)) {
             return Ok(Vec::new());
         }
+
         let mut names = granted.map_or_else(installed, |granted| {
             valid(&granted).map(str::to_owned).collect()
         });
@@ -167,6 +176,7 @@ fn available(wanted: &[u32], granted: Option<&str>) -> Vec<String> {
     let Some(granted) = granted else {
         return literal;
     };
+
     let granted: Vec<&str> = valid(granted).collect();
     let indexed: Vec<String> = wanted
         .iter()

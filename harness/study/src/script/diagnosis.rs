@@ -22,7 +22,7 @@ const MISTAKES: [&str; 7] = [
 
 impl Script {
     /// Tells a possible divergence from a mistake, and adds the cause if isolation is to blame.
-    pub(super) fn diagnosed(&self, crash: &str, run: &RunFolder, call: &Call) -> Failure {
+    pub(super) fn diagnose(&self, crash: &str, run: &RunFolder, call: &Call) -> Failure {
         let last_lines = self.last_lines(run);
         let error = last_lines.lines().rev().take(3).collect::<String>();
         let has = |text: &str| error.to_lowercase().contains(text);
@@ -33,16 +33,21 @@ impl Script {
             .command
             .iter()
             .any(|word| word == "uv" || word == "poetry");
+
         let hint = if has("address already in use") {
             Some("its port is in use, so let the script choose a free one".to_owned())
         } else if has("invalid device ordinal") || has("but your machine only has") {
             Some("each run sees one GPU; to give it all of them, add `devices = []` to [study] and pass `--jobs 1`".to_owned())
         } else if has("modulenotfounderror") && is_managed {
             Some("runs install nothing, so install the project by hand, into `.venv`".to_owned())
+        } else if lacks_file && let Some(name) = self.omitted_in(&error) {
+            Some(format!(
+                "`{name}` is left out of each run's copy, so list the files that the script needs in `sources`"
+            ))
         } else {
-            let omitted = self.omitted_in(&error).filter(|_| lacks_file);
-            omitted.map(|name| format!("`{name}` is left out of each run's copy, so list the files that the script needs in `sources`"))
+            None
         };
+
         let is_mistake = hint.is_some() || MISTAKES.iter().any(|mistake| has(mistake));
         let ending = hint.map_or_else(|| crash.to_owned(), |hint| format!("{crash}; {hint}"));
         let cause = Cause::new(&ending, &last_lines);
@@ -56,19 +61,21 @@ impl Script {
 
     /// Returns a folder or leftover that a text mentions, and that runs do not see.
     fn omitted_in(&self, text: &str) -> Option<String> {
-        let mut folders = self
-            .listing
-            .omitted
+        for folder in &self.listing.omitted {
+            let name = folder.display().to_string();
+            if text.contains(&format!("{name}/")) {
+                return Some(name);
+            }
+        }
+
+        self.state()
+            .leftovers
             .iter()
-            .map(|name| name.display().to_string());
-        let is_mentioned = |series: &String| {
-            let start = series.split('*').next().unwrap_or_default();
-            !start.is_empty() && text.contains(start)
-        };
-        let leftovers = self.state().leftovers.clone();
-        folders
-            .find(|name| text.contains(&format!("{name}/")))
-            .or_else(|| leftovers.into_iter().find(is_mentioned))
+            .find(|series| {
+                let start = series.split('*').next().unwrap_or_default();
+                !start.is_empty() && text.contains(start)
+            })
+            .cloned()
     }
 
     fn last_lines(&self, run: &RunFolder) -> String {
@@ -88,13 +95,14 @@ impl Script {
             .iter()
             .map(|word| quoted(word))
             .collect();
+        let last_lines = if shows_log {
+            self.last_lines(run)
+        } else {
+            String::new()
+        };
+
         format!(
-            "{}{}(cd {} && {})\n  log: {}",
-            if shows_log {
-                self.last_lines(run)
-            } else {
-                String::new()
-            },
+            "{last_lines}{}(cd {} && {})\n  log: {}",
             Study::REPEAT_WITH,
             quoted(&self.listing.root.to_string_lossy()),
             command.join(" "),

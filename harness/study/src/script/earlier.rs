@@ -17,13 +17,8 @@ use crate::workspace::entries;
 
 /// Returns the part of a run's name that stands for its seed and its arguments.
 fn identity(run: &Path) -> Option<String> {
-    Some(
-        run.file_name()?
-            .to_str()?
-            .rsplit_once("seed-")?
-            .1
-            .to_owned(),
-    )
+    let (_, identity) = run.file_name()?.to_str()?.rsplit_once("seed-")?;
+    Some(identity.to_owned())
 }
 
 /// Returns the slug and the digest in the name of a folder of runs.
@@ -36,16 +31,16 @@ fn version(folder: &Path) -> Option<(&str, &str)> {
 impl Script {
     /// Returns the study's runs outside its current `folder`.
     pub(super) fn other_runs(&self, folder: &Path) -> impl Iterator<Item = RunFolder> {
-        let is_other = move |other: &PathBuf| {
-            other != folder && version(other).is_some_and(|(slug, _)| slug == self.slug)
-        };
-        let folders = folder
+        folder
             .parent()
             .into_iter()
             .flat_map(entries)
-            .map(|entry| entry.path());
-        let runs = folders.filter(is_other).flat_map(|other| entries(&other));
-        runs.map(|entry| RunFolder(entry.path()))
+            .map(|entry| entry.path())
+            .filter(move |other| {
+                other != folder && version(other).is_some_and(|(slug, _)| slug == self.slug)
+            })
+            .flat_map(|other| entries(&other))
+            .map(|entry| RunFolder(entry.path()))
             .filter(|run| identity(&run.0).is_some() && run.0.is_dir())
     }
 
@@ -84,34 +79,43 @@ impl Script {
         Some((changes.len(), reason))
     }
 
-    /// Returns the saved run with the same seed and arguments as `run` that is valid or else nearest to it.
+    /// Returns a run's folder, followed by those of the other versions' runs with the same seed and arguments.
+    fn versions_of(&self, run: &RunFolder) -> Option<Vec<PathBuf>> {
+        let folder = run.0.parent()?;
+        let wanted = identity(&run.0)?;
+
+        let mut state = self.state();
+        let earlier = state.earlier.get_or_insert_with(|| {
+            self.other_runs(folder)
+                .filter_map(|RunFolder(path)| Some((identity(&path)?, path)))
+                .collect()
+        });
+        let others = earlier
+            .range((wanted.clone(), PathBuf::new())..)
+            .take_while(|(identity, _)| *identity == wanted)
+            .map(|(_, path)| path);
+        Some(std::iter::once(&run.0).chain(others).cloned().collect())
+    }
+
+    /// Returns a saved run with the same seed and arguments as `run` that can be used.
+    pub(super) fn valid_run(&self, run: &RunFolder) -> Option<(RunFolder, RunRecord)> {
+        let (obstacle, saved, record) = self.nearest(run)?;
+        obstacle.is_none().then_some((saved, record))
+    }
+
+    /// Returns the saved run with the same seed and arguments as `run` that is valid or else nearest to it, preceded by
+    /// the reason why it cannot be used.
     pub(super) fn nearest(
         &self,
         run: &RunFolder,
     ) -> Option<(Option<String>, RunFolder, RunRecord)> {
-        let (folder, own) = (run.0.parent()?, identity(&run.0)?);
-        let index = || {
-            let identified = |RunFolder(other)| Some((identity(&other)?, other));
-            self.other_runs(folder).filter_map(identified).collect()
-        };
-        let mut runs = vec![run.0.clone()];
-        let mut state = self.state();
-        let others = state
-            .earlier
-            .get_or_insert_with(index)
-            .range((own.clone(), PathBuf::new())..);
-        runs.extend(
-            others
-                .take_while(|(other, _)| *other == own)
-                .map(|(_, other)| other.clone()),
-        );
-        drop(state);
         let mut nearest: Option<((usize, bool), _)> = None;
-        for run in runs.into_iter().map(RunFolder) {
+        for run in self.versions_of(run)?.into_iter().map(RunFolder) {
             let Some(record) = run.record() else { continue };
             let Some((count, reason)) = self.obstacle(&run, &record) else {
                 return Some((None, run, record));
             };
+
             let distance = (count, !self.has_same_digest(&run));
             if nearest.as_ref().is_none_or(|(least, _)| distance < *least) {
                 nearest = Some((distance, (Some(reason), run, record)));
@@ -122,7 +126,7 @@ impl Script {
 
     /// Leaves a valid saved run in `run`'s folder and returns its record, or else leaves no finished run there.
     pub(super) fn restore(&self, run: &RunFolder) -> Result<Option<RunRecord>, Failure> {
-        let Some((None, saved, record)) = self.nearest(run) else {
+        let Some((saved, record)) = self.valid_run(run) else {
             return run.retire().map(|()| None);
         };
         if saved.0 != run.0 {
@@ -138,18 +142,20 @@ impl Script {
     /// Returns the runs of other versions of the project.
     fn outdated_runs(&self, folder: &Path) -> impl Iterator<Item = RunFolder> {
         self.other_runs(folder).filter(|run| {
-            let record = self.has_same_digest(run).then(|| run.record()).flatten();
-            record.is_none_or(|record| self.obstacle(run, &record).is_some())
+            !self.has_same_digest(run)
+                || run
+                    .record()
+                    .is_none_or(|record| self.obstacle(run, &record).is_some())
         })
     }
 
     /// Mentions the runs of other versions once they take a gigabyte.
     pub(super) fn size_warning(&self, folder: &Path) -> Option<String> {
-        let gigabytes = self
+        let bytes: u64 = self
             .outdated_runs(folder)
             .map(|run| folder_size(&run.0))
-            .sum::<u64>() as f64
-            / 1e9;
+            .sum();
+        let gigabytes = bytes as f64 / 1e9;
         (gigabytes >= 1.0).then(|| {
             format!("runs of earlier code take {gigabytes:.1} GB; `reproduce clean --stale` removes them, with their logs and checkpoints")
         })

@@ -45,11 +45,12 @@ impl Environment {
         let name = env::var_os("UV_PROJECT_ENVIRONMENT").unwrap_or_else(|| ".venv".into());
         let mut folders: Vec<PathBuf> = projects.map(|project| project.join(&name)).collect();
         let is_uv_project = folders.iter().any(|folder| is_environment(folder));
-        let own = listing
+
+        let local = listing
             .in_place
             .iter()
             .filter(|name| !name.starts_with(".."));
-        folders.extend(own.map(|name| listing.root.join(name)));
+        folders.extend(local.map(|name| listing.root.join(name)));
         folders.extend(
             ["VIRTUAL_ENV", "CONDA_PREFIX"]
                 .iter()
@@ -57,6 +58,7 @@ impl Environment {
                 .map(PathBuf::from),
         );
         folders.retain(|folder| is_environment(folder));
+
         Self {
             folders,
             is_uv_project,
@@ -66,9 +68,12 @@ impl Environment {
 
     /// Returns the variables of one run.
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
-        // Otherwise uv reinstalls the project from the run's copy, which is then removed.
-        let mut variables =
-            Vec::from_iter(self.is_uv_project.then(|| ("UV_NO_SYNC", "1".to_owned())));
+        let mut variables = Vec::new();
+        if self.is_uv_project {
+            // Otherwise uv reinstalls the project from the run's copy, which is then removed.
+            variables.push(("UV_NO_SYNC", "1".to_owned()));
+        }
+
         // Parallel jobs would all use the default port of `torchrun`.
         let free =
             TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr());
@@ -93,45 +98,54 @@ impl Environment {
             .chain([arguments.join(" ")])
             .collect::<Vec<_>>()
             .join("\n");
-        let found = HIDES.iter().flat_map(|regex| regex.captures_iter(&text));
-        let mut found = found.map(|captures| captures[1].to_owned());
-        // The observer adds itself to an assignment that is an argument.
-        if let Some(found) = found
-            .find(|found| found.matches("PYTHONPATH").count() < 2 && !arguments.contains(found))
-        {
+
+        let hiding = HIDES
+            .iter()
+            .flat_map(|regex| regex.captures_iter(&text))
+            .map(|captures| captures[1].to_owned())
+            // The observer adds itself to an assignment that is an argument.
+            .find(|words| words.matches("PYTHONPATH").count() < 2 && !arguments.contains(words));
+        if let Some(words) = hiding {
             warn(&format!(
-                "`{found}` hides Python from the study, so an installed project is imported from your own folder, and can overwrite files there. Keep `$PYTHONPATH`, and pass none of -I, -E and -S."
+                "`{words}` hides Python from the study, so an installed project is imported from your own folder, and can overwrite files there. Keep `$PYTHONPATH`, and pass none of -I, -E and -S."
             ));
         }
-        let is_harmless = |line: &str| {
-            line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project
-        };
-        let mut lines = INSTALLS
-            .iter()
-            .flat_map(|regex| regex.find_iter(&text))
-            .map(|line| line.as_str().trim());
-        lines.find(|line| !is_harmless(line)).map_or(Ok(()), |line| {
-            Err(Failure::Fatal(format!(
-                "`{line}` would install a run's temporary copy into your environment; run it once by hand, and remove it from the script"
-            )))
-        })
+
+        for installation in INSTALLS.iter().flat_map(|regex| regex.find_iter(&text)) {
+            let line = installation.as_str().trim();
+            let is_harmless =
+                line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project;
+            if !is_harmless {
+                return Err(Failure::Fatal(format!(
+                    "`{line}` would install a run's temporary copy into your environment; run it once by hand, and remove it from the script"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Fails if a package was replaced or removed since the first call.
     pub(super) fn check_packages(&self) -> Result<(), Failure> {
-        let packages = self.packages.get_or_init(|| {
-            let of = |folder: &PathBuf| {
-                ["*.dist-info/RECORD", "*.pth"]
-                    .map(|files| glob(folder, &format!("lib/python*/site-packages/{files}")))
-            };
-            let files = self.folders.iter().flat_map(of).flatten();
-            files.map(|file| (file.clone(), stamp(&file))).collect()
-        });
-        packages.iter().find(|(file, old)| !is_current(file, old)).map_or(Ok(()), |(file, _)| {
-            Err(Failure::Fatal(format!(
-                "a package changed while the study was running (`{}`); if the script installs packages, install them by hand instead, then run it again",
-                file.display()
-            )))
-        })
+        for (file, old) in self.packages.get_or_init(|| self.package_stamps()) {
+            if !is_current(file, old) {
+                return Err(Failure::Fatal(format!(
+                    "a package changed while the study was running (`{}`); if the script installs packages, install them by hand instead, then run it again",
+                    file.display()
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    fn package_stamps(&self) -> Inputs {
+        let mut stamps = Inputs::new();
+        for folder in &self.folders {
+            for pattern in ["*.dist-info/RECORD", "*.pth"] {
+                for file in glob(folder, &format!("lib/python*/site-packages/{pattern}")) {
+                    stamps.insert(file.clone(), stamp(&file));
+                }
+            }
+        }
+        stamps
     }
 }

@@ -52,14 +52,18 @@ impl FirstRun {
         let mut waited = Duration::ZERO;
         loop {
             match self.has_begun.try_lock() {
+                Ok(has_begun) if *has_begun => return Ok(None),
                 Ok(mut has_begun) => {
-                    return Ok((!std::mem::replace(&mut *has_begun, true)).then_some(has_begun));
+                    *has_begun = true;
+                    return Ok(Some(has_begun));
                 }
                 Err(TryLockError::Poisoned(_)) => return Ok(None),
                 Err(TryLockError::WouldBlock) => stop()?,
             }
-            self.is_overdue
-                .fetch_or(waited >= PATIENCE, Ordering::Relaxed);
+
+            if waited >= PATIENCE {
+                self.is_overdue.store(true, Ordering::Relaxed);
+            }
             if may_give_up && self.is_overdue.load(Ordering::Relaxed) {
                 return Ok(None);
             }
@@ -71,20 +75,22 @@ impl FirstRun {
 
 impl Script {
     /// Returns a cell's run. The first cell's thread decides whether the study goes on.
-    pub(super) fn examined(
+    pub(super) fn obtain_for_cell(
         &self,
         task: &Task<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
         let first = self.first.enter(true, callbacks.stop)?;
         self.check_halt()?;
-        let failure = match self.shown(task, &task.cell.axes, task.cell.replicate, callbacks) {
-            Ok(reading) => return Ok(reading),
-            Err(failure @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
-                return Err(failure);
-            }
-            Err(failure) => failure,
-        };
+        let failure =
+            match self.obtain_and_show(task, &task.cell.axes, task.cell.replicate, callbacks) {
+                Ok(reading) => return Ok(reading),
+                Err(failure @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
+                    return Err(failure);
+                }
+                Err(failure) => failure,
+            };
+
         if first.is_none() {
             self.first.enter(false, callbacks.stop)?;
         } else if let Some(count) = self.count_like_failures(&failure, task, callbacks)? {
@@ -93,6 +99,7 @@ impl Script {
                 _ => format!("the first {count} runs failed in the same way"),
             });
         }
+
         // A crash that every setting shares is no divergence.
         Err(match failure {
             Failure::Crash(message, cause) if self.state().halt.is_some() => {
@@ -103,14 +110,14 @@ impl Script {
     }
 
     pub(super) fn check_halt(&self) -> Result<(), Failure> {
-        self.state()
-            .halt
-            .clone()
-            .map_or(Ok(()), |reason| Err(Failure::Halted(reason)))
+        match &self.state().halt {
+            Some(reason) => Err(Failure::Halted(reason.clone())),
+            None => Ok(()),
+        }
     }
 
     /// Obtains a run, and prints what was read if it is the first to succeed.
-    fn shown(
+    fn obtain_and_show(
         &self,
         task: &Task<'_>,
         point: &Axes,
@@ -120,16 +127,17 @@ impl Script {
         let (name, call) = self.call(task, point, replicate);
         let folder = self.folder(task.store);
         let reading = self.obtain(&folder, &name, &call, callbacks)?;
+
         if !self.first.is_shown.swap(true, Ordering::Relaxed) {
             let command = call.arguments.join(" ");
-            callbacks.progress.notice(&format!(
-                "First run: {command}\n  {}{}",
-                reading.origins.join("\n  "),
-                RunFolder(folder.join(name))
-                    .record()
-                    .map(|record| tracked(&record, &self.listing.root))
-                    .unwrap_or_default()
-            ));
+            let origins = reading.origins.join("\n  ");
+            let tracked = RunFolder(folder.join(name))
+                .record()
+                .map(|record| describe_tracking(&record, &self.listing.root))
+                .unwrap_or_default();
+            callbacks
+                .progress
+                .notice(&format!("First run: {command}\n  {origins}{tracked}"));
         }
         Ok(reading)
     }
@@ -147,14 +155,16 @@ impl Script {
         if saved.any(|(record, run)| self.read(&run, &record, &record.call).is_ok()) {
             return Ok(None);
         }
+
         let mut others = other_runs(task);
         others.truncate(match failure {
             Failure::Crash(..) if self.study.failures_diverge => usize::MAX,
             Failure::Unreadable(_) => 1,
             _ => 2,
         });
+
         for (point, replicate) in &others {
-            match self.shown(task, point, *replicate, callbacks) {
+            match self.obtain_and_show(task, point, *replicate, callbacks) {
                 Err(other) if other.is_like(failure) => {}
                 Err(other @ (Failure::Interrupted | Failure::Halted(_) | Failure::Fatal(_))) => {
                     return Err(other);
@@ -167,7 +177,7 @@ impl Script {
 }
 
 /// Says which files a run has read, and which reads cannot be seen.
-fn tracked(record: &RunRecord, root: &Path) -> String {
+fn describe_tracking(record: &RunRecord, root: &Path) -> String {
     let (variables, files): (Vec<_>, Vec<_>) = named_inputs(&record.inputs, root)
         .map(|(name, _)| name)
         .partition(|name| name.starts_with('$'));
@@ -183,28 +193,28 @@ fn tracked(record: &RunRecord, root: &Path) -> String {
 
 /// Returns a run of every other grid point, starting at the far end and in the middle of the grid.
 fn other_runs(task: &Task<'_>) -> Vec<(Axes, u32)> {
-    let own = |size: Size| {
+    let position = [Size::Quick].into_iter().chain(Size::ALL).find_map(|size| {
         let points = grid::points(task.experiment, size);
         let index = points.iter().position(|point| *point == task.cell.axes)?;
         Some((points, index, *task.experiment.replicates.at(size)))
-    };
-    let Some((points, index, replicates)) =
-        [Size::Quick].into_iter().chain(Size::ALL).find_map(own)
-    else {
+    });
+    let Some((points, index, replicates)) = position else {
         return Vec::new();
     };
+
     let count = points.len();
     let offsets = [count - 1, count / 2]
         .into_iter()
         .chain((1..count - 1).filter(|offset| *offset != count / 2));
-    let run = |(offset, number): (usize, u32)| {
-        (
-            points[(index + offset) % count].clone(),
-            (task.cell.replicate + number) % replicates.max(1),
-        )
-    };
-    let mut runs: Vec<_> = offsets.zip(1..).map(run).collect();
-    runs.retain(|(point, replicate)| (point, *replicate) != (&task.cell.axes, task.cell.replicate));
+
+    let mut runs = Vec::new();
+    for (offset, number) in offsets.zip(1..) {
+        let point = &points[(index + offset) % count];
+        let replicate = (task.cell.replicate + number) % replicates.max(1);
+        if *point != task.cell.axes || replicate != task.cell.replicate {
+            runs.push((point.clone(), replicate));
+        }
+    }
     runs.dedup();
     runs
 }

@@ -1,11 +1,11 @@
 //! Turns what a run has looked for, listed and asked its environment for into inputs, and checks inputs later.
 
 use std::collections::BTreeSet;
-use std::fs::{self, Metadata};
+use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness_scheduler::source::matches_pattern;
 use regex::Regex;
@@ -25,14 +25,22 @@ const REPLACED: [&str; 3] = ["PWD", "OLDPWD", observer::VARIABLE];
 static EXPANSION: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"(?m)^\s*#.*|\$\{?([A-Za-z]\w*)").ok());
 
+/// The folders whose access times show that a run has listed them.
+pub(super) struct ListedFolders {
+    /// Those in the run's own copy; `None` if the file system does not record that.
+    pub(super) private: Option<Vec<PathBuf>>,
+    /// Those in the copies that all runs read.
+    pub(super) common: Vec<PathBuf>,
+}
+
 impl Script {
-    /// Fingerprints the paths that a run has looked for and the folders that it has listed, given those that access
-    /// times show in its own copy and in common ones. `name_of` names a path in a copy. Returns inputs and hints.
+    /// Fingerprints the paths that a run has looked for and the folders that it has listed. `name_of` names a path in a
+    /// copy. Returns inputs and hints.
     pub(super) fn lookups(
         &self,
         run: &RunFolder,
         observed: &Observed,
-        (own, common): (Option<Vec<PathBuf>>, Vec<PathBuf>),
+        folders: ListedFolders,
         read: &Inputs,
         name_of: &dyn Fn(&Path) -> Option<PathBuf>,
     ) -> (Inputs, Inputs) {
@@ -41,11 +49,11 @@ impl Script {
         let is_outside =
             |path: &Path| !path.starts_with(run.outputs()) && !observed.made.contains(path);
         let names = |kind| {
-            let name = move |path: &PathBuf| {
+            observed.of(kind).filter_map(move |path| {
                 name_of(path).or_else(|| is_outside(path).then(|| listing.name_of(path)))
-            };
-            observed.of(kind).filter_map(name)
+            })
         };
+
         let mut inputs = Inputs::new();
         for name in ["looked", "absent", "sought"].into_iter().flat_map(names) {
             inputs.insert(name.clone(), listing.presence(&name).to_owned());
@@ -59,16 +67,20 @@ impl Script {
 
         // Python lists the folders of its modules, but only to find these.
         let mut searched: BTreeSet<PathBuf> = names("searched").collect();
-        let (is_blind, mut listed) = (own.is_none(), [own.unwrap_or_default(), common].concat());
-        for file in read.keys().filter(|_| !observed.has("started")) {
-            let folder = file.parent().map(Path::to_owned);
-            if has_extension(file, &["py"]) {
-                searched.extend(folder);
-            } else if is_blind {
-                // Nothing shows which subfolders were listed, so any may have been.
-                listed.extend(folder.filter(|folder| folder.file_name().is_some()));
+        let is_blind = folders.private.is_none();
+        let mut listed = [folders.private.unwrap_or_default(), folders.common].concat();
+        if !observed.has("started") {
+            for file in read.keys() {
+                let folder = file.parent().map(Path::to_owned);
+                if has_extension(file, &["py"]) {
+                    searched.extend(folder);
+                } else if is_blind {
+                    // Nothing shows which subfolders were listed, so any may have been.
+                    listed.extend(folder.filter(|folder| folder.file_name().is_some()));
+                }
             }
         }
+
         // Compiled code may have listed these too, or have looked for a file beside the script.
         let (mut unsure, listed): (Vec<_>, Vec<_>) =
             listed.into_iter().partition(|name| searched.contains(name));
@@ -77,22 +89,23 @@ impl Script {
             .of("listed")
             .filter(|path| observed.made.contains(*path));
         unsure.extend(made.map(|path| listing.name_of(path)));
-        let began = self.state().began;
-        let is_new = |path: &Path| {
-            let time =
-                |file: Metadata| Duration::new(file.ctime() as u64, file.ctime_nsec() as u32);
-            (path.symlink_metadata()).is_ok_and(|file| Some(UNIX_EPOCH + time(file)) > began)
-        };
-        let fingerprint = |name: PathBuf| {
-            // The run may not have seen an entry that was added during the command.
-            let has_grown = is_new(&listing.root.join(&name).join("."));
-            let is_skipped =
-                |path: &Path| observed.made.contains(path) || has_grown && is_new(path);
-            (name.clone(), listing.names(&name, &is_skipped))
-        };
+
+        let fingerprint = |name: PathBuf| (name.clone(), self.names_seen(&name, observed));
         let listed: BTreeSet<_> = names("listed").chain(listed).collect();
         inputs.extend(listed.into_iter().map(fingerprint));
         (inputs, unsure.into_iter().map(fingerprint).collect())
+    }
+
+    /// Fingerprints a folder by the names that were in it before the command.
+    fn names_seen(&self, folder: &Path, observed: &Observed) -> String {
+        let began = self.state().began;
+        let is_new = |path: &Path| change_time(path) > began;
+
+        // The run may not have seen an entry that was added during the command.
+        let has_grown = is_new(&self.listing.root.join(folder).join("."));
+        self.listing.names(folder, &|path| {
+            observed.made.contains(path) || has_grown && is_new(path)
+        })
     }
 
     /// Returns the variables that the project's Python code or shell scripts have read, and the run's hints.
@@ -102,25 +115,27 @@ impl Script {
         read: &Inputs,
         call: &Call,
     ) -> (Inputs, Inputs) {
-        let scripts = read.keys().filter(|name| has_extension(name, &["sh"]));
-        let text = |name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default();
-        let scripts: Vec<String> = scripts.map(text).collect();
+        let scripts: Vec<String> = read
+            .keys()
+            .filter(|name| has_extension(name, &["sh"]))
+            .map(|name| fs::read_to_string(self.listing.root.join(name)).unwrap_or_default())
+            .collect();
         let text = [&scripts[..], &call.arguments].concat().join("\n");
-        let expansions = EXPANSION
+        let expanded = EXPANSION
             .iter()
-            .flat_map(|regex| regex.captures_iter(&text));
-        let expanded = expansions.filter_map(|found| Some(found.get(1)?.as_str()));
+            .flat_map(|regex| regex.captures_iter(&text))
+            .filter_map(|groups| Some(groups.get(1)?.as_str()));
+
         let reported = |kind| observed.of(kind).filter_map(|name| name.to_str());
         let is_inherited = |name: &&str| !REPLACED.contains(name);
         let named = expanded.chain(reported("variable")).filter(is_inherited);
 
         let hinted = reported("hinted-variable").filter(is_inherited);
         let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
-        let files = observed.of("hint").chain(observed.of("package"));
-        for file in
-            files.filter(|file| !observed.has_written(file) && !observed.made.contains(*file))
-        {
-            hints.insert(self.listing.name_of(file), stamp(file));
+        for file in observed.of("hint").chain(observed.of("package")) {
+            if !observed.has_written(file) && !observed.made.contains(file) {
+                hints.insert(self.listing.name_of(file), stamp(file));
+            }
         }
         hints.retain(|name, _| !read.contains_key(name));
         (named.map(variable).collect(), hints)
@@ -136,11 +151,13 @@ impl Script {
 
     /// Returns what has changed in one input. Each is looked at once per command.
     pub(super) fn changed(&self, name: &Path, old: &str, outputs: &Path) -> Vec<String> {
-        let (baseline, mut state) = (self.baseline(outputs), self.state());
+        let baseline = self.baseline(outputs);
+        let mut state = self.state();
         let key = (name.to_owned(), old.to_owned());
         if let Some(known) = state.checked.get(&key) {
             return known.clone();
         }
+
         let mut names = Vec::new();
         let is_same = if let Some(name) = variable_name(name, old) {
             let mut ignored = self.study.ignored_variables.iter();
@@ -158,12 +175,21 @@ impl Script {
         } else {
             is_current(&self.listing.root.join(name), old)
         };
-        names.extend((!is_same).then(|| name.to_owned()));
+        if !is_same {
+            names.push(name.to_owned());
+        }
+
         let names = names
             .iter()
             .map(|name| format!("`{}`", display_name(name, old)));
         state.checked.entry(key).or_insert(names.collect()).clone()
     }
+}
+
+/// Returns when a path was last created, moved or modified.
+fn change_time(path: &Path) -> Option<SystemTime> {
+    let file = path.symlink_metadata().ok()?;
+    Some(UNIX_EPOCH + Duration::new(file.ctime() as u64, file.ctime_nsec() as u32))
 }
 
 /// Returns the names and fingerprints of the inputs that users know: variables, and files and folders that were read.

@@ -11,8 +11,9 @@ use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 
 use super::devices::{self, Slot};
+use super::inputs::ListedFolders;
 use super::leftovers::Attempt;
-use super::observer::Observer;
+use super::observer::{Observed, Observer};
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script};
 use crate::failure::{Cause, Failure};
@@ -25,6 +26,8 @@ const POLLS_PER_LOOK: u64 = 10;
 pub(super) const COPY: &str = "files";
 pub(super) const CROWDED: &str = "A run failed beside other runs and then succeeded alone, so its second result counts. Fewer `--jobs` avoid such repeats.";
 const UNOBSERVED: &str = "The script's Python cannot be traced, so your files at absolute paths are not protected, and its reads there are not tracked. Tracing needs Python 3.6 or later, and no colon in the path of the study's folder.";
+const TRUNCATED: &str = "Runs read or look for too many files to track them all. After changing such data, run `reproduce clean`.";
+const PARTLY_TRACED: &str = "Some runs are not fully traced, so a change of their files or variables can go unnoticed. After one, run `reproduce clean`.";
 
 /// Returns the complete command of a run.
 pub(super) fn command(run: &RunFolder, call: &Call) -> Vec<String> {
@@ -54,6 +57,7 @@ impl Script {
             &call.arguments,
             |text| self.warn_once(text, callbacks),
         )?;
+
         let attempt = |omitted: &BTreeSet<String>| {
             let first = self.attempt(run, call, omitted, alone, callbacks)?;
             if first.record.crash.is_none() || !first.record.had_company {
@@ -67,6 +71,7 @@ impl Script {
             Ok(second)
         };
         let record = self.without_leftovers(run, &attempt, callbacks)?;
+
         self.environment.check_packages()?;
         // The run is kept even if a file was edited meanwhile, since its record names the version that it read.
         run.finish(&record).map_err(|error| unwritable(&error))?;
@@ -77,12 +82,12 @@ impl Script {
     /// Fails if the packages, the code or a file that a run has read has changed since the command began.
     fn check_current(&self) -> Result<(), Failure> {
         let known = self.state().inputs.clone();
-        let mut files = self.named_code.iter().chain(&known);
-        let changed = files.find(|(name, old)| !is_current(&self.listing.root.join(name), old));
-        changed.map_or_else(
-            || self.environment.check_packages(),
-            |(name, _)| Err(edited(name)),
-        )
+        for (name, old) in self.named_code.iter().chain(&known) {
+            if !is_current(&self.listing.root.join(name), old) {
+                return Err(edited(name));
+            }
+        }
+        self.environment.check_packages()
     }
 
     /// Records the files that a run has read, and fails if another run read another version.
@@ -119,6 +124,7 @@ impl Script {
         self.check_halt()?;
         self.check_current()?;
         self.state().started.insert(run.0.clone());
+
         let mut suspects = Inputs::new();
         // Each new start has one more path, private copy or suspect, so this ends.
         loop {
@@ -129,9 +135,10 @@ impl Script {
             fs::create_dir_all(run.out()).map_err(|error| unwritable(&error))?;
             let time = file_time(run).map_err(|error| unwritable(&error))?;
             self.state().began.get_or_insert(time);
+
             self.provide_known(run, call, callbacks)?;
             if let Some(attempt) =
-                self.start(run, call, (omitted, &mut suspects), &slot, callbacks)?
+                self.start(run, call, omitted, &mut suspects, &slot, callbacks)?
             {
                 return Ok(attempt);
             }
@@ -144,17 +151,19 @@ impl Script {
         &self,
         run: &RunFolder,
         call: &Call,
-        (omitted, suspects): (&BTreeSet<String>, &mut Inputs),
+        omitted: &BTreeSet<String>,
+        suspects: &mut Inputs,
         slot: &Slot<'_>,
         callbacks: Callbacks<'_>,
     ) -> Result<Option<Attempt>, Failure> {
-        let (root, fail) = (&self.listing.root, |error| unwritable(&error));
+        let fail = |error| unwritable(&error);
         let results = Path::new(call.results.trim_start_matches("./"));
         let is_omitted = |name: &Path| {
             name == results && name != "" || !omitted.is_empty() && omitted.contains(&series(name))
         };
         let mut used = self.provided().clone();
         used.retain(|name, _| !is_omitted(name));
+
         let workspace =
             Workspace::new(&self.listing, &used, &run.0.join(COPY), &is_omitted).map_err(fail)?;
         let shared = SharedFiles::before(self, run, call, &workspace).map_err(fail)?;
@@ -170,16 +179,28 @@ impl Script {
                 .filter(|(_, provision)| provision.is_written_file());
             !workspace.missed().is_empty() || written.any(|(name, _)| workspace.has_followed(name))
         };
-        let launch = (&*workspace.directory, &observer, slot);
-        let ending = self.wait(run, call, launch, &must_restart, callbacks.stop);
-        let (duration, had_company) = (begin.elapsed(), slot.has_had_company());
+        let ending = self
+            .spawn(
+                run,
+                call,
+                &workspace.directory,
+                &observer,
+                slot,
+                callbacks.stop,
+            )
+            .and_then(|group| self.wait(group, &must_restart, callbacks.stop));
+        let duration = begin.elapsed();
+        let had_company = slot.has_had_company();
 
         // Any further look at the copy would count as a read.
-        let (read, listed, missed) = (workspace.read(), workspace.listed(), workspace.missed());
+        let read = workspace.read();
+        let private = workspace.listed();
+        let missed = workspace.missed();
         let observed = observer.finish();
         // Even an interrupted run must note what it wrote, or that would later look like an edit.
         let outside = shared.after(&observed, suspects);
         (callbacks.stop)()?;
+
         if !missed.is_empty() {
             return self.provide_missed(&missed, run, callbacks).map(|()| None);
         }
@@ -192,35 +213,26 @@ impl Script {
             return Ok(None);
         }
         if let Some(file) = observed.of("refused").next() {
-            return Err(refused(file, root).with(&self.details(run, call, false)));
+            return Err(refused(file, &self.listing.root).with(&self.details(run, call, false)));
         }
         let Some((mut inputs, mut notes)) = outside? else {
-            let names = crate::listed(
-                suspects.keys().map(|name| format!("`{}`", name.display())),
-                3,
-                ", ",
-            );
-            callbacks.progress.notice(&format!(
-                "{names} changed during a run, so that run starts again."
-            ));
+            callbacks.progress.notice(&restart_notice(suspects));
             return Ok(None);
         };
+
         let (copied, common) = workspace.inputs(&read, &used);
         inputs.extend(copied);
         notes.extend(self.checkpoint_note(inputs.keys(), call));
-        notes.extend(observed.has("truncated").then(|| {
-            "Runs read or look for too many files to track them all. After changing such data, run `reproduce clean`.".to_owned()
-        }));
-        notes.extend(observed.has_gaps.then(|| {
-            "Some runs are not fully traced, so a change of their files or variables can go unnoticed. After one, run `reproduce clean`.".to_owned()
-        }));
+        notes.extend(tracing_notes(&observed));
+
+        let listed = ListedFolders { private, common };
         let name_of = |path: &Path| workspace.name_of(path, &used);
-        let (mut lookups, mut hints) =
-            self.lookups(run, &observed, (listed, common), &inputs, &name_of);
+        let (mut lookups, mut hints) = self.lookups(run, &observed, listed, &inputs, &name_of);
         lookups.retain(|name, _| !is_omitted(name));
         let (variables, more) = self.variables_and_hints(&observed, &inputs, call);
         hints.extend(more);
         let inputs = lookups.into_iter().chain(inputs).chain(variables).collect();
+
         Ok(Some(Attempt {
             rewritten: self.rewritten(&workspace, &read, call),
             record: RunRecord {
@@ -251,15 +263,16 @@ impl Script {
         Observer::new(run, &self.listing, &shared, began)
     }
 
-    /// Runs a command until it ends or `must_restart`. Returns how it crashed or timed out, if it did.
-    fn wait(
+    /// Starts the script in `directory`, with its output going to the run's log.
+    fn spawn(
         &self,
         run: &RunFolder,
         call: &Call,
-        (directory, observer, slot): (&Path, &Observer, &Slot<'_>),
-        must_restart: &dyn Fn() -> bool,
+        directory: &Path,
+        observer: &Observer,
+        slot: &Slot<'_>,
         stop: Stop<'_>,
-    ) -> Result<Option<String>, Failure> {
+    ) -> Result<Group, Failure> {
         let given = command(run, call);
         let fail = |error| {
             Failure::Broken(
@@ -268,6 +281,7 @@ impl Script {
             )
         };
         let log = File::create(run.log()).map_err(|error| unwritable(&error))?;
+
         let mut command = given.clone();
         observer.keep_in(&mut command);
         let mut prepared = prepared(&command, directory);
@@ -279,14 +293,24 @@ impl Script {
             .envs(self.environment.variables())
             .stdin(Stdio::null());
         prepared.stdout(log.try_clone().map_err(fail)?).stderr(log);
-        let mut group = loop {
+
+        loop {
             match Group::start(&mut prepared) {
                 // A process that another thread is starting may briefly hold the fresh copy open.
                 Err(error) if error.kind() == io::ErrorKind::ExecutableFileBusy => stop()?,
-                started => break started.map_err(fail)?,
+                started => return started.map_err(fail),
             }
             std::thread::sleep(POLL_INTERVAL);
-        };
+        }
+    }
+
+    /// Waits until the script ends or `must_restart`. Returns how it crashed or timed out, if it did.
+    fn wait(
+        &self,
+        mut group: Group,
+        must_restart: &dyn Fn() -> bool,
+        stop: Stop<'_>,
+    ) -> Result<Option<String>, Failure> {
         // Counting polls excludes the time in which a job is suspended.
         let mut remaining = Duration::from_secs(self.worker.timeout);
         let mut polls = 0;
@@ -297,6 +321,7 @@ impl Script {
             if let Some(status) = status {
                 return Ok((!status.success()).then(|| format!("the script failed ({status})")));
             }
+
             polls += 1;
             if polls % POLLS_PER_LOOK == 0 && must_restart() {
                 return Ok(Some(
@@ -312,6 +337,24 @@ impl Script {
     }
 }
 
+fn restart_notice(changed: &Inputs) -> String {
+    let names = changed.keys().map(|name| format!("`{}`", name.display()));
+    let names = crate::listed(names, 3, ", ");
+    format!("{names} changed during a run, so that run starts again.")
+}
+
+/// Returns a note for each way in which a run's trace is incomplete.
+fn tracing_notes(observed: &Observed) -> Vec<String> {
+    let mut notes = Vec::new();
+    if observed.has("truncated") {
+        notes.push(TRUNCATED.to_owned());
+    }
+    if observed.has_gaps {
+        notes.push(PARTLY_TRACED.to_owned());
+    }
+    notes
+}
+
 pub(super) fn edited(name: &Path) -> Failure {
     Failure::Fatal(format!(
         "`{}` changed while the study was running, and all runs must see one version; run it again, and if runs write that file, let them write under `{{out}}` instead",
@@ -321,11 +364,12 @@ pub(super) fn edited(name: &Path) -> Failure {
 
 /// Returns a path as seen from `root`. Messages are stored without absolute paths, so a remedy needs a relative one.
 pub(super) fn relative(file: &Path, root: &Path) -> String {
-    let mut folders = root.ancestors().enumerate();
-    let name = folders.find_map(|(levels, folder)| {
-        Some("../".repeat(levels) + &file.strip_prefix(folder).ok()?.to_string_lossy())
-    });
-    name.unwrap_or_default()
+    for (levels, folder) in root.ancestors().enumerate() {
+        if let Ok(name) = file.strip_prefix(folder) {
+            return "../".repeat(levels) + &name.to_string_lossy();
+        }
+    }
+    String::new()
 }
 
 fn refused(file: &Path, root: &Path) -> Failure {

@@ -28,15 +28,20 @@ impl Script {
         attempt: &dyn Fn(&BTreeSet<String>) -> Result<Attempt, Failure>,
         callbacks: Callbacks<'_>,
     ) -> Result<RunRecord, Failure> {
-        let (aside, fail) = (run.0.with_extension("aside"), |error| unwritable(&error));
+        let aside = run.0.with_extension("aside");
+        let fail = |error| unwritable(&error);
         let mut omitted = self.state().leftovers.clone();
-        let (mut current, mut at_once) = (attempt(&omitted)?, usize::MAX);
+        let mut current = attempt(&omitted)?;
+
+        // All suspects are left out together at first. If the script needs one, they are tried singly.
+        let mut at_once = usize::MAX;
         loop {
             let suspects = &(&current.rewritten - &omitted) - &self.state().needed;
             let suspects: BTreeSet<String> = suspects.into_iter().take(at_once).collect();
             if suspects.is_empty() || current.record.crash.is_some() {
                 return Ok(current.record);
             }
+
             // It exists only after a kill.
             drop(fs::remove_dir_all(&aside));
             fs::rename(&run.0, &aside).map_err(fail)?;
@@ -79,30 +84,25 @@ impl Script {
         read: &[&PathBuf],
         call: &Call,
     ) -> BTreeSet<String> {
-        let root = &self.listing.root;
-        let is_extended = |name: &PathBuf| {
-            let [old, new] = [root, &workspace.directory]
-                .map(|folder| fs::read(folder.join(name)).unwrap_or_default());
-            !old.is_empty() && new.len() > old.len() && new.starts_with(&old)
-        };
-        let results = if call.results.contains('*') {
-            glob(&workspace.directory, &call.results)
-        } else {
-            Vec::new()
-        };
-        let results = results
-            .iter()
-            .filter_map(|file| Some(file.strip_prefix(&workspace.directory).ok()?.to_owned()));
-        let results: Vec<PathBuf> = results.filter(is_extended).collect();
+        let mut results = Vec::new();
+        if call.results.contains('*') {
+            for file in glob(&workspace.directory, &call.results) {
+                if let Ok(name) = file.strip_prefix(&workspace.directory)
+                    && is_extension_of(&file, &self.listing.root.join(name))
+                {
+                    results.push(name.to_owned());
+                }
+            }
+        }
+
         let names = read.iter().copied().chain(&results);
         workspace.rewritten(names.filter(|name| !is_code(name) && !self.is_source(name)))
     }
 
     fn is_source(&self, name: &Path) -> bool {
-        let covers = |source: &String| {
+        self.worker.sources.iter().any(|source| {
             name.starts_with(source) || matches_pattern(&name.to_string_lossy(), source)
-        };
-        self.worker.sources.iter().any(covers)
+        })
     }
 
     /// Names the first checkpoint among the files that a run has read, unless the study asks for it.
@@ -111,21 +111,23 @@ impl Script {
         read: impl Iterator<Item = &'a PathBuf>,
         call: &Call,
     ) -> Option<String> {
-        let is_passed = |name: &Path| {
-            let mut values = call.values();
-            values.any(|value| {
-                let given = Path::new(value.trim_start_matches("./"));
-                !value.is_empty()
-                    && (name.starts_with(given) || name.starts_with(self.listing.name_of(given)))
-            })
-        };
-        let is_unasked = |name: &&PathBuf| {
+        read.filter(|name| {
             is_checkpoint(name)
                 && !self.is_source(name)
-                && !is_passed(name)
+                && !self.is_passed(name, call)
                 && self.listing.root.join(name).is_file()
-        };
-        read.filter(is_unasked).min().map(|name| started_from(name))
+        })
+        .min()
+        .map(|name| started_from(name))
+    }
+
+    /// Returns whether the command names a file, or a folder that holds it.
+    fn is_passed(&self, name: &Path, call: &Call) -> bool {
+        call.values().any(|value| {
+            let given = Path::new(value.trim_start_matches("./"));
+            !value.is_empty()
+                && (name.starts_with(given) || name.starts_with(self.listing.name_of(given)))
+        })
     }
 
     /// Returns the notes of a run of version 0.2, which may have resumed from a file.
@@ -141,6 +143,13 @@ impl Script {
             .map(|name| started_from(name))
             .collect()
     }
+}
+
+/// Returns whether a run has appended to its copy of a file.
+fn is_extension_of(copy: &Path, original: &Path) -> bool {
+    let old = fs::read(original).unwrap_or_default();
+    let new = fs::read(copy).unwrap_or_default();
+    !old.is_empty() && new.len() > old.len() && new.starts_with(&old)
 }
 
 fn started_from(name: &Path) -> String {

@@ -1,11 +1,12 @@
 //! Looks up a script's runs without starting any.
 
 use harness_core::Run;
+use harness_core::manifest::Study;
 use harness_formats::csv;
 use harness_scheduler::source::{Outlook, Task};
 
 use super::inputs::named_inputs;
-use super::{Script, is_repeated};
+use super::{Script, is_first_run};
 use crate::run_folder::RunFolder;
 
 impl Script {
@@ -19,14 +20,13 @@ impl Script {
         let Some((reason, saved, record)) = self.nearest(&run) else {
             return Outlook::New;
         };
-        let is_first = task.cell.replicate == 0 && is_repeated(task.experiment, &task.cell.axes);
-        let lacks_repeat =
-            || record.crash.is_none() && !matches!(self.nearest(&run.again()), Some((None, ..)));
+
+        let lacks_repeat = || record.crash.is_none() && self.valid_run(&run.again()).is_none();
         match reason {
             Some(reason) => {
                 Outlook::Outdated(reason, record.crash.is_none().then_some(record.duration))
             }
-            None if is_first && lacks_repeat() => {
+            None if is_first_run(task) && lacks_repeat() => {
                 Outlook::Outdated("the first run is made twice".to_owned(), None)
             }
             None if saved.0 != run.0 => Outlook::SetAside(record.duration),
@@ -35,11 +35,10 @@ impl Script {
     }
 
     pub(crate) fn tracked(&self, task: &Task<'_>) -> Vec<(String, String)> {
-        let Some((None, _, record)) = self.nearest(&self.run_folder(task)) else {
+        let Some((_, record)) = self.valid_run(&self.run_folder(task)) else {
             return Vec::new();
         };
-        let inputs = named_inputs(&record.inputs, &self.listing.root);
-        inputs
+        named_inputs(&record.inputs, &self.listing.root)
             .map(|(name, fingerprint)| (name, fingerprint.to_owned()))
             .collect()
     }
@@ -47,25 +46,37 @@ impl Script {
     /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the
     /// study's `at`, as in the table of means.
     pub(crate) fn list(&self, runs: &[(Task<'_>, &Run)]) -> Vec<u8> {
-        let (axes, metrics) = (&self.study.axes, &self.study.metrics);
-        let header = (axes.iter().map(|axis| axis.column.clone()))
-            .chain(["seed".to_owned()])
-            .chain(metrics.iter().map(|metric| metric.column.clone()))
-            .chain(["outcome", "folder"].map(str::to_owned));
-        let row = |(task, run): &(Task<'_>, &Run)| {
-            let seed = self.seed(task, run.cell.replicate);
-            let value = |column: &str| {
-                self.fill(&format!("{{{column}}}"), task.study, &run.cell.axes, seed)
-            };
-            let scores = metrics.iter().map(|metric| self.study.score(run, metric));
-            let folder = self.run_folder(task).0;
-            let folder = folder.is_dir().then(|| folder.display().to_string());
-            (axes.iter().map(|axis| value(&axis.column)))
-                .chain([seed.to_string()])
-                .chain(scores.map(|score| score.map(csv::number).unwrap_or_default()))
-                .chain([run.outcome.name().to_owned(), folder.unwrap_or_default()])
-                .collect()
-        };
-        csv::write_texts(std::iter::once(header.collect()).chain(runs.iter().map(row)))
+        let Study { axes, metrics, .. } = &self.study;
+        let mut header: Vec<String> = axes.iter().map(|axis| axis.column.clone()).collect();
+        header.push("seed".to_owned());
+        header.extend(metrics.iter().map(|metric| metric.column.clone()));
+        header.extend(["outcome", "folder"].map(str::to_owned));
+
+        let rows = runs.iter().map(|(task, run)| self.row(task, run));
+        csv::write_texts(std::iter::once(header).chain(rows))
+    }
+
+    fn row(&self, task: &Task<'_>, run: &Run) -> Vec<String> {
+        let seed = self.seed(task, run.cell.replicate);
+        let mut row = Vec::new();
+        for axis in &self.study.axes {
+            let placeholder = format!("{{{}}}", axis.column);
+            row.push(self.fill(&placeholder, task.study, &run.cell.axes, seed));
+        }
+        row.push(seed.to_string());
+
+        for metric in &self.study.metrics {
+            let score = self.study.score(run, metric);
+            row.push(score.map(csv::number).unwrap_or_default());
+        }
+        row.push(run.outcome.name().to_owned());
+
+        let RunFolder(folder) = self.run_folder(task);
+        row.push(if folder.is_dir() {
+            folder.display().to_string()
+        } else {
+            String::new()
+        });
+        row
     }
 }

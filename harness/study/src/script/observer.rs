@@ -62,27 +62,31 @@ impl Observed {
 
     /// Returns whether this run has opened an outside file for writing.
     pub(super) fn has_written(&self, file: &Path) -> bool {
-        let paths = |kind: &str| self.events.get(kind.as_bytes());
-        let mut written = ["made", "written"].into_iter().filter_map(paths);
-        written.any(|paths| paths.contains(file))
+        ["made", "written"]
+            .into_iter()
+            .filter_map(|kind| self.events.get(kind.as_bytes()))
+            .any(|paths| paths.contains(file))
     }
 }
 
 /// Reads the NUL-terminated entries of a file, each split before the first `separator`.
 fn entries(file: &Path, separator: u8) -> Vec<(Vec<u8>, Vec<u8>)> {
     let bytes = fs::read(file).unwrap_or_default();
-    let split = |entry: &[u8]| {
-        let (start, rest) = entry.split_at(entry.iter().position(|byte| *byte == separator)?);
-        Some((start.to_vec(), rest.to_vec()))
-    };
-    bytes.split(|byte| *byte == 0).filter_map(split).collect()
+    bytes
+        .split(|byte| *byte == 0)
+        .filter_map(|entry| {
+            let (start, rest) = entry.split_at(entry.iter().position(|byte| *byte == separator)?);
+            Some((start.to_vec(), rest.to_vec()))
+        })
+        .collect()
 }
 
+/// Encodes entries as a NUL-terminated list.
 fn list(entries: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Vec<u8> {
-    let terminated = entries
+    entries
         .into_iter()
-        .map(|entry| [entry.as_ref().as_bytes(), b"\0"].concat());
-    terminated.flatten().collect()
+        .flat_map(|entry| [entry.as_ref().as_bytes(), b"\0"].concat())
+        .collect()
 }
 
 /// Returns the paths in a list that no other program has written since runs did.
@@ -123,8 +127,10 @@ pub(super) fn note_left(outputs: &Path, files: &BTreeSet<PathBuf>) {
 /// Returns a list of folders that starts with `first`, and goes on with the user's value of a variable.
 fn prepended(first: &Path, variable: &str) -> OsString {
     let mut path = first.as_os_str().to_owned();
-    if let Some(own) = env::var_os(variable).filter(|own| !own.is_empty()) {
-        path.extend([OsStr::new(":"), &own]);
+    if let Some(inherited) = env::var_os(variable)
+        && !inherited.is_empty()
+    {
+        path.extend([OsStr::new(":"), &inherited]);
     }
     path
 }
@@ -143,8 +149,14 @@ impl Observer {
             outputs: run.outputs().to_owned(),
             git: Vec::new(),
         };
-        let began = began.duration_since(UNIX_EPOCH).unwrap_or_default();
-        let (began, copy) = (began.as_nanos().to_string(), run.0.join(COPY));
+
+        let began = began
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default()
+            .as_nanos()
+            .to_string();
+        let copy = run.0.join(COPY);
+        // `observer.py` unpacks these in the same order.
         let settings: [&Path; 8] = [
             began.as_ref(),
             &run.outputs().join(WRITTEN),
@@ -158,10 +170,10 @@ impl Observer {
         let in_place = listing
             .in_place
             .iter()
-            .filter_map(|name| listing.root.join(name).canonicalize().ok());
-        let in_place = in_place
+            .filter_map(|name| listing.root.join(name).canonicalize().ok())
             .chain(shared.iter().cloned())
             .map(|path| path.join(""));
+
         fs::create_dir_all(&observer.folder)?;
         for (name, bytes) in [
             ("settings", list(settings)),
@@ -179,20 +191,28 @@ impl Observer {
         ] {
             fs::write(observer.folder.join(name), bytes)?;
         }
+        observer.wrap_git(listing, &copy)?;
+        Ok(observer)
+    }
+
+    /// Makes Git describe the user's folder instead of the run's copy, if the script is in a repository.
+    fn wrap_git(&mut self, listing: &Listing, copy: &Path) -> io::Result<()> {
         let path = env::var_os("PATH").unwrap_or_default();
         let has_git = env::split_paths(&path).any(|folder| folder.join("git").is_file());
         let mut mirrored = listing.root.ancestors().take(LEVELS + 1);
-        if has_git && mirrored.any(|folder| folder.join(".git").exists()) {
-            let git = observer.folder.join("git");
-            fs::write(&git, include_bytes!("git.sh"))?;
-            fs::set_permissions(git, fs::Permissions::from_mode(0o755))?;
-            observer.git = vec![
-                ("PATH", prepended(&observer.folder, "PATH")),
-                ("REPRODUCE_COPY", copy.into()),
-                ("REPRODUCE_ORIGINAL", listing.top().into()),
-            ];
+        if !has_git || !mirrored.any(|folder| folder.join(".git").exists()) {
+            return Ok(());
         }
-        Ok(observer)
+
+        let git = self.folder.join("git");
+        fs::write(&git, include_bytes!("git.sh"))?;
+        fs::set_permissions(git, fs::Permissions::from_mode(0o755))?;
+        self.git = vec![
+            ("PATH", prepended(&self.folder, "PATH")),
+            ("REPRODUCE_COPY", copy.into()),
+            ("REPRODUCE_ORIGINAL", listing.top().into()),
+        ];
+        Ok(())
     }
 
     /// Returns the variables that install the hook.
@@ -218,8 +238,8 @@ impl Observer {
     /// Keeps the hook in a command that sets [`VARIABLE`] itself.
     pub(super) fn keep_in(&self, command: &mut [String]) {
         for word in command {
-            if let Some(own) = word.strip_prefix("PYTHONPATH=") {
-                *word = format!("{VARIABLE}={}:{own}", self.folder.display());
+            if let Some(folders) = word.strip_prefix("PYTHONPATH=") {
+                *word = format!("{VARIABLE}={}:{folders}", self.folder.display());
             }
         }
     }
@@ -231,6 +251,7 @@ impl Observer {
             let paths = observed.events.entry(kind).or_default();
             paths.insert(OsStr::from_bytes(&name[1..]).into());
         }
+
         log(&self.outputs.join(WRITTEN), observed.of("made"));
         log(&self.outputs.join(CHANGED), observed.of("written"));
         observed.made = made(&self.outputs);

@@ -22,16 +22,16 @@ impl Script {
         call: &Call,
         callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
-        let words = call
+        let mut paths: Vec<PathBuf> = call
             .arguments
             .iter()
             .chain(&self.worker.sources)
-            .chain([&call.results]);
-        let words = words.filter_map(|word| word.rsplit('=').next());
-        let mut paths: Vec<PathBuf> = words
+            .chain([&call.results])
+            .filter_map(|word| word.rsplit('=').next())
             .map(|word| word.trim_start_matches("./").into())
             .collect();
         paths.extend(self.state().used.iter().cloned());
+
         // Without access times a use would go unseen, so all of the script's own folder is provided.
         let is_blind = !has_access_times(&run.0.join("use")).map_err(|error| unwritable(&error))?;
         let mut names = self.listing.deferred.clone();
@@ -48,9 +48,11 @@ impl Script {
         run: &RunFolder,
         callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
-        let is_file = |name: &Path| self.listing.root.join(name).is_file();
-        let files = missed.iter().filter(|name| is_file(name));
-        let patterns: Vec<String> = files.map(|name| series(name)).collect();
+        let patterns: Vec<String> = missed
+            .iter()
+            .filter(|name| self.listing.root.join(name).is_file())
+            .map(|name| series(name))
+            .collect();
         let mut names = self.listing.deferred.clone();
         names.retain(|name| missed.contains(name) || patterns.contains(&series(name)));
         self.provide(&names, run, callbacks)
@@ -58,21 +60,23 @@ impl Script {
 
     /// Gives each run its own copy of a module of the project, or says why that is impossible.
     pub(super) fn provide_module(&self, module: &Path, used: &Provided) -> Result<(), Failure> {
-        let (root, name) = (&self.listing.root, self.listing.name_of(module));
+        let root = &self.listing.root;
+        let name = self.listing.name_of(module);
         let holder = self
             .listing
             .deferred
             .iter()
             .find(|holder| name.starts_with(holder));
-        let is_untried = |holder: &&PathBuf| {
-            used.get(*holder)
+        if let Some(holder) = holder
+            && used
+                .get(holder)
                 .is_none_or(|old| matches!(**old, Provision::Common { .. }))
-        };
-        if let Some(holder) = holder.filter(is_untried) {
+        {
             let private = Provision::private(&root.join(holder));
             self.provided().insert(holder.clone(), Arc::new(private));
             return Ok(());
         }
+
         let folder = relative(module.parent().unwrap_or(module), root);
         Err(Failure::Fatal(format!(
             "the script imports `{}`, which runs cannot get a copy of, so it could overwrite your files; set `folder` to \
@@ -85,14 +89,15 @@ impl Script {
         &self,
         names: &[PathBuf],
         run: &RunFolder,
-        Callbacks { stop, progress }: Callbacks<'_>,
+        callbacks: Callbacks<'_>,
     ) -> Result<(), Failure> {
+        let Callbacks { stop, progress } = callbacks;
         let mut provided = self.provided();
         for name in names {
             if !provided.contains_key(name) {
                 stop()?;
                 let provision =
-                    Provision::new((&self.listing.root, name), run.outputs(), stop, progress)?;
+                    Provision::new(&self.listing.root, name, run.outputs(), stop, progress)?;
                 provided.insert(name.clone(), Arc::new(provision));
             }
         }

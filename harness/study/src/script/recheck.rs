@@ -23,34 +23,13 @@ impl Script {
         *self.state() = State::default();
         self.provided().clear();
         let runs: Vec<_> = saved_runs(&folder).collect();
-        // After an edit of the script, the latest run of another version shows which paths it will need.
-        let latest = self
-            .other_runs(&folder)
-            .filter(|_| runs.is_empty())
-            .max_by_key(|run| modified(&run.0));
-        let latest = latest.and_then(|run| run.record());
-        let records = runs.iter().map(|(record, _)| record).chain(&latest);
-        let used: BTreeSet<PathBuf> = records
-            .flat_map(|record| record.used.iter().flatten().cloned())
-            .collect();
+        let used = self.used_paths(&folder, &runs);
         self.state().used.clone_from(&used);
 
-        let mut warnings = Vec::from_iter(
-            (has_cached && runs.is_empty() && !folder.join(MOVED).exists()).then(|| {
-                "cached results are used unchecked, because their logs are gone".to_owned()
-            }),
-        );
-        warnings.extend(runs.is_empty().then(|| self.renaming(&folder)).flatten());
-        let is_valid =
-            |(record, run): &(RunRecord, RunFolder)| self.obstacle(run, record).is_none();
-        if runs
-            .iter()
-            .any(|saved| saved.0.setup.is_none() && is_valid(saved))
-        {
-            warnings.push("an earlier version made some cached runs, and did not track all that they observed, such as environment variables; if any of that has changed, run `reproduce clean`".to_owned());
-        }
+        let mut warnings = self.cache_warnings(&folder, &runs, has_cached);
         let (differs, line) = self.check(&folder, tasks).unzip();
         warnings.extend(line);
+
         let others = self
             .other_runs(&folder)
             .filter_map(|run| Some((run.record()?, run)));
@@ -59,29 +38,10 @@ impl Script {
             let _ = self.update(&run, record, differs == Some(true));
         }
 
-        // A new command begins. Its runs must read the same files as those that remain valid.
-        let State {
-            baseline, started, ..
-        } = std::mem::take(&mut *self.state());
-        *self.state() = State {
-            used,
-            // Listing `shared` is slow, and only a repeated run can have changed it.
-            baseline: baseline.filter(|_| started.is_empty()),
-            ..State::default()
-        };
-        self.first.reset();
-        let mut is_stuck = false;
-        for (record, run) in saved_runs(&folder) {
-            if self.obstacle(&run, &record).is_none() {
-                drop(self.add_inputs(&record.inputs));
-            } else {
-                let name = run.0.file_name().unwrap_or_default().to_string_lossy();
-                is_stuck |= lock(&folder, &name, &|| Ok(()))
-                    .and_then(|_lock| run.retire())
-                    .is_err();
-            }
-        }
+        self.begin_command(used);
+        let is_stuck = self.retire_outdated(&folder);
         warnings.extend(self.size_warning(&folder));
+
         // In a read-only store, the change of the cache keys fails too and is reported.
         let has_changed = fs::remove_file(folder.join(MOVED)).is_ok() || is_stuck;
         Recheck {
@@ -93,17 +53,90 @@ impl Script {
         }
     }
 
+    /// Returns the deferred paths that the saved runs have used.
+    fn used_paths(&self, folder: &Path, runs: &[(RunRecord, RunFolder)]) -> BTreeSet<PathBuf> {
+        if runs.is_empty() {
+            // After an edit of the script, the latest run of another version shows which paths it will need.
+            let latest = self.other_runs(folder).max_by_key(|run| modified(&run.0));
+            let used = latest.and_then(|run| run.record()?.used);
+            return used.into_iter().flatten().collect();
+        }
+
+        runs.iter()
+            .flat_map(|(record, _)| record.used.iter().flatten().cloned())
+            .collect()
+    }
+
+    /// Warns of saved runs that are gone, belong to another name or are not fully tracked.
+    fn cache_warnings(
+        &self,
+        folder: &Path,
+        runs: &[(RunRecord, RunFolder)],
+        has_cached: bool,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if runs.is_empty() {
+            if has_cached && !folder.join(MOVED).exists() {
+                warnings.push(
+                    "cached results are used unchecked, because their logs are gone".to_owned(),
+                );
+            }
+            warnings.extend(self.renaming(folder));
+        }
+
+        if runs
+            .iter()
+            .any(|(record, run)| record.setup.is_none() && self.obstacle(run, record).is_none())
+        {
+            let warning = "an earlier version made some cached runs, and did not track all that they observed, such as environment variables; if any of that has changed, run `reproduce clean`";
+            warnings.push(warning.to_owned());
+        }
+        warnings
+    }
+
+    /// Forgets what the check's runs have found out, apart from the deferred paths that are `used`.
+    fn begin_command(&self, used: BTreeSet<PathBuf>) {
+        let State {
+            baseline, started, ..
+        } = std::mem::take(&mut *self.state());
+        *self.state() = State {
+            used,
+            // Listing `shared` is slow, and only a repeated run can have changed it.
+            baseline: if started.is_empty() { baseline } else { None },
+            ..State::default()
+        };
+        self.first.reset();
+    }
+
+    /// Moves the outdated runs out of `folder`. Returns whether one could not be moved.
+    fn retire_outdated(&self, folder: &Path) -> bool {
+        let mut is_stuck = false;
+        for (record, run) in saved_runs(folder) {
+            if self.obstacle(&run, &record).is_none() {
+                // New runs must read the same files as those that remain valid.
+                drop(self.add_inputs(&record.inputs));
+            } else {
+                let name = run.0.file_name().unwrap_or_default().to_string_lossy();
+                is_stuck |= lock(folder, &name, &|| Ok(()))
+                    .and_then(|_lock| run.retire())
+                    .is_err();
+            }
+        }
+        is_stuck
+    }
+
     /// Revokes a run if it is outdated in a way that its inputs may not show later. A valid one that lacks a path in
     /// `shared`, as those of earlier versions do, depends on it from now on.
     fn update(&self, run: &RunFolder, mut record: RunRecord, differs: bool) -> Option<()> {
         let baseline = self.baseline(run.outputs());
         // Such a file would count as unchanged again once a run has prepared it anew.
-        let is_replaced =
-            |(name, old): (&PathBuf, &String)| old == LEFT && !baseline.left.contains(name);
+        let has_replaced_file = record
+            .inputs
+            .iter()
+            .any(|(name, old)| old == LEFT && !baseline.left.contains(name));
         let is_valid = |record: &RunRecord| self.obstacle(run, record).is_none();
-        if !record.is_revoked && record.inputs.iter().any(is_replaced)
-            || differs && is_valid(&record)
-        {
+
+        if !record.is_revoked && has_replaced_file || differs && is_valid(&record) {
             record.is_revoked = true;
         } else {
             let mut lacking = baseline.inputs(run.outputs()).ok()?;

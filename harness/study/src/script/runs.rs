@@ -18,21 +18,19 @@ impl Script {
         record: &RunRecord,
         call: &Call,
     ) -> Result<Reading, Failure> {
-        let (study, patterns) = (&self.study, &self.patterns);
-        let mut reading = Reader {
-            study,
-            patterns,
+        let reader = Reader {
+            study: &self.study,
+            patterns: &self.patterns,
             run,
             record,
             call,
+        };
+        let mut reading = reader.read()?;
+
+        match &record.notes {
+            Some(notes) => reading.notes.extend_from_slice(notes),
+            None => reading.notes.extend(self.former_notes(run, record)),
         }
-        .read()?;
-        reading.notes.extend(
-            record
-                .notes
-                .clone()
-                .unwrap_or_else(|| self.former_notes(run, record)),
-        );
         Ok(reading)
     }
 
@@ -61,11 +59,14 @@ impl Script {
         callbacks: Callbacks<'_>,
     ) -> Result<Reading, Failure> {
         let is_fresh = self.state().started.contains(&run.0);
-        let fresh = run.record().filter(|record| is_fresh && !record.is_revoked);
-        let Some(record) = fresh.map_or_else(|| self.restore(run), |record| Ok(Some(record)))?
-        else {
+        let saved = match run.record() {
+            Some(record) if is_fresh && !record.is_revoked => Some(record),
+            _ => self.restore(run)?,
+        };
+        let Some(record) = saved else {
             return self.new_run(run, call, callbacks);
         };
+
         // A misspelt metric must not cost a run its output. If the study is unchanged, the script's environment may
         // have been fixed instead, which a cheap run finds out.
         let is_cheap_retry = record.rejected_by == Some(self.reading_keys())
@@ -95,6 +96,7 @@ impl Script {
                 Failure::Broken("the run's record is gone".to_owned(), Cause::default())
             })
         };
+
         let record = launch(false)?;
         let had_company = record.had_company;
         match self.outcome(run, record, call) {
@@ -116,8 +118,9 @@ impl Script {
         call: &Call,
     ) -> Result<Reading, Failure> {
         if let Some(crash) = &record.crash {
-            return Err(self.diagnosed(crash, run, call));
+            return Err(self.diagnose(crash, run, call));
         }
+
         let result = self.read(run, &record, call);
         match &result {
             Ok(_)
@@ -132,6 +135,7 @@ impl Script {
         }
         // If the record cannot be updated, that check or a retry is skipped.
         drop(run.finish(&record));
+
         result.map_err(|failure| {
             let shows_log = matches!(failure, Failure::Unreadable(_));
             failure.with(&self.details(run, call, shows_log))

@@ -38,12 +38,12 @@ impl Script {
     fn files_in_arguments(&self, call: &Call) -> Vec<(PathBuf, String)> {
         // An installed interpreter has another timestamp on every node, and `version` covers it.
         let program = self.worker.version.first().map(String::as_str);
-        let names = call
-            .values()
-            .filter(|name| is_outside(name) && Some(*name) != program);
-        let files = names.map(|name| self.listing.root.join(name));
-        let files = files.filter(|file| file.is_file());
-        files.map(|file| (file.clone(), stamp(&file))).collect()
+        call.values()
+            .filter(|name| is_outside(name) && Some(*name) != program)
+            .map(|name| self.listing.root.join(name))
+            .filter(|file| file.is_file())
+            .map(|file| (file.clone(), stamp(&file)))
+            .collect()
     }
 }
 
@@ -78,6 +78,7 @@ impl<'a> SharedFiles<'a> {
             baseline: script.baseline(run.outputs()),
             start: file_time(run)?,
         };
+
         for file in shared.result_files() {
             shared.results.insert(
                 file.clone(),
@@ -102,7 +103,7 @@ impl<'a> SharedFiles<'a> {
         observed: &Observed,
         suspects: &mut Inputs,
     ) -> Result<Option<(Inputs, Vec<String>)>, Failure> {
-        let (listing, fail) = (&self.script.listing, |error| unwritable(&error));
+        let fail = |error| unwritable(&error);
         let mut skipped = Vec::from_iter(self.run.outputs().parent().map(Path::to_owned));
         for (index, file) in self.result_files().iter().enumerate() {
             let (old_stamp, old) = self.results.get(file).cloned().unwrap_or_default();
@@ -111,53 +112,73 @@ impl<'a> SharedFiles<'a> {
             }
             skipped.extend(file.canonicalize());
         }
+
         let end = file_time(self.run).map_err(fail)?;
-        let is_written =
-            |file: &Path| modified(file).is_some_and(|time| self.start < time && time <= end);
         let Some(mut inputs) = self.inputs(observed, &skipped, end, suspects)? else {
             return Ok(None);
         };
+
+        let files = self.written_files(observed, &inputs, &skipped, end);
+        let notes: BTreeSet<String> = files
+            .iter()
+            .filter_map(|file| self.written_note(file))
+            .collect();
+        inputs.extend(self.baseline.inputs(self.run.outputs())?);
+        Ok(Some((inputs, notes.into_iter().take(MAX_NOTES).collect())))
+    }
+
+    /// Returns the outside files that changed between the run's start and its `end`. Of those that Python has not
+    /// reported, it finds one in each folder that the run may have used.
+    fn written_files(
+        &self,
+        observed: &Observed,
+        inputs: &Inputs,
+        skipped: &[PathBuf],
+        end: SystemTime,
+    ) -> Vec<PathBuf> {
+        let listing = &self.script.listing;
+        let is_written =
+            |file: &Path| modified(file).is_some_and(|time| self.start < time && time <= end);
 
         let used = self
             .workspace
             .used_in_place()
             .map(|name| listing.root.join(name));
-        let places = used
+        let listed = observed.of("listed").filter(|folder| is_written(folder));
+        let unreported = used
             .chain(self.absolute_arguments())
             .chain(observed.of("folder").cloned())
-            .chain(
-                observed
-                    .of("listed")
-                    .filter(|folder| is_written(folder))
-                    .cloned(),
-            );
-        let places = places.filter_map(|place| place.canonicalize().ok());
-        let found = places
+            .chain(listed.cloned())
+            .filter_map(|place| place.canonicalize().ok())
             // Other programs write to `/tmp` itself.
             .filter(|place| !listing.root.starts_with(place) && place.components().count() > 2)
-            .filter_map(|place| find(&place, &skipped, &is_written));
-        let own = inputs.iter().filter(|(_, old)| *old == LEFT);
-        let own = own.map(|(name, _)| listing.root.join(name));
+            .filter_map(|place| find(&place, skipped, &is_written));
+
+        let left_by_runs = inputs
+            .iter()
+            .filter(|(_, old)| *old == LEFT)
+            .map(|(name, _)| listing.root.join(name));
         let mut files: Vec<PathBuf> = observed
             .of("written")
             .cloned()
-            .chain(own)
-            .chain(found)
+            .chain(left_by_runs)
+            .chain(unreported)
             .collect();
         // Temporary files have gone by now.
         files.retain(|file| file.is_file() && is_written(file) && !skipped.contains(file));
-        let note = |file: &PathBuf| {
-            let name = listing
-                .name_of(file)
-                .with_file_name(series(Path::new(file.file_name()?)));
-            Some(format!(
-                "Runs wrote to `{}`, which they all share, or it changed while they ran. If they also read it, they are not independent; write under `{{out}}` instead.",
-                name.display()
-            ))
-        };
-        let notes: BTreeSet<String> = files.iter().filter_map(note).collect();
-        inputs.extend(self.baseline.inputs(self.run.outputs())?);
-        Ok(Some((inputs, notes.into_iter().take(MAX_NOTES).collect())))
+        files
+    }
+
+    fn written_note(&self, file: &Path) -> Option<String> {
+        let name = self
+            .script
+            .listing
+            .name_of(file)
+            .with_file_name(series(Path::new(file.file_name()?)));
+        Some(format!(
+            "Runs wrote to `{}`, which they all share, or it changed while they ran. If they also read it, they are not independent; write under `{{out}}` instead.",
+            name.display()
+        ))
     }
 
     /// Fingerprints the outside files that the run has read, and those that runs have written to `shared`. Returns
@@ -169,7 +190,8 @@ impl<'a> SharedFiles<'a> {
         end: SystemTime,
         suspects: &mut Inputs,
     ) -> Result<Option<Inputs>, Failure> {
-        let (listing, outputs) = (&self.script.listing, self.run.outputs());
+        let listing = &self.script.listing;
+        let outputs = self.run.outputs();
         // Runs that end together take turns, so that the latest stamp is noted last.
         let mut rewritten = self
             .baseline
@@ -179,6 +201,7 @@ impl<'a> SharedFiles<'a> {
         let (mut written, mut changed) = self.baseline.compare(&listing.root);
         let left = left(listing, outputs);
         changed.retain(|name| !left.contains(name));
+
         let mut inputs = Inputs::new();
         for (file, old) in self.arguments.iter().cloned().chain(observed.reads()) {
             let name = listing.name_of(&file);
@@ -186,30 +209,33 @@ impl<'a> SharedFiles<'a> {
             if !is_new && stamp(&file) == old {
                 inputs.insert(name, fingerprint(&file));
             } else if is_new || observed.has_written(&file) {
-                written.extend(file.is_file().then_some(name));
+                if file.is_file() {
+                    written.insert(name);
+                }
             } else {
                 changed.insert(name);
             }
         }
+
         // The study or the command may name a file for the script to write.
-        let names = |files: &mut dyn Iterator<Item = &PathBuf>| -> BTreeSet<PathBuf> {
-            files.map(|file| listing.name_of(file)).collect()
-        };
-        let results = names(&mut results.iter());
-        let arguments = names(&mut self.arguments.iter().map(|(file, _)| file));
-        let (mut edit, mut is_unclear) = (None, false);
+        let results: BTreeSet<PathBuf> = results.iter().map(|file| listing.name_of(file)).collect();
+        let arguments: BTreeSet<PathBuf> = self
+            .arguments
+            .iter()
+            .map(|(file, _)| listing.name_of(file))
+            .collect();
+
+        let mut edited_file = None;
+        let mut is_unclear = false;
         for name in changed {
             let was_left = left.contains(&name) || self.baseline.left.contains(&name);
             let is_output = rewritten.contains(&name)
                 || results.contains(&name)
                 || arguments.contains(&name) && was_left;
             let now = stamp(&listing.root.join(&name));
-            match suspects
-                .insert(name.clone(), now.clone())
-                .filter(|_| !is_output)
-            {
+            match suspects.insert(name.clone(), now.clone()) {
                 None if !is_output => is_unclear = true,
-                Some(old) if old == now => edit = Some(name),
+                Some(old) if !is_output && old == now => edited_file = Some(name),
                 // A file that changes in each start is the script's own.
                 _ => {
                     rewritten.insert(name.clone());
@@ -217,6 +243,7 @@ impl<'a> SharedFiles<'a> {
                 }
             }
         }
+
         let files = written
             .difference(&left)
             .map(|name| listing.root.join(name));
@@ -229,9 +256,12 @@ impl<'a> SharedFiles<'a> {
         for name in written.into_iter().take(MAX_LEFT) {
             inputs.entry(name).or_insert_with(|| LEFT.to_owned());
         }
-        edit.map_or(Ok((!is_unclear).then_some(inputs)), |name| {
-            Err(edited(&name))
-        })
+
+        match edited_file {
+            Some(name) => Err(edited(&name)),
+            None if is_unclear => Ok(None),
+            None => Ok(Some(inputs)),
+        }
     }
 
     /// Returns the absolute paths in the command.
@@ -273,6 +303,7 @@ fn find(start: &Path, skipped: &[PathBuf], matches: &dyn Fn(&Path) -> bool) -> O
 /// Copies a shared file into a folder. If the run appended to it, only the header and the new rows are its own.
 fn collect(file: &Path, old: &[u8], folder: &Path) -> io::Result<()> {
     let mut bytes = fs::read(file)?;
+
     if bytes.len() > old.len() && bytes.starts_with(old) && old.ends_with(b"\n") {
         let header = old
             .split_inclusive(|byte| *byte == b'\n')

@@ -13,31 +13,41 @@ pub(super) fn mark_divergence(rows: &[Row], origins: &[Origin], metrics: &mut [V
         // Event files store NaN, and their tags need not share steps.
         for run in runs(rows).filter(|run| !origins[run[0].index].is_event()) {
             let steps: Vec<&[Row]> = steps(run).take_while(|rows| rows[0].step <= end).collect();
-            let has = |values: &[Option<f64>], rows: &[Row]| {
-                rows.iter().any(|row| values[row.index].is_some())
-            };
-            let (mut logged, mut period) = (0, 1);
-            for (count, _) in (1..)
-                .zip(&steps)
-                .filter(|(_, rows)| has(&metrics[metric], rows))
-            {
-                (logged, period) = (count, period.max(count - logged));
-            }
-            if logged == 0 || logged + period > steps.len() {
-                continue;
-            }
-            // A run that stops early may add a row for its final evaluation.
-            if let [last] = &steps[logged..] {
-                let is_new = |values: &Vec<Option<f64>>| {
-                    has(values, last) && !steps[..logged].iter().any(|rows| has(values, rows))
-                };
-                if metrics.iter().any(is_new) {
-                    continue;
-                }
-            }
-            for rows in steps[logged + period - 1..].iter().step_by(period) {
-                metrics[metric][rows[0].index] = Some(f64::NAN);
-            }
+            mark_run(&steps, metric, metrics);
         }
     }
+}
+
+/// Writes NaN at each of a run's `steps` at which the metric with this index was due after its last value.
+fn mark_run(steps: &[&[Row]], metric: usize, metrics: &mut [Vec<Option<f64>>]) {
+    // The number of steps up to the last value, and the longest interval between values.
+    let mut logged = 0;
+    let mut period = 1;
+    for (count, rows) in (1..).zip(steps) {
+        if has_value(&metrics[metric], rows) {
+            period = period.max(count - logged);
+            logged = count;
+        }
+    }
+    if logged == 0 || logged + period > steps.len() {
+        return;
+    }
+
+    // A run that stops early may add a row for its final evaluation.
+    if let (earlier, [last]) = steps.split_at(logged) {
+        let has_new_metric = metrics.iter().any(|values| {
+            has_value(values, last) && !earlier.iter().any(|rows| has_value(values, rows))
+        });
+        if has_new_metric {
+            return;
+        }
+    }
+
+    for rows in steps[logged + period - 1..].iter().step_by(period) {
+        metrics[metric][rows[0].index] = Some(f64::NAN);
+    }
+}
+
+fn has_value(values: &[Option<f64>], rows: &[Row]) -> bool {
+    rows.iter().any(|row| values[row.index].is_some())
 }

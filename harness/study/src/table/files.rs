@@ -14,6 +14,7 @@ use crate::{READERS, listed};
 const MAX_PATHS: usize = 1_000_000;
 /// The number of damaged files that an error names.
 const MAX_NAMED: usize = 20;
+const NO_ROWS: &str = "there are no rows below the header";
 
 /// The files of a study.
 pub(crate) struct Files<'a> {
@@ -34,79 +35,96 @@ struct Source {
 
 impl Files<'_> {
     /// Returns all rows, and a digest of the files.
-    pub(crate) fn read(&self, mut wanted: Wanted<'_>) -> Result<(Columns, String), String> {
+    pub(crate) fn read(&self, wanted: Wanted<'_>) -> Result<(Columns, String), String> {
         let mut hasher = blake3::Hasher::new();
         hasher.update(READERS.as_bytes());
-        let mut bytes = |path: &Path| {
-            let bytes = user_file::read(&self.folder.join(path).to_string_lossy())?;
-            hasher.update(&bytes);
-            Ok::<_, String>(bytes)
-        };
-        let whole = self.folder.join(self.results);
-        let mut table = Columns::default();
-        if whole.is_file() || !whole.is_dir() && Pattern::new(self.results).is_literal() {
-            table = Columns::read(&bytes(Path::new(self.results))?, wanted)?;
+
+        let path = self.folder.join(self.results);
+        let is_one_table =
+            path.is_file() || !path.is_dir() && Pattern::new(self.results).is_literal();
+        let table = if is_one_table {
+            let bytes = self.read_file(Path::new(self.results), &mut hasher)?;
+            Columns::read(&bytes, wanted)?
         } else {
-            let (sources, remarks) = self.sources()?;
-            let mut problems = Vec::new();
-            wanted.is_run = true;
-            for (path, source) in &sources {
-                let name = path.to_string_lossy();
-                let read = read_source(path, source, &mut bytes, wanted);
-                let appended = read.and_then(|part| {
-                    table
-                        .append(part, &name, &source.values)
-                        .map_err(|problem| format!("{name}: {problem}"))
-                });
-                problems.extend(appended.err());
-            }
-            if !problems.is_empty() {
-                let counts = format!(
-                    "{} of {} matches cannot be read",
-                    problems.len(),
-                    sources.len()
-                );
-                return Err(format!(
-                    "{counts}:\n  {}",
-                    listed(problems.into_iter(), MAX_NAMED, "\n  ")
-                ));
-            }
-            for path in sources.keys() {
-                hasher.update(path.as_os_str().as_encoded_bytes());
-            }
-            table.placeholders = Pattern::new(self.results).placeholders();
-            table.remarks.extend(remarks);
-        }
+            self.read_matches(wanted, &mut hasher)?
+        };
+
         if table.rows == 0 {
             return Err(NO_ROWS.to_owned());
         }
         Ok((table, hasher.finalize().to_hex()[..32].to_owned()))
     }
 
+    fn read_file(&self, path: &Path, hasher: &mut blake3::Hasher) -> Result<Vec<u8>, String> {
+        let bytes = user_file::read(&self.folder.join(path).to_string_lossy())?;
+        hasher.update(&bytes);
+        Ok(bytes)
+    }
+
+    /// Reads all sources that match the pattern into one table.
+    fn read_matches(
+        &self,
+        mut wanted: Wanted<'_>,
+        hasher: &mut blake3::Hasher,
+    ) -> Result<Columns, String> {
+        let (sources, remarks) = self.sources()?;
+        wanted.is_run = true;
+
+        let mut table = Columns::default();
+        let mut problems = Vec::new();
+        for (path, source) in &sources {
+            let name = path.to_string_lossy();
+            let part = read_source(
+                path,
+                source,
+                &mut |file| self.read_file(file, hasher),
+                wanted,
+            );
+            let appended = part.and_then(|part| {
+                table
+                    .append(part, &name, &source.values)
+                    .map_err(|problem| format!("{name}: {problem}"))
+            });
+            problems.extend(appended.err());
+        }
+        if !problems.is_empty() {
+            let count = problems.len();
+            return Err(format!(
+                "{count} of {} matches cannot be read:\n  {}",
+                sources.len(),
+                listed(problems.into_iter(), MAX_NAMED, "\n  ")
+            ));
+        }
+
+        for path in sources.keys() {
+            hasher.update(path.as_os_str().as_encoded_bytes());
+        }
+        table.placeholders = Pattern::new(self.results).placeholders();
+        table.remarks.extend(remarks);
+        Ok(table)
+    }
+
     /// Returns the sources by path, and remarks on the pattern.
     fn sources(&self) -> Result<(BTreeMap<PathBuf, Source>, Vec<String>), String> {
-        let (mut sources, mut remarks) = (BTreeMap::<PathBuf, Source>::new(), Vec::new());
+        let mut sources = BTreeMap::<PathBuf, Source>::new();
+        let mut remarks = Vec::new();
         for (path, values) in self.expand(&mut remarks)? {
-            let is_folder = self.folder.join(&path).is_dir();
-            if is_folder {
+            if self.folder.join(&path).is_dir() {
                 let events = self.events_below(&path)?;
                 sources.insert(path, Source { values, events });
-            } else if let Some(parent) = path.parent().filter(|_| is_event_file(&path))
+            } else if is_event_file(&path)
+                && let Some(parent) = path.parent()
                 && sources.get(parent).is_none_or(|run| run.values == values)
             {
                 let run = sources.entry(parent.to_owned()).or_default();
                 run.values = values;
                 run.events.push((path, Subfolder::default()));
             } else {
-                sources.insert(
-                    path,
-                    Source {
-                        values,
-                        events: Vec::new(),
-                    },
-                );
+                let events = Vec::new();
+                sources.insert(path, Source { values, events });
             }
         }
+
         subfolders::name(sources.values_mut().map(|run| &mut run.events).collect());
         Ok((sources, remarks))
     }
@@ -118,59 +136,63 @@ impl Files<'_> {
         } else {
             ""
         };
-        let mut found = vec![(PathBuf::from(root), Values::new())];
+        let mut paths = vec![(PathBuf::from(root), Values::new())];
         for part in self.results.split('/').filter(|part| !part.is_empty()) {
-            let (pattern, mut next, mut seen) = (Pattern::new(part), Vec::new(), None);
-            for (path, values) in found
-                .iter()
-                .filter(|(path, _)| self.folder.join(path).join(".").is_dir())
-            {
-                if part == "**" {
-                    next.extend(
-                        self.folders_below(path)?
-                            .into_iter()
-                            .map(|path| (path, values.clone())),
-                    );
-                } else if pattern.is_literal()
-                    && self.folder.join(path).join(part).symlink_metadata().is_ok()
-                {
-                    next.push((path.join(part), values.clone()));
-                } else {
-                    for entry in self.entries(path)? {
-                        let name = entry.file_name().unwrap_or_default().to_string_lossy();
-                        let readings = pattern.matches(&name, values);
-                        if readings.len() > 1 && remarks.is_empty() {
-                            let values = readings[0]
-                                .iter()
-                                .map(|(name, value)| format!("{name}={value}"));
-                            remarks.push(format!(
-                                "`{name}` matches `{part}` in two ways, and is read as {}",
-                                listed(values, 9, ", ")
-                            ));
-                        }
-                        next.extend(
-                            readings
-                                .into_iter()
-                                .next()
-                                .map(|values| (entry.clone(), values)),
-                        );
-                        seen.get_or_insert(entry);
-                    }
-                }
-                if next.len() > MAX_PATHS {
-                    return Err(format!(
-                        "more than {MAX_PATHS} paths match, which is the limit"
-                    ));
-                }
-            }
-            if next.is_empty() {
-                let example =
-                    seen.map_or_else(String::new, |path| format!("; there is {}", path.display()));
-                return Err(format!("nothing matches `{part}`{example}"));
-            }
-            found = next;
+            paths = self.expand_part(&paths, part, remarks)?;
         }
-        Ok(found)
+        Ok(paths)
+    }
+
+    /// Returns the paths below `parents` that match the next part of the pattern.
+    fn expand_part(
+        &self,
+        parents: &[(PathBuf, Values)],
+        part: &str,
+        remarks: &mut Vec<String>,
+    ) -> Result<Vec<(PathBuf, Values)>, String> {
+        let pattern = Pattern::new(part);
+        let mut next = Vec::new();
+        let mut seen = None;
+        for (path, values) in parents {
+            if !self.folder.join(path).join(".").is_dir() {
+                continue;
+            }
+
+            if part == "**" {
+                for folder in self.folders_below(path)? {
+                    next.push((folder, values.clone()));
+                }
+            } else if pattern.is_literal()
+                && self.folder.join(path).join(part).symlink_metadata().is_ok()
+            {
+                next.push((path.join(part), values.clone()));
+            } else {
+                for entry in self.entries(path)? {
+                    let name = entry.file_name().unwrap_or_default().to_string_lossy();
+                    let readings = pattern.matches(&name, values);
+                    if readings.len() > 1 && remarks.is_empty() {
+                        remarks.push(ambiguity_remark(&name, part, &readings[0]));
+                    }
+                    if let Some(values) = readings.into_iter().next() {
+                        next.push((entry.clone(), values));
+                    }
+                    seen.get_or_insert(entry);
+                }
+            }
+
+            if next.len() > MAX_PATHS {
+                return Err(format!(
+                    "more than {MAX_PATHS} paths match, which is the limit"
+                ));
+            }
+        }
+
+        if next.is_empty() {
+            let example =
+                seen.map_or_else(String::new, |path| format!("; there is {}", path.display()));
+            return Err(format!("nothing matches `{part}`{example}"));
+        }
+        Ok(next)
     }
 
     /// Returns the event files of a run.
@@ -183,6 +205,7 @@ impl Files<'_> {
                     .filter(|path| self.folder.join(path).is_file()),
             );
         }
+
         let example = files
             .first()
             .map(|file| format!(" for files such as {}", file.display()));
@@ -194,31 +217,24 @@ impl Files<'_> {
                 example.unwrap_or_default()
             ));
         }
-        let located = |file: &PathBuf| {
-            let below = file
-                .parent()
-                .and_then(|folder| folder.strip_prefix(run).ok());
-            let names = below.into_iter().flatten();
-            let subfolder = Subfolder {
-                path: names.map(|name| name.to_string_lossy() + "/").collect(),
-                ..Subfolder::default()
-            };
-            (file.clone(), subfolder)
-        };
-        Ok(files.iter().map(located).collect())
+
+        Ok(files
+            .iter()
+            .map(|file| (file.clone(), subfolder_of(file, run)))
+            .collect())
     }
 
     /// Returns a folder and all folders below it, without following links.
     fn folders_below(&self, top: &Path) -> Result<Vec<PathBuf>, String> {
-        let (mut all, mut next) = (vec![top.to_owned()], 0);
-        while let Some(folder) = all.get(next).filter(|_| next <= MAX_PATHS) {
-            let is_folder = |path: &PathBuf| {
-                self.folder
-                    .join(path)
-                    .symlink_metadata()
-                    .is_ok_and(|found| found.is_dir())
-            };
-            all.extend(self.entries(folder)?.into_iter().filter(is_folder));
+        let mut all = vec![top.to_owned()];
+        let mut next = 0;
+        while next < all.len() && next <= MAX_PATHS {
+            for path in self.entries(&all[next])? {
+                let metadata = self.folder.join(&path).symlink_metadata();
+                if metadata.is_ok_and(|metadata| metadata.is_dir()) {
+                    all.push(path);
+                }
+            }
             next += 1;
         }
         Ok(all)
@@ -226,9 +242,10 @@ impl Files<'_> {
 
     /// Lists a folder in order, without hidden files and studies.
     fn entries(&self, folder: &Path) -> Result<Vec<PathBuf>, String> {
-        let names = fs::read_dir(self.folder.join(folder).join("."));
-        let names = names.and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());
-        let mut names: Vec<_> = names.map_err(|error| format!("{}: {error}", folder.display()))?;
+        let mut names: Vec<_> = fs::read_dir(self.folder.join(folder).join("."))
+            .and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect())
+            .map_err(|error| format!("{}: {error}", folder.display()))?;
+
         names.retain(|name| {
             let path = self.folder.join(folder).join(name);
             !name.as_encoded_bytes().starts_with(b".")
@@ -240,7 +257,27 @@ impl Files<'_> {
     }
 }
 
-const NO_ROWS: &str = "there are no rows below the header";
+fn ambiguity_remark(name: &str, part: &str, reading: &Values) -> String {
+    let values = reading
+        .iter()
+        .map(|(name, value)| format!("{name}={value}"));
+    format!(
+        "`{name}` matches `{part}` in two ways, and is read as {}",
+        listed(values, 9, ", ")
+    )
+}
+
+/// Returns the subfolder of a run that holds a file.
+fn subfolder_of(file: &Path, run: &Path) -> Subfolder {
+    let below = file
+        .parent()
+        .and_then(|folder| folder.strip_prefix(run).ok());
+    let names = below.into_iter().flatten();
+    Subfolder {
+        path: names.map(|name| name.to_string_lossy() + "/").collect(),
+        ..Subfolder::default()
+    }
+}
 
 fn is_event_file(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -260,15 +297,15 @@ fn read_source(
         let read = bytes(file).and_then(|bytes| events.read(&bytes, subfolder, wanted.column));
         read.map_err(|problem| named(file, problem))?;
     }
+
     let table = if source.events.is_empty() {
         bytes(path).and_then(|bytes| Columns::read(&bytes, wanted))
     } else {
         events.into_columns()
     };
-    let table = table.and_then(|table| {
-        (table.rows > 0)
-            .then_some(table)
-            .ok_or_else(|| NO_ROWS.to_owned())
-    });
-    table.map_err(|problem| named(path, problem))
+    match table {
+        Ok(table) if table.rows > 0 => Ok(table),
+        Ok(_) => Err(named(path, NO_ROWS.to_owned())),
+        Err(problem) => Err(named(path, problem)),
+    }
 }

@@ -23,19 +23,14 @@ pub(super) struct Notes<'a> {
 
 impl Notes<'_> {
     pub(super) fn all(&self, unfinished: &[Row], states: Option<&Column>) -> Vec<String> {
-        let state = |run: &[Row]| {
-            Some(format!(
-                "{}, {}",
-                self.name(&run[0]),
-                states?.cell(run[0].index)
-            ))
-        };
+        let unfinished = runs(unfinished).filter_map(|run| {
+            let state = states?.cell(run[0].index);
+            Some(format!("{}, {state}", self.name(&run[0])))
+        });
+
         let mut notes = vec![
             note("On reading", self.columns.remarks.iter().cloned()),
-            note(
-                "Unfinished runs are not used",
-                runs(unfinished).filter_map(state),
-            ),
+            note("Unfinished runs are not used", unfinished),
             self.ranked_steps(),
             self.repeated(),
             self.copies(),
@@ -51,50 +46,51 @@ impl Notes<'_> {
     fn name(&self, row: &Row) -> String {
         let seed = self.table.seeds.get(row.replicate as usize);
         let seed = seed.map_or_else(String::new, |seed| format!(" seed {seed}"));
-        let (point, position) = (
-            &self.points[row.setting as usize],
-            self.columns.position(row.index),
-        );
+        let point = &self.points[row.setting as usize];
+        let position = self.columns.position(row.index);
         format!("{point}{seed} ({position})").trim().to_owned()
     }
 
     /// Names the seeds that a setting lacks although at least half of the settings have them. A setting with seeds
     /// of its own, or with only the first few, is named if it has fewer runs than is usual.
     fn missing(&self) -> [Option<String>; 2] {
-        let (all, seeds) = (&self.table.imported.runs, &self.table.seeds);
+        let all = &self.table.imported.runs;
+        let seeds = &self.table.seeds;
         let mut uses = vec![0; seeds.len()];
         for replicate in all.values().flatten() {
             if let Some(count) = uses.get_mut(*replicate as usize) {
                 *count += 1;
             }
         }
+
         let usual: Vec<u32> = (0..uses.len() as u32)
             .filter(|seed| 2 * uses[*seed as usize] >= all.len())
             .collect();
         let mut sizes: Vec<usize> = all.values().map(Vec::len).collect();
         sizes.sort_unstable();
         let size = sizes[sizes.len() / 2];
-        let (mut missing, mut fewer) = (Vec::new(), Vec::new());
-        for (point, own) in all {
-            let shares_seeds = own
+
+        let mut missing = Vec::new();
+        let mut fewer = Vec::new();
+        for (point, replicates) in all {
+            let shares_seeds = replicates
                 .iter()
                 .any(|seed| uses.get(*seed as usize).is_some_and(|count| *count > 1));
-            let is_planned =
-                !shares_seeds || usual.starts_with(own) && 4 * own.len() < 3 * usual.len();
+            let is_planned = !shares_seeds
+                || usual.starts_with(replicates) && 4 * replicates.len() < 3 * usual.len();
             let absent = usual
                 .iter()
-                .filter(|seed| !is_planned && own.binary_search(seed).is_err());
-            let absent = listed(
-                absent.map(|seed| seeds[*seed as usize].to_string()),
-                10,
-                ", ",
-            );
+                .filter(|seed| !is_planned && replicates.binary_search(seed).is_err())
+                .map(|seed| seeds[*seed as usize].to_string());
+            let absent = listed(absent, 10, ", ");
+
             if !absent.is_empty() {
                 missing.push(format!("{point} seed {absent}"));
-            } else if own.len() < size {
-                fewer.push(format!("{point} has {}", own.len()));
+            } else if replicates.len() < size {
+                fewer.push(format!("{point} has {}", replicates.len()));
             }
         }
+
         [
             note("Missing runs", missing.into_iter()),
             note(
@@ -105,7 +101,8 @@ impl Notes<'_> {
     }
 
     fn ranked_steps(&self) -> Option<String> {
-        let (column, steps) = (self.table.study.step.as_ref()?, &self.table.ranked_steps);
+        let column = self.table.study.step.as_ref()?;
+        let steps = &self.table.ranked_steps;
         Some(format!(
             "Steps are the ranks of {column}, which has fractional or negative values: step 1 is {column} {}, and step {} is {column} {}.",
             steps.first()?,
@@ -143,6 +140,7 @@ impl Notes<'_> {
         };
         let unseeded = runs(rows)
             .filter(|run| run[0].replicate as usize >= seeds.len() && run.iter().any(is_finite));
+
         let mut first_rows = BTreeMap::new();
         let copies = unseeded.filter_map(|run| {
             let numbers = run.iter().flat_map(|row| {
@@ -163,6 +161,7 @@ impl Notes<'_> {
                 )
             })
         });
+
         note(
             "Identical runs count separately, so the intervals are too narrow if they are copies. Delete any copies, or name a column of seeds in `seed`",
             copies,
@@ -201,17 +200,19 @@ impl Notes<'_> {
                 .map(|(point, count)| format!("{count} of {point}"))
                 .collect();
         }
+
         // With steps, a metric need not be logged in every row.
         let partial = runs(rows)
-            .filter(|run| study.step.is_none() && (1..run.len()).contains(&count(run, values)));
-        let partial = partial.map(|run| {
-            format!(
-                "{} has {} of {}",
-                self.name(&run[0]),
-                count(run, values),
-                run.len()
-            )
-        });
+            .filter(|run| study.step.is_none() && (1..run.len()).contains(&count(run, values)))
+            .map(|run| {
+                format!(
+                    "{} has {} of {}",
+                    self.name(&run[0]),
+                    count(run, values),
+                    run.len()
+                )
+            });
+
         [
             note(
                 &format!("Runs with missing {metric} are left out of that metric"),

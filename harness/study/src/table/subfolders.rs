@@ -10,8 +10,8 @@ use crate::columns::Subfolder;
 
 type Run = Vec<(PathBuf, Subfolder)>;
 
-/// Sets the prefixes of all runs' files, and sorts each run's files into the order of reading.
-pub(super) fn name(mut runs: Vec<&mut Run>) {
+/// Counts, for each name of a subfolder, the runs that have it among several.
+fn count_uses(runs: &[&mut Run]) -> BTreeMap<String, usize> {
     let mut uses = BTreeMap::<String, usize>::new();
     for paths in runs
         .iter()
@@ -22,7 +22,13 @@ pub(super) fn name(mut runs: Vec<&mut Run>) {
             *uses.entry(name.to_owned()).or_default() += 1;
         }
     }
+    uses
+}
+
+/// Sets the prefixes of all runs' files, and sorts each run's files into the order of reading.
+pub(super) fn name(mut runs: Vec<&mut Run>) {
     // A metric needs the same name in every run, so a numbered folder that few runs have is not part of one.
+    let uses = count_uses(&runs);
     let half = (runs.len() / 2).max(1);
     let is_kept = |name: &&str| {
         !name.contains(|c: char| c.is_ascii_digit())
@@ -37,16 +43,19 @@ pub(super) fn name(mut runs: Vec<&mut Run>) {
         let last = folder.path.rsplit('/').nth(1).unwrap_or_default();
         folder.is_summary = last.contains('.') && last.parse().is_ok_and(|time: f64| time > 1e9);
     }
-    let needed = runs
+
+    // A prefix is needed only if it tells the files of some run apart.
+    let needed: BTreeSet<String> = runs
         .iter()
-        .filter_map(|run| several(run, |folder| &folder.prefix));
-    let needed: BTreeSet<String> = needed.flatten().cloned().collect();
+        .filter_map(|run| several(run, |folder| &folder.prefix))
+        .flatten()
+        .cloned()
+        .collect();
     for run in runs {
-        for (_, folder) in run
-            .iter_mut()
-            .filter(|file| !needed.contains(&file.1.prefix))
-        {
-            folder.prefix.clear();
+        for (_, folder) in run.iter_mut() {
+            if !needed.contains(&folder.prefix) {
+                folder.prefix.clear();
+            }
         }
         // The name of an event file starts with the time of its creation.
         run.sort_by_cached_key(|(path, folder)| {

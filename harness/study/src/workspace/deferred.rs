@@ -36,10 +36,18 @@ pub(crate) enum Provision {
     InPlace,
 }
 
+/// Describes a common copy by its original and by the present state of its own files.
+fn describe_copy(tree: &Tree, copy: &Path) -> String {
+    let original = tree.fingerprint(Path::new(""));
+    let stamps = short_digest(tree.stamps_in(copy).iter().map(String::as_str));
+    format!("{:?}", (original, stamps))
+}
+
 impl Provision {
     /// Provides the path `name` of the folder `root`. A common copy is made in `outputs`, unless it is there already.
     pub(crate) fn new(
-        (root, name): (&Path, &Path),
+        root: &Path,
+        name: &Path,
         outputs: &Path,
         stop: Stop<'_>,
         progress: &dyn Progress,
@@ -57,23 +65,16 @@ impl Provision {
         if tree.bytes <= MAX_COPIED_BYTES / 4 && tree.files.len() <= MAX_ENTRIES {
             return Ok(Self::Private(tree));
         }
+
         let id = format!("{:016x}", short_digest([&*real.to_string_lossy()]));
         let _lock = lock(&outputs.join(COPIES), &id, stop)?;
         let folder = outputs.join(COPIES).join(id);
         let copy = folder.join(name.file_name().unwrap_or_default());
+
         // Listing the copy would count as a read, so a file beside it says what it was made from.
         let origin = folder.with_extension("txt");
-        let made_from = |stamps: &[String]| {
-            format!(
-                "{:?}",
-                (
-                    tree.fingerprint(Path::new("")),
-                    short_digest(stamps.iter().map(String::as_str))
-                )
-            )
-        };
-        let expected = made_from(&tree.stamps_in(&copy));
-        if !fs::read_to_string(&origin).is_ok_and(|found| found == expected)
+        let expected = describe_copy(&tree, &copy);
+        if !fs::read_to_string(&origin).is_ok_and(|recorded| recorded == expected)
             || tree.has_grown(&copy)
         {
             let remedy =
@@ -86,15 +87,20 @@ impl Provision {
             progress.notice(&format!(
                 "Copying {what} once, so that no run can change it. {remedy}"
             ));
+
             // It exists only if it is outdated.
             drop(fs::remove_dir_all(&folder));
-            let copied = fs::create_dir_all(&folder).and_then(|()| tree.copy(&real, &copy));
-            let copied = copied.and_then(|()| fs::write(origin, made_from(&tree.stamps_in(&copy))));
-            copied.map_err(|error| {
+            let copied = fs::create_dir_all(&folder)
+                .and_then(|()| tree.copy(&real, &copy))
+                .and_then(|()| fs::write(origin, describe_copy(&tree, &copy)));
+            if let Err(error) = copied {
                 drop(fs::remove_dir_all(&folder));
-                Failure::Fatal(format!("cannot copy {what}: {error}. {remedy}"))
-            })?;
+                return Err(Failure::Fatal(format!(
+                    "cannot copy {what}: {error}. {remedy}"
+                )));
+            }
         }
+
         let stamps = tree.stamps_in(&copy);
         Ok(Self::Common { copy, tree, stamps })
     }
@@ -106,7 +112,10 @@ impl Provision {
 
     /// Returns whether a run has written to the common copy.
     pub(crate) fn was_written(&self) -> bool {
-        matches!(self, Self::Common { copy, tree, stamps } if tree.stamps_in(copy) != *stamps || tree.has_grown(copy))
+        let Self::Common { copy, tree, stamps } = self else {
+            return false;
+        };
+        tree.stamps_in(copy) != *stamps || tree.has_grown(copy)
     }
 
     /// Like [`Self::was_written`], but only for a single file, which is quick to check.
@@ -118,13 +127,15 @@ impl Provision {
     /// Many paths count as the one folder that holds them all.
     pub(super) fn add_reads(
         &self,
-        (root, name): (&Path, &Path),
+        root: &Path,
+        name: &Path,
         is_blind: bool,
         inputs: &mut Inputs,
     ) -> Vec<PathBuf> {
         let Self::Common { copy, tree, .. } = self else {
             return Vec::new();
         };
+
         let is_read = |part: &&PathBuf| is_blind || is_accessed(&below(copy, part));
         let read: Vec<&PathBuf> = tree
             .files
@@ -132,15 +143,16 @@ impl Provision {
             .chain(&tree.folders)
             .filter(is_read)
             .collect();
-        if let Some(first) = read
-            .first()
-            .filter(|_| is_blind || read.len() > MAX_ENTRIES)
+        if (is_blind || read.len() > MAX_ENTRIES)
+            && let Some(first) = read.first()
         {
-            let mut parts = first.ancestors();
-            let part = parts.find(|part| read.iter().all(|other| other.starts_with(part)));
+            let part = first
+                .ancestors()
+                .find(|part| read.iter().all(|other| other.starts_with(part)));
             inputs.extend(part.map(|part| (below(name, part), tree.fingerprint(part))));
             return Vec::new();
         }
+
         for (part, old) in tree
             .files
             .iter()
@@ -155,6 +167,7 @@ impl Provision {
             };
             inputs.insert(below(name, part), version);
         }
+
         tree.folders
             .iter()
             .filter(is_read)

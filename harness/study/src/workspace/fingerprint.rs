@@ -55,19 +55,26 @@ pub(crate) fn stamp_time(stamp: &str) -> Option<SystemTime> {
 /// Returns the stamps of all files at or below the path `name` of the folder `root`, following links.
 pub(crate) fn stamps(root: &Path, name: &Path) -> Stamps {
     let top = below(root, name);
-    let is_skipped =
-        |path: &Path| path.ends_with(".git") || is_environment(path) || is_generated(path);
-    let is_data = |entry: &DirEntry| {
-        entry.depth() == 0 || !entry.file_type().is_dir() || !is_skipped(entry.path())
-    };
-    let walk = WalkDir::new(&top).follow_links(true).into_iter();
-    let entries = walk.filter_entry(is_data).flatten();
-    let stamped = |entry: DirEntry| {
-        let file = entry.metadata().ok().filter(Metadata::is_file)?;
-        let name = below(name, entry.path().strip_prefix(&top).ok()?);
-        Some((name.to_string_lossy().into_owned(), stamp_of(Some(&file))))
-    };
-    entries.filter_map(stamped).collect()
+    WalkDir::new(&top)
+        .follow_links(true)
+        .into_iter()
+        .filter_entry(may_hold_data)
+        .flatten()
+        .filter_map(|entry| {
+            let file = entry.metadata().ok().filter(Metadata::is_file)?;
+            let name = below(name, entry.path().strip_prefix(&top).ok()?);
+            Some((name.to_string_lossy().into_owned(), stamp_of(Some(&file))))
+        })
+        .collect()
+}
+
+/// Returns `false` for the subfolders of Git, of environments and of earlier runs.
+fn may_hold_data(entry: &DirEntry) -> bool {
+    if entry.depth() == 0 || !entry.file_type().is_dir() {
+        return true;
+    }
+    let path = entry.path();
+    !(path.ends_with(".git") || is_environment(path) || is_generated(path))
 }
 
 /// Fingerprints a file by its bytes, or a folder by its names.
@@ -103,8 +110,10 @@ pub(crate) fn variable(name: &str) -> (PathBuf, String) {
 
 /// Returns the name of the variable that an input stands for, if it does.
 pub(crate) fn variable_name<'a>(name: &'a Path, fingerprint: &str) -> Option<&'a str> {
-    let name = name.to_str()?.strip_prefix('$');
-    name.filter(|_| fingerprint.starts_with(VARIABLE))
+    if !fingerprint.starts_with(VARIABLE) {
+        return None;
+    }
+    name.to_str()?.strip_prefix('$')
 }
 
 /// Returns whether a fingerprint says nothing about a file's version.

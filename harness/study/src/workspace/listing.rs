@@ -59,6 +59,7 @@ impl Listing {
                 .canonicalize()
                 .unwrap_or_else(|_| root.join(name))
         };
+
         let mut listing = Self {
             shared: shared.iter().map(real).collect(),
             root,
@@ -77,8 +78,12 @@ impl Listing {
             if !self.omitted.iter().any(|folder| parent.starts_with(folder)) {
                 continue;
             }
+
             let mut paths = glob(&self.root, &pattern);
-            paths.extend(Some(self.root.join(&pattern)).filter(|path| path.is_dir()));
+            let literal = self.root.join(&pattern);
+            if literal.is_dir() {
+                paths.push(literal);
+            }
             for path in paths {
                 let name = path.strip_prefix(&self.root).unwrap_or(&path);
                 let overlaps = |other: &PathBuf| name.starts_with(other) || other.starts_with(name);
@@ -92,7 +97,8 @@ impl Listing {
 
     /// Adds the entries of the folders above the script's.
     fn add_neighbours(&mut self) {
-        let (root, mut up) = (self.root.clone(), PathBuf::new());
+        let root = self.root.clone();
+        let mut up = PathBuf::new();
         for folder in root.ancestors().skip(1).take(LEVELS) {
             up.push("..");
             for entry in entries(folder).take(MAX_ENTRIES) {
@@ -123,15 +129,15 @@ impl Listing {
 
     /// Returns a real path as seen from the script's folder if it is near, so that the project can be moved.
     pub(crate) fn name_of(&self, path: &Path) -> PathBuf {
-        // Every path is below the top of the file system.
-        let folders = self.root.ancestors().take(LEVELS + 1);
-        let mut folders = folders
-            .filter(|folder| folder.parent().is_some())
-            .enumerate();
-        let near = folders.find_map(|(levels, folder)| {
-            Some(Path::new(&"../".repeat(levels)).join(path.strip_prefix(folder).ok()?))
-        });
-        near.unwrap_or_else(|| path.to_owned())
+        for (levels, folder) in self.root.ancestors().take(LEVELS + 1).enumerate() {
+            // Every path is below the top of the file system.
+            if folder.parent().is_some()
+                && let Ok(name) = path.strip_prefix(folder)
+            {
+                return Path::new(&"../".repeat(levels)).join(name);
+            }
+        }
+        path.to_owned()
     }
 
     /// Returns the nearest folder, from the script's upwards, that is the top of a Python project or a repository.
@@ -159,19 +165,21 @@ impl Listing {
 
     /// Fingerprints a folder by the visible names that a run finds in it, apart from the paths that are skipped.
     pub(crate) fn names(&self, name: &Path, is_skipped: &dyn Fn(&Path) -> bool) -> String {
-        let real = self.root.join(name).canonicalize().ok();
-        let real = real.filter(|_| self.presence(name) == PRESENT);
-        let found = real
-            .iter()
-            .flat_map(|folder| entries(folder))
-            .filter(|entry| {
+        let mut names = BTreeSet::new();
+        if self.presence(name) == PRESENT
+            && let Ok(folder) = self.root.join(name).canonicalize()
+        {
+            for entry in entries(&folder) {
                 let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
                 let is_output =
                     is_folder && is_generated(&entry.path()) || is_skipped(&entry.path());
-                !is_output && !self.lacks(&name.join(entry.file_name()))
-            });
-        let names = found.map(|entry| entry.file_name().to_string_lossy().into_owned());
-        let names: BTreeSet<String> = names.filter(|name| !name.starts_with('.')).collect();
+                if !is_output && !self.lacks(&name.join(entry.file_name())) {
+                    names.insert(entry.file_name().to_string_lossy().into_owned());
+                }
+            }
+        }
+
+        names.retain(|name| !name.starts_with('.'));
         format!(
             "{NAMES}{:016x}",
             short_digest(names.iter().map(String::as_str))
@@ -189,27 +197,33 @@ impl Listing {
         base.join(self.root.strip_prefix(self.top()).unwrap_or(Path::new("")))
     }
 
+    /// Classifies everything in the script's folder, breadth first.
     fn walk(&mut self, is_excluded: &dyn Fn(&Path) -> bool) {
-        let (mut pending, mut files) = (VecDeque::from([PathBuf::new()]), Vec::new());
+        let mut pending = VecDeque::from([PathBuf::new()]);
+        let mut files = Vec::new();
         let mut count = 0;
         while let Some(folder) = pending.pop_front() {
-            let limit = match count {
-                _ if folder.as_os_str().is_empty() => usize::MAX,
-                count if count > 10 * MAX_ENTRIES => 0,
-                _ => MAX_ENTRIES,
+            let limit = if folder.as_os_str().is_empty() {
+                usize::MAX
+            } else if count > 10 * MAX_ENTRIES {
+                0
+            } else {
+                MAX_ENTRIES
             };
-            let mut found: Vec<_> = entries(&self.root.join(&folder))
+            let mut contents: Vec<_> = entries(&self.root.join(&folder))
                 .take(limit.saturating_add(1))
                 .collect();
-            count += found.len();
-            if found.len() > limit {
+            count += contents.len();
+            if contents.len() > limit {
                 self.defer(folder);
                 continue;
             }
-            found.sort_by_key(fs::DirEntry::file_name);
-            let mut names: BTreeSet<_> = found.iter().map(fs::DirEntry::file_name).collect();
-            for entry in found {
-                let (name, path) = (folder.join(entry.file_name()), entry.path());
+
+            contents.sort_by_key(fs::DirEntry::file_name);
+            let mut names: BTreeSet<_> = contents.iter().map(fs::DirEntry::file_name).collect();
+            for entry in contents {
+                let name = folder.join(entry.file_name());
+                let path = entry.path();
                 let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
                 match entry.metadata() {
                     _ if self.is_shared(&path) => self.in_place.push(name),
@@ -229,6 +243,12 @@ impl Listing {
             self.names.insert(folder.clone(), names);
             self.folders.push(folder);
         }
+
+        self.add_files(files);
+    }
+
+    /// Adds files, given with their sizes. The smallest are copied, and the rest deferred.
+    fn add_files(&mut self, mut files: Vec<(u64, PathBuf)>) {
         files.sort();
         let mut bytes = 0_u64;
         for (length, name) in files {

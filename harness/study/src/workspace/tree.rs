@@ -12,8 +12,10 @@ use super::listing::GENERATED;
 use super::{backdate, entries, is_managed, is_unchanged};
 use crate::run_folder::OUTPUTS;
 
-/// The entries and bytes above which a folder is not copied. A single file has no limit.
-pub(super) const MAX_FOLDER: (usize, u64) = (100_000, 32 << 30);
+/// The number of entries above which a folder is not copied.
+const MAX_FOLDER_ENTRIES: usize = 100_000;
+/// The size above which a folder is not copied. A single file has no limit.
+const MAX_FOLDER_BYTES: u64 = 32 << 30;
 
 /// The contents of a path, relative to it. The name of the path itself is empty.
 #[derive(Debug, Default)]
@@ -40,11 +42,13 @@ pub(super) fn is_generated(path: &Path) -> bool {
 }
 
 impl Tree {
-    /// Lists a path; `None` for a folder above [`MAX_FOLDER`].
+    /// Lists a path; `None` for a folder that is too large to copy.
     pub(super) fn scan(top: &Path) -> Option<Self> {
-        let (mut tree, mut pending) = (Self::default(), vec![PathBuf::new()]);
+        let mut tree = Self::default();
+        let mut pending = vec![PathBuf::new()];
         while let Some(name) = pending.pop() {
-            let (path, is_top) = (below(top, &name), name.as_os_str().is_empty());
+            let path = below(top, &name);
+            let is_top = name.as_os_str().is_empty();
             match path.metadata() {
                 Ok(file) if file.is_file() => {
                     tree.bytes = tree.bytes.saturating_add(file.len());
@@ -54,23 +58,22 @@ impl Tree {
                 Ok(file)
                     if file.is_dir() && (is_top || !path.is_symlink() && !is_managed(&path)) =>
                 {
-                    let found = entries(&path)
-                        .take(MAX_FOLDER.0 + 1)
-                        .map(|entry| entry.file_name());
-                    pending.extend(
-                        found
-                            .filter(|entry| entry != OUTPUTS)
-                            .map(|entry| name.join(entry)),
-                    );
+                    let contents = entries(&path)
+                        .take(MAX_FOLDER_ENTRIES + 1)
+                        .map(|entry| entry.file_name())
+                        .filter(|entry| entry != OUTPUTS);
+                    pending.extend(contents.map(|entry| name.join(entry)));
                     tree.folders.push(name);
                 }
                 _ => tree.links.push(name),
             }
+
             let count = pending.len() + tree.files.len() + tree.folders.len();
-            if !is_top && (count > MAX_FOLDER.0 || tree.bytes > MAX_FOLDER.1) {
+            if !is_top && (count > MAX_FOLDER_ENTRIES || tree.bytes > MAX_FOLDER_BYTES) {
                 return None;
             }
         }
+
         tree.files.sort();
         tree.stamps = tree.stamps_in(top);
         Some(tree)
@@ -84,7 +87,7 @@ impl Tree {
 
     /// Fingerprints the files at or below `part` by their names, sizes and times of modification.
     pub(super) fn fingerprint(&self, part: &Path) -> String {
-        let files = self
+        let files: Vec<String> = self
             .files
             .iter()
             .zip(&self.stamps)
@@ -93,24 +96,23 @@ impl Tree {
                     "{} {stamp}",
                     name.strip_prefix(part).ok()?.display()
                 ))
-            });
-        let files: Vec<String> = files.collect();
+            })
+            .collect();
         let digest = short_digest(files.iter().map(String::as_str));
         format!("{TREE}{digest:016x}")
     }
 
     /// Returns whether a copy has further entries. Only changed folders are listed, since that counts as a read.
     pub(super) fn has_grown(&self, copy: &Path) -> bool {
-        let changed = self
-            .folders
+        self.folders
             .iter()
-            .filter(|name| !is_unchanged(&copy.join(name)));
-        let mut found = changed
-            .flat_map(|name| entries(&copy.join(name)).map(|entry| name.join(entry.file_name())));
-        found.any(|name| {
-            let is_known = self.files.binary_search(&name).is_ok() || self.folders.contains(&name);
-            !is_known && !self.links.contains(&name) && !is_generated(&copy.join(name))
-        })
+            .filter(|name| !is_unchanged(&copy.join(name)))
+            .flat_map(|name| entries(&copy.join(name)).map(|entry| name.join(entry.file_name())))
+            .any(|name| {
+                let is_known =
+                    self.files.binary_search(&name).is_ok() || self.folders.contains(&name);
+                !is_known && !self.links.contains(&name) && !is_generated(&copy.join(name))
+            })
     }
 
     /// Copies the tree with its files' times of modification, and with access times that show a read.
@@ -121,8 +123,10 @@ impl Tree {
         for name in &self.links {
             symlink(below(from, name), below(to, name))?;
         }
+
         for name in &self.files {
-            let (file, copy) = (below(from, name), below(to, name));
+            let file = below(from, name);
+            let copy = below(to, name);
             // A file that has gone or is unreadable is none that the script could use.
             if let (Some(time), Ok(_)) = (modified(&file), File::open(&file)) {
                 fs::copy(&file, &copy)?;
@@ -130,6 +134,7 @@ impl Tree {
                 File::open(&copy)?.set_modified(time)?;
             }
         }
+
         self.folders
             .iter()
             .try_for_each(|name| backdate(&to.join(name)))

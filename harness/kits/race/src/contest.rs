@@ -227,12 +227,11 @@ impl SharedTuning {
         &self,
         tune: impl FnOnce() -> Result<Tuning, CellError>,
     ) -> Result<Tuning, CellError> {
-        Ok(
-            match &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner) {
-                Some(tuning) => tuning.clone(),
-                empty => empty.insert(tune()?).clone(),
-            },
-        )
+        let mut shared = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(tuning) = &*shared {
+            return Ok(tuning.clone());
+        }
+        Ok(shared.insert(tune()?).clone())
     }
 }
 
@@ -273,14 +272,18 @@ impl Contest<'_> {
         mut run: impl FnMut(&Settings<'_>, &mut Attempt<'_>) -> Result<f64, Stop>,
     ) -> CellResult {
         let detail = format!("{}/{}", self.problem, self.budget);
-        let mut tune = |streams| self.tune(cell, search, streams, &mut run);
+        let mut tune =
+            |shift_rng, trial_rng| self.tune(cell, search, shift_rng, trial_rng, &mut run);
         let mut tuning = if let Some(shared) = search.shared {
             cell.scalar(names::TUNED_ONCE, 1.0)?;
-            shared.get_or_tune(|| tune((seeded(0, 0), seeded(0, 1))))?
+            shared.get_or_tune(|| tune(seeded(0, 0), seeded(0, 1)))?
         } else {
-            let stream = |label| cell.substream(label, &detail);
-            tune((stream("tuning")?, stream("trial")?))?
+            tune(
+                cell.substream("tuning", &detail)?,
+                cell.substream("trial", &detail)?,
+            )?
         };
+
         let best = tuning.best.clone();
         record_tuning(cell, self.parameters, &tuning.trials, &best)?;
         if search.records_untried && self.trials > 1 {
@@ -288,7 +291,8 @@ impl Contest<'_> {
         }
 
         let best = Settings::new(self.parameters, best);
-        let (mut rng, mut runs) = (cell.substream("final", &detail)?, Vec::new());
+        let mut rng = cell.substream("final", &detail)?;
+        let mut runs = Vec::new();
         for _ in 0..=search.further_runs {
             let seeds = Seeds::draw(&mut rng);
             let mut attempt = Attempt::scored(self.budget, seeds, cell.checkpoints());
@@ -307,38 +311,34 @@ impl Contest<'_> {
         &self,
         cell: &CellContext<'_>,
         search: Search<'_>,
-        (mut rng, trial_rng): (ChaCha8Rng, ChaCha8Rng),
+        mut shift_rng: ChaCha8Rng,
+        trial_rng: ChaCha8Rng,
         run: &mut impl FnMut(&Settings<'_>, &mut Attempt<'_>) -> Result<f64, Stop>,
     ) -> Result<Tuning, CellError> {
-        let (seeds, mut numerical_errors) = (Seeds::draw(trial_rng), 0);
+        let seeds = Seeds::draw(trial_rng);
+        let mut numerical_errors = 0;
         let mut error_of = |values: &[f64], budget| {
             cell.check_stop()?;
             let settings = Settings::new(self.parameters, values.to_vec());
             let result = run(&settings, &mut Attempt::trial(budget, seeds));
             final_error(result, &mut numerical_errors)
         };
+
         let mut ranges = self.parameters.to_vec();
         if let Some(budget) = self.range_test {
             recentre(&mut ranges, |values| error_of(values, budget))?;
         }
+
         let error_of = |values: &[f64]| error_of(values, self.budget);
-        let shift: HammersleyShift = std::array::from_fn(|_| unit(&mut rng));
+        let shift: HammersleyShift = std::array::from_fn(|_| unit(&mut shift_rng));
         let trials = match search.narrowing {
             Some(factor) if self.trials > 1 && !ranges.is_empty() => {
-                narrowing::search(&ranges, self.trials, (shift[0], factor), error_of)?
+                narrowing::search(&ranges, self.trials, shift[0], factor, error_of)?
             }
             Some(_) => evaluate(vec![centre(&ranges)], error_of)?,
-            None => {
-                let mut candidates: Vec<Vec<f64>> = Vec::new();
-                for trial in 0..self.trials {
-                    let values = trial_values(&ranges, &shift, trial, self.trials);
-                    if !candidates.contains(&values) {
-                        candidates.push(values);
-                    }
-                }
-                evaluate(candidates, error_of)?
-            }
+            None => evaluate(distinct_candidates(&ranges, &shift, self.trials), error_of)?,
         };
+
         Ok(Tuning {
             best: best_trial(&trials).values.clone(),
             trials,
@@ -359,25 +359,45 @@ fn final_error(result: Result<f64, Stop>, numerical_errors: &mut usize) -> Resul
     Ok(f64::INFINITY)
 }
 
+/// Returns a shifted Hammersley set, without the repeats that categorical parameters can cause.
+fn distinct_candidates(
+    ranges: &[Parameter],
+    shift: &HammersleyShift,
+    trials: usize,
+) -> Vec<Vec<f64>> {
+    let mut candidates = Vec::new();
+    for trial in 0..trials {
+        let values = trial_values(ranges, shift, trial, trials);
+        if !candidates.contains(&values) {
+            candidates.push(values);
+        }
+    }
+    candidates
+}
+
 /// Runs every candidate, unless there is only one.
 fn evaluate(
     candidates: Vec<Vec<f64>>,
     mut error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
 ) -> Result<Vec<Trial>, CellError> {
     let has_choice = candidates.len() > 1;
-    let trial = |values: Vec<f64>| {
+    let mut trials = Vec::new();
+    for values in candidates {
         let error = if has_choice {
             error_of(&values)?
         } else {
             f64::NAN
         };
-        Ok(Trial { values, error })
-    };
-    candidates.into_iter().map(trial).collect()
+        trials.push(Trial { values, error });
+    }
+    Ok(trials)
 }
 
 fn centre(ranges: &[Parameter]) -> Vec<f64> {
-    ranges.iter().map(|it| it.range.at_quantile(0.5)).collect()
+    ranges
+        .iter()
+        .map(|parameter| parameter.range.at_quantile(0.5))
+        .collect()
 }
 
 /// Moves the range of the step size, if there is one, to the decade that works best.
@@ -385,15 +405,18 @@ fn recentre(
     ranges: &mut [Parameter],
     error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
 ) -> Result<(), CellError> {
-    let (centre, Some(index)) = (centre(ranges), step_size_index(ranges)) else {
+    let Some(index) = step_size_index(ranges) else {
         return Ok(());
     };
-    let scaled = |decade: i32| {
+
+    let centre = centre(ranges);
+    let candidates = RANGE_TEST_DECADES.map(|decade| {
         let mut values = centre.clone();
         values[index] *= libm::exp10(decade.into());
         values
-    };
-    let trials = evaluate(RANGE_TEST_DECADES.map(scaled).into(), error_of)?;
+    });
+    let trials = evaluate(candidates.into(), error_of)?;
+
     let factor = best_trial(&trials).values[index] / centre[index];
     if let Range::Log(low, high) = &mut ranges[index].range {
         *low *= factor;
@@ -424,7 +447,11 @@ pub(crate) fn record_tuning(
             )?;
         }
     }
-    for (number, trial) in (1..).zip(trials).filter(|(_, it)| !it.error.is_nan()) {
+
+    for (number, trial) in (1..).zip(trials) {
+        if trial.error.is_nan() {
+            continue;
+        }
         record(Scalar::TrialError(number), trial.error)?;
         for (Parameter { name, range }, value) in parameters.iter().zip(&trial.values) {
             match range {
@@ -447,12 +474,12 @@ fn record_untried(
     trials: &[Trial],
 ) -> Result<(), CellError> {
     for index in narrowing::others(parameters) {
-        let is_first = |trial: &Trial| {
+        let is_constant = trials.iter().all(|trial| {
             trial.values[index]
                 .total_cmp(&trials[0].values[index])
                 .is_eq()
-        };
-        if trials.iter().all(is_first) {
+        });
+        if is_constant {
             cell.scalar(&Scalar::Untried(&parameters[index].name).to_string(), 1.0)?;
         }
     }

@@ -15,23 +15,32 @@ const QUANTILES: [f64; 5] = [0.1, 0.3, 0.5, 0.7, 0.9];
 /// The factor by which the step size moves once it has been bracketed.
 const FINE_FACTOR: f64 = 1.6;
 
+/// Step sizes count as equal if their logarithms differ by at most this much.
+const LOG_TOLERANCE: f64 = 1e-9;
+
+/// The shorter part of a golden section, (3 − √5)/2.
+const GOLDEN_SECTION: f64 = 0.382;
+
 /// Tries `count` settings. The step size starts near the centre of its range, displaced by `jitter`
 /// in [0, 1), moves by `factor` at first, and never leaves the range.
 pub(crate) fn search(
     parameters: &[Parameter],
     count: usize,
-    (jitter, factor): (f64, f64),
+    jitter: f64,
+    factor: f64,
     mut error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
 ) -> Result<Vec<Trial>, CellError> {
     let mut values = middle(parameters);
     if let Some(Line { index, low, high }) = Line::of(parameters) {
         values[index] = (values[index] * libm::pow(factor, jitter - 0.5)).clamp(low, high);
     }
+
     let error = error_of(&values)?;
     narrow(
         parameters,
         vec![Trial { values, error }],
-        [count.div_ceil(2), count],
+        count.div_ceil(2),
+        count,
         factor,
         error_of,
     )
@@ -39,17 +48,20 @@ pub(crate) fn search(
 
 /// Returns the middle level of each parameter.
 pub(crate) fn middle(parameters: &[Parameter]) -> Vec<f64> {
-    let levels = parameters.iter().map(|it| levels(&it.range));
-    levels.map(|all| all[all.len() / 2]).collect()
+    parameters
+        .iter()
+        .map(|parameter| levels(&parameter.range))
+        .map(|levels| levels[levels.len() / 2])
+        .collect()
 }
 
 /// Returns the indices of the parameters that can vary, except the step size. They are sorted by name, so that the
 /// order of their declaration does not matter.
 pub(crate) fn others(parameters: &[Parameter]) -> Vec<usize> {
     let step_size = Line::of(parameters).map(|line| line.index);
-    let can_vary =
-        |index: &usize| Some(*index) != step_size && levels(&parameters[*index].range).len() > 1;
-    let mut others: Vec<usize> = (0..parameters.len()).filter(can_vary).collect();
+    let mut others: Vec<usize> = (0..parameters.len())
+        .filter(|&index| Some(index) != step_size && levels(&parameters[index].range).len() > 1)
+        .collect();
     others.sort_by_key(|index| &parameters[*index].name);
     others
 }
@@ -59,25 +71,23 @@ pub(crate) fn others(parameters: &[Parameter]) -> Vec<usize> {
 pub(crate) fn narrow(
     parameters: &[Parameter],
     mut trials: Vec<Trial>,
-    [bracketing, count]: [usize; 2],
+    bracketing: usize,
+    count: usize,
     factor: f64,
     mut error_of: impl FnMut(&[f64]) -> Result<f64, CellError>,
 ) -> Result<Vec<Trial>, CellError> {
-    let (line, others) = (Line::of(parameters), others(parameters));
+    let line = Line::of(parameters);
+    let others = others(parameters);
     let bracketing = bracketing.min(count.saturating_sub(others.len()));
-    let mut attempt = |trials: &mut Vec<Trial>, values: Option<Vec<f64>>| {
-        let Some(values) = values.filter(|_| trials.len() < count) else {
-            return Ok::<_, CellError>(false);
-        };
-        let error = error_of(&values)?;
-        trials.push(Trial { values, error });
-        Ok(true)
-    };
+    let mut evaluate = |values: Vec<f64>| error_of(&values).map(|error| Trial { values, error });
+
     while let Some((values, is_bracketed)) = line.and_then(|line| line.next(&trials, factor)) {
-        if is_bracketed && trials.len() >= bracketing || !attempt(&mut trials, Some(values))? {
+        if trials.len() >= count || is_bracketed && trials.len() >= bracketing {
             break;
         }
+        trials.push(evaluate(values)?);
     }
+
     // The best step size depends on the other parameters, so it keeps the last trial if there is room.
     let reserved = usize::from(line.is_some() && trials.len() + others.len().max(2) < count);
     let mut turns_without_move = 0;
@@ -85,14 +95,18 @@ pub(crate) fn narrow(
         if turns_without_move == others.len() || trials.len() + reserved >= count {
             break;
         }
-        let values = neighbour(&trials, *index, &levels(&parameters[*index].range));
-        let has_moved = attempt(&mut trials, values)?;
-        turns_without_move = if has_moved { 0 } else { turns_without_move + 1 };
-    }
-    while let Some((values, _)) = line.and_then(|line| line.next(&trials, FINE_FACTOR)) {
-        if !attempt(&mut trials, Some(values))? {
-            break;
+        if let Some(values) = neighbour(&trials, *index, &levels(&parameters[*index].range)) {
+            trials.push(evaluate(values)?);
+            turns_without_move = 0;
+        } else {
+            turns_without_move += 1;
         }
+    }
+
+    while trials.len() < count
+        && let Some((values, _)) = line.and_then(|line| line.next(&trials, FINE_FACTOR))
+    {
+        trials.push(evaluate(values)?);
     }
     Ok(trials)
 }
@@ -109,10 +123,19 @@ fn neighbour(trials: &[Trial], index: usize, levels: &[f64]) -> Option<Vec<f64>>
     let mut values = best_trial(trials).values.clone();
     let is_at = |values: &[f64], level: f64| values[index].total_cmp(&level).is_eq();
     let current = levels.iter().position(|level| is_at(&values, *level))?;
-    let around = [current.wrapping_sub(1), current + 1].into_iter();
-    let mut around = around.filter_map(|position| levels.get(position).copied());
-    values[index] = around.find(|level| !trials.iter().any(|it| is_at(&it.values, *level)))?;
+
+    values[index] = [current.wrapping_sub(1), current + 1]
+        .into_iter()
+        .filter_map(|position| levels.get(position).copied())
+        .find(|level| !trials.iter().any(|trial| is_at(&trial.values, *level)))?;
     Some(values)
+}
+
+/// A trial's error against the logarithm x of its step size.
+#[derive(Clone, Copy)]
+struct Point {
+    x: f64,
+    error: f64,
 }
 
 /// The step size's position among the parameters, and its range.
@@ -129,7 +152,7 @@ impl Line {
         let lines = parameters
             .iter()
             .enumerate()
-            .filter_map(|(index, it)| match it.range {
+            .filter_map(|(index, parameter)| match parameter.range {
                 Range::Log(low, high) => Some(Self { index, low, high }),
                 _ => None,
             });
@@ -139,66 +162,107 @@ impl Line {
         })
     }
 
+    /// Returns whether two trials differ at most in their step size.
+    fn connects(self, trial: &Trial, other: &Trial) -> bool {
+        trial
+            .values
+            .iter()
+            .zip(&other.values)
+            .enumerate()
+            .all(|(index, (a, b))| index == self.index || a.total_cmp(b).is_eq())
+    }
+
+    fn point(self, trial: &Trial) -> Point {
+        Point {
+            x: libm::log(trial.values[self.index]),
+            error: trial.error,
+        }
+    }
+
+    /// Returns the points of the trials that differ from `anchor` at most in their step size.
+    fn points_through(self, trials: &[Trial], anchor: &Trial) -> Vec<Point> {
+        trials
+            .iter()
+            .filter(|trial| self.connects(trial, anchor))
+            .map(|trial| self.point(trial))
+            .collect()
+    }
+
+    /// Returns what the trials show of the error at other step sizes than the best one's, in ascending order of x.
+    fn profile(self, trials: &[Trial], best: &Trial) -> Vec<Point> {
+        let mut points = self.points_through(trials, best);
+
+        // Other parameters mostly shift the curve, so the first trials still show its shape.
+        if !self.connects(&trials[0], best) {
+            let first = self.points_through(trials, &trials[0]);
+            let lowest = first
+                .iter()
+                .fold(f64::INFINITY, |lowest, point| point.error.min(lowest));
+            for Point { x, error } in first {
+                if error > lowest {
+                    let error = error - lowest + best.error;
+                    points.push(Point { x, error });
+                }
+            }
+        }
+
+        points.sort_by(|a, b| a.x.total_cmp(&b.x));
+        points
+    }
+
     /// Returns the best setting with the next step size to try, and whether the best one is bracketed.
     fn next(self, trials: &[Trial], factor: f64) -> Option<(Vec<f64>, bool)> {
         let best = best_trial(trials);
-        let is_like = |trial: &Trial, other: &Trial| {
-            let mut pairs = trial.values.iter().zip(&other.values).enumerate();
-            pairs.all(|(index, (a, b))| index == self.index || a.total_cmp(b).is_eq())
-        };
-        let point = |trial: &Trial| (libm::log(trial.values[self.index]), trial.error);
-        let on_line = trials.iter().filter(|trial| is_like(trial, best));
-        let mut points: Vec<(f64, f64)> = on_line.map(point).collect();
-        // Other parameters mostly shift the curve, so the first trials still show its shape.
-        if !is_like(&trials[0], best) {
-            let first = trials.iter().filter(|trial| is_like(trial, &trials[0]));
-            let first: Vec<(f64, f64)> = first.map(point).collect();
-            let lowest = first
-                .iter()
-                .fold(f64::INFINITY, |lowest, point| point.1.min(lowest));
-            let worse = first.iter().filter(|point| point.1 > lowest);
-            points.extend(worse.map(|(x, error)| (*x, error - lowest + best.error)));
-        }
-        points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let points = self.profile(trials, best);
         // If every trial diverged, the smallest step size is the best guess.
         let centre = if best.error.is_finite() {
-            point(best)
+            self.point(best)
         } else {
             points[0]
         };
-        let below = points.iter().rev().find(|point| point.0 < centre.0);
-        let above = points.iter().find(|point| point.0 > centre.0);
+        let below = points.iter().rev().find(|point| point.x < centre.x);
+        let above = points.iter().find(|point| point.x > centre.x);
+
         let (low, high) = (libm::log(self.low), libm::log(self.high));
         // A long march in one direction speeds up.
         let stride = libm::log(factor) * if points.len() > 2 { 1.5 } else { 1.0 };
         let (next, is_bracketed) = match (below, above) {
-            (None, _) if centre.1.is_infinite() => (centre.0 - 2.0 * stride, false),
+            (None, _) if centre.error.is_infinite() => (centre.x - 2.0 * stride, false),
             (Some(below), Some(above)) => (interior_point(*below, centre, *above), true),
-            (_, None) if centre.0 < high - 1e-9 => (centre.0 + stride, false),
-            (None, _) if centre.0 > low + 1e-9 => (centre.0 - stride, false),
+            (_, None) if centre.x < high - LOG_TOLERANCE => (centre.x + stride, false),
+            (None, _) if centre.x > low + LOG_TOLERANCE => (centre.x - stride, false),
             // The best step size is a bound of the range.
-            _ => (f64::midpoint(centre.0, below.or(above)?.0), true),
+            _ => (f64::midpoint(centre.x, below.or(above)?.x), true),
         };
         let next = next.clamp(low, high);
+
         let mut values = best.values.clone();
         values[self.index] = libm::exp(next).clamp(self.low, self.high);
-        let is_new = points.iter().all(|point| (point.0 - next).abs() > 1e-9);
+        let is_new = points
+            .iter()
+            .all(|point| (point.x - next).abs() > LOG_TOLERANCE);
         is_new.then_some((values, is_bracketed))
     }
 }
 
 /// Returns the vertex of the parabola through a bracket, or a golden section of one side if that
 /// vertex would teach little: the much longer side, or else the one that ends lower.
-fn interior_point(below: (f64, f64), best: (f64, f64), above: (f64, f64)) -> f64 {
-    let (left, right) = (best.0 - below.0, above.0 - best.0);
-    let (left_slope, right_slope) = ((below.1 - best.1) / left, (above.1 - best.1) / right);
+fn interior_point(below: Point, best: Point, above: Point) -> f64 {
+    let left = best.x - below.x;
+    let right = above.x - best.x;
+    let left_slope = (below.error - best.error) / left;
+    let right_slope = (above.error - best.error) / right;
     let offset = (left_slope * right - right_slope * left) / (2.0 * (left_slope + right_slope));
+
     // Above the best step size the error rises abruptly, which would pull the vertex too far down.
     let is_smooth = right_slope < 4.0 * left_slope;
-    let is_right = right > 1.7 * left || left <= 1.7 * right && above.1 < below.1;
-    let golden = 0.382 * if is_right { right } else { -left };
-    let is_informative = is_smooth && offset.abs() > 0.15 * left.max(right);
-    best.0 + if is_informative { offset } else { golden }
+    if is_smooth && offset.abs() > 0.15 * left.max(right) {
+        return best.x + offset;
+    }
+
+    let is_right = right > 1.7 * left || left <= 1.7 * right && above.error < below.error;
+    let side = if is_right { right } else { -left };
+    best.x + GOLDEN_SECTION * side
 }
 
 #[cfg(test)]
@@ -227,7 +291,7 @@ mod tests {
             let best_rate = 1e-2 * libm::pow(70.0, f64::from(step) / 20.0);
             for jitter in [0.0, 0.3, 0.6, 0.99] {
                 let error_of = |values: &[f64]| Ok(error(values, best_rate));
-                let trials = search(&PARAMETERS, 8, (jitter, 4.0), error_of).expect("no failure");
+                let trials = search(&PARAMETERS, 8, jitter, 4.0, error_of).expect("no failure");
                 let ratio = best_trial(&trials).values[1] / best_rate;
                 assert_eq!(trials.len(), 8);
                 assert!((0.5..2.0).contains(&ratio), "{step}, {jitter}: {trials:?}");
@@ -238,7 +302,7 @@ mod tests {
     #[test]
     fn other_parameters_move_to_their_best_level() {
         let error_of = |values: &[f64]| Ok(error(values, 0.02));
-        let trials = search(&PARAMETERS, 8, (0.5, 4.0), error_of).expect("no failure");
+        let trials = search(&PARAMETERS, 8, 0.5, 4.0, error_of).expect("no failure");
         assert!((best_trial(&trials).values[0] - 0.3).abs() < 1e-12);
     }
 
@@ -255,7 +319,7 @@ mod tests {
                 tried.push(values.clone());
                 Ok(error(&values, 0.02) + values[2] - values[3])
             };
-            search(&rotated, 8, (0.5, 4.0), error_of).expect("no failure");
+            search(&rotated, 8, 0.5, 4.0, error_of).expect("no failure");
             tried
         };
         let first = tried(0);
@@ -273,10 +337,10 @@ mod tests {
     fn the_search_stays_in_the_range_and_ends_if_nothing_works() {
         for best_rate in [1e-12, 1e9] {
             let error_of = |values: &[f64]| Ok(error(values, best_rate));
-            let trials = search(&PARAMETERS, 30, (0.5, 4.0), error_of).expect("no failure");
+            let trials = search(&PARAMETERS, 30, 0.5, 4.0, error_of).expect("no failure");
             assert!(trials.iter().all(|it| (1e-6..=1e2).contains(&it.values[1])));
         }
-        let trials = search(&[], 8, (0.5, 4.0), |_| Ok(1.0)).expect("no failure");
+        let trials = search(&[], 8, 0.5, 4.0, |_| Ok(1.0)).expect("no failure");
         assert_eq!(trials.len(), 1);
     }
 }

@@ -46,24 +46,23 @@ pub(crate) fn record_runs(
     for (name, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
         cell.scalar(name, count as f64)?;
     }
-    let mean = |value: &dyn Fn(&ScoredRun<'_>) -> f64| {
-        runs.iter().map(value).sum::<f64>() / runs.len() as f64
-    };
+
     for (index, spent) in cell.checkpoints().iter().enumerate() {
-        cell.at(*spent, &[("error", mean(&|run| run.relative_error(index)))])?;
+        let error = mean(runs, |run| run.relative_error(index));
+        cell.at(*spent, &[("error", error)])?;
     }
-    cell.scalar(
-        names::SCORE,
-        mean(&|run| score(run.attempt.initial_error(), run.error)),
-    )?;
-    if let Some(total) = runs
-        .iter()
-        .map(|run| run.attempt.accuracy)
-        .sum::<Option<f64>>()
-    {
+    let mean_score = mean(runs, |run| score(run.attempt.initial_error(), run.error));
+    cell.scalar(names::SCORE, mean_score)?;
+
+    let total_accuracy: Option<f64> = runs.iter().map(|run| run.attempt.accuracy).sum();
+    if let Some(total) = total_accuracy {
         cell.scalar(names::ACCURACY, total / runs.len() as f64)?;
     }
     Ok(Outcome::Done)
+}
+
+fn mean(runs: &[ScoredRun<'_>], value: impl Fn(&ScoredRun<'_>) -> f64) -> f64 {
+    runs.iter().map(value).sum::<f64>() / runs.len() as f64
 }
 
 /// Returns log₁₀(initial error / final error), clamped to [0, [`MAX_SCORE`]].

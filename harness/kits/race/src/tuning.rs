@@ -106,17 +106,17 @@ impl<'a> Settings<'a> {
 
     /// Returns the chosen text of a categorical parameter; `None` for any other name.
     pub fn choice(&self, name: &str) -> Option<&str> {
-        let mut all = self.parameters.iter().zip(&self.values);
-        match all.find(|(parameter, _)| parameter.name == name)? {
-            (
-                Parameter {
-                    range: Range::Choice(choices),
-                    ..
-                },
-                index,
-            ) => choices.get(*index as usize).map(AsRef::as_ref),
-            _ => None,
-        }
+        let index = self.position(name)?;
+        let Range::Choice(choices) = &self.parameters[index].range else {
+            return None;
+        };
+        choices.get(self.values[index] as usize).map(AsRef::as_ref)
+    }
+
+    fn position(&self, name: &str) -> Option<usize> {
+        self.parameters
+            .iter()
+            .position(|parameter| parameter.name == name)
     }
 
     /// Returns the values in the order of the parameters.
@@ -129,9 +129,8 @@ impl Index<&str> for Settings<'_> {
     type Output = f64;
 
     fn index(&self, name: &str) -> &f64 {
-        let mut all = self.parameters.iter().zip(&self.values);
-        match all.find(|(parameter, _)| parameter.name == name) {
-            Some((_, value)) => value,
+        match self.position(name) {
+            Some(index) => &self.values[index],
             None => panic!("`{name}` is not among the tuned parameters"),
         }
     }
@@ -147,20 +146,24 @@ pub(crate) struct Trial {
 
 /// Returns the first of the trials with the lowest error.
 pub(crate) fn best_trial(trials: &[Trial]) -> &Trial {
-    let better = |best: &'_ Trial, other: &'_ Trial| other.error < best.error;
-    let (first, rest) = trials.split_first().expect("at least one trial");
-    rest.iter().fold(
-        first,
-        |best, other| if better(best, other) { other } else { best },
-    )
+    let (mut best, rest) = trials.split_first().expect("at least one trial");
+    for trial in rest {
+        if trial.error < best.error {
+            best = trial;
+        }
+    }
+    best
 }
 
 /// Returns the position of the step size: the logarithmic range whose name most clearly says so.
 pub(crate) fn step_size_index(parameters: &[Parameter]) -> Option<usize> {
-    let candidates = parameters.iter().enumerate();
-    let candidates = candidates.filter(|(_, it)| matches!(it.range, Range::Log(..)));
-    let ranked = candidates.filter_map(|(index, it)| Some((step_size_rank(&it.name)?, index)));
-    ranked.min().map(|(_, index)| index)
+    parameters
+        .iter()
+        .enumerate()
+        .filter(|(_, parameter)| matches!(parameter.range, Range::Log(..)))
+        .filter_map(|(index, parameter)| Some((step_size_rank(&parameter.name)?, index)))
+        .min()
+        .map(|(_, index)| index)
 }
 
 /// The random shift of a Hammersley set, one number in [0, 1) per dimension.
@@ -176,15 +179,17 @@ pub(crate) fn trial_values(
     let first = std::iter::once(trial as f64 / trials as f64);
     let point = first.chain(PRIMES.map(|base| radical_inverse(trial, base)));
     let shifted = point.zip(shift).map(|(u, shift)| (u + shift).fract());
-    let pairs = parameters.iter().zip(shifted);
-    pairs
+    parameters
+        .iter()
+        .zip(shifted)
         .map(|(parameter, u)| parameter.range.at_quantile(u))
         .collect()
 }
 
 /// Mirrors the digits of `index` at the radix point.
 fn radical_inverse(mut index: usize, base: usize) -> f64 {
-    let (mut inverse, mut weight) = (0.0, 1.0);
+    let mut inverse = 0.0;
+    let mut weight = 1.0;
     while index > 0 {
         weight /= base as f64;
         inverse += weight * (index % base) as f64;

@@ -77,11 +77,13 @@ impl Frame<'_> {
     /// A payload of another length.
     pub fn read_values(&self, out: &mut [f64]) -> io::Result<()> {
         if self.payload.len() != 8 * out.len() {
-            let (expected, found) = (out.len(), self.payload.len() / 8);
+            let expected = out.len();
+            let found = self.payload.len() / 8;
             return Err(invalid(format!(
                 "expected {expected} numbers, found {found}"
             )));
         }
+
         for (value, bytes) in out.iter_mut().zip(self.payload.as_chunks().0) {
             *value = f64::from_le_bytes(*bytes);
         }
@@ -164,6 +166,7 @@ impl<S: Read> Channel<S> {
     pub(crate) fn receive(&mut self) -> io::Result<()> {
         self.input.copy_within(self.consumed..self.filled, 0);
         self.filled -= std::mem::take(&mut self.consumed);
+
         loop {
             if self.filled >= HEADER {
                 let end = HEADER + header(&self.input)?.1;
@@ -176,6 +179,7 @@ impl<S: Read> Channel<S> {
                     self.input.resize(end.min(2 * self.filled), 0);
                 }
             }
+
             match self.stream.read(&mut self.input[self.filled..]) {
                 Ok(0) => return Err(io::ErrorKind::UnexpectedEof.into()),
                 Ok(count) => self.filled += count,
@@ -189,14 +193,17 @@ impl<S: Read> Channel<S> {
 /// Parses kind, payload length and argument from a buffer of at least [`HEADER`] bytes.
 fn header(bytes: &[u8]) -> io::Result<(Kind, usize, f64)> {
     let words = bytes.as_chunks::<4>().0;
-    let (code, length) = (u32::from_le_bytes(words[0]), u32::from_le_bytes(words[1]));
-    let kind = Kind::ALL.into_iter().find(|kind| *kind as u32 == code);
-    let kind = kind.ok_or_else(|| invalid(format!("unknown frame kind {code}")))?;
-    if length as usize > MAX_PAYLOAD {
-        return Err(too_long(length as usize));
-    }
+    let code = u32::from_le_bytes(words[0]);
+    let length = u32::from_le_bytes(words[1]) as usize;
     let argument = f64::from_le_bytes(bytes.as_chunks::<8>().0[1]);
-    Ok((kind, length as usize, argument))
+
+    let Some(kind) = Kind::ALL.into_iter().find(|kind| *kind as u32 == code) else {
+        return Err(invalid(format!("unknown frame kind {code}")));
+    };
+    if length > MAX_PAYLOAD {
+        return Err(too_long(length));
+    }
+    Ok((kind, length, argument))
 }
 
 fn too_long(length: usize) -> io::Error {

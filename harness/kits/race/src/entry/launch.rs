@@ -50,13 +50,13 @@ impl Launch {
     /// Returns a launch that also works from another folder.
     #[must_use]
     pub fn absolute(&self) -> Self {
-        let file = self
-            .path()
-            .and_then(|_| std::path::absolute(&self.file).ok());
-        Self {
-            file: file.unwrap_or_else(|| self.file.clone()),
-            ..self.clone()
+        let mut launch = self.clone();
+        if self.path().is_some()
+            && let Ok(file) = std::path::absolute(&self.file)
+        {
+            launch.file = file;
         }
+        launch
     }
 
     /// Returns the class's name, or else the file's stem.
@@ -88,6 +88,7 @@ impl Launch {
         }
         name.truncate(MAX_SLUG);
         let name = name.trim_end_matches('-');
+
         if stem.is_ascii() {
             name.to_owned()
         } else {

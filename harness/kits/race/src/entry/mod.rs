@@ -109,25 +109,29 @@ impl Entry {
     /// A message for the user that names the file, and the line if it is known.
     pub fn load(launch: Launch) -> Result<Arc<Self>, String> {
         let start = || Process::start(&launch, &|| Ok(())).map_err(|error| error.to_string());
-        let mut started = start()?;
-        if started.2.has_created_files {
-            drop(started);
-            started = start()?;
+        let (mut process, mut declaration, mut traits) = start()?;
+        if traits.has_created_files {
+            // Every later import sees those files, so the declaration must cover them.
+            drop(process);
+            (process, declaration, traits) = start()?;
         }
-        let (process, declaration, traits) = started;
+
         let file = launch.file.display();
         if declaration.tune.len() > MAX_PARAMETERS {
             return Err(format!(
                 "{file}: at most {MAX_PARAMETERS} parameters can be tuned"
             ));
         }
-        if let Some(Parameter { name, .. }) =
-            declaration.tune.iter().find(|it| !it.range.is_valid())
+        if let Some(Parameter { name, .. }) = declaration
+            .tune
+            .iter()
+            .find(|parameter| !parameter.range.is_valid())
         {
             return Err(format!(
                 "{file}: the range of `{name}` needs finite bounds with low < high, and low > 0 on a log scale"
             ));
         }
+
         Ok(Self::register(
             launch,
             declaration,
@@ -142,8 +146,13 @@ impl Entry {
     #[must_use]
     pub fn with_fingerprint(&self, fingerprint: &str) -> Arc<Self> {
         let idle = std::mem::take(&mut *lock(&self.idle));
-        let (declaration, traits) = (self.declaration.clone(), self.traits.clone());
-        Self::register(self.launch.clone(), declaration, traits, idle, fingerprint)
+        Self::register(
+            self.launch.clone(),
+            self.declaration.clone(),
+            self.traits.clone(),
+            idle,
+            fingerprint,
+        )
     }
 
     fn register(
@@ -159,6 +168,7 @@ impl Entry {
             (&declaration, class, processor_features(), fingerprint)
         );
         let digest = blake3::hash(inputs.as_bytes()).to_hex();
+
         let entry = Arc::new(Self {
             id: names::entry_id(&launch.slug(), &digest[..16]),
             launch,
@@ -172,6 +182,7 @@ impl Entry {
             probe: Mutex::default(),
             journal: Mutex::default(),
         });
+
         let mut loaded = lock(&LOADED);
         loaded.retain(|entry| entry.strong_count() > 0);
         loaded.push(Arc::downgrade(&entry));
@@ -180,9 +191,11 @@ impl Entry {
 
     /// Returns the most recently loaded entry with this id.
     pub fn find(id: &str) -> Option<Arc<Self>> {
-        let loaded = lock(&LOADED);
-        let mut alive = loaded.iter().rev().filter_map(Weak::upgrade);
-        alive.find(|entry| entry.id == id)
+        lock(&LOADED)
+            .iter()
+            .rev()
+            .filter_map(Weak::upgrade)
+            .find(|entry| entry.id == id)
     }
 
     /// Returns the loaded entry with this id.

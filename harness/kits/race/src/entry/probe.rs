@@ -62,11 +62,12 @@ impl Probe {
     /// between its later frames.
     pub fn pace(&self) -> Option<(Duration, Duration)> {
         let state = lock(&self.state);
-        let ([second, last], intervals) = (state.span, state.longest.1.saturating_sub(2));
-        Some((
-            second,
-            last.saturating_sub(second).checked_div(intervals as u32)?,
-        ))
+        let [second, last] = state.span;
+        let (_, frames) = state.longest;
+
+        let intervals = frames.saturating_sub(2) as u32;
+        let mean_interval = last.saturating_sub(second).checked_div(intervals)?;
+        Some((second, mean_interval))
     }
 
     pub(super) fn admit_session(&self) -> Result<(), CellError> {
@@ -100,12 +101,14 @@ impl ProbedSession {
         if frame.argument.is_nan() && (frame.payload.is_empty() || frame.kind == Kind::Message) {
             return Ok(());
         }
+
         let mut state = lock(&self.probe.state);
         state.hasher.update(&[frame.kind as u8]);
         state.hasher.update(&frame.argument.to_le_bytes());
         state.hasher.update(frame.payload);
         state.frames += 1;
         state.bytes += frame.payload.len();
+
         self.frames += 1;
         self.span[usize::from(self.frames > 2)] = self.started.elapsed();
         continue_if(state.frames < self.probe.max_frames && state.bytes < MAX_BYTES)
@@ -123,6 +126,8 @@ impl Drop for ProbedSession {
 }
 
 fn continue_if(condition: bool) -> Result<(), CellError> {
-    let complete = || CellError::Bug("the probe is complete".to_owned());
-    condition.then_some(()).ok_or_else(complete)
+    if !condition {
+        return Err(CellError::Bug("the probe is complete".to_owned()));
+    }
+    Ok(())
 }

@@ -74,6 +74,14 @@ pub(crate) fn is_numerical_error(error: &CellError) -> bool {
     matches!(error, CellError::Bug(text) if text.starts_with(NUMERICAL))
 }
 
+/// Returns the race's end of a new connection, and the entry's.
+fn socket_pair(write_timeout: Duration) -> io::Result<(UnixStream, OwnedFd)> {
+    let (ours, theirs) = without_spawning(UnixStream::pair)?;
+    ours.set_read_timeout(Some(POLL))?;
+    ours.set_write_timeout(Some(write_timeout))?;
+    Ok((ours, theirs.into()))
+}
+
 /// A running entry. Dropping it kills its process group.
 #[derive(Debug)]
 pub(super) struct Process {
@@ -95,16 +103,18 @@ impl Process {
             // If the interpreter has exited, waiting for its reply gives the better message.
             drop(process.channel.send(Kind::Message, 0.0, sources.as_bytes()));
         }
+
         process.receive(launch, launch.start_timeout(), check_stop)?;
         let frame = process.channel.frame();
-        let declaration = serde_json::from_slice(frame.payload).ok();
-        let traits = serde_json::from_slice(frame.payload).unwrap_or_default();
-        match declaration.filter(|_| frame.kind == Kind::Hello) {
-            Some(declaration) => Ok((process, declaration, traits)),
-            None => Err(failed(
-                "not an entry; expected a Python file, or a program that calls `serve`".into(),
-            )),
+        if frame.kind == Kind::Hello
+            && let Ok(declaration) = serde_json::from_slice(frame.payload)
+        {
+            let traits = serde_json::from_slice(frame.payload).unwrap_or_default();
+            return Ok((process, declaration, traits));
         }
+        Err(failed(
+            "not an entry; expected a Python file, or a program that calls `serve`".into(),
+        ))
     }
 
     fn spawn(launch: &Launch) -> Result<Self, String> {
@@ -116,6 +126,7 @@ impl Process {
             }
             _ => {}
         }
+
         let here = Path::new(".");
         let program = if launch.is_python() {
             launch.python.clone()
@@ -132,15 +143,11 @@ impl Process {
             };
             command.args(["-c", MODULES[0].1, role]).arg(&launch.file);
         }
-        let connect = || {
-            let (ours, theirs) = without_spawning(UnixStream::pair)?;
-            ours.set_read_timeout(Some(POLL))?;
-            ours.set_write_timeout(Some(launch.timeout))?;
-            io::Result::Ok((ours, OwnedFd::from(theirs)))
-        };
-        let (ours, theirs) = connect().map_err(|error| error.to_string())?;
+
+        let (ours, theirs) = socket_pair(launch.timeout).map_err(|error| error.to_string())?;
         // The socket is the child's standard input, which leaves printing harmless.
         command.stdin(theirs).stdout(io::stderr());
+
         let group = Group::start(&mut command).map_err(|error| {
             let remedy = if launch.is_python() {
                 "choose an interpreter with `--python`"
@@ -162,11 +169,12 @@ impl Process {
         timeout: Duration,
         check_stop: CheckStop<'_>,
     ) -> Result<(), CellError> {
-        match self.wait(timeout, check_stop)? {
-            Ok(()) => self
-                .reported_error()
-                .map_or(Ok(()), |text| Err(CellError::Bug(text))),
-            Err(error) => Err(CellError::Bug(self.diagnose(launch, timeout, &error))),
+        if let Err(error) = self.wait(timeout, check_stop)? {
+            return Err(CellError::Bug(self.diagnose(launch, timeout, &error)));
+        }
+        match self.reported_error() {
+            Some(text) => Err(CellError::Bug(text)),
+            None => Ok(()),
         }
     }
 
@@ -223,13 +231,15 @@ impl Process {
     /// Returns the text of the current frame if it is an error, without terminal control codes.
     fn reported_error(&self) -> Option<String> {
         let frame = self.channel.frame();
+        if frame.kind != Kind::Error {
+            return None;
+        }
+
         let is_control = |c: char| c.is_control() && c != '\n';
-        (frame.kind == Kind::Error).then(|| {
-            let mut text = String::from_utf8_lossy(frame.payload).replace(is_control, " ");
-            if frame.argument > 0.0 {
-                text.insert(0, NUMERICAL);
-            }
-            text
-        })
+        let mut text = String::from_utf8_lossy(frame.payload).replace(is_control, " ");
+        if frame.argument > 0.0 {
+            text.insert(0, NUMERICAL);
+        }
+        Some(text)
     }
 }

@@ -48,8 +48,9 @@ impl Connection {
     /// # Errors
     /// A closed connection.
     pub fn send_values(&mut self, kind: Kind, argument: f64, values: &[f64]) -> Result<(), Stop> {
-        let sent = self.channel.send_values(kind, argument, values);
-        sent.map_err(|error| failed(&error))
+        self.channel
+            .send_values(kind, argument, values)
+            .map_err(|error| failed(&error))
     }
 
     /// Waits for the next frame.
@@ -58,8 +59,11 @@ impl Connection {
     /// The end of the run, which the method should pass on with `?`.
     pub fn receive(&mut self) -> Result<Frame<'_>, Stop> {
         self.channel.receive().map_err(|error| failed(&error))?;
-        let frame = Some(self.channel.frame()).filter(|frame| frame.kind != Kind::Stop);
-        frame.ok_or(Stop::Failed(CellError::Interrupted))
+        let frame = self.channel.frame();
+        if frame.kind == Kind::Stop {
+            return Err(Stop::Failed(CellError::Interrupted));
+        }
+        Ok(frame)
     }
 
     /// Sends a request, copies the reply into `out` and returns the reply's argument.
@@ -115,6 +119,7 @@ fn serve_once(
     // Fails unless standard input is a socket.
     socket.local_addr()?;
     let mut channel = Channel::new(socket);
+
     let declaration = Declaration {
         race: Some(race.to_owned()),
         tune: tune.to_vec(),
@@ -122,15 +127,19 @@ fn serve_once(
         ..Declaration::default()
     };
     channel.send(Kind::Hello, 0.0, &serde_json::to_vec(&declaration)?)?;
+
+    // The race sends the header, the settings and the data in turn.
     channel.receive()?;
     let header_json = channel.frame().payload.to_vec();
     // A race's own header need not have these fields.
     let header = serde_json::from_slice(&header_json).unwrap_or_default();
+
     channel.receive()?;
     let values = channel.frame().to_values();
     if values.len() != tune.len() {
         return Err(invalid("the settings do not match the tuned parameters"));
     }
+
     channel.receive()?;
     let mut connection = Connection {
         header,
@@ -138,6 +147,7 @@ fn serve_once(
         data: channel.frame().to_values(),
         channel,
     };
+
     let problem = match run(&mut connection, &Settings::new(tune, values)) {
         // Wait for the race to end the run, so that its last frame does not meet a closed socket.
         Ok(()) => return connection.channel.receive(),

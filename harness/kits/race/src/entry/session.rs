@@ -113,12 +113,20 @@ impl Entry {
             return Err(CellError::Bug(failure.to_owned()));
         }
         let probe = lock(&self.probe).upgrade();
-        probe.iter().try_for_each(|probe| probe.admit_session())?;
+        if let Some(probe) = &probe {
+            probe.admit_session()?;
+        }
+
         let idle = lock(&self.idle).pop();
-        let process = idle.map_or_else(|| self.restart(check_stop), Ok);
+        let process = match idle {
+            Some(process) => process,
+            None => self
+                .restart(check_stop)
+                .map_err(|error| self.record_failure(error))?,
+        };
         let mut session = Session {
             entry: self,
-            process: Some(process.map_err(|error| self.record_failure(error))?),
+            process: Some(process),
             check_stop,
             // A problem may build its model before it answers.
             timeout: if self.launch.is_problem {
@@ -128,6 +136,7 @@ impl Entry {
             },
             probe: probe.map(ProbedSession::begin),
         };
+
         let protocol = self.launch.is_python().then_some(protocol);
         let read_log = self.journal().and_then(|journal| journal.read_log());
         let read_log = read_log.as_ref().and_then(|path| path.to_str());
@@ -137,6 +146,7 @@ impl Entry {
             read_log,
         })
         .expect("a struct of plain data");
+
         session.send(Kind::Run, 0.0, &json)?;
         session.send_values(Kind::Values, 0.0, settings)?;
         session.send_values(Kind::Values, 0.0, data)?;
@@ -215,12 +225,13 @@ impl Session<'_> {
             }
             received => received.map_err(|error| self.entry.record_failure(error))?,
         }
+
         match process.channel.frame().kind {
             kind if expected.contains(&kind) => {
                 let frame = self.process.insert(process).channel.frame();
-                self.probe
-                    .iter_mut()
-                    .try_for_each(|probe| probe.observe(frame))?;
+                if let Some(probe) = &mut self.probe {
+                    probe.observe(frame)?;
+                }
                 Ok(frame)
             }
             Kind::Exit => Err(self
@@ -242,14 +253,16 @@ impl Session<'_> {
     ) -> Result<(Kind, f64), CellError> {
         let entry = self.entry;
         let frame = self.receive(expected)?;
-        let read = frame.read_values(out);
-        read.map_err(|error| entry.refuse(&error.to_string()))?;
+        frame
+            .read_values(out)
+            .map_err(|error| entry.refuse(&error.to_string()))?;
         Ok((frame.kind, frame.argument))
     }
 
     fn take(&mut self) -> Result<Process, CellError> {
-        let process = self.process.take();
-        process.ok_or_else(|| self.entry.refuse("the run has already failed"))
+        self.process
+            .take()
+            .ok_or_else(|| self.entry.refuse("the run has already failed"))
     }
 
     fn write(
@@ -272,18 +285,21 @@ impl Drop for Session<'_> {
         let Some(mut process) = self.process.take() else {
             return;
         };
+
         let has_ended = process.channel.send(Kind::Stop, 0.0, &[]).is_ok()
             && matches!(
                 process.wait(self.entry.launch.start_timeout(), self.check_stop),
                 Ok(Ok(()))
             )
             && process.channel.frame().kind == Kind::Exit;
-        if has_ended {
-            let seconds = Duration::try_from_secs_f64(process.channel.frame().argument);
-            *lock(&self.entry.cpu_time) += seconds.unwrap_or_default();
-            if process.channel.frame().payload.is_empty() {
-                lock(&self.entry.idle).push(process);
-            }
+        if !has_ended {
+            return;
+        }
+
+        let seconds = Duration::try_from_secs_f64(process.channel.frame().argument);
+        *lock(&self.entry.cpu_time) += seconds.unwrap_or_default();
+        if process.channel.frame().payload.is_empty() {
+            lock(&self.entry.idle).push(process);
         }
     }
 }

@@ -94,6 +94,20 @@ impl Model {
         matches!(self, Self::LargeSoftmax | Self::LargeNetwork)
     }
 
+    /// Returns the shift and the scale of each feature, given the training rows.
+    fn scaling(self, training: &[&[f64]], width: usize) -> Moments {
+        if self == Self::Logistic {
+            return Moments::of(width, training.iter().copied());
+        }
+
+        let entries = training.iter().flat_map(|row| row.iter());
+        let largest = entries.fold(0.0_f64, |largest, x| largest.max(x.abs()));
+        Moments {
+            means: vec![0.0; width],
+            deviations: vec![if largest > 0.0 { largest } else { 1.0 }; width],
+        }
+    }
+
     /// Holds out every fifth row, or the last seventh, which is Fashion-MNIST's own test set.
     const fn is_test_row(self, row: usize, rows: usize) -> bool {
         if self.is_large() {
@@ -155,18 +169,12 @@ impl<T: Real + Default> Classifier<T> {
             .filter(|row| !is_test(*row))
             .map(|row| data.features(row))
             .collect();
-        let scaling = if model == Model::Logistic {
-            Moments::of(width, training.iter().copied())
-        } else {
-            let entries = training.iter().flat_map(|row| row.iter());
-            let largest = entries.fold(0.0_f64, |largest, x| largest.max(x.abs()));
-            Moments {
-                means: vec![0.0; width],
-                deviations: vec![if largest > 0.0 { largest } else { 1.0 }; width],
-            }
-        };
-        let (mut train, mut test) = (Examples::<T>::default(), Examples::default());
-        let (mut features, mut classes) = (vec![0.0; width], 2);
+        let scaling = model.scaling(&training, width);
+
+        let mut train = Examples::<T>::default();
+        let mut test = Examples::default();
+        let mut features = vec![0.0; width];
+        let mut classes = 2;
         for row in 0..data.rows {
             features.copy_from_slice(data.features(row));
             scaling.standardise(&mut features);
@@ -175,11 +183,13 @@ impl<T: Real + Default> Classifier<T> {
             part.classes.push(data.label(row) as u32);
             classes = classes.max(data.label(row) as usize + 1);
         }
+
         let widths = match model {
             Model::Logistic if classes == 2 => vec![width, 1],
             Model::Network | Model::LargeNetwork => vec![width, HIDDEN_UNITS, classes],
             _ => vec![width, classes],
         };
+
         let rows = train.classes.len();
         let sample = (model.is_large() && rows > LOSS_SAMPLE).then(|| {
             let chosen: Vec<u32> = (0..LOSS_SAMPLE)
@@ -189,6 +199,7 @@ impl<T: Real + Default> Classifier<T> {
             sample.gather(&train, width, &chosen);
             sample
         });
+
         let relu = Activation::Relu {
             slope_at_zero: T::ZERO,
         };
@@ -204,19 +215,23 @@ impl<T: Real + Default> Classifier<T> {
             penalty: if model.is_penalised() { PENALTY } else { 0.0 },
             minimum: 0.0,
         };
+
         if model.is_penalised() {
-            let mut model = Evaluator::new(&problem);
-            let function = |x: &[f64], out: &mut [f64]| model.loss(&problem.train, x, Some(out));
-            let minimum = lbfgs::minimum(function, problem.network.parameters(), PENALTY);
-            let failure = || {
-                format!(
+            problem.minimum = problem.certified_minimum().ok_or_else(|| {
+                CellError::Bug(format!(
                     "dataset `{}`: the solver for the minimum loss did not converge",
                     data.name
-                )
-            };
-            problem.minimum = minimum.ok_or_else(|| CellError::Bug(failure()))?;
+                ))
+            })?;
         }
         Ok(problem)
+    }
+
+    /// Returns the minimum of a penalised loss; `None` if the solver does not converge.
+    fn certified_minimum(&self) -> Option<f64> {
+        let mut evaluator = Evaluator::new(self);
+        let loss = |x: &[f64], out: &mut [f64]| evaluator.loss(&self.train, x, Some(out));
+        lbfgs::minimum(loss, self.network.parameters(), PENALTY)
     }
 
     /// Starts a run from PyTorch's default initialisation.
@@ -277,6 +292,7 @@ impl<'a, T: Real + Default> Evaluator<'a, T> {
         let weight = 1.0 / examples.classes.len() as f64;
         self.load(x);
         self.gradient.fill(T::ZERO);
+
         let mut total = 0.0;
         for (inputs, classes) in examples.chunks(network.inputs()) {
             network.forward(&self.parameters, inputs, &mut self.workspace);
@@ -290,6 +306,7 @@ impl<'a, T: Real + Default> Evaluator<'a, T> {
                 );
             }
         }
+
         if let Some(out) = gradient {
             out.iter_mut()
                 .zip(&self.gradient)
@@ -298,6 +315,7 @@ impl<'a, T: Real + Default> Evaluator<'a, T> {
                 axpy(*penalty, x, out);
             }
         }
+
         let penalty = if *penalty > 0.0 {
             0.5 * penalty * squared_norm(x)
         } else {
@@ -322,6 +340,7 @@ impl<'a, T: Real + Default> Evaluator<'a, T> {
             }
             return total.to_f64();
         }
+
         let mut total = 0.0;
         self.output_gradient.clear();
         for (logit, class) in self.workspace.outputs().iter().zip(classes) {
@@ -368,6 +387,7 @@ impl<T: Real + Default> Objective for ClassifierRun<'_, T> {
         let count = (train.classes.len() as u32 - node).div_ceil(nodes);
         let mut rng = batch.rng();
         let rows = [(); BATCH_SIZE].map(|()| node + nodes * uniform_below(&mut rng, count));
+
         self.batch.gather(train, network.inputs(), &rows);
         Ok(self.model.loss(&self.batch, x, Some(out)))
     }
@@ -381,13 +401,15 @@ impl<T: Real + Default> Objective for ClassifierRun<'_, T> {
     fn accuracy(&mut self, x: &[f64]) -> Option<f64> {
         let Classifier { network, test, .. } = self.model.problem;
         self.model.load(x);
+
         let mut correct = 0;
         for (inputs, classes) in test.chunks(network.inputs()) {
             network.forward(&self.model.parameters, inputs, &mut self.model.workspace);
             let outputs = self.model.workspace.outputs();
             correct += if network.outputs() == 1 {
-                let pairs = outputs.iter().zip(classes);
-                pairs
+                outputs
+                    .iter()
+                    .zip(classes)
                     .filter(|(logit, class)| (**logit > T::ZERO) == (**class == 1))
                     .count()
             } else {

@@ -42,26 +42,29 @@ impl Layer {
     pub fn sequence(
         tensors: impl IntoIterator<Item = (String, LayerKind, Vec<usize>)>,
     ) -> Vec<Self> {
+        let mut layers = Vec::new();
         let mut end = 0;
-        let place = |(name, kind, shape): (_, _, Vec<usize>)| {
+        for (name, kind, shape) in tensors {
             let start = end;
             end += shape.iter().product::<usize>();
-            Self {
+            layers.push(Self {
                 name,
                 kind,
                 shape,
                 range: start..end,
                 is_transposed: false,
-            }
-        };
-        tensors.into_iter().map(place).collect()
+            });
+        }
+        layers
     }
 
     /// Infers the kinds from the shapes: the last of several matrices is the head, and vectors are biases.
     pub fn from_shapes(shapes: &[Vec<usize>]) -> Vec<Self> {
         let is_matrix = |shape: &Vec<usize>| shape.len() > 1;
+        let first = shapes.iter().position(is_matrix);
         let last = shapes.iter().rposition(is_matrix);
-        let head = last.filter(|_| shapes.iter().position(is_matrix) != last);
+        let head = if first == last { None } else { last };
+
         Self::sequence(shapes.iter().enumerate().map(|(index, shape)| {
             let (name, kind) = match (is_matrix(shape), head == Some(index)) {
                 (false, _) => ("bias", LayerKind::Bias),

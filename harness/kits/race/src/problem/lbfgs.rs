@@ -6,6 +6,7 @@ use harness_numerics::kernels::{axpy, dot};
 
 const HISTORY: usize = 20;
 const MAX_ITERATIONS: usize = 20_000;
+const MAX_HALVINGS: usize = 50;
 
 /// The certified distance of the result from the true minimum.
 const TOLERANCE: f64 = 1e-12;
@@ -19,16 +20,20 @@ pub(super) fn minimum(
     dimension: usize,
     strong_convexity: f64,
 ) -> Option<f64> {
-    let (mut x, mut gradient) = (vec![0.0; dimension], vec![0.0; dimension]);
+    let mut x = vec![0.0; dimension];
+    let mut gradient = vec![0.0; dimension];
     let mut value = function(&x, &mut gradient);
     let mut history: VecDeque<[Vec<f64>; 2]> = VecDeque::new();
+
     for _ in 0..MAX_ITERATIONS {
         if dot(&gradient, &gradient) <= 2.0 * strong_convexity * TOLERANCE {
             return Some(value);
         }
+
         let mut step = direction(&history, &gradient);
-        let (mut next, mut next_gradient) = (x.clone(), vec![0.0; dimension]);
-        value = (0..50).find_map(|_| {
+        let mut next = x.clone();
+        let mut next_gradient = vec![0.0; dimension];
+        value = (0..MAX_HALVINGS).find_map(|_| {
             next.copy_from_slice(&x);
             axpy(1.0, &step, &mut next);
             let trial = function(&next, &mut next_gradient);
@@ -39,13 +44,15 @@ pub(super) fn minimum(
             step.iter_mut().for_each(|entry| *entry *= 0.5);
             None
         })?;
+
         let mut change = next_gradient.clone();
         axpy(-1.0, &gradient, &mut change);
         if dot(&step, &change) > 0.0 {
             history.push_front([step, change]);
             history.truncate(HISTORY);
         }
-        (x, gradient) = (next, next_gradient);
+        x = next;
+        gradient = next_gradient;
     }
     None
 }
@@ -59,10 +66,12 @@ fn direction(history: &VecDeque<[Vec<f64>; 2]>, gradient: &[f64]) -> Vec<f64> {
         axpy(-alpha, y, &mut q);
         alphas.push(alpha);
     }
+
     if let Some([s, y]) = history.front() {
         let scale = dot(s, y) / dot(y, y);
         q.iter_mut().for_each(|entry| *entry *= scale);
     }
+
     for ([s, y], alpha) in history.iter().zip(alphas).rev() {
         axpy(alpha - dot(y, &q) / dot(s, y), s, &mut q);
     }

@@ -126,8 +126,10 @@ impl<L: ProblemList> Shared for ListedSetup<L> {
     type Made = Box<dyn Prepared>;
 
     fn datasets(&self) -> Vec<&'static str> {
-        let spec = self.problem.spec;
-        spec.map(|spec| spec.datasets.to_vec()).unwrap_or_default()
+        self.problem
+            .spec
+            .map(|spec| spec.datasets.to_vec())
+            .unwrap_or_default()
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Self::Made, CellError> {

@@ -45,13 +45,16 @@ impl<'de> Deserialize<'de> for ProblemName {
         if text == QUADRATIC.name {
             return Ok(Self::Quadratic);
         }
-        if let Some((name, dataset, model)) = CLASSIFIERS.into_iter().find(|it| it.0 == text) {
+        if let Some((name, dataset, model)) =
+            CLASSIFIERS.into_iter().find(|(name, ..)| *name == text)
+        {
             return Ok(Self::Classifier(name, dataset, model));
         }
         if names::is_entry(&text) {
             return Ok(Self::Own(text));
         }
-        let known = std::iter::once(QUADRATIC.name).chain(CLASSIFIERS.map(|it| it.0));
+
+        let known = std::iter::once(QUADRATIC.name).chain(CLASSIFIERS.map(|(name, ..)| name));
         Err(D::Error::custom(crate::unknown_variant(&text, known)))
     }
 }

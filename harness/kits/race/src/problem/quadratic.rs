@@ -37,6 +37,7 @@ impl Quadratic {
         let mut rng = seeded(0, 0);
         let mut basis: Vec<Vec<f64>> = Vec::new();
         let mut hessian = vec![0.0; DIMENSION * DIMENSION];
+
         for eigenvalue in eigenvalues() {
             let mut v = normal_vector(&mut rng, 1.0, DIMENSION);
             for u in &basis {
@@ -44,11 +45,13 @@ impl Quadratic {
             }
             let length = norm(&v);
             v.iter_mut().for_each(|entry| *entry /= length);
+
             for (row, entry) in hessian.chunks_exact_mut(DIMENSION).zip(&v) {
                 axpy(eigenvalue * entry, &v, row);
             }
             basis.push(v);
         }
+
         Self {
             hessian,
             shapes: [vec![DIMENSION]],

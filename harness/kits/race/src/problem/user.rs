@@ -36,10 +36,11 @@ pub fn inspect(entry: &Entry) -> Result<Inspection, CellError> {
     let header = json!({ "seed": 0, "inspect": true });
     let begin = || entry.begin_with(Protocol::PROBLEM, &header, &[], &[], &|| Ok(()));
     let read = |session: &mut Session<'_>| {
-        let found =
-            serde_json::from_slice::<Inspection>(session.receive(&[Kind::Message])?.payload);
-        found.map_err(|error| entry.refuse(&error.to_string()))
+        let frame = session.receive(&[Kind::Message])?;
+        serde_json::from_slice::<Inspection>(frame.payload)
+            .map_err(|error| entry.refuse(&error.to_string()))
     };
+
     // The first session stays open, so the second starts another process.
     let mut first = begin()?;
     let inspection = read(&mut first)?;
@@ -70,9 +71,9 @@ impl<'a> UserRun<'a> {
             ..RunHeader::default()
         };
         let mut session = entry.begin(&header, &[], &[], check_stop)?;
-        let shapes = serde_json::from_slice(session.receive(&[Kind::Message])?.payload);
-        let shapes =
-            shapes.map_err(|_| entry.refuse("SHAPES must hold tuples of positive integers"))?;
+
+        let shapes = serde_json::from_slice(session.receive(&[Kind::Message])?.payload)
+            .map_err(|_| entry.refuse("SHAPES must hold tuples of positive integers"))?;
         let start = session.receive(&[Kind::Values])?.to_values();
         Ok(Self {
             session,

@@ -10,7 +10,7 @@ use harness_cell::{CellContext, CellError, CellResult, Outcome};
 
 use self::run::{Checkpoint, Validation};
 pub use self::run::{RunResult, RunSpec};
-use crate::contest::{Contest, Seeds, SharedTuning, record_tuning, seeded};
+use crate::contest::{Contest, Seeds, SharedTuning, Tuning, record_tuning, seeded};
 use crate::entry::{Entry, is_numerical_error};
 use crate::names;
 use crate::scoring::score;
@@ -34,6 +34,15 @@ pub fn loss_unit(initial_loss: f64) -> f64 {
         1.0
     } else {
         initial_loss.abs()
+    }
+}
+
+/// Formats a loss or a metric for a line of progress.
+fn format_number(value: f64) -> String {
+    if (0.01..1e4).contains(&value.abs()) {
+        format!("{value:.4}")
+    } else {
+        format!("{value:.2e}")
     }
 }
 
@@ -79,14 +88,8 @@ impl<'a> WorkloadContest<'a> {
             parameters,
             ..
         } = self.contest;
-        let tuning = shared.get_or_tune(|| {
-            let is_open = Entry::find(self.method).is_none_or(|it| it.traits().has_open_range);
-            let spec = RunSpec::new(Seeds::draw(seeded(0, 1)), self.steps, false);
-            let run = |number: usize, values: &[f64], spec: &RunSpec| {
-                self.perform(number, values, spec, train)
-            };
-            search::tune(&self.contest, is_open, self.workload.traits(), spec, &run)
-        })?;
+
+        let tuning = shared.get_or_tune(|| self.tune(train))?;
         record_tuning(cell, parameters, &tuning.trials, &tuning.best)?;
         for (name, value) in &tuning.scalars {
             cell.scalar(name, *value)?;
@@ -94,8 +97,10 @@ impl<'a> WorkloadContest<'a> {
 
         let seeds = Seeds::draw(cell.substream("final", &format!("{problem}/{budget}"))?);
         let mut spec = RunSpec::new(seeds, self.steps, true);
-        let steps = cell.checkpoints().iter().filter(|step| **step < self.steps);
-        spec.checkpoints = steps
+        spec.checkpoints = cell
+            .checkpoints()
+            .iter()
+            .filter(|step| **step < self.steps)
             .map(|&step| Checkpoint { step, limit: None })
             .collect();
         let result = self.perform(cell.replicate() as usize + 1, &tuning.best, &spec, train)?;
@@ -105,26 +110,37 @@ impl<'a> WorkloadContest<'a> {
                 &result,
             );
         }
+
         let errors = tuning.numerical_errors + usize::from(result.has_numerical_error);
         if errors > 0 {
             cell.scalar(names::NUMERICAL_ERRORS, errors as f64)?;
         }
+
         let start = if result.has_numerical_error {
             // The exception has lost the run's results, so its start is validated in a run without steps.
-            train(
-                &Settings::new(parameters, tuning.best),
-                &RunSpec::new(seeds, 0, true),
-            )?
-            .start
+            let settings = Settings::new(parameters, tuning.best);
+            train(&settings, &RunSpec::new(seeds, 0, true))?.start
         } else {
             result.start
         };
-        let start = start.filter(|start| self.is_finite(*start));
-        let start = start.ok_or_else(|| {
-            self.workload
-                .refuse("the validation of a new model is not finite")
-        })?;
-        self.record(cell, start, &result)
+        match start {
+            Some(start) if self.is_finite(start) => self.record(cell, start, &result),
+            _ => Err(self
+                .workload
+                .refuse("the validation of a new model is not finite")),
+        }
+    }
+
+    fn tune(&self, train: Train<'_>) -> Result<Tuning, CellError> {
+        let is_open = Entry::find(self.method).is_none_or(|entry| entry.traits().has_open_range);
+        let spec = RunSpec::new(Seeds::draw(seeded(0, 1)), self.steps, false);
+        search::tune(
+            &self.contest,
+            is_open,
+            self.workload.traits(),
+            spec,
+            &|number, values, spec| self.perform(number, values, spec, train),
+        )
     }
 
     const fn is_finite(&self, validation: Validation) -> bool {
@@ -141,10 +157,13 @@ impl<'a> WorkloadContest<'a> {
     ) -> Result<RunResult, CellError> {
         let journal = self.workload.journal();
         let key = format!("{:?}", (self.method, self.contest.parameters, values, spec));
-        let stored = journal.as_ref().and_then(|journal| journal.read(&key));
-        if let Some(Ok(result)) = stored.map(|text| RunResult::parse(text.as_bytes())) {
+        if let Some(journal) = &journal
+            && let Some(text) = journal.read(&key)
+            && let Ok(result) = RunResult::parse(text.as_bytes())
+        {
             return Ok(result);
         }
+
         let settings = Settings::new(self.contest.parameters, values.to_vec());
         let mut result = match train(&settings, spec) {
             Err(error) if is_numerical_error(&error) => RunResult {
@@ -154,6 +173,7 @@ impl<'a> WorkloadContest<'a> {
             other => other?,
         };
         result.end = result.end.filter(|end| self.is_finite(*end));
+
         self.store(&key, &result);
         if let Some(journal) = journal {
             let kind = if spec.is_final { "replicate" } else { "trial" };
@@ -169,15 +189,8 @@ impl<'a> WorkloadContest<'a> {
     }
 
     fn describe(&self, run: &str, settings: &Settings<'_>, result: &RunResult) -> String {
-        let number = |value: f64| {
-            if (0.01..1e4).contains(&value.abs()) {
-                format!("{value:.4}")
-            } else {
-                format!("{value:.2e}")
-            }
-        };
         let method =
-            Entry::find(self.method).map_or_else(|| self.method.to_owned(), |it| it.label());
+            Entry::find(self.method).map_or_else(|| self.method.to_owned(), |entry| entry.label());
         let mut parts = vec![method, format!("{} steps", self.steps), run.to_owned()];
         parts.extend(self.contest.parameters.iter().map(|parameter| {
             let name = &*parameter.name;
@@ -186,15 +199,20 @@ impl<'a> WorkloadContest<'a> {
                 .map_or_else(|| format!("{:.1e}", settings[name]), str::to_owned);
             format!("{name} {value}")
         }));
+
         let outcome = match (
             result.end,
             result.stopped_at,
             &self.workload.traits().metric,
         ) {
             (Some(end), _, Some(name)) => {
-                format!("loss {}, {name} {}", number(end.loss), number(end.metric))
+                format!(
+                    "loss {}, {name} {}",
+                    format_number(end.loss),
+                    format_number(end.metric)
+                )
             }
-            (Some(end), ..) => format!("loss {}", number(end.loss)),
+            (Some(end), ..) => format!("loss {}", format_number(end.loss)),
             (_, Some(step), _) => format!("stopped at step {step}"),
             _ => "diverged".to_owned(),
         };
@@ -217,6 +235,7 @@ impl<'a> WorkloadContest<'a> {
             let relative = 1.0 + (loss - start.loss) / loss_unit(start.loss);
             cell.at(*step, &[("error", relative)])?;
         }
+
         // A run without progress counts as if it had stayed at its start.
         let gain = |end: &Validation| start.objective(traits) - end.objective(traits);
         let end = result.end.filter(|end| gain(end) >= 0.0).unwrap_or(start);
@@ -226,6 +245,7 @@ impl<'a> WorkloadContest<'a> {
         } else {
             score(start.loss, end.loss)
         };
+
         for (name, value, is_recorded) in [
             (names::SCORE, score, true),
             (names::LOSS, end.loss, true),

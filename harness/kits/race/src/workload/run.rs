@@ -103,10 +103,10 @@ impl RunResult {
 
     /// Returns the final loss, or the last one of a stopped trial; infinite if the run diverged.
     pub(super) fn loss(&self) -> f64 {
-        let stopped = self.stopped_at.and(self.curve.last()).map(|loss| loss.0);
-        self.end
-            .map(|end| end.loss)
-            .or(stopped)
-            .unwrap_or(f64::INFINITY)
+        match (self.end, self.curve.last()) {
+            (Some(end), _) => end.loss,
+            (None, Some(Exact(loss))) if self.stopped_at.is_some() => *loss,
+            _ => f64::INFINITY,
+        }
     }
 }

@@ -40,11 +40,10 @@ pub(super) fn tune(
     spec: RunSpec,
     run: Run<'_>,
 ) -> Result<Tuning, CellError> {
-    let (mut ranges, mut first) = (
-        contest.parameters.to_vec(),
-        narrowing::middle(contest.parameters),
-    );
-    let (line, others) = (Line::of(&ranges), narrowing::others(&ranges).len());
+    let mut ranges = contest.parameters.to_vec();
+    let mut first = narrowing::middle(contest.parameters);
+    let line = Line::of(&ranges);
+    let others = narrowing::others(&ranges).len();
     if contest.trials == 1 || line.is_none() && others == 0 {
         return Ok(Tuning {
             trials: Vec::new(),
@@ -53,11 +52,13 @@ pub(super) fn tune(
             scalars: Vec::new(),
         });
     }
-    if let Some(Line { index, low, high }) = line.filter(|_| is_open) {
+
+    if is_open && let Some(Line { index, low, high }) = line {
         ranges[index].range = Range::Log(1e-3 * low.min(LOWEST_RATE), high);
         // The authors' default, which lies between the usual rates of training and of fine-tuning.
         first[index] /= 10.0;
     }
+
     let mut tuner = Tuner {
         workload,
         spec,
@@ -67,28 +68,9 @@ pub(super) fn tune(
         results: Vec::new(),
     };
     tuner.scan(&first)?;
-    // On a small validation set, the noise of a metric such as accuracy would lead the narrowing astray. If the loss
-    // agrees with it on the decade, the loss places the further trials, and decides among those that the metric cannot.
-    let lowest = (0..tuner.trials.len()).min_by(|a, b| tuner.loss(*a).total_cmp(&tuner.loss(*b)));
-    let follows_loss = tuner.trials.len() > 2 && lowest == tuner.best();
-    let (mut scanned, further) = (tuner.trials.clone(), (contest.trials - 1).max(others));
-    for (index, trial) in scanned.iter_mut().enumerate().filter(|_| follows_loss) {
-        trial.error = tuner.loss(index);
-    }
-    let counts = [scanned.len() + further / 2, scanned.len() + further];
-    narrowing::narrow(&ranges, scanned, counts, HALF_DECADE, |values| {
-        let error = tuner.attempt(values)?;
-        Ok(if follows_loss {
-            tuner.loss(tuner.trials.len() - 1)
-        } else {
-            error
-        })
-    })?;
-    let chosen = tuner
-        .best_within_noise()
-        .filter(|_| follows_loss)
-        .or(tuner.best());
-    Ok(tuner.finish(&ranges, chosen.unwrap_or_default()))
+    let further = (contest.trials - 1).max(others);
+    let chosen = tuner.narrow(&ranges, further)?;
+    Ok(tuner.finish(&ranges, chosen))
 }
 
 struct Tuner<'a> {
@@ -102,12 +84,14 @@ struct Tuner<'a> {
 }
 
 impl Tuner<'_> {
+    /// Performs a trial and returns its error.
     fn attempt(&mut self, values: &[f64]) -> Result<f64, CellError> {
         // All trials start from the same model.
         self.spec.validates_start =
-            self.start().is_none() || self.results.iter().any(|it| it.has_masked_batches);
+            self.start().is_none() || self.results.iter().any(|result| result.has_masked_batches);
         self.spec.checkpoints = self.checkpoints(values);
         let result = (self.run)(self.trials.len() + 1, values, &self.spec)?;
+
         let error = result.end.map_or(f64::INFINITY, |end| {
             // The loss breaks the ties of a metric such as accuracy.
             let objective = end.objective(self.workload);
@@ -152,11 +136,13 @@ impl Tuner<'_> {
         Some((start - self.results[index].end?.loss) / start.abs())
     }
 
+    /// Tries `first`, and then moves its rate by whole decades in both directions.
     fn scan(&mut self, first: &[f64]) -> Result<(), CellError> {
         self.attempt(first)?;
         let Some(Line { index, low, high }) = self.line else {
             return Ok(());
         };
+
         // The trials with the lowest and the highest rate.
         let (mut bottom, mut top) = (0, 0);
         loop {
@@ -164,12 +150,15 @@ impl Tuner<'_> {
             let descends = lowest > 1.01 * low
                 && (lowest > HALF_DECADE * LOWEST_RATE
                     || self.best().is_none_or(|best| best == bottom));
+
             let mut values = first.to_vec();
             // Finding a good rate first lets more of the low ones stop early.
             if 1.01 * highest < high && self.may_improve_above(top) && (bottom > 0 || !descends) {
-                (values[index], top) = ((10.0 * highest).min(high), self.trials.len());
+                values[index] = (10.0 * highest).min(high);
+                top = self.trials.len();
             } else if descends {
-                (values[index], bottom) = ((lowest / 10.0).max(low), self.trials.len());
+                values[index] = (lowest / 10.0).max(low);
+                bottom = self.trials.len();
             } else {
                 return Ok(());
             }
@@ -177,12 +166,40 @@ impl Tuner<'_> {
         }
     }
 
+    /// Performs up to `further` trials around the best of the scan, and returns the index of the chosen trial.
+    fn narrow(&mut self, ranges: &[Parameter], further: usize) -> Result<usize, CellError> {
+        // On a small validation set, the noise of a metric such as accuracy would lead the narrowing astray. If the loss
+        // agrees with it on the decade, the loss places the further trials, and decides among those that the metric cannot.
+        let lowest = (0..self.trials.len()).min_by(|a, b| self.loss(*a).total_cmp(&self.loss(*b)));
+        let follows_loss = self.trials.len() > 2 && lowest == self.best();
+
+        let mut scanned = self.trials.clone();
+        if follows_loss {
+            for (index, trial) in scanned.iter_mut().enumerate() {
+                trial.error = self.loss(index);
+            }
+        }
+
+        let bracketing = scanned.len() + further / 2;
+        let count = scanned.len() + further;
+        narrowing::narrow(ranges, scanned, bracketing, count, HALF_DECADE, |values| {
+            let error = self.attempt(values)?;
+            let loss = self.loss(self.trials.len() - 1);
+            Ok(if follows_loss { loss } else { error })
+        })?;
+
+        if follows_loss && let Some(chosen) = self.best_within_noise() {
+            return Ok(chosen);
+        }
+        Ok(self.best().unwrap_or_default())
+    }
+
     /// Returns whether the trial with the highest rate is the best, by metric or loss, or nothing has moved yet.
     fn may_improve_above(&self, top: usize) -> bool {
         let most = (0..self.trials.len())
             .filter_map(|index| self.progress(index))
             .fold(f64::MIN, f64::max);
-        let is_open = |own: f64| own >= most || own.abs().max(most) < MIN_PROGRESS;
+        let is_open = |progress: f64| progress >= most || progress.abs().max(most) < MIN_PROGRESS;
         self.best() == Some(top) || self.progress(top).is_some_and(is_open)
     }
 
@@ -190,18 +207,18 @@ impl Tuner<'_> {
         if self.spec.budget < MIN_STEPS_TO_STOP {
             return Vec::new();
         }
-        let later = (1..)
-            .zip(REQUIRED_PROGRESS)
-            .map(|(point, (divisor, required))| Checkpoint {
+
+        let mut checkpoints = vec![Checkpoint {
+            step: 0,
+            limit: None,
+        }];
+        for (point, (divisor, required)) in (1..).zip(REQUIRED_PROGRESS) {
+            checkpoints.push(Checkpoint {
                 step: self.spec.budget / divisor,
                 limit: self.limit(values, point, required),
             });
-        std::iter::once(Checkpoint {
-            step: 0,
-            limit: None,
-        })
-        .chain(later)
-        .collect()
+        }
+        checkpoints
     }
 
     /// Returns the loss above which a trial is hopeless at a point of its curve.
@@ -209,11 +226,14 @@ impl Tuner<'_> {
         let best = self
             .best()
             .filter(|best| self.progress(*best) >= Some(MIN_PROGRESS))?;
+
         let result = &self.results[best];
-        let (start, reached) = (result.curve.first()?.0, result.curve.get(point)?.0);
+        let start = result.curve.first()?.0;
+        let reached = result.curve.get(point)?.0;
         // The best trial may have overfitted since that point.
         let final_gain = self.start()?.loss - result.loss();
         let gain = final_gain.min(start - reached);
+
         let is_slower = self
             .line
             .is_some_and(|line| 5.0 * values[line.index] < self.trials[best].values[line.index]);
@@ -229,35 +249,33 @@ impl Tuner<'_> {
         let mut scalars: Vec<_> = parameters
             .iter()
             .zip(&best)
-            .filter_map(|(it, value)| list_edge(it, *value))
+            .filter_map(|(parameter, value)| list_edge(parameter, *value))
             .collect();
         if let Some((start, best)) = self.start().zip(self.best()) {
             let start = start.objective(self.workload);
             let progress = (start - self.trials[best].error) / start.abs();
-            scalars.extend(
-                (progress < MIN_PROGRESS)
-                    .then(|| (names::BARELY_LEARNS.to_owned(), progress.max(0.0))),
-            );
-        }
-        for (number, (trial, result)) in (1..).zip(self.trials.iter_mut().zip(&self.results)) {
-            trial.error = result.loss();
-            let metric = result
-                .end
-                .map(|end| end.metric)
-                .filter(|metric| !metric.is_nan());
-            for (name, value) in [
-                (names::METRIC, metric),
-                (names::STOPPED_AT, result.stopped_at.map(|step| step as f64)),
-            ] {
-                scalars.extend(
-                    value.map(|value| (Scalar::TrialResult(number, name).to_string(), value)),
-                );
+            if progress < MIN_PROGRESS {
+                scalars.push((names::BARELY_LEARNS.to_owned(), progress.max(0.0)));
             }
         }
+
+        for (number, (trial, result)) in (1..).zip(self.trials.iter_mut().zip(&self.results)) {
+            trial.error = result.loss();
+            let name = |result| Scalar::TrialResult(number, result).to_string();
+            if let Some(end) = result.end
+                && !end.metric.is_nan()
+            {
+                scalars.push((name(names::METRIC), end.metric));
+            }
+            if let Some(step) = result.stopped_at {
+                scalars.push((name(names::STOPPED_AT), step as f64));
+            }
+        }
+
         let numerical_errors = self
             .results
             .iter()
-            .filter(|it| it.has_numerical_error)
+            .filter(|result| result.has_numerical_error)
             .count();
         Tuning {
             trials: self.trials,
@@ -275,11 +293,13 @@ fn list_edge(parameter: &Parameter, choice: f64) -> Option<(String, f64)> {
     };
     let numbers: Vec<f64> = choices
         .iter()
-        .map(|it| it.parse().ok())
+        .map(|choice| choice.parse().ok())
         .collect::<Option<_>>()?;
+
     let chosen = numbers[choice as usize];
-    let edge = f64::from(numbers.iter().all(|it| *it <= chosen))
-        - f64::from(numbers.iter().all(|it| *it >= chosen));
+    let is_highest = numbers.iter().all(|number| *number <= chosen);
+    let is_lowest = numbers.iter().all(|number| *number >= chosen);
+    let edge = f64::from(is_highest) - f64::from(is_lowest);
     Some((Scalar::Edge(&parameter.name).to_string(), edge))
 }
 

@@ -37,6 +37,7 @@ impl Csv {
         self.write(&mut file)?;
         file.rewind()?;
         hasher.update_reader(&file)?;
+
         let (rows, columns) = match self {
             Self::Text(text) => {
                 let header = text.lines().next().unwrap_or_default();
@@ -55,23 +56,26 @@ impl Csv {
 impl StagedCsv {
     /// Puts the CSV at `folder/name` atomically, unless it is there already.
     pub(super) fn save(&self, folder: &Path, name: &str) -> io::Result<()> {
-        let digest = |mut file: &File| -> io::Result<blake3::Hash> {
-            file.rewind()?;
-            Ok(blake3::Hasher::new().update_reader(file)?.finalize())
-        };
-        let (path, mut source) = (folder.join(name), &self.file);
+        let path = folder.join(name);
+        let mut source = &self.file;
         if let Ok(existing) = File::open(&path)
             && digest(&existing)? == digest(source)?
         {
             return Ok(());
         }
-        let mut builder = tempfile::Builder::new();
-        let builder = builder.permissions(Permissions::from_mode(0o666));
-        let mut copy = builder.tempfile_in(folder)?;
+
+        let mut copy = tempfile::Builder::new()
+            .permissions(Permissions::from_mode(0o666))
+            .tempfile_in(folder)?;
         source.rewind()?;
         io::copy(&mut source, copy.as_file_mut())?;
         copy.as_file().sync_all()?;
         copy.persist(path)?;
         Ok(())
     }
+}
+
+fn digest(mut file: &File) -> io::Result<blake3::Hash> {
+    file.rewind()?;
+    Ok(blake3::Hasher::new().update_reader(file)?.finalize())
 }

@@ -83,6 +83,7 @@ impl DataArgument {
         if name.is_empty() || path.is_empty() {
             return invalid("expected NAME=FILE or FILE".to_owned());
         }
+
         let mut options = Options::default();
         options.file.can_be_given = true;
         for part in parts {
@@ -100,6 +101,7 @@ impl DataArgument {
                 "`positive` and `threshold` both define the classes; pass one".to_owned(),
             );
         }
+
         Ok(Self {
             name: name.to_owned(),
             path: expand_home(&path),
@@ -115,7 +117,7 @@ impl DataArgument {
         if path
             .ancestors()
             .nth(3)
-            .is_some_and(|it| it.ends_with(VARIANTS))
+            .is_some_and(|folder| folder.ends_with(VARIANTS))
         {
             return "your data".to_owned();
         }
@@ -127,25 +129,33 @@ impl DataArgument {
     pub(super) fn explain(&self, obstacles: &Obstacles) -> String {
         let problems = format!("`{}`: {obstacles}", self.path);
         if !obstacles.choices().is_empty() {
-            let line = |choice| {
-                format!(
-                    "\n    --data {}",
-                    shell_quoted(&format!("{},{choice}", self.argument))
-                )
-            };
-            let lines: String = obstacles.choices().iter().map(line).collect();
+            let choices: Vec<String> = obstacles
+                .choices()
+                .iter()
+                .map(|choice| self.with_options(choice))
+                .collect();
             return format!(
-                "{problems}\n  The file can be read in several ways. Choose one:{lines}"
+                "{problems}\n  The file can be read in several ways. Choose one:\n    {}",
+                choices.join("\n    ")
             );
         }
         if obstacles.options().is_empty() {
             return problems;
         }
-        let options = obstacles.options().iter();
-        let options = options.map(|option| option.replace(',', "\\,"));
-        let options = options.collect::<Vec<_>>().join(",");
+
+        let options: Vec<String> = obstacles
+            .options()
+            .iter()
+            .map(|option| option.replace(',', "\\,"))
+            .collect();
+        let remedy = self.with_options(&options.join(","));
+        format!("{problems}\n  To read it, use: {remedy}")
+    }
+
+    /// Returns this argument with further options, as it is typed in a shell.
+    fn with_options(&self, options: &str) -> String {
         let argument = shell_quoted(&format!("{},{options}", self.argument));
-        format!("{problems}\n  To read it, use: --data {argument}")
+        format!("--data {argument}")
     }
 }
 
@@ -170,24 +180,24 @@ impl Options {
             "no" => Ok(false),
             _ => Err(invalid("yes or no")),
         };
-        let only = |allowed: &str| {
-            (value == allowed)
-                .then_some(true)
-                .ok_or_else(|| invalid(allowed))
-        };
         let sign = || {
-            let mut signs = [DecimalSign::Point, DecimalSign::Comma].into_iter();
-            signs
+            [DecimalSign::Point, DecimalSign::Comma]
+                .into_iter()
                 .find(|sign| sign.name() == value)
                 .ok_or_else(|| invalid("point or comma"))
         };
-        let (file, preparation) = (&mut self.file, &mut self.preparation);
+
+        let file = &mut self.file;
+        let preparation = &mut self.preparation;
         match option {
             "categorical" => {
                 preparation.categorical.push(value.to_owned());
                 preparation.one_hot = true;
             }
-            "categories" => preparation.one_hot = only("one-hot")?,
+            "categories" => match value {
+                "one-hot" => preparation.one_hot = true,
+                _ => return Err(invalid("one-hot")),
+            },
             "class" => preparation.classes.push(value.to_owned()),
             "decimal" => file.decimal = Some(sign()?),
             "encoding" => file.encoding = Some(value.to_owned()),

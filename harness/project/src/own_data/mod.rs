@@ -16,7 +16,7 @@ mod texts;
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
@@ -47,6 +47,8 @@ const MIN_ROWS: usize = 8;
 const MIN_FEATURES: usize = 2;
 /// The copies of a table that every run holds, besides those that experiments make.
 const COPIES_IN_A_RUN: usize = 2;
+/// The number of labels that a message names.
+const MAX_LABELS: usize = 6;
 
 /// Returns the datasets folder for a run, after converting any `--data` files into it.
 pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Result<PathBuf> {
@@ -79,12 +81,13 @@ pub(crate) fn described(
     if arguments.data.is_empty() {
         return Ok((shipped, descriptions));
     }
+
     let available = Datasets::new(&shipped);
     let variants = store.join(VARIANTS);
     let mut replacements = BTreeMap::new();
     let mut hasher = blake3::Hasher::new();
     for given in self::arguments(project, arguments)? {
-        let (name, path) = (&given.name, &given.path);
+        let DataArgument { name, path, .. } = &given;
         let option = if DataArgument::has_name(&given.argument) {
             format!("--data {name}")
         } else {
@@ -92,6 +95,7 @@ pub(crate) fn described(
         };
         let (csv, summary) = convert(&available, &given)
             .or_else(|problem| usage_error(format!("{option}: {problem}")))?;
+
         let description = (given.file_name(), summary);
         // The summary of a cached copy was printed when it was made, and one file may replace several datasets.
         let is_known = descriptions.values().any(|known| *known == description);
@@ -99,8 +103,10 @@ pub(crate) fn described(
             report(&format!("`{path}`: {}", description.1));
         }
         descriptions.insert(name.clone(), description);
-        let staged = csv.stage(&variants, hasher.update(name.as_bytes()));
-        let staged = staged.with_context(|| variants.display().to_string())?;
+
+        let staged = csv
+            .stage(&variants, hasher.update(name.as_bytes()))
+            .with_context(|| variants.display().to_string())?;
         let (rows, columns) = (staged.rows, staged.columns);
         let task = format!("running on {rows} rows of {columns} columns");
         check_memory(&task, rows * columns * size_of::<f64>(), COPIES_IN_A_RUN)
@@ -109,6 +115,7 @@ pub(crate) fn described(
             return usage_error(format!("--data {name}: two tables for one dataset"));
         }
     }
+
     let digest = &hasher.finalize().to_hex()[..12];
     let folder = variants.join(format!("{PREFIX}{digest}"));
     fs::create_dir_all(&folder).with_context(|| folder.display().to_string())?;
@@ -118,23 +125,27 @@ pub(crate) fn described(
             let file = file_of(&available, &name);
             let meta = meta(&name, &file, staged);
             write_atomically(&entry.join("meta.toml"), meta.as_bytes())?;
-            let saved = staged.save(&entry, &file);
-            saved.with_context(|| entry.display().to_string())?;
-            continue;
-        }
-        let target = std::path::absolute(shipped.join(&name))?;
-        // The project may have been moved since, with its store.
-        if fs::read_link(&entry).is_ok_and(|existing| existing != target) {
-            fs::remove_file(&entry).with_context(|| entry.display().to_string())?;
-        }
-        match symlink(target, &entry) {
-            Err(error) if error.kind() != ErrorKind::AlreadyExists => {
-                return Err(error).with_context(|| entry.display().to_string());
-            }
-            _ => {}
+            staged
+                .save(&entry, &file)
+                .with_context(|| entry.display().to_string())?;
+        } else {
+            let target = std::path::absolute(shipped.join(&name))?;
+            link(&target, &entry).with_context(|| entry.display().to_string())?;
         }
     }
     Ok((folder, descriptions))
+}
+
+/// Makes `entry` a link to a dataset of the project.
+fn link(target: &Path, entry: &Path) -> io::Result<()> {
+    // The project may have been moved since, with its store.
+    if fs::read_link(entry).is_ok_and(|existing| existing != target) {
+        fs::remove_file(entry)?;
+    }
+    match symlink(target, entry) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
+        result => result,
+    }
 }
 
 /// Returns `--data` arguments for the copies that [`datasets`] made, which outlive changes to the
@@ -155,33 +166,45 @@ pub fn copies(folder: &Path, arguments: &RunRequest) -> Result<Vec<String>> {
         names = available.names();
         names.retain(|name| !folder.join(name).is_symlink());
     }
-    let copy = |name: String| {
+
+    let mut copies = Vec::new();
+    for name in names {
         let path = std::path::absolute(folder.join(&name).join(file_of(&available, &name)))?;
         let path = path.display().to_string().replace(',', "\\,");
-        Ok(format!("{name}={path}"))
-    };
-    names.into_iter().map(copy).collect()
+        copies.push(format!("{name}={path}"));
+    }
+    Ok(copies)
 }
 
 /// Returns whether a dataset is a table of any number of features. Those without a header hold pixels, whose order
 /// matters.
 fn holds_features(available: &Datasets, name: &str) -> bool {
-    let file = available.meta(name).ok();
-    let format = file.and_then(|meta| Some(meta.files.first()?.format));
+    let format = available
+        .meta(name)
+        .ok()
+        .and_then(|meta| Some(meta.files.first()?.format));
     !available.is_idx(name) && matches!(format, Some(Format::Csv | Format::Table))
 }
 
 /// Returns a dataset's file name, by which programs in other languages open it.
 fn file_of(available: &Datasets, name: &str) -> String {
-    let meta = available.meta(name);
-    let file = meta.ok().and_then(|meta| meta.files.into_iter().next());
-    let file = file.filter(|file| file.format == Format::Csv);
-    file.map_or_else(|| FILE.to_owned(), |file| file.path)
+    if let Ok(meta) = available.meta(name)
+        && let Some(file) = meta.files.first()
+        && file.format == Format::Csv
+    {
+        return file.path.clone();
+    }
+    FILE.to_owned()
 }
 
 /// Converts the user's file to the form of the dataset that it replaces. Returns CSV and a summary.
 fn convert(available: &Datasets, given: &DataArgument) -> Result<(Csv, String), String> {
-    let (name, path, options) = (&given.name, &given.path, &given.options);
+    let DataArgument {
+        name,
+        path,
+        options,
+        ..
+    } = given;
     let meta: Meta = available.meta(name).map_err(|error| error.to_string())?;
     let format = meta.files.first().map(|file| file.format);
     if matches!(format, Some(Format::Documents | Format::Texts)) {
@@ -194,6 +217,7 @@ fn convert(available: &Datasets, given: &DataArgument) -> Result<(Csv, String), 
         let (counts, summary) = texts::counts(path, options)?;
         return Ok((Csv::Text(counts), summary));
     }
+
     let is_image = !holds_features(available, name);
     if options.text.is_some() {
         return Err(format!(
@@ -210,24 +234,32 @@ fn convert(available: &Datasets, given: &DataArgument) -> Result<(Csv, String), 
             "`{name}` holds no images; `white` applies only to images"
         ));
     }
+
     let shipped = available
         .check_size(name)
-        .and_then(|()| available.load(name));
-    let shipped = &*shipped.map_err(|error| error.to_string())?;
+        .and_then(|()| available.load(name))
+        .map_err(|error| error.to_string())?;
     let kind = match (is_image, name.as_str()) {
         (false, _) => RowKind::Features,
         (true, "china" | "flower") => RowKind::Colours,
         (true, _) => RowKind::Images,
     };
-    let target = ReplacedDataset { shipped, kind };
+    let target = ReplacedDataset {
+        shipped: &shipped,
+        kind,
+    };
+
     let table = Table::read(path, options, &target).map_err(|error| given.explain(&error))?;
-    let fitted = table.fit(&target, options);
-    fitted.map_err(|problem| format!("`{path}`: {problem}"))
+    table
+        .fit(&target, options)
+        .map_err(|problem| format!("`{path}`: {problem}"))
 }
 
 /// Quotes the first few labels for a message.
 fn quote_labels<'a>(labels: impl Iterator<Item = &'a str>) -> String {
-    let quoted = labels.take(6).map(|label| format!("`{}`", excerpt(label)));
+    let quoted = labels
+        .take(MAX_LABELS)
+        .map(|label| format!("`{}`", excerpt(label)));
     quoted.collect::<Vec<_>>().join(", ")
 }
 

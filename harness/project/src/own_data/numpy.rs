@@ -21,24 +21,28 @@ pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table<'sta
         arrays.push(("x", Array::parse(bytes)?));
     }
     for (name, bytes) in &members {
-        let array =
-            Array::parse(bytes).map_err(|problem| format!("array `{}` {problem}", excerpt(name)));
-        arrays.push((name, array?));
+        let array = Array::parse(bytes)
+            .map_err(|problem| format!("array `{}` {problem}", excerpt(name)))?;
+        arrays.push((name, array));
     }
+
     let Some(rows) = arrays.first().map(|(_, array)| array.rows) else {
         return Ok(None);
     };
     if let Some((name, other)) = arrays.iter().find(|(_, array)| array.rows != rows) {
-        let (first, name) = (excerpt(arrays[0].0), excerpt(name));
+        let first = excerpt(arrays[0].0);
+        let name = excerpt(name);
         return Err(format!(
             "array `{first}` has {rows} rows, but `{name}` has {}; {REMEDY}",
             other.rows
         ));
     }
     check_shape(rows, arrays.iter().map(|(_, array)| array.width).sum())?;
+
     // Labels are expected last, whatever the order of the arguments of `savez`.
     arrays.sort_by_key(|(_, array)| array.width == 1);
-    let (mut names, mut columns) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut columns = Vec::new();
     for (name, array) in &arrays {
         for column in 0..array.width {
             names.push(match array.width {
@@ -48,6 +52,7 @@ pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table<'sta
             columns.push((array, column));
         }
     }
+
     let table = Table::from_columns(names, rows, options, |index, sink| {
         let (array, column) = columns[index];
         (0..rows).for_each(|row| sink.number(array.get(row, column)));
@@ -58,20 +63,23 @@ pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table<'sta
 
 /// Returns the names and contents of the arrays in a zip archive; none for other files.
 fn members(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, String> {
-    let damaged = |error: &dyn std::error::Error| format!("is a damaged archive: {error}");
-    let (mut members, mut total) = (Vec::new(), 0_u64);
-    let zip = bytes
-        .starts_with(b"PK\x03\x04")
-        .then(|| ZipArchive::from_slice(bytes));
-    let Some(Ok(zip)) = zip else {
-        return Ok(members);
+    if !bytes.starts_with(b"PK\x03\x04") {
+        return Ok(Vec::new());
+    }
+    let Ok(zip) = ZipArchive::from_slice(bytes) else {
+        return Ok(Vec::new());
     };
+
+    let damaged = |error: &dyn std::error::Error| format!("is a damaged archive: {error}");
+    let mut members = Vec::new();
+    let mut total = 0_u64;
     for header in zip.entries() {
         let header = header.map_err(|error| damaged(&error))?;
         let path = String::from_utf8_lossy(header.file_path().as_bytes()).into_owned();
         let Some(name) = path.strip_suffix(".npy") else {
             return Ok(Vec::new());
         };
+
         let size = header.uncompressed_size_hint();
         total = total.saturating_add(size);
         if total > LARGEST {
@@ -81,6 +89,7 @@ fn members(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, String> {
             ));
         }
         check_memory("unpacking it", size as usize, 1)?;
+
         let entry = zip
             .get_entry(header.wayfinder())
             .map_err(|error| damaged(&error))?;
@@ -89,11 +98,11 @@ fn members(bytes: &[u8]) -> Result<Vec<(String, Vec<u8>)>, String> {
             _ => Box::new(DeflateDecoder::new(entry.data())),
         };
         let mut content = Vec::with_capacity(size as usize);
-        let read = entry
+        entry
             .verifying_reader(reader)
             .take(size + 1)
-            .read_to_end(&mut content);
-        read.map_err(|error| damaged(&error))?;
+            .read_to_end(&mut content)
+            .map_err(|error| damaged(&error))?;
         members.push((name.to_owned(), content));
     }
     Ok(members)
@@ -114,23 +123,13 @@ impl<'a> Array<'a> {
         let damaged = || format!("is damaged; {REMEDY}");
         let (header, data) = split_header(bytes).ok_or_else(damaged)?;
         let field = |start: &str, end: char| Some(header.split_once(start)?.1.split_once(end)?.0);
-        let kind =
-            match field("'descr':'", '\'').unwrap_or_default().as_bytes() {
-                [b'<', letter @ b'f', size @ (b'4' | b'8')]
-                | [
-                    b'<' | b'|',
-                    letter @ (b'b' | b'i' | b'u'),
-                    size @ (b'1' | b'2' | b'4' | b'8'),
-                ] => (*letter, usize::from(size - b'0')),
-                _ => return Err(
-                    "has an unsupported type; convert it with `astype(float)`, or save text as CSV"
-                        .to_owned(),
-                ),
-            };
-        let shape = field("'shape':(", ')')
+        let kind = field("'descr':'", '\'').and_then(parse_type).ok_or(
+            "has an unsupported type; convert it with `astype(float)`, or save text as CSV",
+        )?;
+
+        let shape: Vec<usize> = field("'shape':(", ')')
             .ok_or_else(damaged)?
-            .split_terminator(',');
-        let shape: Vec<usize> = shape
+            .split_terminator(',')
             .map(str::parse)
             .collect::<Result<_, _>>()
             .map_err(|_| damaged())?;
@@ -140,6 +139,7 @@ impl<'a> Array<'a> {
         if shape.iter().copied().try_fold(kind.1, usize::checked_mul) != Some(data.len()) {
             return Err(damaged());
         }
+
         let is_column_major = header.contains("'fortran_order':True");
         if is_column_major && shape.len() > 2 {
             return Err(
@@ -161,15 +161,32 @@ impl<'a> Array<'a> {
         } else {
             row * self.width + column
         };
-        let (size, mut bytes) = (self.kind.1, [0; 8]);
+        let (_, size) = self.kind;
+        let mut bytes = [0; 8];
         bytes[..size].copy_from_slice(&self.data[index * size..][..size]);
-        let (bits, unused) = (u64::from_le_bytes(bytes), 64 - 8 * size);
+
+        let bits = u64::from_le_bytes(bytes);
+        // Shifting an integer up and down by this much extends its sign.
+        let unused = 64 - 8 * size;
         match self.kind {
             (b'f', 4) => f32::from_bits(bits as u32).into(),
             (b'f', _) => f64::from_bits(bits),
             (b'i', _) => ((bits << unused) as i64 >> unused) as f64,
             _ => bits as f64,
         }
+    }
+}
+
+/// Returns the letter and the size in bytes of a type such as `<f8`; `None` if it is not supported.
+fn parse_type(description: &str) -> Option<(u8, usize)> {
+    match description.as_bytes() {
+        [b'<', letter @ b'f', size @ (b'4' | b'8')]
+        | [
+            b'<' | b'|',
+            letter @ (b'b' | b'i' | b'u'),
+            size @ (b'1' | b'2' | b'4' | b'8'),
+        ] => Some((*letter, usize::from(size - b'0'))),
+        _ => None,
     }
 }
 

@@ -18,24 +18,31 @@ pub(crate) fn sample_note(
     size: Size,
     datasets: &Path,
 ) -> Result<Option<String>> {
-    let Some(own) = &model.annotations().own_data else {
+    let Some(question) = &model.annotations().own_data else {
         return Ok(None);
     };
-    let limits = model.experiment(&own.experiment).into_iter();
-    let limits = limits.flat_map(|spec| spec.axis_values(AXIS, size));
-    let Some(limit) = limits.filter_map(|value| value.as_f64()).reduce(f64::min) else {
+    let limit = model
+        .experiment(&question.experiment)
+        .into_iter()
+        .flat_map(|spec| spec.axis_values(AXIS, size))
+        .filter_map(|value| value.as_f64())
+        .reduce(f64::min);
+    let Some(limit) = limit else {
         return Ok(None);
     };
+
     let datasets = Datasets::new(datasets);
-    let rows = datasets.meta(&own.dataset)?.rows();
+    let rows = datasets.meta(&question.dataset)?.rows();
     if rows as f64 <= limit {
         return Ok(None);
     }
-    let table = datasets.load(&own.dataset)?;
+
+    let table = datasets.load(&question.dataset)?;
     let mut classes = BTreeMap::<u64, usize>::new();
     for row in 0..rows {
         *classes.entry(table.label(row).to_bits()).or_default() += 1;
     }
+
     let rarest = classes.into_values().min().unwrap_or_default();
     let kept = (rarest as f64 * limit / rows as f64).round().max(1.0);
     Ok(Some(format!(

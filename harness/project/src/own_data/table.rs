@@ -1,6 +1,5 @@
 //! Reads a user's table and fits it to the dataset that it replaces.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use harness_core::Dataset;
@@ -17,10 +16,12 @@ use kit_tables::Moments;
 
 use super::copy::Csv;
 use super::given::Options;
-use super::{MIN_FEATURES, MIN_ROWS, PARQUET, numpy, quote_labels};
+use super::{MAX_LABELS, MIN_FEATURES, MIN_ROWS, PARQUET, numpy, quote_labels};
 
 /// The usual pixel values of white.
 const WHITES: [f64; 4] = [1.0, 16.0, 255.0, 65535.0];
+/// Rescaled pixels count as integer levels if all are closer than this to an integer.
+const LEVEL_TOLERANCE: f64 = 0.15;
 
 /// A user's features and labels.
 #[derive(Debug)]
@@ -60,13 +61,75 @@ impl ReplacedDataset<'_> {
     fn label_values(&self, names: &[String]) -> Vec<f64> {
         let parsed: Option<Vec<f64>> = names.iter().map(|name| name.parse().ok()).collect();
         let shipped = self.labels().into_iter().take(names.len());
-        let parsed = parsed.filter(|parsed| parsed.iter().map(|label| label.to_bits()).eq(shipped));
-        parsed.unwrap_or_else(|| (0..names.len()).map(|index| index as f64).collect())
+        match parsed {
+            Some(labels) if labels.iter().map(|label| label.to_bits()).eq(shipped) => labels,
+            _ => (0..names.len()).map(|index| index as f64).collect(),
+        }
     }
 
     fn features(&self) -> usize {
         self.shipped.columns - usize::from(self.kind != RowKind::Colours)
     }
+
+    /// Returns the pixel value of white in its images.
+    fn white(&self) -> f64 {
+        let pixels =
+            (0..self.shipped.rows).flat_map(|row| &self.shipped.row(row)[..self.features()]);
+        let (_, brightest) = extremes(pixels);
+        WHITES
+            .into_iter()
+            .find(|white| brightest <= *white)
+            .unwrap_or(brightest)
+    }
+
+    /// Says what is needed if a table of this shape cannot replace it.
+    fn check_shape(&self, rows: usize, width: usize) -> Result<(), String> {
+        let name = &self.shipped.name;
+        let shipped_rows = self.shipped.rows;
+        let pixels = self.features();
+        if self.kind != RowKind::Features && (width != pixels || rows < shipped_rows) {
+            let label = if self.kind == RowKind::Images {
+                " and a label"
+            } else {
+                ""
+            };
+            return Err(format!(
+                "`{name}` holds images, so at least {shipped_rows} rows of {pixels} numbers{label} are needed"
+            ));
+        }
+
+        if rows < MIN_ROWS || width < MIN_FEATURES {
+            return Err(format!(
+                "at least {MIN_ROWS} rows of {MIN_FEATURES} are needed"
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the minimum and the maximum.
+fn extremes<'a>(values: impl Iterator<Item = &'a f64>) -> (f64, f64) {
+    values.fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), value| {
+        (low.min(*value), high.max(*value))
+    })
+}
+
+/// Lists the first few classes, each with its value unless that is its name.
+fn describe_classes(names: &[String], values: &[f64]) -> String {
+    let mut classes = Vec::new();
+    for (name, value) in names.iter().zip(values).take(MAX_LABELS) {
+        let label = quote_labels(std::iter::once(name.as_str()));
+        if *name == value.to_string() {
+            classes.push(label);
+        } else {
+            classes.push(format!("{label} ({value})"));
+        }
+    }
+
+    if names.len() > MAX_LABELS {
+        classes.push("…".to_owned());
+    }
+    classes.join(", ")
 }
 
 /// Drops the last features if they are 0 in every row. A LIBSVM file cannot hold them, and the width of a table
@@ -76,6 +139,7 @@ fn drop_zero_columns(table: &mut Prepared) {
     let has_values = |column: &Vec<f64>| column.iter().any(|value| value.abs() > 0.0);
     let last = table.features.iter().rposition(has_values);
     table.features.truncate(last.map_or(width, |last| last + 1));
+
     let remark = match width - table.features.len() {
         0 => return,
         1 => "ignored the last feature, which is always 0".to_owned(),
@@ -84,20 +148,24 @@ fn drop_zero_columns(table: &mut Prepared) {
     table.remarks.push(remark);
 }
 
+/// Returns the column and the value of the first entry that is too large.
+fn first_out_of_range(rows: &SparseRows) -> Option<(u32, f64)> {
+    rows.entries
+        .iter()
+        .copied()
+        .find(|(_, value)| !is_in_range(*value))
+}
+
 /// Refuses a value that a delimited file may not hold, because the run's copy of the table is such a file.
 fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
-    let too_large = |rows: &SparseRows| {
-        rows.entries
-            .iter()
-            .copied()
-            .find(|(_, value)| !is_in_range(*value))
-    };
-    let Some((column, value)) = too_large(rows) else {
+    let Some((column, value)) = first_out_of_range(rows) else {
         return Ok(());
     };
-    let has_it = |line| SparseRows::read(line).is_ok_and(|row| too_large(&row).is_some());
+
     let (line, _) = lines(text)
-        .find(|(_, line)| has_it(line))
+        .find(|(_, line)| {
+            SparseRows::read(line).is_ok_and(|row| first_out_of_range(&row).is_some())
+        })
         .unwrap_or_default();
     Err(format!(
         "line {line}, index {}: {}; correct the file",
@@ -115,6 +183,7 @@ impl Table {
     ) -> Result<Self, Obstacles> {
         check_table_file(path, &options.file)?;
         let bytes = read_file(path)?;
+
         if let Some(table) = numpy::table(&bytes, &options.file)? {
             return Self::prepare(table, options, target);
         }
@@ -124,21 +193,21 @@ impl Table {
             table.0.remarks.extend(text.remark);
             return Ok(table);
         }
+
         let mut parquet = ParquetTable::open(&bytes)?;
-        let (names, rows) = (parquet.names(), parquet.rows());
-        let table =
-            table::Table::from_columns(names, rows, &options.file, |index, sink| {
-                parquet.read_column(index, &mut |value| match value {
-                    ParquetValue::Number(number) => sink.number(number),
-                    ParquetValue::Text(text) => {
-                        let plain = options.thousands.and_then(|sign| ungrouped(text, sign));
-                        sink.text(&plain.map_or_else(
-                            || text.into(),
-                            |plain| Cow::from(plain.replace(',', ".")),
-                        ));
+        let names = parquet.names();
+        let rows = parquet.rows();
+        let table = table::Table::from_columns(names, rows, &options.file, |index, sink| {
+            parquet.read_column(index, &mut |value| match value {
+                ParquetValue::Number(number) => sink.number(number),
+                ParquetValue::Text(text) => {
+                    match options.thousands.and_then(|sign| ungrouped(text, sign)) {
+                        Some(plain) => sink.text(&plain.replace(',', ".")),
+                        None => sink.text(text),
                     }
-                })
-            })?;
+                }
+            })
+        })?;
         Self::prepare(table, options, target)
     }
 
@@ -157,6 +226,7 @@ impl Table {
                 "`label` and `header` do not apply to LIBSVM files, where labels come first";
             return Err(problem.to_owned().into());
         }
+
         let rows = SparseRows::read(text)?;
         check_magnitudes(&rows, text)?;
         // The format omits trailing zeros. Images have a known width, and other tables only their own.
@@ -164,6 +234,7 @@ impl Table {
             RowKind::Features => rows.width,
             RowKind::Images | RowKind::Colours => target.features(),
         };
+
         let mut table = table::Table::from_sparse(&rows, width, &options.file)?;
         table.remarks.push("LIBSVM format".to_owned());
         if rows.width < width {
@@ -182,12 +253,16 @@ impl Table {
     ) -> Result<Self, Obstacles> {
         let class_names = std::mem::take(&mut table.classes);
         let mut prepared = table.prepare(&options.preparation, target.classes())?;
+
         let name = |class: &String| Some(class_names.get(class.parse::<usize>().ok()?)?.as_str());
         let names: Option<Vec<&str>> = prepared.classes.iter().map(name).collect();
-        if let Some(names) = names.filter(|names| !names.is_empty()) {
+        if let Some(names) = names
+            && !names.is_empty()
+        {
             let remark = format!("its classes are {}", quote_labels(names.into_iter()));
             prepared.remarks.push(remark);
         }
+
         if target.kind == RowKind::Features {
             drop_zero_columns(&mut prepared);
         }
@@ -208,64 +283,37 @@ impl Table {
         target: &ReplacedDataset<'_>,
         options: &Options,
     ) -> Result<(Csv, String), String> {
-        let (rows, width) = (
-            self.0.features.first().map_or(0, Vec::len),
-            self.0.features.len(),
-        );
-        let found = format!("{rows} rows of {width} numbers");
-        let reject = |needed: String| {
-            let remarks = self.0.remarks.iter().map(|remark| format!("; {remark}"));
-            Err(format!("{found}; {needed}{}", remarks.collect::<String>()))
-        };
-        let (name, shipped_rows, pixels) =
-            (&target.shipped.name, target.shipped.rows, target.features());
-        let is_image = target.kind != RowKind::Features;
-        if is_image && (width != pixels || rows < shipped_rows) {
-            let label = if target.kind == RowKind::Images {
-                " and a label"
-            } else {
-                ""
-            };
-            return reject(format!(
-                "`{name}` holds images, so at least {shipped_rows} rows of {pixels} numbers{label} are needed"
-            ));
+        let rows = self.0.features.first().map_or(0, Vec::len);
+        let width = self.0.features.len();
+        let mut summary = format!("{rows} rows of {width} numbers");
+        if let Err(needed) = target.check_shape(rows, width) {
+            return Err([vec![summary, needed], self.0.remarks].concat().join("; "));
         }
-        if rows < MIN_ROWS || width < MIN_FEATURES {
-            return reject(format!(
-                "at least {MIN_ROWS} rows of {MIN_FEATURES} are needed"
-            ));
-        }
-        if is_image {
+
+        if target.kind != RowKind::Features {
             self.rescale(target, options.white)?;
         }
         let Self(mut table) = self;
-        if target.kind == RowKind::Images && rows > shipped_rows {
+        if target.kind == RowKind::Images && rows > target.shipped.rows {
             let remark =
                 "experiments that use a fixed number of images draw them at random from all rows";
             table.remarks.push(remark.to_owned());
         }
+
         let mut names: Vec<String> = (1..=width).map(|column| format!("x{column}")).collect();
-        let mut summary = found;
         if target.kind != RowKind::Colours {
             names.push("label".to_owned());
             let values = target.label_values(&table.classes);
             let labels = table.labels.iter().map(|label| values[*label as usize]);
             table.features.push(labels.collect());
-            let classes = values.iter().zip(&table.classes).take(6);
-            let classes =
-                classes.map(
-                    |(class, name)| match quote_labels(std::iter::once(&**name)) {
-                        label if *name == class.to_string() => label,
-                        label => format!("{label} ({class})"),
-                    },
-                );
-            let classes = classes.collect::<Vec<_>>().join(", ");
-            let more = if table.classes.len() > 6 { ", …" } else { "" };
+
+            let classes = describe_classes(&table.classes, &values);
             summary = format!(
-                "{summary}, classes {classes}{more} in column {}",
+                "{summary}, classes {classes} in column {}",
                 table.label_column
             );
         }
+
         table.remarks.insert(0, summary);
         Ok((
             Csv::Columns(names.join(","), table.features),
@@ -278,17 +326,10 @@ impl Table {
     /// # Errors
     /// The file's own range cannot be inferred.
     fn rescale(&mut self, target: &ReplacedDataset<'_>, white: Option<f64>) -> Result<(), String> {
-        let (shipped, columns) = (target.shipped, &mut self.0.features);
-        let range = |values: &mut dyn Iterator<Item = &f64>| {
-            values.fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), value| {
-                (low.min(*value), high.max(*value))
-            })
-        };
-        let pixels = |row| &shipped.row(row)[..target.features()];
-        let (_, brightest) = range(&mut (0..shipped.rows).flat_map(pixels));
-        let target_white = WHITES.into_iter().find(|white| brightest <= *white);
-        let target_white = target_white.unwrap_or(brightest);
-        let (low, high) = range(&mut columns.iter().flatten());
+        let columns = &mut self.0.features;
+        let target_white = target.white();
+        let (low, high) = extremes(columns.iter().flatten());
+
         let equals = |a: f64, b: f64| a.total_cmp(&b).is_eq();
         let usual = WHITES.into_iter().find(|white| equals(*white, high));
         let source_white = match white {
@@ -302,22 +343,26 @@ impl Table {
             return Err(format!(
                 "pixel values range from {low} to {high}, but in `{}` black is 0 and white is \
                  {target_white}; give the file's value of white with `white=VALUE`",
-                shipped.name
+                target.shipped.name
             ));
         }
         if equals(source_white, target_white) {
             return Ok(());
         }
+
         let scaled = |value: f64| value * target_white / source_white;
         // Restore integer levels that another program rounded on its own scale.
-        let are_levels = target_white > 1.0 && {
-            let mut values = columns.iter().flatten().map(|value| scaled(*value));
-            values.all(|value| (value - value.round()).abs() < 0.15)
-        };
+        let are_levels = target_white > 1.0
+            && columns
+                .iter()
+                .flatten()
+                .map(|value| scaled(*value))
+                .all(|value| (value - value.round()).abs() < LEVEL_TOLERANCE);
         for value in columns.iter_mut().flatten() {
             let new = scaled(*value);
             *value = if are_levels { new.round() } else { new };
         }
+
         let remark = format!("rescaled pixels from 0–{source_white} to 0–{target_white}");
         self.0.remarks.push(remark);
         Ok(())

@@ -32,18 +32,23 @@ pub(crate) fn arguments(project: &Project, request: &RunRequest) -> Result<Vec<D
 fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeSet<String>> {
     let available = Datasets::new(project.datasets());
     let mut targets = BTreeSet::new();
-    for mut loaded in project.load_requested(request)? {
+    for mut selected in project.load_requested(request)? {
         if let Some(with) = &request.with {
-            let whole = with.apply_to(project, &loaded.paper)?;
-            loaded.manifest = whole.requested(&request.named_experiments(&whole));
+            let whole = with.apply_to(project, &selected.paper)?;
+            selected.manifest = whole.requested(&request.named_experiments(&whole));
         }
-        let mut names = candidates(&loaded, request);
-        let tables = names.iter().filter(|name| holds_features(&available, name));
-        let tables: Vec<String> = tables.cloned().collect();
+
+        let mut names = candidates(&selected, request);
+        let tables: Vec<String> = names
+            .iter()
+            .filter(|name| holds_features(&available, name))
+            .cloned()
+            .collect();
         // Images and texts are meant only where they are all that a single paper reads.
         if !tables.is_empty() || request.papers.len() != 1 {
             names = tables;
         }
+
         match names.as_slice() {
             [] => {}
             [only] => drop(targets.insert(only.clone())),
@@ -51,12 +56,13 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
                 let options = several.iter().map(|name| quoted(&format!("{name}={text}")));
                 return usage_error(format!(
                     "--data {text}: {} reads several datasets; name the one to replace:\n  --data {}",
-                    loaded.paper.slug,
+                    selected.paper.slug,
                     options.collect::<Vec<_>>().join("\n  --data ")
                 ));
             }
         }
     }
+
     if targets.is_empty() {
         return usage_error(format!(
             "--data {text}: no selected experiment reads a dataset at size {}",
@@ -67,19 +73,20 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
 }
 
 /// Returns the dataset of a paper's `[own-data]`, or else those that its selected experiments read.
-fn candidates(loaded: &LoadedPaper, request: &RunRequest) -> Vec<String> {
-    if let Some(name) = own_dataset(&loaded.manifest, request) {
+fn candidates(selected: &LoadedPaper, request: &RunRequest) -> Vec<String> {
+    if let Some(name) = own_dataset(&selected.manifest, request) {
         return vec![name];
     }
+
     let mut names = BTreeSet::new();
-    for spec in &loaded.manifest.experiments {
+    for spec in &selected.manifest.experiments {
         if request
             .experiment
             .as_ref()
             .is_none_or(|only| *only == spec.name)
         {
             let declared = spec.datasets.iter();
-            names.extend(declared.filter(|name| reads(&loaded.paper, spec, request.size, name)));
+            names.extend(declared.filter(|name| reads(&selected.paper, spec, request.size, name)));
         }
     }
     names.into_iter().cloned().collect()
@@ -93,8 +100,9 @@ pub(crate) fn reads(paper: &Paper, spec: &ExperimentSpec, size: Size, name: &str
     let Some(runner) = paper.runner(&spec.runs) else {
         return true;
     };
-    let mut points = grid::points(spec, size).into_iter();
-    points.any(|point| (runner.datasets)(&point, spec.schedule_axis()).contains(&name))
+    grid::points(spec, size)
+        .iter()
+        .any(|point| (runner.datasets)(point, spec.schedule_axis()).contains(&name))
 }
 
 /// Returns whether any cell reads one of these datasets.
@@ -104,14 +112,16 @@ pub(crate) fn reads_any(
     size: Size,
     names: &[String],
 ) -> bool {
-    let mut declared = names.iter().filter(|name| spec.datasets.contains(name));
-    declared.any(|name| reads(paper, spec, size, name))
+    names
+        .iter()
+        .any(|name| spec.datasets.contains(name) && reads(paper, spec, size, name))
 }
 
 /// Returns the dataset of `[own-data]`, unless the request selects a claim or another experiment.
 pub(crate) fn own_dataset(manifest: &Manifest, request: &RunRequest) -> Option<String> {
-    let own = Model::new(manifest).annotations().own_data.clone()?;
+    let question = Model::new(manifest).annotations().own_data.clone()?;
     let only = request.experiment.as_ref();
-    let is_selected = request.claim.is_none() && only.is_none_or(|only| *only == own.experiment);
-    is_selected.then_some(own.dataset)
+    let is_selected =
+        request.claim.is_none() && only.is_none_or(|only| *only == question.experiment);
+    is_selected.then_some(question.dataset)
 }

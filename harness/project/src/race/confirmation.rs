@@ -23,15 +23,15 @@ pub(super) fn lengthen(
             "--confirm needs the race `networks`; lengthen another race with `--set budget=N`",
         );
     };
-    let is_set = |run: &RunRequest, axis: &str| {
-        let mut names = run.set.iter().filter_map(|text| text.split('=').next());
-        names.any(|name| name.trim_start_matches("leaderboard.") == axis)
-    };
     if is_set(run, "budget") {
         return usage_error("--confirm and `--set budget=…` both set the steps; use one");
     }
-    let own = problem.iter().flat_map(|it| &it.declaration().budgets);
-    let mut budgets: Vec<f64> = own.map(|budget| *budget as f64).collect();
+
+    let mut budgets: Vec<f64> = problem
+        .iter()
+        .flat_map(|problem| &problem.declaration().budgets)
+        .map(|budget| *budget as f64)
+        .collect();
     if budgets.is_empty() {
         budgets.extend(
             spec.axis_values("budget", run.size)
@@ -41,8 +41,9 @@ pub(super) fn lengthen(
     }
     let budgets: Vec<String> = budgets
         .iter()
-        .map(|it| (STEPS_FACTOR * it).to_string())
+        .map(|budget| (STEPS_FACTOR * budget).to_string())
         .collect();
+
     for (axis, value) in [
         ("budget", &*budgets.join(",")),
         ("tuning", "once"),
@@ -53,4 +54,12 @@ pub(super) fn lengthen(
         }
     }
     Ok(())
+}
+
+/// Returns whether a request has a `--set` for an axis of the leaderboard.
+fn is_set(run: &RunRequest, axis: &str) -> bool {
+    run.set
+        .iter()
+        .filter_map(|text| text.split('=').next())
+        .any(|name| name.trim_start_matches("leaderboard.") == axis)
 }

@@ -21,11 +21,15 @@ pub(super) fn fit(
     entrants: &mut Entrants,
     minutes: f64,
 ) -> Result<()> {
-    let (mut request, mut omitted) = (request.clone(), Vec::new());
+    let mut request = request.clone();
+    let mut omitted = Vec::new();
     loop {
         request.entries = Some(entrants.clone());
         let race = select(project, &request)?.papers.swap_remove(0);
-        let (mut by_method, mut longest) = (BTreeMap::<Option<&str>, f64>::new(), 0.0);
+
+        // The cells without a method measure the speed-ups.
+        let mut by_method = BTreeMap::<Option<&str>, f64>::new();
+        let mut longest = 0.0;
         for cell in &race.cells {
             let minutes = seconds(entrants, true, cell).unwrap_or_default() / 60.0;
             *by_method.entry(text(cell, "method")).or_default() += minutes;
@@ -35,11 +39,13 @@ pub(super) fn fit(
         if needed <= minutes {
             break;
         }
+
         if by_method.contains_key(&None) && !entrants.skips_speedups {
             entrants.skips_speedups = true;
             omitted.push("the speed-ups".to_owned());
             continue;
         }
+
         let baselines = entrants.baselines.get_or_insert_default();
         let cost = |id: &str| by_method.get(&Some(id)).copied().unwrap_or_default();
         let optional = baselines.iter().filter(|id| *id != RECIPE).skip(1);
@@ -53,14 +59,11 @@ pub(super) fn fit(
         baselines.retain(|id| *id != slowest);
         omitted.push(slowest);
     }
+
     if !omitted.is_empty() {
-        entrants.warn(
-            project,
-            format!(
-                "Left out to fit into `--minutes {minutes}`: {}.",
-                omitted.join(", ")
-            ),
-        );
+        let omitted = omitted.join(", ");
+        let warning = format!("Left out to fit into `--minutes {minutes}`: {omitted}.");
+        entrants.warn(project, warning);
     }
     Ok(())
 }

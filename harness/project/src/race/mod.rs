@@ -59,6 +59,19 @@ pub struct RaceRequest {
     pub is_confirmation: bool,
 }
 
+impl RaceRequest {
+    /// Starts one of the user's files.
+    fn load(&self, file: &Path, is_problem: bool) -> Result<Arc<Entry>> {
+        let launch = Launch {
+            file: file.to_owned(),
+            python: self.python.clone().unwrap_or_else(default_python),
+            is_problem,
+            timeout: self.timeout.unwrap_or(DEFAULT_TIMEOUT),
+        };
+        Entry::load(launch).or_else(usage_error)
+    }
+}
+
 /// A race whose entries are loaded. Their processes end when this is dropped.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -72,9 +85,12 @@ pub struct PreparedRace {
 impl Project {
     /// Returns the names of the project's races.
     pub fn races(&self) -> Result<Vec<&'static str>> {
-        let races = self.papers().iter();
-        let races = races.filter(|paper| declares_race(paper.manifest));
-        Ok(races.map(|paper| paper.slug).collect())
+        Ok(self
+            .papers()
+            .iter()
+            .filter(|paper| declares_race(paper.manifest))
+            .map(|paper| paper.slug)
+            .collect())
     }
 
     /// Runs a race and writes its report. [`Leaderboard::new`] aggregates the outcome's results.
@@ -84,71 +100,69 @@ impl Project {
 
     /// Loads a race's entries and builds the run that performs it.
     pub fn prepare_race(&self, request: &RaceRequest) -> Result<PreparedRace> {
-        let launch = |file: &PathBuf, is_problem| Launch {
-            file: file.clone(),
-            python: request.python.clone().unwrap_or_else(default_python),
-            is_problem,
-            timeout: request.timeout.unwrap_or(DEFAULT_TIMEOUT),
-        };
-        let load = |file, is_problem| Entry::load(launch(file, is_problem)).or_else(usage_error);
         let mut methods: Vec<_> = request
             .entries
             .iter()
-            .map(|file| load(file, false))
+            .map(|file| request.load(file, false))
             .collect::<Result<_>>()?;
         let problem = request
             .problem
             .as_ref()
-            .map(|file| load(file, true))
+            .map(|file| request.load(file, true))
             .transpose()?;
-        let race = self.race_of(&request.run.papers, &methods)?;
+
+        let slug = self.race_of(&request.run.papers, &methods)?;
+        let race = self.load_one(slug)?;
         let mut run = RunRequest {
-            papers: vec![race.to_owned()],
+            papers: vec![slug.to_owned()],
             ..request.run.clone()
         };
-        let loaded = self.load_one(race)?;
         if request.is_confirmation {
-            confirmation::lengthen(&loaded.manifest, problem.as_deref(), &mut run)?;
+            confirmation::lengthen(&race.manifest, problem.as_deref(), &mut run)?;
         }
-        // A race's further experiments are about its own settings, so a variant leaves them out.
-        let is_reduced = run.is_variant() && loaded.manifest.experiments.len() > 1
-            || !request.baselines.is_empty()
-            || request.skips_speedups;
-        let is_workload = problem.as_ref().is_some_and(|it| it.traits().is_workload);
+
+        let is_workload = problem
+            .as_ref()
+            .is_some_and(|problem| problem.traits().is_workload);
         if request.minutes.is_some() && !is_workload {
             return usage_error(
                 "--minutes needs a PyTorch model as `--problem`; `--plan` estimates any other race",
             );
         }
+
+        // A race's further experiments are about its own settings, so a variant leaves them out.
+        let is_reduced = run.is_variant() && race.manifest.experiments.len() > 1
+            || !request.baselines.is_empty()
+            || request.skips_speedups;
         if methods.is_empty() && problem.is_none() && !is_reduced {
             return Ok(PreparedRace {
                 run,
                 entries: methods,
             });
         }
+
+        let mut baselines = entrants::baselines(&race.manifest, run.size);
         if let Some(problem) = &problem {
-            check_problem(&loaded, problem, &run)?;
+            check_problem(&race, problem, &run)?;
+            if problem.traits().has_recipe {
+                baselines.push(RECIPE.to_owned());
+            }
         }
-        let mut baselines = entrants::baselines(&loaded.manifest, run.size);
-        baselines.extend(
-            problem
-                .iter()
-                .filter(|it| it.traits().has_recipe)
-                .map(|_| RECIPE.to_owned()),
-        );
         let mut entrants = Entrants {
-            methods: named(&methods, &baselines)?,
-            command: self.race_command(race, request),
+            methods: name_methods(&methods, &baselines)?,
+            command: self.race_command(slug, request),
             ..Entrants::default()
         };
         choose_baselines(request, &baselines, &mut run, &mut entrants)?;
+
+        // Short runs give the entries their final ids, and measure their costs.
         let mut problem = problem
             .map(|entry| probe::problem(self, entry, &mut entrants))
             .transpose()?;
         if !methods.is_empty() || is_workload {
             let prober = probe::Prober::new(self, &run, &entrants)?;
             prober.methods(&mut methods, problem.as_deref(), &mut entrants)?;
-            if let Some(workload) = problem.as_mut().filter(|_| is_workload) {
+            if is_workload && let Some(workload) = &mut problem {
                 prober.baselines(workload, &mut entrants)?;
             }
         }
@@ -156,6 +170,7 @@ impl Project {
             fit::fit(self, &run, &mut entrants, minutes)?;
         }
         run.entries = Some(entrants);
+
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();
         if !entries.is_empty() {
             let suffix = if request.is_confirmation {
@@ -170,20 +185,12 @@ impl Project {
     }
 
     fn default_name(&self, entries: &[Arc<Entry>]) -> String {
-        let name_of = |entry: &Arc<Entry>| {
-            let label = entry.label().to_lowercase();
-            let is_kept = !label.is_ascii() && label.len() <= MAX_NAME / 2;
-            if is_kept {
-                label
-            } else {
-                entry.name().to_owned()
-            }
-        };
-        let names: Vec<String> = entries.iter().map(name_of).collect();
+        let names: Vec<String> = entries.iter().map(|entry| name_in_run(entry)).collect();
         let mut name = names.join("-");
         if name.len() > MAX_NAME {
             name = format!("{}-and-{}-more", names[0], names.len() - 1);
         }
+
         let is_taken = self.has_paper(&name) || variant_name(&name).is_err();
         if is_taken { format!("my-{name}") } else { name }
     }
@@ -197,30 +204,26 @@ impl Project {
                 self.root().display()
             ));
         }
-        let declared = methods.iter().filter_map(|entry| {
-            Some((
-                entry.declaration().race.as_ref()?,
-                format!("{}: ", entry.file().display()),
-            ))
-        });
-        let accepts = |race: &str, other: &str| -> Result<bool> {
-            let settings = self.load_one(race)?.manifest.race().unwrap_or_default();
-            Ok(settings.accepts.iter().any(|accepted| accepted == other))
-        };
+
+        // Each race that is named, with the file that names it as the start of a message.
+        let mut named: Vec<_> = requested.iter().map(|name| (name, String::new())).collect();
+        for entry in methods {
+            if let Some(name) = &entry.declaration().race {
+                named.push((name, format!("{}: ", entry.file().display())));
+            }
+        }
+
         let mut chosen = None;
-        for (name, source) in requested
-            .iter()
-            .map(|name| (name, String::new()))
-            .chain(declared)
-        {
+        for (name, source) in named {
             let Some(race) = races.iter().find(|race| *race == name) else {
                 return usage_error(source + &unknown("race", name, &races));
             };
+
             let first = *chosen.get_or_insert(*race);
-            if first == *race || !source.is_empty() && accepts(first, race)? {
+            if first == *race || !source.is_empty() && self.accepts_entries_of(first, race)? {
                 continue;
             }
-            if requested.is_empty() && accepts(race, first)? {
+            if requested.is_empty() && self.accepts_entries_of(race, first)? {
                 chosen = Some(race);
             } else {
                 return usage_error(format!(
@@ -228,6 +231,7 @@ impl Project {
                 ));
             }
         }
+
         let Some(race) = chosen else {
             return usage_error(format!(
                 "which race? Name one of {} on the command line, or set RACE = \"…\" in the file",
@@ -237,33 +241,64 @@ impl Project {
         Ok(race)
     }
 
+    /// Returns whether `race` can run the entries of the `other` race.
+    fn accepts_entries_of(&self, race: &str, other: &str) -> Result<bool> {
+        let settings = self.load_one(race)?.manifest.race().unwrap_or_default();
+        Ok(settings.accepts.iter().any(|accepted| accepted == other))
+    }
+
     /// Returns the command that repeats a race.
     fn race_command(&self, race: &str, request: &RaceRequest) -> String {
         let path = |path: &PathBuf| path.display().to_string();
         let mut words = vec![race.to_owned()];
         words.extend(request.entries.iter().map(path));
-        words.extend(
-            request
-                .problem
-                .iter()
-                .flat_map(|file| ["--problem".to_owned(), path(file)]),
-        );
+        if let Some(file) = &request.problem {
+            words.extend(["--problem".to_owned(), path(file)]);
+        }
         words.extend(["--size".to_owned(), request.run.size.word().to_owned()]);
         words.extend(request.run.flags());
+
         if !request.baselines.is_empty() {
             words.extend(["--baselines".to_owned(), request.baselines.join(",")]);
         }
-        words.extend(request.is_confirmation.then(|| "--confirm".to_owned()));
-        words.extend(request.skips_speedups.then(|| "--no-speedups".to_owned()));
-        words.extend(
-            request
-                .minutes
-                .iter()
-                .flat_map(|minutes| ["--minutes".to_owned(), minutes.to_string()]),
-        );
+        if request.is_confirmation {
+            words.push("--confirm".to_owned());
+        }
+        if request.skips_speedups {
+            words.push("--no-speedups".to_owned());
+        }
+        if let Some(minutes) = request.minutes {
+            words.extend(["--minutes".to_owned(), minutes.to_string()]);
+        }
+
         let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
         format!("{} race {}", self.call(), words.join(" "))
     }
+}
+
+/// Returns an entry's part of the default name of a run. A short label keeps its letters outside ASCII.
+fn name_in_run(entry: &Entry) -> String {
+    let label = entry.label().to_lowercase();
+    if !label.is_ascii() && label.len() <= MAX_NAME / 2 {
+        label
+    } else {
+        entry.name().to_owned()
+    }
+}
+
+/// Removes each `--set method=…` from a run, and returns its values.
+fn take_methods(run: &mut RunRequest) -> Vec<String> {
+    let mut methods = Vec::new();
+    for text in std::mem::take(&mut run.set) {
+        match text
+            .trim_start_matches("leaderboard.")
+            .strip_prefix("method=")
+        {
+            Some(values) if !values.is_empty() => methods.extend(split(values)),
+            _ => run.set.push(text),
+        }
+    }
+    methods
 }
 
 /// Chooses the baselines by `--baselines` or by `--set method=…`, which is taken out of the run. Entries always run.
@@ -274,9 +309,10 @@ fn choose_baselines(
     entrants: &mut Entrants,
 ) -> Result<()> {
     let is_entry = |name: &String| {
-        let mut entries = entrants.methods.iter();
         !known.contains(name)
-            && entries.any(|it| it.name == *name || it.id == *name || short_name(&it.id) == name)
+            && entrants.methods.iter().any(|method| {
+                method.name == *name || method.id == *name || short_name(&method.id) == name
+            })
     };
     if let Some(name) = request
         .baselines
@@ -286,15 +322,10 @@ fn choose_baselines(
         let known: Vec<&str> = known.iter().map(String::as_str).collect();
         return usage_error(unknown("baseline", name, &known));
     }
+
     let mut names = request.baselines.clone();
-    run.set.retain(|text| {
-        let values = text
-            .trim_start_matches("leaderboard.")
-            .strip_prefix("method=");
-        let values = values.filter(|values| !values.is_empty());
-        names.extend(values.into_iter().flat_map(split));
-        values.is_none()
-    });
+    names.extend(take_methods(run));
+
     // `--set` runs only the experiments that have one of its axes.
     let sets_only_methods = run.set.is_empty() && !request.run.set.is_empty();
     entrants.skips_speedups =
@@ -313,6 +344,7 @@ fn check_problem(race: &LoadedPaper, problem: &Entry, request: &RunRequest) -> R
             "--data replaces the data of the race's problems, and --problem the problems; use one",
         );
     }
+
     let is_accepted = race
         .manifest
         .experiment(Race::LEADERBOARD)
@@ -332,17 +364,21 @@ fn check_problem(race: &LoadedPaper, problem: &Entry, request: &RunRequest) -> R
 }
 
 /// Gives each method a name that no baseline and no other method has.
-fn named(methods: &[Arc<Entry>], baselines: &[String]) -> Result<Vec<Entrant>> {
+fn name_methods(methods: &[Arc<Entry>], baselines: &[String]) -> Result<Vec<Entrant>> {
     let mut entrants: Vec<Entrant> = Vec::new();
     for entry in methods {
-        let (label, file) = (entry.label(), entry.file().display().to_string());
+        let label = entry.label();
+        let file = entry.file().display().to_string();
         let namesakes = methods.iter().filter(|other| other.label() == label);
-        let name = match () {
+        let name = if namesakes.count() > 1 && file.ends_with(&format!(":{label}")) {
             // Classes of one name are told apart by their modules.
-            () if namesakes.count() > 1 && file.ends_with(&format!(":{label}")) => file.clone(),
-            () if baselines.contains(&label) => format!("my-{label}"),
-            () => label,
+            file.clone()
+        } else if baselines.contains(&label) {
+            format!("my-{label}")
+        } else {
+            label
         };
+
         if entrants
             .iter()
             .any(|other| other.name == name || other.id == entry.id())
@@ -360,37 +396,50 @@ fn named(methods: &[Arc<Entry>], baselines: &[String]) -> Result<Vec<Entrant>> {
 ///
 /// Their fingerprints are not taken again, because this machine may have other devices.
 pub fn load_entries(request: &RunRequest) -> Result<Vec<Arc<Entry>>> {
-    let entrants = request.entries.iter().flat_map(Entrants::all);
-    let entrants = entrants.map(|it| (it.id.clone(), it.launch.clone(), it.fingerprint.as_str()));
+    let mut entries = Vec::new();
+    for entrant in request.entries.iter().flat_map(Entrants::all) {
+        entries.push(reload(
+            &entrant.id,
+            entrant.launch.clone(),
+            &entrant.fingerprint,
+        )?);
+    }
+
     // A generated manifest lists its entries in comments.
-    let lines = request
+    for line in request
         .generated
         .iter()
-        .flat_map(|generated| generated.text.lines());
-    let listed = lines.filter_map(|line| {
-        let (id, launch) = serde_json::from_str(line.strip_prefix("# launch ")?).ok()?;
-        Some((id, launch, ""))
-    });
-    let load = |(id, launch, fingerprint): (String, Launch, &str)| {
-        let entry = Entry::load(launch).or_else(usage_error)?;
-        let entry = entry.with_fingerprint(fingerprint);
-        if entry.id() != id {
-            return usage_error(format!(
-                "{}: the file, its packages, the variables that it reads or the kind of processor \
-                 differ from those at submission; submit again from a node of this kind",
-                entry.file().display()
-            ));
+        .flat_map(|generated| generated.text.lines())
+    {
+        if let Some(json) = line.strip_prefix("# launch ")
+            && let Ok((id, launch)) = serde_json::from_str::<(String, Launch)>(json)
+        {
+            entries.push(reload(&id, launch, "")?);
         }
-        Ok(entry)
-    };
-    entrants.chain(listed).map(load).collect()
+    }
+    Ok(entries)
+}
+
+/// Loads an entry, and fails unless it still has this id.
+fn reload(id: &str, launch: Launch, fingerprint: &str) -> Result<Arc<Entry>> {
+    let entry = Entry::load(launch).or_else(usage_error)?;
+    let entry = entry.with_fingerprint(fingerprint);
+    if entry.id() != id {
+        return usage_error(format!(
+            "{}: the file, its packages, the variables that it reads or the kind of processor \
+             differ from those at submission; submit again from a node of this kind",
+            entry.file().display()
+        ));
+    }
+    Ok(entry)
 }
 
 /// Returns the interpreter of the environment that this program is installed in, or else `python3`.
 fn default_python() -> PathBuf {
     // Installers such as pipx link the program into another folder.
-    let program = std::env::current_exe().and_then(std::fs::canonicalize);
-    let program = program.unwrap_or_default();
+    let program = std::env::current_exe()
+        .and_then(std::fs::canonicalize)
+        .unwrap_or_default();
     let sibling = program.parent().unwrap_or(Path::new("/")).join("python3");
     if sibling.is_file() {
         sibling

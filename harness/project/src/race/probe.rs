@@ -41,6 +41,7 @@ pub(super) fn problem(
         inspection = inspect(&entry);
     }
     let inspection = inspection.or_else(|error| usage_error(error.to_string()))?;
+
     for warning in inspection.warnings {
         entrants.warn(project, warning);
     }
@@ -50,6 +51,7 @@ pub(super) fn problem(
         entrants.warn(project, warning);
         entrants.skips_speedups = inspection.has_fixed_length;
     }
+
     // Only its runs show which files a problem reads. It takes the first id whose runs saw today's files.
     let mut fingerprint = inspection.fingerprint;
     entry = entry.with_fingerprint(&fingerprint);
@@ -57,6 +59,7 @@ pub(super) fn problem(
         fingerprint = blake3::hash(fingerprint.as_bytes()).to_string();
         entry = entry.with_fingerprint(&fingerprint);
     }
+
     let cost = Cost {
         fixed: inspection.other_seconds,
         per_step: inspection.step_seconds,
@@ -105,12 +108,14 @@ impl<'a> Prober<'a> {
         let last_problem = spec
             .axes
             .get("problem")
-            .and_then(|it| it.at(self.request.size).last());
-        let is_probed = |cell: &&Cell| {
-            text(cell, "method") == Some(method)
-                && last_problem.is_none_or(|last| cell.axes.get("problem") == Some(last))
-        };
-        self.race.cells.iter().filter(is_probed).min()
+            .and_then(|values| values.at(self.request.size).last());
+
+        self.race
+            .cells
+            .iter()
+            .filter(|cell| text(cell, "method") == Some(method))
+            .filter(|cell| last_problem.is_none_or(|last| cell.axes.get("problem") == Some(last)))
+            .min()
     }
 
     fn run(&self, cell: &Cell, observed: &Entry, frames: usize) -> Result<Arc<Probe>> {
@@ -131,23 +136,22 @@ impl<'a> Prober<'a> {
     /// Returns a method's cost on a workload. The first measurement is kept, so that a time budget selects the same
     /// methods each time.
     fn cost_on(&self, workload: &Entry, method: &str, probe: Option<&Probe>) -> Option<Cost> {
-        let (cache, key) = (
-            RunCache::new(self.project, self.race.paper.slug, workload.id()),
-            format!("cost {method}"),
-        );
-        cache
-            .read(&key)
-            .and_then(|text| serde_json::from_str(&text).ok())
-            .or_else(|| {
-                let (fixed, per_step) = probe?.pace()?;
-                let cost = Cost {
-                    fixed: fixed.as_secs_f64(),
-                    per_step: per_step.as_secs_f64(),
-                };
-                // Without it, the next command measures again.
-                drop(cache.write(&key, &serde_json::json!(cost).to_string()));
-                Some(cost)
-            })
+        let cache = RunCache::new(self.project, self.race.paper.slug, workload.id());
+        let key = format!("cost {method}");
+        if let Some(text) = cache.read(&key)
+            && let Ok(cost) = serde_json::from_str(&text)
+        {
+            return Some(cost);
+        }
+
+        let (fixed, per_step) = probe?.pace()?;
+        let cost = Cost {
+            fixed: fixed.as_secs_f64(),
+            per_step: per_step.as_secs_f64(),
+        };
+        // Without it, the next command measures again.
+        drop(cache.write(&key, &serde_json::json!(cost).to_string()));
+        Some(cost)
     }
 
     /// Fingerprints the user's methods, and gives them their final ids.
@@ -163,6 +167,7 @@ impl<'a> Prober<'a> {
             (_, None) => FRAMES_ON_PROBLEM,
             _ => FRAMES_ON_WORKLOAD,
         };
+
         for (entry, entrant) in methods.iter_mut().zip(&mut entrants.methods) {
             let Some(cell) = self.cell(entry.id()) else {
                 return usage_error(format!(
@@ -170,14 +175,17 @@ impl<'a> Prober<'a> {
                     entrant.name
                 ));
             };
+
             // A workload runs the method in its own process.
             let probe = self.run(cell, workload.unwrap_or(entry), frames)?;
             if let Some(failure) = entry.failure().or(problem.and_then(Entry::failure)) {
                 return usage_error(failure);
             }
+
             entrant.fingerprint = probe.fingerprint();
             *entry = entry.with_fingerprint(&entrant.fingerprint);
             entry.id().clone_into(&mut entrant.id);
+
             let (duration, frames) = probe.longest_run();
             // On a built-in problem the run was complete, though it may have had fewer frames than steps.
             let steps = if problem.is_some() {
@@ -192,9 +200,9 @@ impl<'a> Prober<'a> {
                     per_step: duration.as_secs_f64() / steps.max(1.0),
                 }),
             };
-            entrants
-                .costs
-                .extend(cost.map(|cost| (entrant.id.clone(), cost)));
+            if let Some(cost) = cost {
+                entrants.costs.insert(entrant.id.clone(), cost);
+            }
         }
         Ok(())
     }
@@ -207,20 +215,24 @@ impl<'a> Prober<'a> {
     ) -> Result<()> {
         entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
         let all = crate::race::entries::entrants::baselines(&self.race.manifest, self.request.size);
-        let (mut kept, mut failures) = (Vec::new(), Vec::new());
+
+        let mut kept = Vec::new();
+        let mut failures = Vec::new();
         for id in all.into_iter().filter(|id| !kit_race::names::is_entry(id)) {
-            let unmeasured = self
-                .cell(&id)
-                .filter(|_| self.cost_on(workload, &id, None).is_none());
-            let probe = unmeasured
-                .map(|cell| self.run(cell, workload, FRAMES_ON_WORKLOAD))
-                .transpose()?;
+            let probe = match self.cell(&id) {
+                Some(cell) if self.cost_on(workload, &id, None).is_none() => {
+                    Some(self.run(cell, workload, FRAMES_ON_WORKLOAD)?)
+                }
+                _ => None,
+            };
             let Some(failure) = workload.failure().map(str::to_owned) else {
-                let cost = self.cost_on(workload, &id, probe.as_deref());
-                entrants.costs.extend(cost.map(|cost| (id.clone(), cost)));
+                if let Some(cost) = self.cost_on(workload, &id, probe.as_deref()) {
+                    entrants.costs.insert(id.clone(), cost);
+                }
                 kept.push(id);
                 continue;
             };
+
             // What the reference cannot train is the workload's fault.
             if entrants
                 .reference
@@ -230,10 +242,15 @@ impl<'a> Prober<'a> {
                 return usage_error(failure);
             }
             failures.push((id, failure));
+
             // A new entry has no failure.
-            *workload = workload
-                .with_fingerprint(entrants.problem.as_ref().map_or("", |it| &it.fingerprint));
+            let fingerprint = entrants
+                .problem
+                .as_ref()
+                .map_or("", |problem| &problem.fingerprint);
+            *workload = workload.with_fingerprint(fingerprint);
         }
+
         for (id, failure) in failures {
             if kept.is_empty() {
                 return usage_error(failure);

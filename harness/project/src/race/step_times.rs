@@ -1,11 +1,12 @@
 //! The time that each method takes per step, and its code, from the cache.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, Value};
+use harness_core::{Cell, Run};
 use harness_engine::{Identity, Work};
 use harness_report::race::{StepTime, StepTimes};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
@@ -22,10 +23,8 @@ use crate::run::PaperRun;
 impl Project {
     /// Returns the scored run of a leaderboard's cell on a user's PyTorch model.
     fn run_result(&self, cell: &Cell) -> Option<RunResult> {
-        let (budget, trials) = (
-            number(cell, "budget")? as u64,
-            number(cell, "trials")? as usize,
-        );
+        let budget = number(cell, "budget")? as u64;
+        let trials = number(cell, "trials")? as usize;
         let key = result_key(text(cell, "method")?, budget, trials, cell.replicate);
         let json = RunCache::new(self, cell.paper.as_str(), text(cell, "problem")?).read(&key)?;
         RunResult::parse(json.as_bytes()).ok()
@@ -33,9 +32,14 @@ impl Project {
 
     /// Returns Python code that trains a user's PyTorch model with a tuned method, given by its id.
     pub fn training_code(&self, race: &PaperRun, method: &str) -> Option<String> {
-        let cells = race.runs.runs().iter().rev().map(|run| &run.cell);
-        let mut cells = cells.filter(|cell| text(cell, "method") == Some(method));
-        Some(cells.find_map(|cell| self.run_result(cell))?.code).filter(|code| !code.is_empty())
+        race.runs
+            .runs()
+            .iter()
+            .rev()
+            .filter(|run| text(&run.cell, "method") == Some(method))
+            .find_map(|run| self.run_result(&run.cell))
+            .map(|result| result.code)
+            .filter(|code| !code.is_empty())
     }
 
     /// Returns each method's time per step in a finished race that measures speed-ups. It includes validation,
@@ -48,8 +52,11 @@ impl Project {
         {
             return Ok(StepTimes::new());
         }
-        let runs = race.runs.runs().iter();
-        let runs: Vec<_> = runs
+
+        let runs: Vec<_> = race
+            .runs
+            .runs()
+            .iter()
             .filter(|run| run.cell.experiment == Race::LEADERBOARD)
             .collect();
         let datasets = own_data::converted(self, &self.store(), request, |_| ())?;
@@ -59,43 +66,26 @@ impl Project {
             cells: runs.iter().map(|run| run.cell.clone()).collect(),
             root_seed: request.seed.unwrap_or(ROOT_SEED),
         }])?;
-        let durations = plan
+        let durations: BTreeMap<_, _> = plan
             .hits()
-            .filter_map(|job| Some((&job.cell, job.estimate?)));
-        let durations: BTreeMap<_, _> = durations.collect();
-        let shipped = recorded::read(self, race.paper.slug, race.size);
-        let shipped = shipped.map(|it| it.durations()).unwrap_or_default();
+            .filter_map(|job| Some((&job.cell, job.estimate?)))
+            .collect();
+        let shipped = recorded::read(self, race.paper.slug, race.size)
+            .map(|recorded| recorded.durations())
+            .unwrap_or_default();
 
         // The fastest replicate was least disturbed, and did not wait for a shared tuning.
         let mut fastest = BTreeMap::<_, StepTime>::new();
         for run in runs {
-            let axis = |name| run.cell.axes.get(name);
-            let (Some(duration), Some(steps)) = (
-                durations.get(&run.cell),
-                axis("budget").and_then(Value::as_f64),
-            ) else {
+            let Some(duration) = durations.get(&run.cell) else {
                 continue;
-            };
-            let scalars = &run.records.scalars;
-            let is_trial =
-                |name: &&String| matches!(Scalar::parse(name), Some(Scalar::TrialError(_)));
-            let trials = if scalars.contains_key(TUNED_ONCE) {
-                0
-            } else {
-                scalars.keys().filter(is_trial).count()
             };
             let is_recorded = shipped.get(&Identity::from(&run.cell)) == Some(duration);
-            let mut time = StepTime::new(
-                duration.as_secs_f64()
-                    / steps
-                    / ((trials + 1) as f64 + scalars.get(FURTHER_RUNS).unwrap_or(&0.0)),
-                is_recorded,
-            );
-            if let Some(result) = self.run_result(&run.cell) {
-                (time.seconds, time.run_seconds) = (result.seconds / steps, Some(result.seconds));
-            } else if scalars.contains_key(DIVERGED) && scalars.contains_key(INITIAL_LOSS) {
+            let Some(time) = self.step_time(run, *duration, is_recorded) else {
                 continue;
-            }
+            };
+
+            let axis = |name| run.cell.axes.get(name);
             let known = fastest
                 .entry((axis("method"), axis("problem")))
                 .or_insert(time);
@@ -103,6 +93,7 @@ impl Project {
                 *known = time;
             }
         }
+
         // A step of every problem counts as one.
         let mut times = StepTimes::new();
         for ((method, _), time) in fastest {
@@ -114,5 +105,34 @@ impl Project {
             total.run_seconds = time.run_seconds;
         }
         Ok(times)
+    }
+
+    /// Returns the time per step of a cell that took `duration`; `None` if it diverged on a PyTorch model.
+    fn step_time(&self, run: &Run, duration: Duration, is_recorded: bool) -> Option<StepTime> {
+        let steps = number(&run.cell, "budget")?;
+        if let Some(result) = self.run_result(&run.cell) {
+            let mut time = StepTime::new(result.seconds / steps, is_recorded);
+            time.run_seconds = Some(result.seconds);
+            return Some(time);
+        }
+
+        let scalars = &run.records.scalars;
+        if scalars.contains_key(DIVERGED) && scalars.contains_key(INITIAL_LOSS) {
+            return None;
+        }
+
+        let trials = if scalars.contains_key(TUNED_ONCE) {
+            0
+        } else {
+            scalars
+                .keys()
+                .filter(|name| matches!(Scalar::parse(name), Some(Scalar::TrialError(_))))
+                .count()
+        };
+        let runs = (trials + 1) as f64 + scalars.get(FURTHER_RUNS).unwrap_or(&0.0);
+        Some(StepTime::new(
+            duration.as_secs_f64() / steps / runs,
+            is_recorded,
+        ))
     }
 }

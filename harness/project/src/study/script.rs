@@ -14,7 +14,7 @@ use crate::request::RunRequest;
 use crate::request::selection::Selected;
 use crate::variant::named::tables_folder;
 
-/// Its name. It lies beside the Parquet tables rather than in the report, because it holds this machine's paths.
+/// The name of that table. It lies beside the Parquet tables rather than in the report, because it holds this machine's paths.
 const RUNS_FILE: &str = "runs.csv";
 
 impl Project {
@@ -31,21 +31,31 @@ pub(crate) fn write_runs(
     table: &RunTable,
     folder: &Path,
 ) -> Result<(), ReportError> {
-    let (store, file) = (project.store(), folder.join(RUNS_FILE));
-    let list = || {
-        let source = source(project, selected.paper.slug)?;
-        let experiment = selected.manifest.experiments.first()?;
-        let model = project.model_of(&selected.manifest);
-        let runs = table.runs().iter().map(|run| {
-            let mut task = Task::new(&run.cell, experiment, &store, root_seed);
-            task.study = model.study();
-            (task, run)
-        });
-        source.list(&runs.collect::<Vec<_>>())
+    let Some(bytes) = list_runs(project, selected, root_seed, table) else {
+        return Ok(());
     };
-    list().map_or(Ok(()), |bytes| {
-        fs::write(&file, bytes).map_err(ReportError::io("write", &file))
-    })
+    let file = folder.join(RUNS_FILE);
+    fs::write(&file, bytes).map_err(ReportError::io("write", &file))
+}
+
+/// Returns the table as CSV; `None` unless the paper is a study of a script.
+fn list_runs(
+    project: &Project,
+    selected: &Selected,
+    root_seed: u64,
+    table: &RunTable,
+) -> Option<Vec<u8>> {
+    let source = source(project, selected.paper.slug)?;
+    let experiment = selected.manifest.experiments.first()?;
+    let model = project.model_of(&selected.manifest);
+    let store = project.store();
+
+    let runs = table.runs().iter().map(|run| {
+        let mut task = Task::new(&run.cell, experiment, &store, root_seed);
+        task.study = model.study();
+        (task, run)
+    });
+    source.list(&runs.collect::<Vec<_>>())
 }
 
 /// Returns a digest of each file and variable that the valid runs of some cells have read; empty for other papers.
@@ -58,25 +68,31 @@ pub(crate) fn tracked_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<Str
     ) else {
         return BTreeMap::new();
     };
-    let (store, model) = (project.store(), project.model_of(work.manifest));
+
+    let store = project.store();
+    let model = project.model_of(work.manifest);
     let mut inputs = BTreeMap::new();
     for cell in &work.cells {
         let mut task = Task::new(cell, experiment, &store, work.root_seed);
         task.study = model.study();
         inputs.extend(source.tracked(&task));
     }
-    let entry = |(name, fingerprint): (String, String)| {
-        // A report names no folder of this machine.
-        let name = match Path::new(&name).file_name() {
-            Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
-            _ => name,
-        };
-        (
-            name,
-            blake3::hash(fingerprint.as_bytes()).to_hex()[..DIGITS].to_owned(),
-        )
-    };
-    inputs.into_iter().map(entry).collect()
+
+    inputs
+        .into_iter()
+        .map(|(name, fingerprint)| {
+            let digest = blake3::hash(fingerprint.as_bytes()).to_hex();
+            (portable_name(name), digest[..DIGITS].to_owned())
+        })
+        .collect()
+}
+
+/// Shortens an absolute path, because a report names no folder of this machine.
+fn portable_name(name: String) -> String {
+    match Path::new(&name).file_name() {
+        Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
+        _ => name,
+    }
 }
 
 fn source<'a>(project: &'a Project, slug: &str) -> Option<&'a dyn Source> {

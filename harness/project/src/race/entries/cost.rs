@@ -34,16 +34,21 @@ pub(crate) fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> 
     let cost = [method, text(cell, "problem")]
         .into_iter()
         .find_map(|id| entrants.costs.get(id?))?;
+
     let trials = number(cell, "trials")?;
     let is_tuned = (is_tuned_once || text(cell, "tuning") == Some("once")) && cell.replicate > 0;
-    let tuning = match &entrants.problem {
+    let tuning_runs = match &entrants.problem {
         _ if is_tuned || method == Some(RECIPE) => 0.0,
         Some(problem) if problem.is_workload => f64::from(trials > 1.0) * (trials + SCAN_RUNS),
         Some(_) => trials + RANGE_TEST_RUNS,
         None => trials,
     };
-    let runs = number(cell, "runs").filter(|_| entrants.problem.is_none());
-    Some((runs.unwrap_or(1.0) + tuning) * (cost.fixed + cost.per_step * steps(cell)))
+    let scored_runs = match entrants.problem {
+        Some(_) => 1.0,
+        None => number(cell, "runs").unwrap_or(1.0),
+    };
+
+    Some((scored_runs + tuning_runs) * (cost.fixed + cost.per_step * steps(cell)))
 }
 
 /// Estimates the cells of users' methods and problems from their measured cost.

@@ -105,16 +105,22 @@ impl Entrant {
 
     /// Describes its environment, for the report.
     fn describe(&self) -> Option<String> {
-        let versions = self.versions.iter();
-        let versions = versions.map(|(name, version)| code(&format!("{name} {version}")));
-        let versions: Vec<String> = versions.collect();
+        if self.versions.is_empty() {
+            return None;
+        }
+
+        let versions: Vec<String> = self
+            .versions
+            .iter()
+            .map(|(name, version)| code(&format!("{name} {version}")))
+            .collect();
         let text = format!(
             "{} ran with {}. Its results repeat with these versions on the same kind of processor. {}",
             code(&self.name),
             versions.join(", "),
             self.note
         );
-        (!versions.is_empty()).then(|| text.trim_end().to_owned())
+        Some(text.trim_end().to_owned())
     }
 }
 
@@ -135,11 +141,17 @@ impl Entrants {
         let Some(mut settings) = Model::new(manifest).race().cloned() else {
             return usage_error(format!("`{}` is not a race", race.paper.slug));
         };
+
         let mut baselines = self
             .baselines
             .clone()
             .unwrap_or_else(|| baselines(manifest, size));
-        if settings.reference.is_some() && self.problem.as_ref().is_some_and(|it| it.has_recipe) {
+        if settings.reference.is_some()
+            && self
+                .problem
+                .as_ref()
+                .is_some_and(|problem| problem.has_recipe)
+        {
             baselines.retain(|id| id != names::RECIPE);
             baselines.insert(0, names::RECIPE.to_owned());
             settings.reference = Some(names::RECIPE.to_owned());
@@ -147,6 +159,7 @@ impl Entrants {
                 .names
                 .insert(names::RECIPE.to_owned(), "your recipe".to_owned());
         }
+
         let has_speedups = !self.skips_speedups
             && settings
                 .reference
@@ -158,9 +171,21 @@ impl Entrants {
             name == Race::LEADERBOARD || has_speedups && name == Race::REFERENCE
         });
         prune_references(manifest);
+
         let ids = self.methods.iter().map(|method| &method.id);
         let methods = baselines.iter().chain(ids).map(|id| id.as_str().into());
         set_axis(manifest, size, "method", methods.collect())?;
+        self.add_names(manifest);
+        if let Some(problem) = &self.problem {
+            replace_problems(manifest, size, settings, problem)?;
+        }
+
+        manifest.claims = self.claims(&baselines);
+        self.replace_analyses(race, data, has_checks);
+        Ok(())
+    }
+
+    fn add_names(&self, manifest: &mut Manifest) {
         for Entrant { id, name, .. } in self.all() {
             // A class may have the display name of a baseline.
             for other in manifest.names.values_mut().filter(|other| *other == name) {
@@ -168,20 +193,26 @@ impl Entrants {
             }
             manifest.names.insert(id.clone(), name.clone());
         }
-        if let Some(problem) = &self.problem {
-            replace_problems(manifest, size, settings, problem)?;
-        }
+    }
 
-        let mut under_test: Vec<_> = self.methods.iter().map(|it| (&it.id, &it.name)).collect();
+    /// Returns a claim for each method, that it beats every baseline.
+    fn claims(&self, baselines: &[String]) -> Vec<Claim> {
+        let mut under_test: Vec<_> = self
+            .methods
+            .iter()
+            .map(|method| (&method.id, &method.name))
+            .collect();
         // The order of the files must not change the claims' ids.
         under_test.sort_by_key(|(_, name)| *name);
         if under_test.is_empty() {
             // The question is then which baseline is best.
-            under_test.extend(baselines.iter().zip(&baselines));
+            under_test.extend(baselines.iter().zip(baselines));
         }
+
+        let mut claims = Vec::new();
         for (index, (id, name)) in under_test.into_iter().enumerate() {
             let others = baselines.iter().filter(|baseline| *baseline != id);
-            manifest.claims.push(Claim {
+            claims.push(Claim {
                 id: entry_claim(index),
                 says: format!(
                     "With equal tuning, {name} reaches a higher mean score than every baseline."
@@ -190,17 +221,22 @@ impl Entrants {
                 ..Claim::default()
             });
         }
-        manifest.claims.retain(|claim| !claim.tests.is_empty());
-        let data = data
-            .iter()
-            .map(|option| format!("Replaced data: {}.", code(option)));
+        claims.retain(|claim| !claim.tests.is_empty());
+        claims
+    }
+
+    /// Replaces the analyses of the race's own results by notes on this run. `has_checks` says that the race has
+    /// further experiments, which were left out.
+    fn replace_analyses(&self, race: &mut LoadedPaper, data: &[String], has_checks: bool) {
         let notes: Vec<String> = data
+            .iter()
+            .map(|option| format!("Replaced data: {}.", code(option)))
             .chain(self.all().filter_map(Entrant::describe))
             .chain(self.warnings.iter().cloned())
             .collect();
-        for spec in &mut manifest.experiments {
-            let is_leaderboard = spec.name == Race::LEADERBOARD;
-            spec.analysis = if is_leaderboard {
+
+        for spec in &mut race.manifest.experiments {
+            spec.analysis = if spec.name == Race::LEADERBOARD {
                 notes.join("\n\n")
             } else if has_checks {
                 let slug = race.paper.slug;
@@ -211,22 +247,27 @@ impl Entrants {
                 String::new()
             };
         }
-        Ok(())
     }
 }
 
 /// Returns the ids of a race's own methods.
 pub(crate) fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
-    let leaderboard = manifest.experiment(Race::LEADERBOARD).into_iter();
-    let methods = leaderboard.flat_map(|spec| spec.axis_values("method", size));
-    methods.map(|method| method.to_string()).collect()
+    manifest
+        .experiment(Race::LEADERBOARD)
+        .into_iter()
+        .flat_map(|spec| spec.axis_values("method", size))
+        .map(|method| method.to_string())
+        .collect()
 }
 
 /// Sets an axis in every experiment that has it.
 fn set_axis(manifest: &mut Manifest, size: Size, axis: &str, values: Vec<Value>) -> Result<()> {
-    let specs = manifest.experiments.iter();
-    let specs = specs.filter(|spec| spec.axis_names().contains(&axis));
-    let names: Vec<String> = specs.map(|spec| spec.name.clone()).collect();
+    let names: Vec<String> = manifest
+        .experiments
+        .iter()
+        .filter(|spec| spec.axis_names().contains(&axis))
+        .map(|spec| spec.name.clone())
+        .collect();
     for (name, values) in names.iter().zip(std::iter::repeat_n(values, names.len())) {
         override_axis(manifest, size, name, axis, values).or_else(usage_error)?;
     }
@@ -275,6 +316,7 @@ fn replace_problems(
         let budgets = problem.budgets.iter().map(|budget| (*budget as i64).into());
         set_axis(manifest, size, "budget", budgets.collect())?;
     }
+
     for spec in &mut manifest.experiments {
         spec.datasets.clear();
         spec.later.clear();
@@ -282,28 +324,28 @@ fn replace_problems(
             "How well does your recipe do with fewer or more steps?".clone_into(&mut spec.question);
         }
     }
+
     manifest.paper.title = format!("Race “{}” on {}", manifest.paper.slug, problem.name);
-    manifest.names.extend(
-        problem
-            .metric
-            .clone()
-            .map(|name| (names::METRIC.to_owned(), name)),
-    );
+    if let Some(name) = &problem.metric {
+        manifest
+            .names
+            .insert(names::METRIC.to_owned(), name.clone());
+    }
     race.problems = format!("The problem is {}.", code(&problem.name));
     race.scope.clear();
     race.handicapped.clear();
-    if let Some(economy) = race.own_problem.filter(|_| size == Size::Quick) {
-        set_axis(
-            manifest,
-            size,
-            "trials",
-            vec![i64::from(economy.trials).into()],
-        )?;
+
+    if size == Size::Quick
+        && let Some(economy) = race.own_problem
+    {
+        let trials = i64::from(economy.trials);
+        set_axis(manifest, size, "trials", vec![trials.into()])?;
         manifest.remove_looks();
         for spec in &mut manifest.experiments {
             spec.replicates.set(size, economy.replicates);
         }
     }
+
     if problem.is_workload {
         WORKLOAD_RULES.clone_into(&mut manifest.paper.summary);
     } else {

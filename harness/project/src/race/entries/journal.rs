@@ -9,6 +9,7 @@ use harness_engine::{Plan, Progress};
 use harness_report::{ReportError, write_atomically};
 use kit_race::entry::Journal;
 use kit_race::{Entry, names};
+use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
 use crate::project::Project;
@@ -28,13 +29,10 @@ pub(crate) struct RunCache {
 
 impl RunCache {
     pub(crate) fn new(project: &Project, race: &str, problem: &str) -> Self {
+        let has_sources = project.config.facts.of_paper(race).is_some();
         Self {
             folder: project.store().join(FOLDER).join(problem),
-            sources: project
-                .config
-                .facts
-                .of_paper(race)
-                .map(|_| project.source_digest(race)),
+            sources: has_sources.then(|| project.source_digest(race)),
         }
     }
 
@@ -51,10 +49,11 @@ impl RunCache {
     }
 
     pub(crate) fn write(&self, key: &str, text: &str) -> Result<(), ReportError> {
-        let content = format!("{}\n{text}", digest(text));
-        self.path(key).map_or(Ok(()), |path| {
-            write_atomically(&path, content.as_bytes()).map(drop)
-        })
+        if let Some(path) = self.path(key) {
+            let content = format!("{}\n{text}", digest(text));
+            write_atomically(&path, content.as_bytes())?;
+        }
+        Ok(())
     }
 }
 
@@ -104,15 +103,15 @@ pub(crate) fn with_journal<T>(
     progress: &dyn Progress,
     execute: impl FnOnce() -> T,
 ) -> T {
-    let cell = plan
-        .jobs()
-        .first()
-        .map(|job| &job.cell)
-        .filter(|_| purpose != Purpose::Verify);
+    if purpose == Purpose::Verify {
+        return execute();
+    }
+    let cell = plan.jobs().first().map(|job| &job.cell);
     let problem = cell.and_then(|cell| Entry::find(cell.axes.get("problem")?.as_text()?));
     let Some((cell, problem)) = cell.zip(problem) else {
         return execute();
     };
+
     let (lines, received) = mpsc::channel::<String>();
     std::thread::scope(|scope| {
         scope.spawn(move || received.iter().for_each(|line| progress.notice(&line)));
@@ -127,32 +126,49 @@ pub(crate) fn with_journal<T>(
     })
 }
 
+/// A data file as a run read it. Each line of the list has these fields in this order.
+#[derive(Deserialize)]
+struct DataFile {
+    path: PathBuf,
+    size: u64,
+    modified_nanoseconds: i128,
+    /// Its SHA-256 digest; empty for a large file.
+    digest: String,
+}
+
+impl DataFile {
+    fn is_current(&self) -> bool {
+        let Ok(now) = fs::metadata(&self.path) else {
+            return false;
+        };
+        let modified = i128::from(now.mtime()) * 1_000_000_000 + i128::from(now.mtime_nsec());
+        now.len() == self.size && (modified == self.modified_nanoseconds || self.has_same_digest())
+    }
+
+    fn has_same_digest(&self) -> bool {
+        if self.digest.is_empty() {
+            return false;
+        }
+        let Ok(bytes) = fs::read(&self.path) else {
+            return false;
+        };
+
+        let expected = self.digest.chars().filter_map(|digit| digit.to_digit(16));
+        Sha256::digest(bytes)
+            .into_iter()
+            .flat_map(|byte| [byte >> 4, byte & 15])
+            .map(u32::from)
+            .eq(expected)
+    }
+}
+
 /// Returns whether a data file has changed since a run on this problem read it. `data_files.py` writes the list.
 pub(crate) fn has_stale_data(project: &Project, problem: &str) -> bool {
     let log =
         fs::read(project.store().join(FOLDER).join(problem).join(READ_LOG)).unwrap_or_default();
-    let mut files = log
-        .split(|byte| *byte == b'\n')
-        .filter_map(|line| serde_json::from_slice(line).ok());
-    files.any(
-        |(path, size, modified, digest): (PathBuf, u64, i128, String)| {
-            let has_digest = |bytes: Vec<u8>| {
-                let digits = Sha256::digest(bytes)
-                    .into_iter()
-                    .flat_map(|byte| [byte >> 4, byte & 15]);
-                digits
-                    .map(u32::from)
-                    .eq(digest.chars().filter_map(|digit| digit.to_digit(16)))
-            };
-            !fs::metadata(&path).is_ok_and(|now| {
-                let is_untouched = i128::from(now.mtime()) * 1_000_000_000
-                    + i128::from(now.mtime_nsec())
-                    == modified;
-                now.len() == size
-                    && (is_untouched || !digest.is_empty() && fs::read(&path).is_ok_and(has_digest))
-            })
-        },
-    )
+    log.split(|byte| *byte == b'\n')
+        .filter_map(|line| serde_json::from_slice::<DataFile>(line).ok())
+        .any(|file| !file.is_current())
 }
 
 /// Removes all journals from a store, and no other files. Leftovers are harmless.
@@ -163,7 +179,7 @@ pub(crate) fn remove_all(store: &Path) {
             && problem.file_type().is_ok_and(|kind| kind.is_dir())
         {
             for path in entries(&problem.path()).map(|entry| entry.path()) {
-                if path.ends_with(READ_LOG) || path.extension().is_some_and(|it| it == EXTENSION) {
+                if path.ends_with(READ_LOG) || path.extension() == Some(EXTENSION.as_ref()) {
                     drop(fs::remove_file(path));
                 }
             }

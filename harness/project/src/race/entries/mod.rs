@@ -31,16 +31,17 @@ impl Hooks for EntryHooks<'_> {
 
     /// If a user's file takes part in a failed cell, all of its other cells would fail too.
     fn fatal_error(&self, cell: &Cell, message: &str) -> Option<String> {
-        let ids = cell
+        let entries: Vec<_> = cell
             .axes
             .iter()
-            .filter_map(|(_, value)| Value::as_text(value));
-        let entries: Vec<_> = ids.filter_map(Entry::find).collect();
-        let failure = entries
-            .iter()
-            .find_map(|entry| entry.failure())
-            .map(str::to_owned);
-        failure.or_else(|| Some(format!("{}: {message}", entries.last()?.file().display())))
+            .filter_map(|(_, value)| Value::as_text(value))
+            .filter_map(Entry::find)
+            .collect();
+
+        if let Some(failure) = entries.iter().find_map(|entry| entry.failure()) {
+            return Some(failure.to_owned());
+        }
+        Some(format!("{}: {message}", entries.last()?.file().display()))
     }
 
     fn finish(&self, runs: &mut RunTable) {

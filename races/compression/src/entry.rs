@@ -34,6 +34,7 @@ pub(crate) fn connect<'a>(
         let session = entry.begin_with(PROTOCOL, &header, settings.values(), &[], check_stop)?;
         Ok::<_, CellError>(Box::new(RemoteCodec(session)))
     };
+
     let mut encoders: Vec<Box<dyn Encoder + 'a>> = Vec::new();
     for node in 0..problem.nodes {
         encoders.push(begin(Role::Encoder, node)?);
@@ -71,18 +72,19 @@ pub fn serve(tune: &[Parameter], codec: Codec) -> ExitCode {
             steps: header.steps,
             seed: header.seed,
         };
+
         if header.role == Role::Encoder {
-            let (mut encoder, mut message) = ((codec.encoder)(&problem, settings), Vec::new());
+            let mut encoder = (codec.encoder)(&problem, settings);
+            let mut message = Vec::new();
             loop {
                 message.clear();
                 encoder.encode(&connection.receive()?.to_values(), &mut message)?;
                 connection.send(Kind::Message, &message)?;
             }
         }
-        let (mut decoder, mut vector) = (
-            (codec.decoder)(&problem, settings),
-            vec![0.0; problem.dimension()],
-        );
+
+        let mut decoder = (codec.decoder)(&problem, settings);
+        let mut vector = vec![0.0; problem.dimension()];
         loop {
             vector.fill(0.0);
             let frame = connection.receive()?;

@@ -81,6 +81,7 @@ impl Experiment for RaceCell {
             parameters: &[&[STEP_SIZE], method_parameters].concat(),
             range_test: self.problem.range_test(self.budget.get()),
         };
+
         contest.run(cell, |all_settings, attempt| {
             let mut objective = prepared.begin(attempt.seeds.start, &check_stop)?;
             let settings = Settings::new(method_parameters, all_settings.values()[1..].to_vec());
@@ -94,6 +95,7 @@ impl Experiment for RaceCell {
                 steps: (self.steps.get() * attempt.budget).div_ceil(contest.budget),
                 seed: attempt.seeds.method,
             };
+
             let nodes = (0..NODES).map(|node| Problem {
                 node,
                 ..problem.clone()
@@ -108,6 +110,7 @@ impl Experiment for RaceCell {
                 Method::Entry(entry) => entry::connect(entry, &problem, &settings, &check_stop)?,
                 Method::Absent(id) => return Err(Entry::absent(id).into()),
             };
+
             let sgd = training::Sgd {
                 problem: &problem,
                 step_size: all_settings.values()[0],

@@ -27,6 +27,7 @@ pub(super) fn largest_magnitude(values: &[f64]) -> f64 {
 pub(super) fn write(writer: &mut BitWriter<'_>, values: &mut [f64], width: usize) {
     let levels = 1_i32 << (width - 1);
     let inverse = f64::from(levels) / largest_magnitude(values);
+
     let (mut product, mut square) = (0.0, 0.0);
     for value in values.iter_mut() {
         let level = ((value.abs() * inverse) as i32).min(levels - 1);
@@ -35,6 +36,7 @@ pub(super) fn write(writer: &mut BitWriter<'_>, values: &mut [f64], width: usize
         square += odd * odd;
         *value = odd;
     }
+
     let scale = round_to_bfloat16(product / square);
     writer.write_bfloat16(scale);
     for value in values {

@@ -16,9 +16,11 @@ pub(super) struct Momentum {
     inner: Box<dyn Decoder>,
     beta: f64,
     velocity: Vec<f64>,
-    /// The run's limits and node 0's use of them, as (steps, bytes).
-    limits: (u64, u64),
-    used: (u64, u64),
+    max_steps: u64,
+    max_bytes: u64,
+    /// The steps and bytes that node 0 has used.
+    steps: u64,
+    bytes: u64,
 }
 
 impl Momentum {
@@ -28,8 +30,10 @@ impl Momentum {
             inner,
             beta,
             velocity: vec![0.0; problem.dimension()],
-            limits: (problem.steps, problem.budget),
-            used: (0, 0),
+            max_steps: problem.steps,
+            max_bytes: problem.budget,
+            steps: 0,
+            bytes: 0,
         })
     }
 }
@@ -37,19 +41,23 @@ impl Momentum {
 impl Decoder for Momentum {
     fn decode(&mut self, node: usize, message: &[u8], out: &mut [f64]) -> Result<(), Stop> {
         self.inner.decode(node, message, out)?;
+
         let beta = self.beta;
         // The old velocity decays and enters the direction once per step.
         let (decay, carried) = if node == 0 {
-            self.used = (self.used.0 + 1, self.used.1 + message.len() as u64);
+            self.steps += 1;
+            self.bytes += message.len() as u64;
             (beta, beta * beta)
         } else {
             (1.0, 0.0)
         };
+
         let progress = f64::max(
-            self.used.0 as f64 / self.limits.0 as f64,
-            self.used.1 as f64 / self.limits.1 as f64,
+            self.steps as f64 / self.max_steps as f64,
+            self.bytes as f64 / self.max_bytes as f64,
         );
         let factor = (progress / WARM_UP).min(1.0);
+
         vectorised_call(
             #[inline(always)]
             || {

@@ -42,13 +42,8 @@ impl Format {
     fn new(problem: &Problem) -> Self {
         let bits = 8 * (problem.budget / problem.steps) as usize;
         let width = (2 + bits / problem.dimension()).clamp(3, grid::MAX_WIDTH);
-        let vector = |length: usize| grid::SCALE_BITS + width * length;
-        let cost = |rank| -> usize {
-            let terms = Self { rank, width }.terms(problem).into_iter();
-            terms
-                .map(|term| usize::from(term.rows > 1) * vector(term.rows) + vector(term.columns))
-                .sum()
-        };
+
+        let cost = |rank| Self { rank, width }.message_bits(problem);
         let mut rank = 2;
         while cost(rank + 1) <= bits && cost(rank + 1) > cost(rank) {
             rank += 1;
@@ -56,8 +51,17 @@ impl Format {
         Self { rank, width }
     }
 
+    fn message_bits(self, problem: &Problem) -> usize {
+        let vector = |length: usize| grid::SCALE_BITS + self.width * length;
+        self.terms(problem)
+            .into_iter()
+            .map(|term| usize::from(term.rows > 1) * vector(term.rows) + vector(term.columns))
+            .sum()
+    }
+
     fn terms(self, problem: &Problem) -> Vec<Term> {
-        let (mut terms, mut offset) = (Vec::new(), 0);
+        let mut terms = Vec::new();
+        let mut offset = 0;
         for (shape, size) in problem.shapes.iter().zip(problem.sizes()) {
             let (rows, columns) = match shape.first() {
                 Some(rows) if *rows < size => (*rows, size / rows),
@@ -74,13 +78,16 @@ impl Format {
         terms
     }
 
+    /// Returns the offset of each term, with its initial p and q.
     fn factors(self, problem: &Problem) -> Vec<(usize, Vec<f64>, Vec<f64>)> {
         let mut rng = seeded(problem.seed, 0);
-        let factors = |term: Term| {
-            let q = normal_vector(&mut rng, 1.0, term.columns);
-            (term.offset, vec![1.0; term.rows], q)
-        };
-        self.terms(problem).into_iter().map(factors).collect()
+        self.terms(problem)
+            .into_iter()
+            .map(|term| {
+                let q = normal_vector(&mut rng, 1.0, term.columns);
+                (term.offset, vec![1.0; term.rows], q)
+            })
+            .collect()
     }
 }
 
@@ -89,6 +96,7 @@ impl Format {
 fn encoder(problem: &Problem, format: Format) -> Box<dyn Encoder> {
     let mut factors = format.factors(problem);
     let mut residual = vec![0.0; problem.dimension()];
+
     Box::new(move |gradient: &[f64], message: &mut Vec<u8>| {
         axpy(1.0, gradient, &mut residual);
         let mut writer = BitWriter::new(message);
@@ -105,6 +113,7 @@ fn encoder(problem: &Problem, format: Format) -> Box<dyn Encoder> {
                 }
                 grid::write(&mut writer, p, format.width);
             }
+
             transposed_vector(matrix, p, q);
             divide(q, squared_norm(p));
             grid::write(&mut writer, q, format.width);

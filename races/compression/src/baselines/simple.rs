@@ -50,6 +50,7 @@ pub const ONE_BIT: Codec = Codec {
                 let mean = values.iter().find(|value| (**value < 0.0) == is_negative);
                 writer.write_bfloat16(mean.copied().unwrap_or_default());
             }
+
             for chunk in values.chunks(32) {
                 let signs = chunk
                     .iter()
@@ -85,17 +86,22 @@ fn levels(settings: &Settings<'_>) -> u32 {
 pub const QSGD: Codec = Codec {
     encoder: |problem, settings| {
         let levels = levels(settings);
-        let (mut quantiser, mut quantised) = (Quantised::new(levels), Message::default());
+        let mut quantiser = Quantised::new(levels);
+        let mut quantised = Message::default();
         let mut rng = seeded(problem.seed, problem.node as u64);
+
         Box::new(move |gradient: &[f64], message: &mut Vec<u8>| {
             // The quantiser divides the ℓ2 norm, so only its lowest `levels` levels are used.
-            let (length, largest) = (norm(gradient), largest_magnitude(gradient));
+            let length = norm(gradient);
+            let largest = largest_magnitude(gradient);
             quantiser.levels = ((f64::from(levels) * (length / largest)) as u32).max(levels);
             quantiser.compress(gradient, &mut rng, &mut quantised);
             let unit = length / f64::from(quantiser.levels);
+
             let mut writer = BitWriter::new(message);
             writer.write_bfloat16(unit);
             writer.write_gamma(quantised.indices.len() as u32 + 1);
+
             let mut next = 0;
             for (index, value) in quantised.indices.iter().zip(&quantised.values) {
                 writer.write_gamma(index + 1 - next);
@@ -112,6 +118,7 @@ pub const QSGD: Codec = Codec {
         Box::new(move |message: &[u8], out: &mut [f64]| {
             let mut reader = BitReader::new(message);
             let unit = reader.read_bfloat16();
+
             let mut next = 0;
             for _ in 1..reader.read_gamma() {
                 next += reader.read_gamma() as usize;

@@ -31,9 +31,13 @@ impl Format {
             let k = bits.saturating_sub(fixed) / (width + 1 + shift as usize);
             Self { k, width, shift }
         };
-        let widest = with_shift(dimension.ilog2());
-        let formats = (0..widest.shift).map(with_shift);
-        let best = formats.fold(widest, |best, it| if it.k > best.k { it } else { best });
+
+        let mut best = with_shift(dimension.ilog2());
+        for format in (0..dimension.ilog2()).map(with_shift) {
+            if format.k > best.k {
+                best = format;
+            }
+        }
         Self {
             k: best.k.clamp(1, dimension),
             ..best
@@ -48,12 +52,16 @@ pub const TOP_K: Codec = Codec {
     encoder: |problem, _| {
         let Format { k, width, shift } = Format::new(problem);
         let mut residual = vec![0.0; problem.dimension()];
-        let (mut selector, mut indices, mut values) = (Selector::new(), Vec::new(), Vec::new());
+        let mut selector = Selector::new();
+        let mut indices = Vec::new();
+        let mut values = Vec::new();
+
         Box::new(move |gradient: &[f64], message: &mut Vec<u8>| {
             axpy(1.0, gradient, &mut residual);
             selector.select(&residual, k, &mut indices);
             values.clear();
             values.extend(indices.iter().map(|index| residual[*index as usize]));
+
             let mut writer = BitWriter::new(message);
             grid::write(&mut writer, &mut values, width);
             let mut next = 0;

@@ -36,11 +36,13 @@ pub(crate) fn run(
     };
     let data = [facts.gap, facts.radius, facts.lipschitz];
     let mut session = entry.begin_with(PROTOCOL, &header, settings.values(), &data, check_stop)?;
+
     let mut x = vec![0.0; facts.nodes * facts.dimension];
-    let (mut reply, mut last_query) = (x.clone(), x.clone());
+    let mut reply = x.clone();
+    let mut last_query = x.clone();
     let expected = [Kind::Gradient, Kind::Gossip, Kind::Answer];
     loop {
-        let kind = session.receive_values(&expected, &mut x)?.0;
+        let (kind, _) = session.receive_values(&expected, &mut x)?;
         let served = match kind {
             Kind::Gradient => oracle.subgradients(&x, &mut reply),
             Kind::Gossip => oracle.gossip(&x, &mut reply),
@@ -51,6 +53,7 @@ pub(crate) fn run(
                 });
             }
         };
+
         // The refused request is not scored: the replay cannot check it, and gossip may carry any vector.
         if served == Err(Stop::Overspent) {
             return Ok(Answer {
@@ -59,6 +62,7 @@ pub(crate) fn run(
             });
         }
         served?;
+
         if kind == Kind::Gradient {
             std::mem::swap(&mut x, &mut last_query);
         }

@@ -61,11 +61,13 @@ impl Experiment for RaceCell {
             parameters: self.method.parameters(),
             range_test: None,
         };
+
         contest.run(cell, |settings, attempt| {
             let is_final = attempt.is_final();
             let instance = &instances[usize::from(is_final)];
             let mut oracle =
                 MeteredOracle::new(instance, self.problem.delay, attempt, &check_stop)?;
+
             let entry = match &self.method {
                 Method::Baseline(baseline) => {
                     let answer = (baseline.method)(&mut oracle, settings)?;
@@ -74,11 +76,14 @@ impl Experiment for RaceCell {
                 Method::Entry(entry) => entry,
                 Method::Absent(id) => return Err(Entry::absent(id).into()),
             };
+
             let run = |oracle: &mut dyn Oracle| entry::run(entry, oracle, settings, &check_stop);
             if !is_final {
                 let answer = run(&mut oracle)?;
                 return oracle.error(&answer.rows);
             }
+
+            // The scored run is replayed, to check that its nodes communicate only by gossip.
             let mut recording = Recording::new(&mut oracle);
             let answer = run(&mut recording)?;
             let node = cell.replicate() as usize % recording.facts().nodes;
@@ -86,6 +91,7 @@ impl Experiment for RaceCell {
             if let Some(violation) = recording.violation(node, &answer.rows, replay)? {
                 return Err(entry.refuse(&violation).into());
             }
+
             let error = oracle.error(&answer.rows);
             if answer.is_truncated {
                 attempt.record_truncation();

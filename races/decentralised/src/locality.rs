@@ -49,6 +49,7 @@ impl<'a> Recording<'a> {
             next: 0,
             node,
         };
+
         let evidence = match run(&mut replay) {
             Err(Stop::Failed(error)) => return Err(error.into()),
             Err(_) => format!("oracle call {}", replay.next + 1),
@@ -57,6 +58,7 @@ impl<'a> Recording<'a> {
             }
             Ok(_) => "the returned answer".to_owned(),
         };
+
         Ok(Some(format!(
             "refused: the method mixes nodes without communicating. When only node {node}'s replies were \
              changed, other nodes' rows changed in {evidence}. Combine rows only through `gossip`, take \
@@ -94,20 +96,25 @@ struct Replay<'a> {
 
 impl Replay<'_> {
     fn others_agree(&self, recorded: &[f64], replayed: &[f64]) -> bool {
-        let mut pairs = recorded.iter().zip(replayed).enumerate();
-        pairs.all(|(index, (a, b))| {
-            a.to_bits() == b.to_bits() || index / self.facts.dimension == self.node
-        })
+        recorded
+            .iter()
+            .zip(replayed)
+            .enumerate()
+            .all(|(index, (a, b))| {
+                a.to_bits() == b.to_bits() || index / self.facts.dimension == self.node
+            })
     }
 
     fn reply(&mut self, is_gossip: bool, x: &[f64], out: &mut [f64]) -> Result<(), Stop> {
         // The recorded run may have ended by exceeding its budget.
         let call = self.calls.get(self.next).ok_or(Stop::Overspent)?;
-        let call = Some(call)
-            .filter(|call| call.is_gossip == is_gossip && self.others_agree(&call.request, x));
-        // Any stop ends the replay; `violation` reports where.
-        out.copy_from_slice(&call.ok_or(Stop::Diverged)?.reply);
+        if call.is_gossip != is_gossip || !self.others_agree(&call.request, x) {
+            // Any stop ends the replay; `violation` reports where.
+            return Err(Stop::Diverged);
+        }
+        out.copy_from_slice(&call.reply);
         self.next += 1;
+
         let dimension = self.facts.dimension;
         // Changes sign and size, so that neither signs nor norms of the row can leak unnoticed.
         for entry in &mut out[self.node * dimension..][..dimension] {

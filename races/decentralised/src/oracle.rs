@@ -68,6 +68,7 @@ impl<'a, 'b> MeteredOracle<'a, 'b> {
     ) -> Result<Self, Stop> {
         let functions = &instance.functions;
         attempt.begin(|| Ok(worst_error(instance, &vec![0.0; functions.dimension()])))?;
+
         let facts = Facts {
             nodes: functions.nodes(),
             dimension: functions.dimension(),
@@ -104,14 +105,14 @@ impl<'a, 'b> MeteredOracle<'a, 'b> {
 }
 
 /// Returns the largest error among the rows, each projected onto the feasible ball.
-fn worst_error(Instance { functions, .. }: &Instance, x: &[f64]) -> f64 {
-    let error = |row: &[f64]| {
-        let scale = (functions.radius() / norm(row)).min(1.0);
-        let projected: Vec<f64> = row.iter().map(|entry| scale * entry).collect();
-        functions.average(&projected) - functions.optimum()
-    };
+fn worst_error(instance: &Instance, x: &[f64]) -> f64 {
+    let functions = &instance.functions;
     x.chunks_exact(functions.dimension())
-        .map(error)
+        .map(|row| {
+            let scale = (functions.radius() / norm(row)).min(1.0);
+            let projected: Vec<f64> = row.iter().map(|entry| scale * entry).collect();
+            functions.average(&projected) - functions.optimum()
+        })
         .fold(0.0, f64::max)
 }
 

@@ -53,11 +53,13 @@ const PROBLEMS: [ProblemName; 6] = [
 impl<'de> Deserialize<'de> for ProblemName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
-        let found = PROBLEMS.into_iter().find(|problem| problem.name == name);
-        let names = || PROBLEMS.map(|problem| problem.name).join(", ");
-        found.ok_or_else(|| {
-            D::Error::custom(format!("unknown problem `{name}`; expected {}", names()))
-        })
+        PROBLEMS
+            .into_iter()
+            .find(|problem| problem.name == name)
+            .ok_or_else(|| {
+                let names = PROBLEMS.map(|problem| problem.name).join(", ");
+                D::Error::custom(format!("unknown problem `{name}`; expected {names}"))
+            })
     }
 }
 
@@ -104,6 +106,7 @@ impl Instances {
         } = self.problem;
         let mut rng = setup.substream(stream, name)?;
         let graph = Graph::new(&Network::Of(graph), nodes, &mut rng)?;
+
         let functions: Box<dyn Functions> = if let Some(table) = table {
             let data = setup.dataset(table.dataset())?;
             Box::new(Hinge::try_new(

@@ -35,12 +35,15 @@ fn descend(
     let facts = oracle.facts();
     let steps = facts.budget / (1 + rounds * facts.delay);
     let mut x = vec![0.0; facts.nodes * facts.dimension];
-    let (mut previous, mut reply) = (x.clone(), x.clone());
+    let mut previous = x.clone();
+    let mut reply = x.clone();
+
     for t in 0..steps {
         let size = facts.radius / facts.lipschitz * step_size(1.0 - t as f64 / steps as f64);
         oracle.subgradients(&x, &mut reply)?;
         axpy(-size, &reply, &mut x);
-        average(oracle, rounds, &mut x, [&mut previous, &mut reply])?;
+        average(oracle, rounds, &mut x, &mut previous, &mut reply)?;
+
         for row in x.chunks_exact_mut(facts.dimension) {
             let scale = facts.radius / norm(row);
             if scale < 1.0 {
@@ -54,17 +57,22 @@ fn descend(
 /// Averages the rows of x by Chebyshev's semi-iterative method (Golub and Varga 1961).
 ///
 /// One round is plain gossip with the best weight, x ← x − 2Wx/(1 + γ).
+/// `previous` and `product` are buffers.
 fn average(
     oracle: &mut dyn Oracle,
     rounds: u64,
     x: &mut Vec<f64>,
-    [previous, product]: [&mut Vec<f64>; 2],
+    previous: &mut Vec<f64>,
+    product: &mut [f64],
 ) -> Result<(), Stop> {
     let Facts { gap, .. } = oracle.facts();
-    let (weight, contraction) = (2.0 / (1.0 + gap), (1.0 - gap) / (1.0 + gap));
+    let weight = 2.0 / (1.0 + gap);
+    let contraction = (1.0 - gap) / (1.0 + gap);
+
     oracle.gossip(x, product)?;
     previous.copy_from_slice(x);
     axpy(-weight, product, x);
+
     let mut relaxation = 2.0;
     for _ in 1..rounds {
         relaxation = 1.0 / (1.0 - 0.25 * contraction * contraction * relaxation);

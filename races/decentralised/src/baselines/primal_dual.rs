@@ -34,6 +34,7 @@ pub(super) fn tail(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<V
     let count = method.outer.div_ceil(2).max(1);
     let total = (count * (count + 1) / 2) as f64;
     let weight = |iterate: u64| (iterate + count).saturating_sub(method.outer) as f64 / total;
+
     let facts = oracle.facts();
     let mut average = vec![0.0; facts.nodes * facts.dimension];
     let mut queries = 0;
@@ -44,6 +45,7 @@ pub(super) fn tail(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<V
         }
         queries += 1;
     });
+
     let last = method.run(&mut network).last;
     network.status?;
     axpy(weight(method.outer), &last, &mut average);

@@ -132,7 +132,8 @@ impl RaceCell {
     fn train(
         &self,
         cell: &CellContext<'_>,
-        (problem, method): (&Problem, &Method<Optimiser>),
+        problem: &Problem,
+        method: &Method<Optimiser>,
         settings: &Settings<'_>,
         attempt: &mut Attempt<'_>,
     ) -> Result<f64, Stop> {
@@ -149,15 +150,12 @@ impl RaceCell {
                     Initialisation::Standard => &[],
                     Initialisation::Tuned => workload.tuned_scales(),
                 };
-                Box::new(Training::new(
-                    workload.network(self.model),
-                    scales,
-                    seed,
-                    split,
-                ))
+                let network = workload.network(self.model);
+                Box::new(Training::new(network, scales, seed, split))
             }
             Problem::Own(entry) => Prepared::begin(entry, seed, &check_stop)?,
         };
+
         let baseline =
             |baseline: &Optimiser, oracle: &mut dyn Oracle| (baseline.method)(oracle, settings);
         optimise(
@@ -178,33 +176,41 @@ impl Experiment for RaceCell {
         let workload = problem.pytorch_model();
         let method = match &self.method {
             Competitor::Method(method) => Some(method),
-            _ if workload.is_some_and(|it| it.traits().has_recipe) => None,
+            _ if workload.is_some_and(|workload| workload.traits().has_recipe) => None,
             Competitor::Reference => Some(&adamw),
             Competitor::Recipe => return Err(no_recipe()),
         };
+
         let transferred = self.transferred();
+        let parameters: &[Parameter] = match (&transferred, method) {
+            (Some(ranges), _) => ranges,
+            (None, Some(method)) => method.parameters(),
+            (None, None) => &[],
+        };
         let contest = Contest {
             problem: self.problem.name(),
             budget: self.budget.get(),
             trials: self.trials.size(),
-            parameters: transferred
-                .as_ref()
-                .map_or(method.map_or(&[][..], Method::parameters), |it| it),
+            parameters,
             range_test: problem.range_test(self.budget.get()),
         };
         if let Some(workload) = workload {
             return self.run_on_model(cell, contest, workload, method);
         }
+
         let method = method.ok_or_else(no_recipe)?;
         let mut search = Search::NARROWING;
         search.records_untried = matches!(method, Method::Entry(_));
         if transferred.is_some() {
             search.narrowing = Some(2.0);
         }
+
         let is_tuned_once = self.tuning == Tuning::Once || matches!(*problem, Problem::Own(_));
-        let shared = is_tuned_once
-            .then(|| cell.shared::<TuningSetup>())
-            .transpose()?;
+        let shared = if is_tuned_once {
+            Some(cell.shared::<TuningSetup>()?)
+        } else {
+            None
+        };
         search.shared = shared.as_deref();
         if matches!(*problem, Problem::BuiltIn(_)) {
             search.further_runs = self.runs.map_or(0, |runs| runs.size() - 1);
@@ -217,7 +223,7 @@ impl Experiment for RaceCell {
         let outcome = contest.run_with(cell, search, |settings, attempt| {
             // A range test is shorter in proportion.
             attempt.budget = (attempt.budget * self.steps()).div_ceil(contest.budget);
-            let result = self.train(cell, (&problem, method), settings, attempt);
+            let result = self.train(cell, &problem, method, settings, attempt);
             if attempt.is_final() {
                 // A run without progress scores 0, as if it had stayed at its start.
                 let initial = attempt.initial_error();
@@ -225,6 +231,7 @@ impl Experiment for RaceCell {
             }
             result
         })?;
+
         let loss = total_loss / (search.further_runs + 1) as f64;
         cell.scalars(&[
             (names::LOSS, loss),

@@ -66,6 +66,7 @@ pub(crate) fn train(
         }
         Some(Method::Absent(id)) => return Err(Entry::absent(id)),
     }
+
     let mut session = workload.begin_with(PROTOCOL, &header, settings.values(), &[], check_stop)?;
     loop {
         let frame = session.receive(&[Kind::Gradient, Kind::Message])?;

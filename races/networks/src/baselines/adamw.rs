@@ -27,26 +27,26 @@ pub(super) fn changed_adamw(
     settings: &Settings<'_>,
     change: Change,
 ) -> Result<Vec<f64>, Stop> {
-    let beta_2 = if let Change::Beta2(beta) = change {
-        beta
-    } else {
-        BETA_2
+    let beta_2 = match change {
+        Change::Beta2(beta) => beta,
+        _ => BETA_2,
     };
-    let warm_up = if let Change::WarmUp(fraction) = change {
-        fraction
-    } else {
-        WARM_UP
+    let warm_up = match change {
+        Change::WarmUp(fraction) => fraction,
+        _ => WARM_UP,
     };
     let schedule = Schedule::new(oracle, settings, warm_up);
     let mut adam = new_adam(oracle, [momentum(settings), beta_2]);
     let layers = oracle.layers();
+
     iterate(
         oracle,
         #[inline(always)]
         |t, x, gradient| {
             adam.begin();
             for layer in &layers {
-                let (x, mut rate) = (&mut x[layer.range.clone()], schedule.at(t));
+                let x = &mut x[layer.range.clone()];
+                let mut rate = schedule.at(t);
                 match change {
                     Change::Rate(kind, factor) if kind == layer.kind => rate *= factor,
                     Change::WeightDecay(decay) if layer.shape.len() > 1 => {
@@ -54,6 +54,7 @@ pub(super) fn changed_adamw(
                     }
                     _ => {}
                 }
+
                 adam.set_step_size(rate);
                 adam.update(layer.range.start, x, &gradient[layer.range.clone()]);
             }

@@ -1,23 +1,22 @@
 //! Nesterov momentum, Lion and schedule-free AdamW.
 
-use harness_numerics::kernels::norm;
 use kit_race::{Settings, Stop};
 use optimisers::Oracle;
 
-use super::{BETA_2, EPSILON, MAX_NORM, Schedule, WARM_UP, iterate, momentum};
+use super::{BETA_2, EPSILON, Schedule, WARM_UP, clipping_factor, iterate, momentum};
 
 /// SGD with Nesterov momentum in PyTorch's form, and gradient clipping.
 pub fn nesterov(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (schedule, beta) = (Schedule::new(oracle, settings, WARM_UP), momentum(settings));
+    let schedule = Schedule::new(oracle, settings, WARM_UP);
+    let beta = momentum(settings);
     let mut velocity = vec![0.0; oracle.start().len()];
+
     iterate(
         oracle,
         #[inline(always)]
         |t, x, gradient| {
-            let (rate, clip) = (
-                schedule.at(t),
-                (MAX_NORM / (norm(gradient) + 1e-6)).min(1.0),
-            );
+            let rate = schedule.at(t);
+            let clip = clipping_factor(gradient);
             for ((x, v), g) in x.iter_mut().zip(&mut velocity).zip(gradient) {
                 *v = beta * *v + clip * g;
                 *x -= rate * (clip * g + beta * *v);
@@ -30,8 +29,10 @@ pub fn nesterov(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<
 ///
 /// The default β₂ = 0.99 is too slow for a few hundred steps.
 pub fn lion(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (schedule, beta) = (Schedule::new(oracle, settings, WARM_UP), momentum(settings));
+    let schedule = Schedule::new(oracle, settings, WARM_UP);
+    let beta = momentum(settings);
     let mut average = vec![0.0; oracle.start().len()];
+
     iterate(
         oracle,
         #[inline(always)]
@@ -51,9 +52,15 @@ pub fn lion(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>
 /// The iterate z takes `RMSProp` steps, and x is its mean weighted by the squared rates. Gradients are
 /// evaluated at y = βx + (1 − β)z, and the answer is x.
 pub fn schedule_free(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (schedule, beta) = (Schedule::new(oracle, settings, WARM_UP), momentum(settings));
-    let (mut x, mut z) = (oracle.start(), oracle.start());
-    let (mut second_moment, mut beta_2_power, mut total_weight) = (vec![0.0; x.len()], 1.0, 0.0);
+    let schedule = Schedule::new(oracle, settings, WARM_UP);
+    let beta = momentum(settings);
+
+    let mut x = oracle.start();
+    let mut z = oracle.start();
+    let mut second_moment = vec![0.0; x.len()];
+    let mut beta_2_power = 1.0;
+    let mut total_weight = 0.0;
+
     iterate(
         oracle,
         #[inline(always)]
@@ -61,7 +68,9 @@ pub fn schedule_free(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result
             let rate = schedule.warmed_up(t);
             beta_2_power *= BETA_2;
             total_weight += rate * rate;
-            let (weight, correction) = (rate * rate / total_weight, 1.0 / (1.0 - beta_2_power));
+            let weight = rate * rate / total_weight;
+            let correction = 1.0 / (1.0 - beta_2_power);
+
             let state = x.iter_mut().zip(&mut z).zip(&mut second_moment);
             for (((x, z), v), (y, g)) in state.zip(y.iter_mut().zip(gradient)) {
                 *v = BETA_2 * *v + (1.0 - BETA_2) * g * g;

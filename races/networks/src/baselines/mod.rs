@@ -17,7 +17,7 @@ mod strong_adam;
 
 use std::borrow::Cow;
 
-use harness_numerics::kernels::vectorised_call;
+use harness_numerics::kernels::{norm, vectorised_call};
 use kit_optimisers::{Adam, Betas};
 use kit_race::{Baseline, Parameter, Range, Settings, Stop, names};
 use optimisers::{Layer, LayerKind, MethodFn, Oracle};
@@ -142,10 +142,16 @@ impl Baseline for Optimiser {
 
 /// Returns the setting `momentum`, which is a number or a choice among numbers.
 pub(crate) fn momentum(settings: &Settings<'_>) -> f64 {
-    let chosen = settings
+    settings
         .choice("momentum")
-        .and_then(|text| text.parse().ok());
-    chosen.unwrap_or(settings["momentum"])
+        .and_then(|text| text.parse().ok())
+        .unwrap_or(settings["momentum"])
+}
+
+/// Returns the factor that limits a gradient to [`MAX_NORM`], as in PyTorch's `clip_grad_norm_`.
+#[inline(always)]
+fn clipping_factor(gradient: &[f64]) -> f64 {
+    (MAX_NORM / (norm(gradient) + 1e-6)).min(1.0)
 }
 
 /// A learning rate that rises linearly and then falls linearly to 0.
@@ -217,5 +223,6 @@ fn new_adam(oracle: &dyn Oracle, betas: [f64; 2]) -> Adam<f64> {
 /// Returns a tensor's rows and columns, with all axes but the first flattened; `None` for a vector.
 fn matrix_shape(layer: &Layer) -> Option<(usize, usize)> {
     let rows = *layer.shape.first().filter(|rows| **rows > 1)?;
-    Some((rows, layer.range.len() / rows)).filter(|(_, columns)| *columns > 1)
+    let columns = layer.range.len() / rows;
+    (columns > 1).then_some((rows, columns))
 }

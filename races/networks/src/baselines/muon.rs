@@ -16,10 +16,15 @@ const NEWTON_SCHULZ_STEPS: usize = 5;
 /// A matrix update is scaled by 0.2 √max(rows, columns) to match AdamW's size (Liu et al. 2025), so one
 /// learning rate serves both.
 pub fn muon(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (schedule, beta) = (Schedule::new(oracle, settings, WARM_UP), momentum(settings));
+    let schedule = Schedule::new(oracle, settings, WARM_UP);
+    let beta = momentum(settings);
+    let layers = oracle.layers();
+
     let mut adam = new_adam(oracle, [0.9, BETA_2]);
     let mut average = vec![0.0; oracle.start().len()];
-    let (layers, mut direction, mut buffers) = (oracle.layers(), Vec::new(), Buffers::default());
+    let mut direction = Vec::new();
+    let mut buffers = Buffers::default();
+
     iterate(
         oracle,
         #[inline(always)]
@@ -27,24 +32,24 @@ pub fn muon(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>
             adam.set_step_size(schedule.at(t));
             adam.begin();
             for layer in &layers {
-                let (x, gradient) = (&mut x[layer.range.clone()], &gradient[layer.range.clone()]);
-                let Some((rows, columns)) =
-                    matrix_shape(layer).filter(|_| layer.kind == LayerKind::Matrix)
+                let x = &mut x[layer.range.clone()];
+                let gradient = &gradient[layer.range.clone()];
+                let (LayerKind::Matrix, Some((rows, columns))) = (layer.kind, matrix_shape(layer))
                 else {
                     adam.update(layer.range.start, x, gradient);
                     continue;
                 };
+
                 direction.resize(x.len(), 0.0);
                 let state = average[layer.range.clone()].iter_mut().zip(&mut direction);
                 for ((m, direction), g) in state.zip(gradient) {
                     *m = beta * *m + (1.0 - beta) * g;
                     *direction = beta * *m + (1.0 - beta) * g;
                 }
+
                 let step = schedule.at(t) * 0.2 * (rows.max(columns) as f64).sqrt();
-                for (x, update) in x
-                    .iter_mut()
-                    .zip(buffers.orthogonalise(&direction, rows, columns))
-                {
+                let orthogonal = buffers.orthogonalise(&direction, rows, columns);
+                for (x, update) in x.iter_mut().zip(orthogonal) {
                     *x -= step * f64::from(*update);
                 }
             }
@@ -69,20 +74,22 @@ impl Buffers {
             gram,
             polynomial,
         } = self;
-        let (n, scale, [a, b, c]) = (
-            rows.min(columns),
-            1.0 / norm(matrix).max(1e-7),
-            COEFFICIENTS,
-        );
+        let [a, b, c] = COEFFICIENTS;
+        let n = rows.min(columns);
+        let is_wide = rows <= columns;
+
+        let scale = 1.0 / norm(matrix).max(1e-7);
         x.clear();
         x.extend(matrix.iter().map(|entry| (scale * entry) as f32));
         next.resize(x.len(), 0.0);
         gram.resize(n * n, 0.0);
+
         for _ in 0..NEWTON_SCHULZ_STEPS {
             // The polynomial acts on the shorter side.
-            let (view, is_wide) = (Matrix::new(x, rows, columns), rows <= columns);
+            let view = Matrix::new(x, rows, columns);
             let wide = if is_wide { view } else { view.t() };
             multiply(wide, wide.t(), gram);
+
             polynomial.clone_from(gram);
             blend_product(
                 b,
@@ -95,6 +102,7 @@ impl Buffers {
                 .iter_mut()
                 .step_by(n + 1)
                 .for_each(|entry| *entry += a);
+
             let polynomial = Matrix::new(polynomial, n, n);
             if is_wide {
                 multiply(polynomial, view, next);

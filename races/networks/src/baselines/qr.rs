@@ -27,6 +27,7 @@ impl Householder {
             projection,
         } = self;
         let n = *n;
+
         vectorised_call(
             #[inline(always)]
             || {
@@ -46,6 +47,7 @@ impl Householder {
                     } else {
                         0.0
                     };
+
                     reflector[k..]
                         .iter_mut()
                         .zip(column())
@@ -53,6 +55,8 @@ impl Householder {
                     reflector[k] = (scale * head) as f32;
                     reflect(matrix, k, reflector, projection);
                 }
+
+                // Q is the product of the reflections.
                 matrix.fill(0.0);
                 matrix
                     .iter_mut()
@@ -70,15 +74,18 @@ impl Householder {
 #[inline(always)]
 fn reflect(matrix: &mut [f32], k: usize, v: &[f32], projection: &mut [f32]) {
     // Starting at a multiple of 32 columns spares the loops a scalar remainder.
-    let (n, start) = (v.len(), k / 32 * 32);
+    let start = k / 32 * 32;
+    let n = v.len();
     let projection = &mut projection[start..];
     projection.fill(0.0);
+
     for (row, v) in matrix.chunks_exact(n).zip(v).skip(k) {
         projection
             .iter_mut()
             .zip(&row[start..])
             .for_each(|(p, entry)| *p += v * entry);
     }
+
     for (row, v) in matrix.chunks_exact_mut(n).zip(v).skip(k) {
         row[start..]
             .iter_mut()

@@ -18,19 +18,24 @@ const MAX_ORDER: usize = 10_000;
 
 /// SOAP with its authors' defaults. A convolution is a matrix with one row per output channel.
 pub fn soap(oracle: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (schedule, beta) = (Schedule::new(oracle, settings, WARM_UP), momentum(settings));
+    let schedule = Schedule::new(oracle, settings, WARM_UP);
+    let beta = momentum(settings);
     let layers = oracle.layers();
     let mut states: Vec<State> = layers.iter().map(State::new).collect();
-    let mut powers = [1.0, 1.0];
+    let mut beta_1_power = 1.0;
+    let mut beta_2_power = 1.0;
+
     iterate(
         oracle,
         #[inline(always)]
         |t, x, gradient| {
             // The first gradient only initialises the bases, so that none is rotated by itself.
             if t > 0 {
-                powers = [powers[0] * beta, powers[1] * f64::from(BETA_2)];
+                beta_1_power *= beta;
+                beta_2_power *= f64::from(BETA_2);
             }
-            let step = schedule.at(t) * (1.0 - powers[1]).sqrt() / (1.0 - powers[0]);
+            let step = schedule.at(t) * (1.0 - beta_2_power).sqrt() / (1.0 - beta_1_power);
+
             for (layer, state) in layers.iter().zip(&mut states) {
                 let pairs = state
                     .gradient
@@ -83,12 +88,14 @@ impl State {
         if let Some(rotation) = &mut self.rotation {
             rotation.forward(&mut self.direction);
         }
+
         let moments = self.first_moment.iter_mut().zip(&mut self.second_moment);
         for ((m, v), g) in moments.zip(&mut self.direction) {
             *m = beta * *m + (1.0 - beta) * *g;
             *v = BETA_2 * *v + (1.0 - BETA_2) * *g * *g;
             *g = *m / (v.sqrt() + EPSILON as f32);
         }
+
         if let Some(rotation) = &mut self.rotation {
             rotation.back(&mut self.direction);
         }
@@ -100,7 +107,8 @@ impl State {
         let Some(rotation) = &mut self.rotation else {
             return;
         };
-        let (rows, columns) = (rotation.left.order, rotation.right.order);
+
+        let (rows, columns) = rotation.shape();
         let g = Matrix::new(&self.gradient, rows, columns);
         blend_product(
             BETA_2,
@@ -116,6 +124,7 @@ impl State {
             g,
             &mut rotation.right.preconditioner,
         );
+
         if t == 0 {
             rotation.initialise(&self.gradient);
         } else if t.is_multiple_of(FREQUENCY) {
@@ -123,6 +132,7 @@ impl State {
             rotation.left.refine();
             rotation.right.refine();
             rotation.forward(&mut self.first_moment);
+
             // The second moments only follow the new order of the eigenvectors.
             rotation.buffer.copy_from_slice(&self.second_moment);
             for (row, i) in self
@@ -181,13 +191,15 @@ impl Rotation {
     }
 }
 
+/// Replaces a matrix of this shape by the product `left` × `matrix` × `right`.
 fn sandwich(
     left: Matrix<'_>,
     matrix: &mut [f32],
     right: Matrix<'_>,
-    (rows, columns): (usize, usize),
+    shape: (usize, usize),
     buffer: &mut [f32],
 ) {
+    let (rows, columns) = shape;
     multiply(left, Matrix::new(matrix, rows, columns), buffer);
     multiply(Matrix::new(buffer, rows, columns), right, matrix);
 }
@@ -244,6 +256,7 @@ impl Side {
             qr,
         } = self;
         let n = *n;
+
         multiply(
             Matrix::new(preconditioner, n, n),
             Matrix::new(basis, n, n),
@@ -257,6 +270,7 @@ impl Side {
                 .zip(p)
                 .for_each(|((value, q), p)| *value += q * p);
         }
+
         ranking.sort_unstable_by(|i, j| eigenvalues[*j].total_cmp(&eigenvalues[*i]).then(i.cmp(j)));
         for (q, p) in basis.chunks_exact_mut(n).zip(product.chunks_exact(n)) {
             q.iter_mut().zip(&*ranking).for_each(|(q, j)| *q = p[*j]);

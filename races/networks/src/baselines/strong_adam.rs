@@ -1,10 +1,9 @@
 //! The best recipe that we found for Adam, and further changes to it that measure the race's resolution.
 
-use harness_numerics::kernels::norm;
 use kit_race::{Settings, Stop};
 use optimisers::{LayerKind, Oracle};
 
-use super::{EPSILON, MAX_NORM, iterate_from, momentum};
+use super::{EPSILON, clipping_factor, iterate_from, momentum};
 use crate::workloads::{Scales, scale_of};
 
 /// The settings that are not tuned. Lengths are fractions of the steps.
@@ -81,8 +80,10 @@ impl Recipe {
     }
 
     fn rate_factor(&self, kind: LayerKind) -> f64 {
-        let mut factors = self.rate_factors.iter();
-        factors.find(|it| it.0 == kind).map_or(1.0, |it| it.1)
+        self.rate_factors
+            .iter()
+            .find(|(listed, _)| *listed == kind)
+            .map_or(1.0, |(_, factor)| *factor)
     }
 
     pub(super) fn run(
@@ -90,45 +91,58 @@ impl Recipe {
         oracle: &mut dyn Oracle,
         settings: &Settings<'_>,
     ) -> Result<Vec<f64>, Stop> {
-        let (peak, beta_1, beta_2) = (settings["rate"], momentum(settings), self.beta_2);
-        let (steps, layers, mut start) = (oracle.budget() as f64, oracle.layers(), oracle.start());
+        let peak = settings["rate"];
+        let beta_1 = momentum(settings);
+        let beta_2 = self.beta_2;
+        let steps = oracle.budget() as f64;
+        let layers = oracle.layers();
+
+        let mut start = oracle.start();
         for layer in &layers {
             let scale = scale_of(self.initial_scales, &layer.name);
             start[layer.range.clone()]
                 .iter_mut()
                 .for_each(|x| *x *= scale);
         }
-        let (mut first, mut second) = (vec![0.0; start.len()], vec![0.0; start.len()]);
-        let (mut average, weight) = (start.clone(), 1.0 / (self.averaging * steps).max(1.0));
-        let (mut power_1, mut power_2) = (1.0, 1.0);
+
+        let mut first_moment = vec![0.0; start.len()];
+        let mut second_moment = vec![0.0; start.len()];
+        let mut beta_1_power = 1.0;
+        let mut beta_2_power = 1.0;
+        let mut average = start.clone();
+        let weight = 1.0 / (self.averaging * steps).max(1.0);
+
         iterate_from(
             oracle,
             start,
             #[inline(always)]
             |t, x, gradient| {
-                (power_1, power_2) = (power_1 * beta_1, power_2 * beta_2);
-                let clip = (MAX_NORM / (norm(gradient) + 1e-6)).min(1.0);
+                beta_1_power *= beta_1;
+                beta_2_power *= beta_2;
+                let clip = clipping_factor(gradient);
                 // Nesterov's mixture of the momentum and the gradient, with Dozat's bias corrections.
-                let (of_m, of_g) = (
-                    beta_1 / (1.0 - power_1 * beta_1),
-                    (1.0 - beta_1) / (1.0 - power_1),
-                );
-                let correction = 1.0 / (1.0 - power_2);
+                let m_weight = beta_1 / (1.0 - beta_1_power * beta_1);
+                let g_weight = (1.0 - beta_1) / (1.0 - beta_1_power);
+                let correction = 1.0 / (1.0 - beta_2_power);
+
                 for layer in &layers {
                     let rate = peak * self.schedule(t as f64, steps) * self.rate_factor(layer.kind);
                     let kept = 1.0 - rate * self.weight_decay * f64::from(layer.shape.len() > 1);
                     let range = || layer.range.clone();
-                    let moments = first[range()].iter_mut().zip(&mut second[range()]);
+                    let moments = first_moment[range()]
+                        .iter_mut()
+                        .zip(&mut second_moment[range()]);
                     for ((m, v), (x, g)) in
                         moments.zip(x[range()].iter_mut().zip(&gradient[range()]))
                     {
                         let g = clip * g;
                         *m += (1.0 - beta_1) * (g - *m);
                         *v += (1.0 - beta_2) * (g * g - *v);
-                        *x = kept * *x
-                            - rate * (of_m * *m + of_g * g) / ((*v * correction).sqrt() + EPSILON);
+                        let direction = m_weight * *m + g_weight * g;
+                        *x = kept * *x - rate * direction / ((*v * correction).sqrt() + EPSILON);
                     }
                 }
+
                 for (average, x) in average.iter_mut().zip(x) {
                     *average = (1.0 - weight) * *average + weight * *x;
                 }

@@ -44,15 +44,9 @@ impl Images {
                 14 * BATCH
             )));
         }
-        let average = |image: &[f64], index: usize| {
-            let corner = 4 * SIDE * (index / SIDE) + 2 * (index % SIDE);
-            let sum: f64 = [0, 1, 2 * SIDE, 2 * SIDE + 1]
-                .iter()
-                .map(|offset| image[corner + offset])
-                .sum();
-            (sum / 4.0) as f32
-        };
-        let image = |row| (0..PIXELS).map(move |index| average(data.features(row), index));
+
+        let image =
+            |row| (0..PIXELS).map(move |index| downsampled_pixel(data.features(row), index));
         let mut images = Self {
             pixels: (0..data.rows).flat_map(image).collect(),
             labels: (0..data.rows).map(|row| data.label(row) as u8).collect(),
@@ -66,9 +60,11 @@ impl Images {
     /// Gives the training pixels mean 0 and variance 1, whatever the unit of the data.
     fn standardise(&mut self) {
         let training = self.pixels[..PIXELS * self.training_rows()].iter();
-        let (count, pixels) = (training.len() as f64, training.map(|x| f64::from(*x)));
+        let count = training.len() as f64;
+        let pixels = training.map(|x| f64::from(*x));
         let mean = pixels.clone().sum::<f64>() / count;
         let deviation = (pixels.map(|x| (x - mean) * (x - mean)).sum::<f64>() / count).sqrt();
+
         for pixel in &mut self.pixels {
             *pixel = ((f64::from(*pixel) - mean) / deviation.max(1e-30)) as f32;
         }
@@ -104,8 +100,10 @@ impl Images {
     fn softmax_regression(&self) -> f64 {
         const STEPS: usize = 2400;
         let mut x = vec![0.0; CLASSES * (PIXELS + 1)];
-        let (mut gradient, mut residuals) = (x.clone(), Vec::new());
+        let mut gradient = x.clone();
+        let mut residuals = Vec::new();
         let mut adam = Adam::new(x.len(), 0.0, Betas::DEFAULT, 1e-8);
+
         for (step, (pixels, labels)) in
             (0..STEPS).zip(self.batches(0..self.training_rows()).cycle())
         {
@@ -116,14 +114,26 @@ impl Images {
             for (class, bias) in biases.iter_mut().enumerate() {
                 *bias = residuals.iter().skip(class).step_by(CLASSES).sum();
             }
+
             adam.set_step_size(0.02 * (1.0 - step as f64 / STEPS as f64));
             adam.begin();
             adam.update(0, &mut x, &gradient);
         }
+
         self.mean_loss(Split::Scoring, |pixels, labels| {
             softmax_residuals(&x, pixels, labels, &mut residuals)
         })
     }
+}
+
+/// Returns one pixel of an image at half its resolution: the mean of a 2 × 2 block.
+fn downsampled_pixel(image: &[f64], index: usize) -> f32 {
+    let corner = 4 * SIDE * (index / SIDE) + 2 * (index % SIDE);
+    let sum: f64 = [0, 1, 2 * SIDE, 2 * SIDE + 1]
+        .iter()
+        .map(|offset| image[corner + offset])
+        .sum();
+    (sum / 4.0) as f32
 }
 
 /// Writes the predicted probabilities minus the one-hot labels, and returns the mean cross-entropy.
@@ -135,6 +145,7 @@ fn softmax_residuals(x: &[f32], pixels: &[f32], labels: &[u8], out: &mut Vec<f32
         Matrix::new(weights, CLASSES, PIXELS).t(),
         out,
     );
+
     let mut loss = 0.0;
     for (row, label) in out.chunks_exact_mut(CLASSES).zip(labels) {
         row.iter_mut()

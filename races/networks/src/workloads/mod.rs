@@ -46,8 +46,10 @@ pub(crate) enum Split {
 pub(crate) type Scales = &'static [(&'static str, f64)];
 
 pub(crate) fn scale_of(scales: Scales, tensor: &str) -> f64 {
-    let found = scales.iter().find(|(ending, _)| tensor.ends_with(ending));
-    found.map_or(1.0, |(_, scale)| *scale)
+    scales
+        .iter()
+        .find(|(ending, _)| tensor.ends_with(ending))
+        .map_or(1.0, |(_, scale)| *scale)
 }
 
 /// The data of a workload, which all its runs share.
@@ -147,8 +149,10 @@ impl Shared for ProblemSetup {
     type Made = Problem;
 
     fn datasets(&self) -> Vec<&'static str> {
-        let spec = self.problem.spec;
-        spec.map(|spec| spec.datasets.to_vec()).unwrap_or_default()
+        self.problem
+            .spec
+            .map(|spec| spec.datasets.to_vec())
+            .unwrap_or_default()
     }
 
     fn make(&self, setup: &Setup<'_, '_>) -> Result<Problem, CellError> {

@@ -1,7 +1,7 @@
 //! Presents a single-precision network as the race's double-precision objective.
 
 use harness_cell::CellError;
-use kit_layers::{Kind, Tensor};
+use kit_layers::Kind;
 use kit_race::problem::{Batch, Layer, LayerKind, Objective};
 use kit_race::seeded;
 
@@ -31,11 +31,12 @@ impl<'a> Training<'a> {
                 .iter_mut()
                 .for_each(|x| *x *= scale);
         }
+
         Self {
             shapes: network
                 .tensors()
                 .iter()
-                .map(|it| it.shape.clone())
+                .map(|tensor| tensor.shape.clone())
                 .collect(),
             start: parameters.iter().map(|x| f64::from(*x)).collect(),
             gradient: parameters.clone(),
@@ -57,7 +58,7 @@ impl Objective for Training<'_> {
     }
 
     fn layers(&self) -> Vec<Layer> {
-        let describe = |tensor: &Tensor| {
+        Layer::sequence(self.network.tensors().iter().map(|tensor| {
             let kind = match tensor.kind {
                 Kind::Embedding => LayerKind::Embedding,
                 Kind::Matrix => LayerKind::Matrix,
@@ -66,8 +67,7 @@ impl Objective for Training<'_> {
                 _ => LayerKind::Bias,
             };
             (tensor.name.clone(), kind, tensor.shape.clone())
-        };
-        Layer::sequence(self.network.tensors().iter().map(describe))
+        }))
     }
 
     fn start(&self) -> &[f64] {

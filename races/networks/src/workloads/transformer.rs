@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::Read as _;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use flate2::read::GzDecoder;
 use harness_numerics::random::uniform_below;
@@ -45,12 +45,27 @@ struct Text {
 
 const RUN: usize = (BLOCKS_PER_GROUP - 1) * BLOCK;
 
+/// Returns `count` evenly spaced rows from one half of the held-out blocks.
+fn held_out_rows(text: &[u8], split: Split, count: usize) -> Vec<u8> {
+    let rows: Vec<&[u8]> = text
+        .chunks_exact(RUN + BLOCK)
+        .skip(split as usize)
+        .step_by(2)
+        .flat_map(|group| group[RUN..].chunks_exact(ROW))
+        .collect();
+    (0..count)
+        .flat_map(|index| rows[index * rows.len() / count])
+        .copied()
+        .collect()
+}
+
 impl Text {
     fn new() -> Self {
         let mut text = Vec::new();
         GzDecoder::new(PLAYS)
             .read_to_end(&mut text)
             .expect("a valid archive");
+
         let mut is_used = [false; 256];
         text.iter()
             .for_each(|byte| is_used[usize::from(*byte)] = true);
@@ -59,22 +74,24 @@ impl Text {
         text.iter_mut()
             .for_each(|byte| *byte = tokens[usize::from(*byte)]);
 
-        let groups = || text.chunks_exact(RUN + BLOCK);
-        let half = |first: usize, count: usize| {
-            let blocks = groups().skip(first).step_by(2);
-            let rows: Vec<&[u8]> = blocks
-                .flat_map(|group| group[RUN..].chunks_exact(ROW))
-                .collect();
-            let chosen = (0..count).flat_map(|index| rows[index * rows.len() / count]);
-            chosen.copied().collect()
-        };
         Self {
             vocabulary: rank(256),
-            training: groups().flat_map(|group| &group[..RUN]).copied().collect(),
-            held_out: [half(0, TUNING_ROWS), half(1, SCORING_ROWS)],
+            training: text
+                .chunks_exact(RUN + BLOCK)
+                .flat_map(|group| &group[..RUN])
+                .copied()
+                .collect(),
+            held_out: [
+                held_out_rows(&text, Split::Tuning, TUNING_ROWS),
+                held_out_rows(&text, Split::Scoring, SCORING_ROWS),
+            ],
             losses: Mutex::default(),
             trivial_loss: OnceLock::new(),
         }
+    }
+
+    fn losses(&self) -> MutexGuard<'_, BTreeMap<(usize, [u8; 32]), f64>> {
+        self.losses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Predicts each character from the one before it, with add-one smoothing of the counts.
@@ -87,6 +104,7 @@ impl Text {
         {
             counts[usize::from(pair[0])][usize::from(pair[1])] += 1;
         }
+
         let surprise = |pair: &[u8]| {
             let row = &counts[usize::from(pair[0])];
             libm::log(f64::from(row.iter().sum::<u32>()) / f64::from(row[usize::from(pair[1])]))
@@ -162,21 +180,16 @@ impl Network for LanguageModel<'_> {
     fn validation_loss(&mut self, parameters: &[f32], split: Split) -> f64 {
         let bytes: Vec<u8> = parameters.iter().flat_map(|x| x.to_le_bytes()).collect();
         let key = (split as usize, blake3::hash(&bytes).into());
-        let losses = || {
-            self.text
-                .losses
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-        };
-        if let Some(loss) = losses().get(&key) {
+        if let Some(loss) = self.text.losses().get(&key) {
             return *loss;
         }
+
         let batches = self.text.held_out[split as usize].chunks_exact(self.batch.len());
         let count = batches.len() as f64;
         let total: f64 = batches
             .map(|batch| self.model.loss(parameters, batch))
             .sum();
-        losses().insert(key, total / count);
+        self.text.losses().insert(key, total / count);
         total / count
     }
 }

@@ -68,7 +68,8 @@ fn iterate(
     problem: &mut dyn Oracle,
     mut update: impl FnMut(u64, &mut [f64], &[f64]),
 ) -> Result<Vec<f64>, Stop> {
-    let (mut x, mut gradient) = (problem.start(), problem.start());
+    let mut x = problem.start();
+    let mut gradient = problem.start();
     for t in 0..problem.budget() {
         problem.gradient(&x, &mut gradient)?;
         vectorised_call(
@@ -110,7 +111,8 @@ pub(crate) fn adam_schedule(
     problem: &dyn Oracle,
     settings: &Settings<'_>,
 ) -> impl Fn(u64) -> f64 + use<> {
-    let (rate, budget) = (settings["rate"], problem.budget());
+    let rate = settings["rate"];
+    let budget = problem.budget();
     move |t| rate * warm_up(t, budget.div_ceil(10)) * (1.0 - t as f64 / budget as f64)
 }
 
@@ -124,8 +126,10 @@ pub(crate) fn adam_state(problem: &dyn Oracle) -> Adam<f64> {
 /// It warms up over the first quarter of the budget, and returns the mean of the last quarter of
 /// the iterates.
 pub fn adagrad_norm(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
-    let (rate, warm_up_steps) = (settings["rate"], problem.budget().div_ceil(4));
+    let rate = settings["rate"];
+    let warm_up_steps = problem.budget().div_ceil(4);
     let mut state = AdaGradNorm::new(rate, 0.0);
+
     iterate_and_average(
         problem,
         #[inline(always)]
@@ -152,8 +156,10 @@ pub fn averaged_sgd(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result
 /// averaged.
 pub fn nesterov(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
     const MOMENTUM: f64 = 0.9;
-    let (rate, budget) = (settings["rate"], problem.budget() as f64);
+    let rate = settings["rate"];
+    let budget = problem.budget() as f64;
     let mut velocity = vec![0.0; problem.start().len()];
+
     iterate_and_average(
         problem,
         #[inline(always)]
@@ -191,10 +197,15 @@ pub fn adam(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64
 pub fn schedule_free(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64>, Stop> {
     const BETA: f64 = 0.85;
     const BETA_2: f64 = 0.98;
-    let (rate, warm_up_steps) = (settings["rate"], problem.budget().div_ceil(10));
-    let (mut x, mut z) = (problem.start(), problem.start());
-    let (mut second_moment, mut beta_2_power) = (vec![0.0; x.len()], 1.0);
+    let rate = settings["rate"];
+    let warm_up_steps = problem.budget().div_ceil(10);
+
+    let mut x = problem.start();
+    let mut z = problem.start();
+    let mut second_moment = vec![0.0; x.len()];
+    let mut beta_2_power = 1.0;
     let mut total_weight = 0.0;
+
     iterate(
         problem,
         #[inline(always)]
@@ -202,8 +213,10 @@ pub fn schedule_free(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Resul
             let factor = warm_up(t, warm_up_steps);
             total_weight += factor * factor;
             beta_2_power *= BETA_2;
-            let (rate, weight) = (rate * factor, factor * factor / total_weight);
+            let rate = rate * factor;
+            let weight = factor * factor / total_weight;
             let correction = 1.0 / (1.0 - beta_2_power);
+
             let state = x.iter_mut().zip(&mut z).zip(&mut second_moment);
             for (((x, z), v), (y, g)) in state.zip(y.iter_mut().zip(gradient)) {
                 *v = BETA_2 * *v + (1.0 - BETA_2) * g * g;

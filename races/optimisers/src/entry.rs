@@ -35,15 +35,20 @@ pub(crate) fn run(
         ..RunHeader::default()
     };
     let layers = oracle.layers();
-    let (protocol, header) = (Protocol::new(&[PYTHON]), Header { run, layers });
-    let (mut x, mut gradient) = (oracle.start(), oracle.start());
+    let header = Header { run, layers };
+    let protocol = Protocol::new(&[PYTHON]);
+
+    let mut x = oracle.start();
+    let mut gradient = oracle.start();
     let mut session =
         entry.begin_with(protocol, &header, settings.values(), &x, oracle.check_stop)?;
+
     loop {
         let (kind, batch) = session.receive_values(&[Kind::Gradient, Kind::Answer], &mut x)?;
         if kind == Kind::Answer {
             return Ok(x);
         }
+
         let batch = (batch >= 0.0).then_some(batch as u64);
         let loss = match oracle.batch_gradient(&x, batch, &mut gradient) {
             // Library solvers cannot promise a number of calls. The budget has paid for this point.
@@ -67,14 +72,12 @@ pub fn serve_for(race: &str, tune: &[Parameter], method: MethodFn) -> ExitCode {
     entry::serve(race, tune, |connection, settings| {
         let Header { layers, .. } = connection.header_as()?;
         let rng = seeded(connection.header.seed, 0);
-        let answer = method(
-            &mut RemoteOracle {
-                connection,
-                layers,
-                rng,
-            },
-            settings,
-        )?;
+        let mut oracle = RemoteOracle {
+            connection,
+            layers,
+            rng,
+        };
+        let answer = method(&mut oracle, settings)?;
         connection.send_values(Kind::Answer, 0.0, &answer)
     })
 }

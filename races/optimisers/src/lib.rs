@@ -79,6 +79,7 @@ impl Experiment for RaceCell {
             Method::Entry(entry) if entry.traits().has_open_range => Search::NARROWING,
             _ => Search::default(),
         };
+
         contest.run_with(cell, search, |settings, attempt| {
             let mut objective = problem.begin(attempt.seeds.start, &check_stop)?;
             let method =

@@ -30,6 +30,7 @@ pub fn muon(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64
     let mut direction = momentum.clone();
     let mut adam = adam_state(problem);
     let mut buffers = Buffers::default();
+
     iterate_and_average(
         problem,
         #[inline(always)]
@@ -37,20 +38,24 @@ pub fn muon(problem: &mut dyn Oracle, settings: &Settings<'_>) -> Result<Vec<f64
             adam.set_step_size(rate(t));
             adam.begin();
             let beta = momentum_at(t);
+
             for layer in &layers {
                 let range = || layer.range.clone();
-                let (x, gradient) = (&mut x[range()], &gradient[range()]);
+                let x = &mut x[range()];
+                let gradient = &gradient[range()];
                 let rows = layer.shape.first().copied().unwrap_or(1);
                 let columns: usize = layer.shape.iter().skip(1).product();
                 if layer.kind != LayerKind::Matrix || rows.min(columns) < 2 {
                     adam.update(layer.range.start, x, gradient);
                     continue;
                 }
+
                 let state = momentum[range()].iter_mut().zip(&mut direction[range()]);
                 for ((m, direction), g) in state.zip(gradient) {
                     *m = beta * *m + (1.0 - beta) * g;
                     *direction = beta * *m + (1.0 - beta) * g;
                 }
+
                 let step = -rate(t) * 0.2 * (rows.max(columns) as f64).sqrt();
                 buffers.add_orthogonalised(step, &direction[range()], columns, x);
             }
@@ -101,6 +106,7 @@ impl Buffers {
         add_product(View::transposed(tall, n), tall, rows.max(columns), n, gram);
         gram.iter_mut().for_each(|entry| *entry *= scale * scale);
         set_diagonal(total, n, step * scale);
+
         let [a, b, c] = COEFFICIENTS;
         for _ in 0..NEWTON_SCHULZ_STEPS {
             multiply(gram, gram, product);

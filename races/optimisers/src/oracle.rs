@@ -115,9 +115,11 @@ impl Oracle for MeteredOracle<'_, '_> {
         if self.spent > self.attempt.budget {
             return Err(Stop::Overspent);
         }
+
         finite(x)?;
         self.attempt
             .observe(self.spent as f64, || self.objective.interim_error(x))?;
+
         let index = batch.unwrap_or(self.next_batch);
         self.next_batch += u64::from(batch.is_none());
         let batch = Batch {

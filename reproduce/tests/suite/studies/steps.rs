@@ -2,7 +2,7 @@
 
 use super::observing::run_with;
 use super::scripts::shell;
-use super::{assert_contains, edit, page, read, study};
+use super::{CLAIM, assert_contains, edit, page, read, study};
 
 #[test]
 fn a_claim_reads_the_printed_step() {
@@ -54,4 +54,12 @@ fn a_figure_summarises_runs_that_log_at_different_steps() {
         .map(|line| line.split(',').nth(column).unwrap())
         .collect();
     assert_eq!(medians, ["2"; 14], "{figure}");
+}
+
+#[test]
+fn a_claim_at_a_step_needs_the_tables_steps() {
+    let table = "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n";
+    let folder = study(&[("runs.csv", table)], &["--results", "runs.csv"], &[CLAIM]);
+    edit(&folder, "a beats b\"", "a beats b\"\nat.step = 2");
+    assert_contains(&run_with(&folder, &[]), &["needs a column of steps"]);
 }

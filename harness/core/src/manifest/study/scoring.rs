@@ -58,6 +58,10 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
         rules.confirm = table.get("confirm").and_then(confirm);
         if study.is_imported() {
             forbid(node, &["confirm"], "needs a `command` to run new seeds");
+            if study.step.is_none() {
+                let reason = "needs a column of steps; name it with `step` in [study]";
+                forbid(node.child("at"), &["step"], reason);
+            }
         }
     } else {
         forbid(node, &["tune-on", "confirm", "accept"], "needs a [study]");

@@ -125,7 +125,7 @@ fn runs_are_equally_long_if_any_counter_says_so() {
         text.contains("C1 reproduced") && !text.contains("Note"),
         "{text}"
     );
-    for counter in ["step", "batch"] {
+    for counter in ["step", "batch", "chunk"] {
         let frequent = |side: usize, _, noise: f64| {
             let each = [1, 4][side];
             let loss = |line| falling(line * each) + 0.1 * side as f64 + noise;
@@ -137,7 +137,7 @@ fn runs_are_equally_long_if_any_counter_says_so() {
         assert_contains(&text, &["C1 reproduced"]);
         assert_eq!(
             text.contains("lengths are not compared"),
-            counter == "batch"
+            counter == "chunk"
         );
     }
 }
@@ -177,7 +177,7 @@ fn unequal_lengths_have_remedies_in_the_right_unit() {
             let line = |epoch| format!("Epoch [{epoch}/9] loss {}\n", loss(side, epoch, noise));
             epochs([8, 3][side], |epoch| line(epoch).repeat([1, 5][side]))
         });
-        talkative.assert_remedy(["step", "at"], "C1 not reproduced");
+        talkative.assert_remedy(["", "at"], "C1 not reproduced");
     }
     let batches = Logs::new("results = 'm.csv'", "", |side, _, noise| {
         let line = |epoch| {

@@ -128,7 +128,7 @@ fn add(folder: &Path, only_pages: bool, files: &mut Vec<PathBuf>) -> io::Result<
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let is_left_out = name.starts_with('.')
             || name.ends_with(".tmp")
-            || name == "measured-with.toml"
+            || ["inputs.json", "measured-with.toml"].contains(&&*name)
             || ["target", "runs", "scratch", "written", "__pycache__"].contains(&&*name)
             || is_fetched && name != "meta.toml";
         if is_left_out {

@@ -4,11 +4,10 @@ use std::borrow::Cow;
 use std::env;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::{Mutex, OnceLock, PoisonError};
-use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use console::{Alignment, Term, measure_text_width, pad_str};
-use indicatif::{HumanDuration, MultiProgress};
+use indicatif::MultiProgress;
 use serde_json::Value;
 
 /// The progress bars on the terminal, if any are drawn.
@@ -226,15 +225,6 @@ fn layout(rows: &[Vec<String>], width: usize) -> String {
         }
     }
     text
-}
-
-/// Formats an approximate duration.
-pub(crate) fn time(duration: Duration) -> String {
-    if duration < Duration::from_secs(1) {
-        "a second".to_owned()
-    } else {
-        HumanDuration(duration).to_string()
-    }
 }
 
 /// Formats a number with four significant digits.

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use harness_core::manifest::Study;
 use harness_core::{Cell, Outcome};
 use harness_engine::{Estimate, Finished, Progress};
-use harness_project::text::count;
+use harness_project::text::{approximate_time, count};
 use harness_project::{Batch, Monitor, Observer, Purpose};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
@@ -191,7 +191,7 @@ impl PaperProgress {
     fn message(&self, remaining: Option<Duration>) -> String {
         match remaining {
             _ if self.done == self.total => String::new(),
-            Some(remaining) => format!("about {} left", output::time(remaining)),
+            Some(remaining) => format!("about {} left", approximate_time(remaining)),
             None => String::new(),
         }
     }
@@ -293,7 +293,7 @@ impl ProgressDisplay {
         *last_printed = now();
         let name = papers.keys().next().filter(|_| papers.len() == 1);
         let left = remaining.filter(|_| done < total);
-        let left = left.map(|time| format!(", about {} left", output::time(time)));
+        let left = left.map(|time| format!(", about {} left", approximate_time(time)));
         self.print(&format!(
             "{}: {done}/{total} cells{}",
             name.map_or("total", String::as_str),
@@ -400,7 +400,7 @@ pub(crate) fn plan_text(
     } else {
         &format!("{jobs} threads")
     };
-    let wall = output::time(wall);
+    let wall = approximate_time(wall);
     let qualifier = if assumed > 0 {
         " (estimated from recorded runs)"
     } else {

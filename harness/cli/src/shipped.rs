@@ -1,23 +1,23 @@
 //! Tells what this run computed from what it quotes of the committed full-size reports.
 
 use harness_core::Size;
+use harness_project::text::approximate_time;
 use harness_project::{CORE, PaperRun, Project};
 
 use crate::output;
 
-/// Names the outdated full-size reports, and the commands that compute the quoted results.
+/// Names the stale full-size reports, and the commands that compute the quoted results.
 pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
     let own = papers
         .iter()
         .filter(|it| it.is_own && it.size == Size::Quick);
-    let own = own.filter(|paper| !paper.conclusion().statements.is_empty());
     let (outdated, current): (Vec<_>, Vec<_>) =
         own.partition(|it| project.is_full_size_outdated(it.paper.slug));
     let outdated = outdated.iter().map(|paper| {
-        let (call, slug) = (project.call(), paper.paper.slug);
+        let slug = paper.paper.slug;
         format!(
-            "The full-size report of {slug} comes from older code, so it is not quoted. \
-             `{call} run {slug} --size full` computes it again."
+            "reports/paper/{slug} is stale, so it is not quoted. `{}` regenerates it.",
+            project.refresh_command(slug)
         )
     });
     let lines = outdated.chain(computing_the_rest(project, current));
@@ -48,7 +48,7 @@ fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<Stri
     let mut lines = vec![format!(
         "This was the quick size. Results whose tests need more runs or an optional dataset are quoted from the \
          full-size report. To compute them yourself, in about {}:",
-        output::time(time)
+        approximate_time(time)
     )];
     lines.extend((!absent.is_empty()).then(|| format!("  {call} data fetch {absent}")));
     lines.push(format!("  {call} run {target} --size full"));

@@ -47,6 +47,7 @@ pub mod race;
 mod reports;
 mod request;
 mod run;
+mod staleness;
 mod study;
 pub mod text;
 mod uncompiled;

@@ -1,5 +1,19 @@
 //! Helpers for messages and command lines.
 
+use std::time::Duration;
+
+use indicatif::HumanDuration;
+
+/// Formats an approximate duration.
+#[doc(hidden)]
+pub fn approximate_time(duration: Duration) -> String {
+    if duration < Duration::from_secs(1) {
+        "a second".to_owned()
+    } else {
+        HumanDuration(duration).to_string()
+    }
+}
+
 /// Formats a count with its noun: `1 cell`, `2 cells`.
 pub fn count(number: usize, thing: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };

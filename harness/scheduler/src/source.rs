@@ -49,6 +49,11 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
         Vec::new()
     }
 
+    /// Returns whether environment variables are the only changed inputs of a cell's run; `None` unless it is outdated.
+    fn has_only_other_variables(&self, _task: &Task<'_>) -> Option<bool> {
+        None
+    }
+
     /// Removes the saved runs of earlier code from the folder `store`.
     fn remove_outdated(&self, _store: &Path) -> std::io::Result<()> {
         Ok(())

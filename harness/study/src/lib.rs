@@ -123,6 +123,10 @@ impl Source for Script {
         Self::tracked(self, task)
     }
 
+    fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
+        Self::has_only_other_variables(self, task)
+    }
+
     fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
         Self::remove_outdated(self, store)
     }

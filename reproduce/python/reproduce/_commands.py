@@ -148,6 +148,7 @@ def export(
     """
     reply = call("export", options(format=format, size=size, root=root), [source, folder])
     for line in reply.messages.splitlines():
-        if "may be outdated" in line or "no longer cached" in line or line.startswith("not cached"):
+        is_outdated = "may be outdated" in line or " is stale: " in line
+        if is_outdated or "no longer cached" in line or line.startswith("not cached"):
             warnings.warn(line, stacklevel=2)
     return [Path(os.fspath(folder), name) for name in reply.document["files"]]

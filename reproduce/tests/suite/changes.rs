@@ -1,6 +1,11 @@
 //! Tests that a run says whether its numbers changed, and which results it did not compute.
 
+use std::fs;
 use std::process::Command;
+
+use rand::SeedableRng as _;
+use rand::seq::SliceRandom as _;
+use rand_chacha::ChaCha8Rng;
 
 use crate::own_programs::Folder;
 use crate::world::{World, json};
@@ -70,7 +75,7 @@ fn levels() -> Folder {
 }
 
 fn commit(folder: &Folder) {
-    let script = "git init -q && git add reports && git -c user.name=a -c user.email=a@localhost commit -qm a";
+    let script = "git init -q && git add reports *.py *.toml && git -c user.name=a -c user.email=a@localhost commit --allow-empty -qm a";
     let mut shell = Command::new("sh");
     let status = shell
         .args(["-c", script])
@@ -150,10 +155,7 @@ fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
     }
     set_level(&folder, 30);
     let (_, text, _) = folder.run(&["run"]);
-    assert!(
-        text.contains("comes from older code, so it is not quoted"),
-        "{text}"
-    );
+    assert!(text.contains("is stale, so it is not quoted"), "{text}");
     assert!(
         !text.contains("Yes") && !text.contains("From the full-size"),
         "{text}"
@@ -163,6 +165,79 @@ fn a_shipped_result_is_marked_and_is_not_quoted_after_the_code_has_changed() {
         problems.contains("is stale") && !problems.contains("size-note"),
         "{problems}"
     );
+}
+
+/// Returns the reports that a command calls stale.
+fn stale_reports(folder: &Folder, line: &str) -> Vec<&'static str> {
+    let mut command = folder.command(&line.split(' ').collect::<Vec<_>>());
+    let output = command
+        .env("BROWSER", "true")
+        .output()
+        .expect("the program starts");
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    let mut sizes = vec!["quick", "paper"];
+    sizes.retain(|size| text.contains(&format!("reports/{size}/halving is stale")));
+    assert!(
+        sizes.is_empty() || text.contains("`reproduce check halving --fix`"),
+        "{line}: {text}"
+    );
+    sizes
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn all_commands_agree_on_the_edits_of_a_worker() {
+    let mut edits: [(&str, &str, &str, &[&str]); 6] = [
+        ("experiment.py", "/ 2", "/ 4", &["quick", "paper"]),
+        ("worker.py", "\n\n\n", "\n\n\n\n", &["quick", "paper"]),
+        (
+            "paper.toml",
+            "{ scale = 1 }",
+            "{ scale = 2 }",
+            &["quick", "paper"],
+        ),
+        (
+            "paper.toml",
+            "\"python3\",",
+            "\"python3\", \"-B\",",
+            &["quick", "paper"],
+        ),
+        ("paper.toml", "scale = 3", "scale = 4", &["paper"]),
+        ("paper.toml", "Levels", "Other levels", &[]),
+    ];
+    edits.shuffle(&mut ChaCha8Rng::seed_from_u64(0));
+    let folder = levels();
+    folder.succeed(&["run"]);
+    folder.succeed(&["run", "--size", "full"]);
+
+    for (name, from, to, stale) in edits {
+        commit(&folder);
+        let text = fs::read_to_string(folder.path().join(name)).expect("a file");
+        assert!(text.contains(from), "{from}");
+        folder.write(name, &text.replacen(from, to, 1));
+
+        for is_committed in [false, true] {
+            if is_committed {
+                commit(&folder);
+            }
+            for store in ["runs", "../empty"] {
+                let ask = |line: &str| stale_reports(&folder, &format!("{line} --store {store}"));
+                assert_eq!(ask("check"), stale, "{to}");
+                assert_eq!(ask("open halving"), stale, "{to}");
+                let exported = ["quick", "full"]
+                    .map(|size| ask(&format!("export halving ../tables --size {size}")));
+                assert_eq!(exported.concat(), stale, "{to}");
+            }
+        }
+
+        assert_eq!(
+            stale_reports(&folder, "run").contains(&"paper"),
+            stale.contains(&"paper"),
+            "{to}"
+        );
+        folder.succeed(&["check", "--fix"]);
+        folder.succeed(&["check", "--strict", "--store", "../empty"]);
+    }
 }
 
 #[test]

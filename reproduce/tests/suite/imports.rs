@@ -170,7 +170,9 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
     ("project", "run run/conclude run/inputs run/writing"),
     // Look up the cached results of a run on the user's data.
-    ("project", "explain reports/earlier"),
+    ("project", "explain staleness/warnings"),
+    // Ask which files and variables a script has read.
+    ("project", "staleness/cached_runs staleness/files"),
     // Collect, store and compare their tables.
     ("report", "collect results files differences"),
     // Choose their front page and figures.

@@ -2,6 +2,7 @@
 
 use anyhow::{Result, bail};
 use harness_project::race::{Leaderboard, curves};
+use harness_project::text::approximate_time;
 use harness_project::{PaperRun, Project, RunRequest, Size};
 use harness_report::race::{Standing, StepTimes, settings, trials};
 use serde_json::{Value, json};
@@ -60,7 +61,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
         lines.push(format!(
             "{} used {} of CPU time.",
             entry.label(),
-            output::time(entry.cpu_time())
+            approximate_time(entry.cpu_time())
         ));
     }
     let exceptions = race

@@ -4,15 +4,13 @@ use anyhow::Result;
 use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
 
-use crate::maintenance::requirements;
-use crate::maintenance::smoke::listed;
 use crate::maintenance::stability::{self, TableState};
-use crate::maintenance::{confirm, drift, measured};
+use crate::maintenance::{confirm, recorded, requirements};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{
-    committed_claims, committed_folder, expected_cells, has_current_cells,
-};
+use crate::reports::committed::{committed_claims, committed_folder};
+use crate::staleness::change::{Change, Unknown};
+use crate::staleness::{Stamp, memo, messages, report_changes};
 use crate::verify::native::{NATIVE_FILE, Samples};
 
 /// The result of validating a project.
@@ -36,107 +34,147 @@ pub struct Checked {
 impl Project {
     /// Validates the manifests, datasets and committed reports of some papers, or of all.
     ///
-    /// The smoke cells of each Rust paper run, and must give the results that its full-size report records.
+    /// The smoke cells of each Rust paper run, and must give the results that its reports record.
     pub fn check(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
-        check(self, slugs, Staleness::Results)
+        check(self, slugs, Stamp::Optional)
     }
 
     /// Like [`Self::check`], but every full-size report must have been run or stamped with the current sources.
     pub fn check_strictly(&self, slugs: &[String]) -> Result<Checked> {
         let _files = self.enter_file_scope();
-        check(self, slugs, Staleness::Sources)
+        check(self, slugs, Stamp::Required)
     }
 }
 
-/// The kind of change that makes a full-size report stale.
-#[derive(Clone, Copy, PartialEq)]
-enum Staleness {
-    Results,
-    Sources,
-}
-
-fn check(project: &Project, slugs: &[String], rule: Staleness) -> Result<Checked> {
+fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
     let papers = project.parsed(slugs)?;
     project.warn_of_ignored_manifest(slugs);
-    let mut problems = dataset_problems(project);
-    let (mut without_stability, mut warnings) = (Vec::new(), Vec::new());
-    let has_requirements = requirements::apply_to(project);
-    if has_requirements {
-        problems.extend(requirements::unregistered(project));
+    let mut checked = Checked {
+        papers: papers.len(),
+        claims: papers.iter().map(|paper| paper.model.claims.len()).sum(),
+        cells: papers
+            .iter()
+            .map(|paper| grid::cells(&paper.model, Size::Quick).len())
+            .sum(),
+        problems: dataset_problems(project),
+        warnings: Vec::new(),
+        without_stability: Vec::new(),
+    };
+
+    if project.is_main_repository() {
+        checked.problems.extend(requirements::unregistered(project));
     }
     if slugs.is_empty() {
-        problems.extend(requirements::orphaned_reports(project));
+        checked
+            .problems
+            .extend(requirements::orphaned_reports(project));
     }
-    for loaded in &papers {
-        let slug = loaded.paper.slug;
+
+    for paper in &papers {
+        memo::forget(project, paper);
+        checked.check_manifest(project, paper);
+        checked.check_reports(project, paper, stamp)?;
+        checked.check_other_seeds(project, paper)?;
+    }
+    Ok(checked)
+}
+
+impl Checked {
+    /// Checks that a manifest is fit for publication. In a user's own project, most shortcomings are only warnings.
+    fn check_manifest(&mut self, project: &Project, paper: &ParsedPaper) {
+        let slug = paper.paper.slug;
         let file = project.manifest_name(slug);
-        if loaded.model.is_draft() {
-            let needs = requirements::missing_keys(&loaded.model).join(", ");
-            let found = if has_requirements {
-                &mut problems
-            } else {
-                &mut warnings
-            };
-            found.push(format!(
+        let has_requirements = project.is_main_repository();
+
+        if paper.model.is_draft() {
+            let needs = requirements::missing_keys(&paper.model).join(", ");
+            let message = format!(
                 "{file} is a draft; publication needs a [[claim]], {needs}; see docs/manifest.md"
-            ));
-        } else if has_requirements && loaded.model.race().is_none() {
-            problems.extend(requirements::unmet(project, loaded));
-        } else if let Err(found) = manifest::evidence(&loaded.paper, &file) {
-            let found = found.0.iter().map(ToString::to_string);
-            warnings.extend(found.map(|text| text.replacen("error: ", "warning: ", 1)));
+            );
+            if has_requirements {
+                self.problems.push(message);
+            } else {
+                self.warnings.push(message);
+            }
+        } else if has_requirements && paper.model.race().is_none() {
+            self.problems.extend(requirements::unmet(project, paper));
+        } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file) {
+            for diagnostic in &diagnostics.0 {
+                self.warnings
+                    .push(diagnostic.to_string().replacen("error: ", "warning: ", 1));
+            }
         }
-        match requirements::arithmetic(project, loaded) {
-            Some(problem) if has_requirements => problems.push(problem),
-            problem => warnings.extend(problem.map(|problem| format!("warning: {problem}"))),
+
+        match requirements::arithmetic(project, paper) {
+            Some(problem) if has_requirements => self.problems.push(problem),
+            Some(problem) => self.warnings.push(format!("warning: {problem}")),
+            None => {}
         }
-        // This comes first, so that the checks below reuse its smoke results.
-        let stale = stale_report(project, loaded, rule)?;
+
+        let algorithm = &paper.model.annotations().explanation.algorithm;
+        let has_sources = paper.model.worker.is_some()
+            || project.manifest_file(slug).with_file_name("src").is_dir();
+        if has_sources && !algorithm.is_empty() && !project.root.join(algorithm).is_file() {
+            self.problems.push(format!(
+"{file}: `algorithm` names {algorithm}, which does not exist; give the path from the project's root"
+));
+        }
+    }
+
+    /// Checks that a paper's reports are current and consistent.
+    fn check_reports(
+        &mut self,
+        project: &Project,
+        paper: &ParsedPaper,
+        stamp: Stamp,
+    ) -> Result<()> {
+        let slug = paper.paper.slug;
+        let mut are_current = true;
         for size in COMMITTED {
-            problems.extend(report_problems(project, loaded, size)?);
-            problems.extend(crate::maintenance::recorded::problem(project, loaded, size));
-            match stability::table_state(project, loaded, size)? {
-                TableState::OutOfDate(problem) => problems.push(problem),
-                TableState::Missing
-                    if size == Size::Quick
-                        && loaded.model.race().is_none()
-                        && !loaded
-                            .model
-                            .study()
-                            .is_some_and(manifest::Study::is_imported)
-                        && !loaded.model.is_draft() =>
+            let changes = report_changes(project, paper, size, stamp)?;
+            if let Some(problem) = messages::stale(project, slug, size, &changes) {
+                self.problems.push(problem);
+                are_current = false;
+            } else if let Some(doubts) = messages::doubts(project, slug, size, &changes) {
+                if stamp == Stamp::Required && changes.contains(&Change::Unknown(Unknown::Sources))
                 {
-                    without_stability.push(slug);
+                    self.problems.push(doubts);
+                } else {
+                    self.warnings.push(format!("warning: {doubts}"));
+                }
+            }
+
+            self.problems.extend(report_problems(project, paper, size)?);
+            self.problems
+                .extend(recorded::problem(project, paper, size));
+        }
+
+        // A stale report needs a new run, and no explanation.
+        if are_current {
+            self.problems.extend(contradictions(project, paper));
+        }
+        Ok(())
+    }
+
+    /// Checks that a paper's stability tables and its confirmation belong to its reports.
+    fn check_other_seeds(&mut self, project: &Project, paper: &ParsedPaper) -> Result<()> {
+        let model = &paper.model;
+        let is_table = model.study().is_some_and(manifest::Study::is_imported);
+        let expects_table = model.race().is_none() && !is_table && !model.is_draft();
+        for size in COMMITTED {
+            match stability::table_state(project, paper, size)? {
+                TableState::OutOfDate(problem) => self.problems.push(problem),
+                TableState::Missing if size == Size::Quick && expects_table => {
+                    self.without_stability.push(paper.paper.slug);
                 }
                 TableState::Missing | TableState::Current => {}
             }
         }
-        problems.extend(contradictions(project, loaded));
-        let algorithm = &loaded.model.annotations().explanation.algorithm;
-        let has_sources = loaded.model.worker.is_some()
-            || project.manifest_file(slug).with_file_name("src").is_dir();
-        if has_sources && !algorithm.is_empty() && !project.root.join(algorithm).is_file() {
-            problems.push(format!(
-                "{file}: `algorithm` names {algorithm}, which does not exist; give the path from the project's root"
-            ));
-        }
-        problems.extend(confirm::problem(project, loaded)?);
-        problems.extend(stale);
+
+        self.problems.extend(confirm::problem(project, paper)?);
+        Ok(())
     }
-    let cells: usize = papers
-        .iter()
-        .map(|p| grid::cells(&p.model, Size::Quick).len())
-        .sum();
-    let claims: usize = papers.iter().map(|p| p.model.claims.len()).sum();
-    Ok(Checked {
-        papers: papers.len(),
-        claims,
-        cells,
-        problems,
-        warnings,
-        without_stability,
-    })
 }
 
 /// Checks each dataset that is present.
@@ -152,8 +190,7 @@ fn dataset_problems(project: &Project) -> Vec<String> {
     datasets.names().into_iter().filter_map(problem).collect()
 }
 
-/// Checks that a committed report matches the manifest's cells, and that its
-/// claims are not vacuous (unable to fail).
+/// Checks that a committed report is complete, and that its claims are not vacuous (unable to fail).
 fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<Vec<String>> {
     let slug = loaded.paper.slug;
     let folder = committed_folder(project, size, slug);
@@ -175,18 +212,18 @@ fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Resul
         Report::read(&folder)?,
         &Context::default(),
     );
-    let report = &results.report;
-    let cells: Vec<_> = report.cells.iter().map(|row| row.cell(slug)).collect();
+
     let mut problems = Vec::new();
-    if (cells.iter()).any(|cell| loaded.model.is_on_request(&cell.experiment)) {
+    if results
+        .report
+        .cells
+        .iter()
+        .any(|row| loaded.model.is_on_request(&row.experiment))
+    {
         problems.push(format!(
-            "reports/{size}/{slug} holds an experiment that is `on-request`; `{} report {slug}` takes it out",
-            project.call()
-        ));
-    } else if cells != expected_cells(&loaded.model, size, &report.measurements) {
-        problems.push(format!(
-            "reports/{size}/{slug} has different cells than the manifest; {command}"
-        ));
+"reports/{size}/{slug} holds an experiment that is `on-request`; `{} report {slug}` takes it out",
+project.call()
+));
     }
     if loaded.model.annotations().native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
         problems.push(format!(
@@ -208,78 +245,11 @@ fn contradictions(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
     else {
         return Vec::new();
     };
-    let mut found = manifest.contradictions(&quick.claims, &full.claims);
-    // An outdated report needs a new run, and no explanation.
-    found.retain(|_| !project.is_full_size_outdated(slug));
+
     let file = project.manifest_name(slug);
-    found
+    manifest
+        .contradictions(&quick.claims, &full.claims)
         .iter()
         .map(|problem| format!("{file}: {problem}"))
         .collect()
-}
-
-/// Returns why a committed report no longer has the paper's results, with the remedy.
-fn stale_report(
-    project: &Project,
-    loaded: &ParsedPaper,
-    rule: Staleness,
-) -> Result<Option<String>> {
-    let (slug, program) = (loaded.paper.slug, project.call());
-    if committed_folder(project, Size::Paper, slug).is_dir()
-        && let Some(reason) = stale_reason(project, loaded, rule)?
-    {
-        return Ok(Some(format!("reports/paper/{slug} is stale: {reason}")));
-    }
-    Ok(quick_reason(project, loaded)?.map(|reason| {
-        format!("reports/quick/{slug} is stale: {reason}; `{program} run {slug}` regenerates it")
-    }))
-}
-
-/// Returns why a quick report is stale.
-pub(super) fn quick_reason(project: &Project, loaded: &ParsedPaper) -> Result<Option<String>> {
-    let changed = drift::of_quick_sample(project, loaded)?;
-    if changed.is_empty() {
-        return measured::change(project, loaded, Size::Quick);
-    }
-    Ok(Some(format!(
-        "the results of `{}` have changed",
-        listed(&changed)
-    )))
-}
-
-/// Returns why a full-size report is stale, with the remedy.
-fn stale_reason(
-    project: &Project,
-    loaded: &ParsedPaper,
-    rule: Staleness,
-) -> Result<Option<String>> {
-    let (slug, program) = (loaded.paper.slug, project.call());
-    let stamp = format!("`{program} verify {slug} --size full --minutes 1 --stamp`");
-    let fix = format!("`{program} check {slug} --fix`");
-    let drift = drift::recompute(project, loaded)?;
-    if !drift.changed.is_empty() {
-        return Ok(Some(format!(
-            "the results of `{}` have changed; if that is intended, {fix} reruns them at full size",
-            listed(&drift.changed)
-        )));
-    }
-    let needs_stamp = rule == Staleness::Sources || loaded.model.worker.is_some();
-    if needs_stamp && !drift::is_stamped(project, slug)? {
-        return Ok(Some(format!(
-            "sources have changed; `{program} run {slug} --size full` regenerates it, or {stamp} \
-             checks on a sample of cells that the results are unchanged"
-        )));
-    }
-    // A changed grid has a message of its own.
-    if !has_current_cells(project, loaded, Size::Paper) {
-        return Ok(None);
-    }
-    if !drift.unknown.is_empty() {
-        return Ok(Some(format!(
-            "no smoke result of `{}` can be compared; {fix} compares a full-size cell of each",
-            listed(&drift.unknown)
-        )));
-    }
-    let change = measured::change(project, loaded, Size::Paper)?;
-    Ok(change.map(|change| format!("{change}; {fix} measures it")))
 }

@@ -1,5 +1,7 @@
 //! Runs the claims that decide a paper's statements again, at full size and under its `confirmation-seed`.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::claims::{self, Measurement};
@@ -144,4 +146,31 @@ pub(crate) fn problem(project: &Project, loaded: &ParsedPaper) -> Result<Option<
             project.call()
         )
     }))
+}
+
+/// Says whether a paper will need a new confirmation once these experiments have run again; `None` if it will not.
+pub(super) fn forecast(
+    project: &Project,
+    paper: &ParsedPaper,
+    rerun: &BTreeSet<String>,
+) -> Result<Option<String>> {
+    let slug = paper.paper.slug;
+    if rerun.is_empty() || !table_path(&project.root, slug).exists() {
+        return Ok(None);
+    }
+
+    let (manifest, _) = deciding(project, paper)?;
+    let mut deciding_tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+    let condition = if problem(project, paper)?.is_some() {
+        ""
+    } else if deciding_tests.any(|test| rerun.contains(&test.experiment)) {
+        " if the numbers behind its statements change"
+    } else {
+        return Ok(None);
+    };
+    Ok(Some(format!(
+        "{slug} will then need a new confirmation{condition}: commit a new `confirmation-seed`, and run \
+         `{} stability {slug} --confirm`",
+        project.call()
+    )))
 }

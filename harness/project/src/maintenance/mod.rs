@@ -4,8 +4,6 @@
 pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod confirm;
-pub(crate) mod drift;
-mod measured;
 pub(crate) mod on_request;
 pub(crate) mod overview;
 pub(crate) mod pages;

@@ -6,9 +6,10 @@ use harness_core::claims::Measurement;
 use harness_report::{Files, Provenance, Report, write_atomically};
 
 use super::stability;
-use super::update::earlier;
 use crate::project::{ParsedPaper, Project, on_request};
 use crate::reports::committed::committed_folder;
+use crate::staleness::record::RecordFile;
+use crate::staleness::{manifest_copy, memo};
 
 /// Removes such experiments from one report and its stability table. The full-size measurements of their claims are
 /// kept under `reports/on-request`. The pages must be rendered afterwards.
@@ -53,12 +54,17 @@ pub(crate) fn take_out(project: &Project, loaded: &ParsedPaper, size: Size) -> R
         seconds.retain(|name, _| !whole.is_on_request(name));
         provenance.write(&folder)?;
     }
-    // The copy of the manifest names the report's data, which is about to change.
-    let measured_with = earlier::recorded(&folder);
+    // Both records name the report's data, which is about to change.
+    let measured_with = manifest_copy::read(&folder);
+    let record_file = RecordFile::read(&folder)?;
     report.write_with(&folder, &Files::new())?;
     if let Some(text) = measured_with {
-        earlier::record_manifest(&folder, &text)?;
+        manifest_copy::write(&folder, &text)?;
     }
+    if let Some(file) = record_file {
+        file.write(&folder)?;
+    }
+    memo::forget(project, loaded);
     project.forget(slug);
     Ok(())
 }

@@ -108,7 +108,7 @@ pub const FRONT_PAGE: &str = "# Papers, run again
 ";
 
 /// Creates the front page and the documents that reports link to, if they are missing.
-fn documents(project: &Project) -> Result<()> {
+pub(crate) fn documents(project: &Project) -> Result<()> {
     for (name, text) in [
         ("README.md", FRONT_PAGE),
         ("docs/methodology.md", METHODOLOGY),

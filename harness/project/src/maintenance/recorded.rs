@@ -9,6 +9,7 @@ use harness_report::{Provenance, write_atomically};
 use crate::project::layout::{COMMITTED, recorded_file};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
+use crate::staleness::change::Change;
 
 fn is_recorded(loaded: &ParsedPaper, size: Size) -> bool {
     COMMITTED.contains(&size) && loaded.model.race().is_some_and(|race| race.is_recorded)
@@ -31,12 +32,19 @@ fn provenance(project: &Project, slug: &str) -> Option<Provenance> {
     Provenance::read(&committed_folder(project, Size::Paper, slug)).ok()
 }
 
+/// Returns whether the cells of a race's full-size report still give the reported results.
+fn has_same_results(project: &Project, slug: &str) -> bool {
+    project
+        .full_size_changes(slug)
+        .is_some_and(|changes| !changes.iter().any(Change::affects_cells))
+}
+
 /// Returns whether recorded results come from the current sources, or from those of a full-size report that the
 /// smoke results confirm.
 fn is_valid(project: &Project, slug: &str, recorded: &Recorded) -> bool {
     recorded.sources == project.source_digest(slug)
         || provenance(project, slug).is_some_and(|it| it.stands_for(&recorded.sources))
-            && project.confirms_full_size(slug)
+            && has_same_results(project, slug)
 }
 
 /// Returns whether a race's smoke results have changed although its sources have not, as after the upgrade of a
@@ -45,7 +53,7 @@ pub(crate) fn is_contradicted(project: &Project, loaded: &ParsedPaper, size: Siz
     let slug = loaded.paper.slug;
     is_recorded(loaded, size)
         && provenance(project, slug).is_some_and(|it| it.stands_for(&project.source_digest(slug)))
-        && project.is_full_size_outdated(slug)
+        && !has_same_results(project, slug)
 }
 
 impl Project {
@@ -69,12 +77,14 @@ impl Project {
 
 /// Returns why a race's recorded results would not spare its users the run.
 pub(crate) fn problem(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<String> {
-    let (slug, program, word) = (loaded.paper.slug, project.call(), size.word());
+    let slug = loaded.paper.slug;
     let is_current =
         || complete(project, loaded, size).is_some_and(|it| is_valid(project, slug, &it));
     (is_recorded(loaded, size) && !is_current()).then(|| {
         format!(
-            "the recorded results of {slug} at size {word} are out of date; `{program} run {slug} --size {word}` writes them"
+            "the recorded results of {slug} at size {} are out of date; `{}` writes them",
+            size.word(),
+            project.refresh_command(slug)
         )
     })
 }

@@ -1,17 +1,27 @@
 //! Regenerates the committed results that `check` finds stale.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use anyhow::{Result, bail};
 use harness_core::Size;
+use harness_engine::Estimate;
 use harness_report::PROVENANCE_FILE;
 
-use crate::maintenance::smoke::{SMOKE_FILE, SmokeDigests};
-use crate::maintenance::update::UpdateRequest;
-use crate::maintenance::{check, drift, measured, recorded, stability};
+use crate::error::ErrorKind;
+use crate::maintenance::smoke::listed;
+use crate::maintenance::stability::operation::render_again;
+use crate::maintenance::update::{self, UpdateRequest};
+use crate::maintenance::{confirm, recorded, stability};
 use crate::project::layout::COMMITTED;
 use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_folder, has_current_cells};
+use crate::reports::committed::committed_folder;
 use crate::request::RunRequest;
+use crate::staleness::change::{Change, is_stale};
+use crate::staleness::recording::record_smoke_results;
+use crate::staleness::{Stamp, current, memo, report_changes};
+use crate::text::{approximate_time, count};
 use crate::verify::{Verification, verify_experiment};
 
 impl Project {
@@ -20,67 +30,238 @@ impl Project {
     pub fn refresh(&self, slugs: &[String]) -> Result<()> {
         let _files = self.enter_file_scope();
         self.require_own("check --fix")?;
-        for loaded in self.parsed(slugs)? {
-            let slug = loaded.paper.slug;
-            if !has_current_cells(self, &loaded, Size::Quick)
-                || check::quick_reason(self, &loaded)?.is_some()
-            {
-                self.run(&RunRequest::new(slug, Size::Quick))?;
-            }
-            if committed_folder(self, Size::Paper, slug).is_dir() {
-                refresh_full_report(self, &loaded)?;
-            }
-            for size in COMMITTED {
-                if recorded::problem(self, &loaded, size).is_some() {
-                    self.run(&RunRequest::new(slug, size))?;
+        let papers = self.parsed(slugs)?;
+
+        // The quick reports come first, because their numbers decide whether a stability table is outdated.
+        for paper in &papers {
+            memo::forget(self, paper);
+            refresh_quick_report(self, paper)?;
+        }
+
+        let plans = papers
+            .iter()
+            .map(|paper| RefreshPlan::new(self, paper))
+            .collect::<Result<Vec<_>>>()?;
+        announce(self, &plans)?;
+        plans.iter().try_for_each(|plan| plan.execute(self))
+    }
+}
+
+fn refresh_quick_report(project: &Project, paper: &ParsedPaper) -> Result<()> {
+    let slug = paper.paper.slug;
+    let needs_run = match report_changes(project, paper, Size::Quick, Stamp::Optional) {
+        Ok(changes) => is_stale(&changes) || changes.iter().any(Change::is_gap_in_record),
+        Err(error) if ErrorKind::of(&error) == ErrorKind::Interrupted => return Err(error),
+        // A run replaces a damaged report.
+        Err(_) => true,
+    };
+    if needs_run || !committed_folder(project, Size::Quick, slug).is_dir() {
+        project.run(&RunRequest::new(slug, Size::Quick))?;
+    }
+    Ok(())
+}
+
+/// The way to bring a full-size report up to date.
+enum Rerun {
+    Nothing,
+    Parts(UpdateRequest),
+    Whole,
+}
+
+/// The long runs that one paper needs.
+struct RefreshPlan<'a> {
+    paper: &'a ParsedPaper,
+    /// The changes since its full-size report.
+    changes: Vec<Change>,
+    rerun: Rerun,
+}
+
+impl<'a> RefreshPlan<'a> {
+    fn new(project: &Project, paper: &'a ParsedPaper) -> Result<Self> {
+        let changes = report_changes(project, paper, Size::Paper, Stamp::Optional)?;
+        let rerun = choose_rerun(project, paper, &changes)?;
+        Ok(Self {
+            paper,
+            changes,
+            rerun,
+        })
+    }
+
+    /// Returns the experiments whose numbers may change.
+    fn affected_experiments(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for change in &self.changes {
+            match change {
+                Change::Grid(name)
+                | Change::Setup(name)
+                | Change::Results(name)
+                | Change::Measurement(name) => {
+                    names.insert(name.clone());
                 }
-                stability::refresh(self, &loaded, size)?;
+                Change::Unverified(_) | Change::Environment(_) | Change::Unknown(_) => {}
+                _ => names.extend(
+                    self.paper
+                        .model
+                        .experiments
+                        .iter()
+                        .map(|spec| spec.name.clone()),
+                ),
             }
+        }
+        names
+    }
+
+    /// Returns a description and an estimate of each run.
+    fn runs(&self, project: &Project) -> Result<Vec<(String, Estimate)>> {
+        let slug = self.paper.paper.slug;
+        let mut runs = Vec::new();
+        if let Rerun::Parts(request) = &self.rerun {
+            let names = listed(&self.affected_experiments());
+            runs.push((
+                format!("{slug}: `{names}` at size full"),
+                project.plan_update(request)?.estimate,
+            ));
+        }
+
+        for size in COMMITTED {
+            let word = size.word();
+            let is_whole = size == Size::Paper && matches!(self.rerun, Rerun::Whole);
+            if is_whole || recorded::problem(project, self.paper, size).is_some() {
+                let plan = project.plan(&RunRequest::new(slug, size))?;
+                runs.push((
+                    format!("{slug}: all experiments at size {word}"),
+                    plan.estimate,
+                ));
+            }
+
+            let will_change = size == Size::Paper && !matches!(self.rerun, Rerun::Nothing);
+            if let Some((seeds, estimate)) =
+                stability::refresh_cost(project, self.paper, size, will_change)?
+            {
+                runs.push((
+                    format!(
+                        "{slug}: the claims at size {word} under {}",
+                        count(seeds, "other seed")
+                    ),
+                    estimate,
+                ));
+            }
+        }
+        Ok(runs)
+    }
+
+    fn execute(&self, project: &Project) -> Result<()> {
+        let slug = self.paper.paper.slug;
+        match &self.rerun {
+            Rerun::Nothing => {}
+            Rerun::Parts(request) => drop(update::apply(project, request)?),
+            Rerun::Whole => drop(project.run(&RunRequest::new(slug, Size::Paper))?),
+        }
+        if committed_folder(project, Size::Paper, slug).is_dir() {
+            renew_smoke_digests(project, self.paper)?;
+        }
+
+        let mut has_new_numbers = is_stale(&self.changes);
+        for size in COMMITTED {
+            if recorded::problem(project, self.paper, size).is_some() {
+                project.run(&RunRequest::new(slug, size))?;
+            }
+            has_new_numbers |= stability::refresh(project, self.paper, size)?;
+        }
+
+        // The pages quote each other and the stability tables.
+        if has_new_numbers {
+            render_again(project, &[slug.to_owned()])?;
         }
         Ok(())
     }
 }
 
-fn refresh_full_report(project: &Project, loaded: &ParsedPaper) -> Result<()> {
-    let slug = loaded.paper.slug;
-    let folder = committed_folder(project, Size::Paper, slug);
-    let fresh = SmokeDigests::compute(project, loaded, None)?;
-    let current_drift = || drift::of_full_size(project, loaded, &fresh);
-    let mut drift = current_drift()?;
-    // No smoke cell tells which of a worker's experiments an edit affects.
-    let is_edited_worker = loaded.model.worker.is_some() && !drift::is_stamped(project, slug)?;
-    if is_edited_worker
-        || !drift.changed.is_empty()
-        || !has_current_cells(project, loaded, Size::Paper)
-        || measured::manifest_change(project, loaded, Size::Paper)?.is_some()
+fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> Result<Rerun> {
+    let slug = paper.paper.slug;
+    if changes
+        .iter()
+        .all(|change| !change.makes_stale() || matches!(change, Change::Unverified(_)))
     {
-        project.notice(&format!("{slug}: updating the reports"));
-        project.run(&RunRequest::new(slug, Size::Quick))?;
-        let in_git = |name| committed_text(&project.root, &format!("reports/paper/{slug}/{name}"));
-        let has_parts = loaded.model.race().is_none() && loaded.model.study().is_none();
-        if is_edited_worker || !has_parts || in_git(PROVENANCE_FILE).is_none() {
-            project.run(&RunRequest::new(slug, Size::Paper))?;
-        } else {
-            // An update starts from `HEAD`, so it must repeat the reruns of an uncommitted one. They are cached.
-            let committed = in_git(SMOKE_FILE).and_then(|text| serde_json::from_str(&text).ok());
-            drift
-                .changed
-                .extend(fresh.drift_from(&committed.unwrap_or_default()).changed);
-            let mut update = UpdateRequest::new(slug);
-            update.rerun.extend(drift.changed);
-            project.update(&update)?;
+        return Ok(Rerun::Nothing);
+    }
+
+    let has_parts = paper.model.race().is_none() && paper.model.study().is_none();
+    let provenance = format!("reports/paper/{slug}/{PROVENANCE_FILE}");
+    if !has_parts || committed_text(&project.root, &provenance).is_none() {
+        return Ok(Rerun::Whole);
+    }
+
+    // An update starts from `HEAD`, so it must repeat the reruns of an uncommitted one. They are cached.
+    let since_commit = update::changes_since_commit(project, paper)?;
+    let mut request = UpdateRequest::new(slug);
+    for change in changes.iter().chain(&since_commit) {
+        match change {
+            Change::Results(name) => request.rerun.push(name.clone()),
+            // Nothing tells which experiments these affect.
+            Change::Sources if paper.model.worker.is_some() => return Ok(Rerun::Whole),
+            Change::Key(_) | Change::File(_) | Change::Numbers(_) | Change::CachedRuns(_) => {
+                return Ok(Rerun::Whole);
+            }
+            _ => {}
         }
-        drift = current_drift()?;
     }
-    if measured::change(project, loaded, Size::Paper)?.is_some() {
-        project.run(&RunRequest::new(slug, Size::Paper))?;
-        drift = current_drift()?;
+    Ok(Rerun::Parts(request))
+}
+
+/// Lists the long runs with one estimate, and the confirmations that will have to follow.
+fn announce(project: &Project, plans: &[RefreshPlan<'_>]) -> Result<()> {
+    let mut runs = Vec::new();
+    for plan in plans {
+        runs.extend(plan.runs(project)?);
     }
-    for name in std::mem::take(&mut drift.unknown) {
-        project.notice(&format!("{slug}/{name}: comparing a full-size cell"));
-        require_success(project, slug, &verify_experiment(project, slug, &name)?)?;
+
+    if !runs.is_empty() {
+        let time: Duration = runs.iter().map(|(_, estimate)| estimate.wall).sum();
+        let is_partial = runs.iter().any(|(_, estimate)| estimate.unknown > 0);
+        let bound = if is_partial { "at least" } else { "about" };
+        project.notice(&format!(
+            "the refresh needs these runs, which take {bound} {}:",
+            approximate_time(time)
+        ));
+        for (description, _) in &runs {
+            project.notice(&format!("  {description}"));
+        }
     }
-    project.write_smoke_digests(slug, &fresh.except(&drift, SmokeDigests::read(&folder)?))
+
+    for plan in plans {
+        if let Some(forecast) =
+            confirm::forecast(project, plan.paper, &plan.affected_experiments())?
+        {
+            project.notice(&forecast);
+        }
+    }
+    Ok(())
+}
+
+/// Records the current smoke results. For an experiment that has none to compare with, a full-size cell must agree first.
+fn renew_smoke_digests(project: &Project, paper: &ParsedPaper) -> Result<()> {
+    let slug = paper.paper.slug;
+    let changes = report_changes(project, paper, Size::Paper, Stamp::Optional)?;
+    // A rerun with failed or skipped cells has left the report as it was, so it must remain stale.
+    if changes
+        .iter()
+        .any(|change| change.makes_stale() && !matches!(change, Change::Unverified(_)))
+    {
+        return Ok(());
+    }
+
+    for change in &changes {
+        if let Change::Unverified(name) = change {
+            project.notice(&format!("{slug}/{name}: comparing a full-size cell"));
+            require_success(project, slug, &verify_experiment(project, slug, name)?)?;
+        }
+    }
+    record_smoke_results(
+        project,
+        slug,
+        &current::smoke_results(project, paper, Size::Paper)?,
+    )
 }
 
 fn require_success(project: &Project, slug: &str, verification: &Verification) -> Result<()> {

@@ -13,11 +13,6 @@ use crate::project::{ParsedPaper, Project};
 const MAX_PAGE_WORDS: usize = 1000;
 const MAX_PAGE_BYTES: usize = 25_000;
 
-/// Returns whether a project has the tests that enforce these requirements. A user's own workspace has not.
-pub(crate) fn apply_to(project: &Project) -> bool {
-    project.root.join("reproduce/tests/suite").is_dir()
-}
-
 /// Returns one message for each requirement that a paper under `papers/` misses.
 pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
     let slug = loaded.paper.slug;

@@ -5,12 +5,14 @@ pub(super) mod operation;
 
 use std::path::PathBuf;
 use std::sync::PoisonError;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use harness_core::claims::{self, Kind, Verdict};
 use harness_core::manifest::Manifest;
+use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_engine::Work;
+use harness_engine::{Estimate, Work};
 use harness_report::{
     Report, SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds,
     write_atomically,
@@ -18,6 +20,7 @@ use harness_report::{
 
 use self::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::error::usage_error;
+use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
 use crate::maintenance::smoke::has_result;
 use crate::project::layout::COMMITTED;
@@ -252,32 +255,68 @@ pub(crate) fn table_state(
     }
     Ok(TableState::OutOfDate(format!(
         "reports/stability/{size}/{slug}.csv is out of date: cells or their numbers have changed; \
-         `{} stability {slug} --size {word}` measures it again",
-        project.call(),
-        word = size.word()
+         `{}` measures it again",
+        project.refresh_command(slug)
     )))
 }
 
-/// Measures an outdated table again, or converts the digest of a current one to the newest format.
-pub(crate) fn refresh(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<()> {
-    let (slug, manifest) = (loaded.paper.slug, &loaded.model);
-    let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
-        return Ok(());
+/// Returns the number of seeds and the time that [`refresh`] needs; `None` if it runs nothing. `will_change` says that
+/// the report is about to be replaced.
+pub(super) fn refresh_cost(
+    project: &Project,
+    paper: &ParsedPaper,
+    size: Size,
+    will_change: bool,
+) -> Result<Option<(usize, Estimate)>> {
+    if !will_change && !matches!(table_state(project, paper, size)?, TableState::OutOfDate(_)) {
+        return Ok(None);
+    }
+    let Some(table) = Stability::read(&stability_table(project, size, paper.paper.slug))? else {
+        return Ok(None);
     };
-    let committed = measurements(project, size, slug)?;
-    if is_current(&table.cells, manifest, size, &committed) {
-        let newest = digest(&without_controls(manifest), size, &committed);
-        if table.cells != newest {
-            table.cells = newest;
-            write_table(project, loaded, size, &table)?;
-        }
-    } else if let TableState::OutOfDate(_) = table_state(project, loaded, size)? {
+
+    // Each seed takes about as long as the paper's own, whose times the main cache may have.
+    let stripped = without_controls(&paper.model);
+    let engine = project.engine(project.store(), project.datasets())?;
+    let mut plan = engine.plan([Work {
+        paper: &paper.paper,
+        manifest: &stripped,
+        cells: cells(&stripped, size),
+        root_seed: ROOT_SEED,
+    }])?;
+    estimate(project, size, &mut plan)?;
+
+    let seeds = table.seeds.len();
+    let one_seed: Duration = plan.jobs().iter().filter_map(|job| job.estimate).sum();
+    let mut estimate = plan.estimate(1);
+    estimate.cpu = one_seed * seeds as u32;
+    estimate.wall = estimate.cpu / threads(None) as u32;
+    Ok(Some((seeds, estimate)))
+}
+
+/// Measures an outdated table again, or converts the digest of a current one to the newest format. Returns whether the
+/// table has new numbers.
+pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Result<bool> {
+    let slug = paper.paper.slug;
+    let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
+        return Ok(false);
+    };
+
+    if let TableState::OutOfDate(_) = table_state(project, paper, size)? {
         project.notice(&format!("{slug}: testing the claims with other seeds"));
         let mut request = StabilityRequest::new(table.seeds.len().try_into()?, size);
         request.papers.push(slug.to_owned());
         stability(project, &request)?;
+        return Ok(true);
     }
-    Ok(())
+
+    let committed = measurements(project, size, slug)?;
+    let newest = digest(&without_controls(&paper.model), size, &committed);
+    if table.cells != newest && is_current(&table.cells, &paper.model, size, &committed) {
+        table.cells = newest;
+        write_table(project, paper, size, &table)?;
+    }
+    Ok(false)
 }
 
 /// Keeps a table current when claims leave its report. `before` is the manifest and measurements with those claims.

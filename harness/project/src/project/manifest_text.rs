@@ -1,7 +1,7 @@
 //! Reads the files of a manifest as text.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use harness_core::{manifest, user_file};
 
@@ -11,6 +11,16 @@ pub(super) fn whole_manifest(path: &Path) -> Result<String, String> {
         let text = manifest_text(&path.with_file_name(name));
         text.map_err(|problem| format!("its included file {name}: {problem}"))
     })
+}
+
+/// Returns the paths of a manifest and of the files that it includes; `None` if it cannot be read.
+pub(crate) fn manifest_paths(path: &Path) -> Option<Vec<PathBuf>> {
+    let mut paths = vec![path.to_owned()];
+    let joined: Result<String, ()> = manifest::join_files(manifest_text(path).ok()?, |name| {
+        paths.push(path.with_file_name(name));
+        Ok(String::new())
+    });
+    joined.is_ok().then_some(paths)
 }
 
 /// Reads one file of a manifest as UTF-8.

@@ -9,7 +9,7 @@ pub(crate) mod featured;
 pub(crate) mod git;
 pub mod layout;
 mod loading;
-mod manifest_text;
+pub(crate) mod manifest_text;
 pub(crate) mod observer;
 pub(crate) mod on_request;
 pub mod outline;
@@ -37,6 +37,7 @@ use self::observer::Observer;
 use self::papers::{Papers, is_project};
 use self::release::Installation;
 use crate::error::{UsageError, unknown, usage_error};
+use crate::staleness::change::Change;
 
 /// Stability results by paper and size; `None` where none were measured.
 type SeedCache = BTreeMap<(String, Size), Option<Arc<JudgedSeeds>>>;
@@ -58,8 +59,8 @@ pub struct Project {
     /// Manifest texts that were leaked, so that each is leaked only once.
     texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
-    /// Whether the smoke results confirm a full-size report, by slug.
-    pub(crate) confirmed: Mutex<BTreeMap<String, bool>>,
+    /// The changes since each full-size report, by slug.
+    pub(crate) full_size_changes: Mutex<BTreeMap<String, Vec<Change>>>,
 }
 
 /// A paper and its validated manifest.
@@ -127,7 +128,7 @@ impl Project {
             loaded: Mutex::default(),
             texts: Mutex::default(),
             judged_seeds: Mutex::default(),
-            confirmed: Mutex::default(),
+            full_size_changes: Mutex::default(),
         })
     }
 
@@ -139,6 +140,11 @@ impl Project {
     /// Returns whether the program runs outside any project, on the files that are embedded in it.
     pub const fn is_release(&self) -> bool {
         self.installed.is_some()
+    }
+
+    /// Returns whether this is a clone of the program's own repository, with its recipes and its requirements on papers.
+    pub(crate) fn is_main_repository(&self) -> bool {
+        self.root.join("reproduce/tests/suite").is_dir()
     }
 
     /// Fails in an unpacked release, which `command` would have to modify.

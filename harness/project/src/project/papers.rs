@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
+use harness_core::manifest::{Model, Worker, declares_race, extends, join_files, study, worker};
 use harness_core::{Paper, user_file};
+use harness_engine::source::Sources;
 use harness_engine::{Program, Store};
 
 use crate::error::usage_error;
@@ -104,6 +105,22 @@ impl Papers {
                 ))
             };
             self.workers.iter().map(program).collect()
+        })
+    }
+
+    /// Returns the names of the files in a program's folder that its manifest lists as sources.
+    pub(crate) fn source_names(&self, folder: &Path, model: &Model<'_>) -> Vec<String> {
+        let mut worker = model.worker.clone().unwrap_or_default();
+        // A file in a script's command may be its output.
+        if model.study().is_some() {
+            worker.command.clear();
+        }
+
+        // A script's folder may lie above the root, so both paths must be canonical.
+        let root = self.root.canonicalize().unwrap_or_default();
+        let folder = folder.canonicalize().unwrap_or_default();
+        Sources::names(&folder, &worker, &|path| {
+            path == root || is_output(&root, path)
         })
     }
 

@@ -10,11 +10,11 @@ use harness_core::{Outcome, Size};
 use harness_formats::outcomes::{self, CellRow};
 use harness_report::write_atomically;
 
-use crate::maintenance::update::earlier;
 use crate::project::Project;
 use crate::project::provenance::{committed_text, is_modified};
 use crate::reports::inputs::Inputs;
 use crate::reports::verdicts::{Verdicts, parse_verdicts};
+use crate::staleness::manifest_copy;
 
 /// The files that `compare` reads.
 const FILES: [&str; 3] = ["claims.json", "claims.csv", "cells.csv"];
@@ -148,7 +148,7 @@ impl Baseline {
         let copy = folder.join(slug);
         match &self.inputs {
             Some(inputs) if is_different => inputs.write(&copy, &copy)?,
-            _ => drop(fs::remove_file(copy.join(earlier::FILE))),
+            _ => drop(fs::remove_file(copy.join(manifest_copy::FILE))),
         }
         Ok(folder.display().to_string())
     }

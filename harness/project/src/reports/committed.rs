@@ -104,15 +104,6 @@ pub(crate) fn expected_cells(
     cells
 }
 
-/// Returns whether a committed report has the cells that it should have.
-pub(crate) fn has_current_cells(project: &Project, loaded: &ParsedPaper, size: Size) -> bool {
-    let slug = loaded.paper.slug;
-    Report::read(&committed_folder(project, size, slug)).is_ok_and(|report| {
-        let cells = report.cells.iter().map(|row| row.cell(slug));
-        cells.eq(expected_cells(&loaded.model, size, &report.measurements))
-    })
-}
-
 /// Selects the cells of a paper's own report.
 pub(crate) fn reported_work<'a>(
     project: &Project,

@@ -24,11 +24,11 @@ use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
-use crate::reports::earlier::{warn_of_report, warn_of_variant};
 use crate::reports::full_size::with_full_size;
 use crate::reports::latest;
 use crate::request::RunRequest;
 use crate::request::selection::{Selected, select};
+use crate::staleness::warnings::{warn_of_report, warn_of_variant};
 use crate::variant::{self, VariantRecord, named};
 
 /// The options of an export.
@@ -106,6 +106,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         );
     }
     let loaded = project.parsed_one(paper)?;
+    warn_of_report(project, loaded.paper.slug, *size);
     let work = reported_work(project, &loaded, *size)?;
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
@@ -160,7 +161,6 @@ fn export_committed(
     project.notice(&format!(
         "exporting the committed report; the values of single runs need `{command}`"
     ));
-    warn_of_report(project, slug, size);
     let files = match request.format {
         ExportFormat::Data(format @ (Format::Parquet | Format::Csv)) => {
             results.frame_files(format)?
@@ -215,12 +215,13 @@ fn export_variant(
         let folder = latest::named(project, &format!("{name}/{slug}"))
             .filter(|_| record.is_some_and(|it| it.has_out))
             .unwrap_or_else(|| named::reports(project, run).join(slug));
-        let rows = table.runs().iter().map(CellRow::of).collect();
+        let rows: Vec<CellRow> = table.runs().iter().map(CellRow::of).collect();
         warn_of_variant(
             project,
             run,
-            (&selected, selection.root_seed),
-            (&folder, rows),
+            selected.work(selection.root_seed),
+            &folder,
+            &rows,
         );
     }
     let Selected {

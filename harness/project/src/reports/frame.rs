@@ -12,9 +12,9 @@ use polars::prelude::DataFrame;
 use crate::error::usage_error;
 use crate::project::Project;
 use crate::reports::committed::{committed_folder, committed_results};
-use crate::reports::earlier::warn_of_report;
 use crate::request::RunRequest;
 use crate::request::selection::select;
+use crate::staleness::warnings::warn_of_report;
 
 impl Project {
     /// Runs the cells of one experiment that are not cached, and returns a table with one row per cell and step.

@@ -1,4 +1,4 @@
-//! Quotes the committed full-size report in a smaller run, provided that the present code still gives its results.
+//! Quotes the committed full-size report in a smaller run, provided that it is not stale.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -45,16 +45,6 @@ impl Project {
         let model = &self.model_of(manifest);
         let results = committed_claims(self, model, Size::Paper, &Context::default()).ok()?;
         Some(results.typed(model).conclusion().answer)
-    }
-
-    /// Returns whether a paper has a full-size report that its smoke results do not confirm. `check` calls such a
-    /// report stale.
-    #[doc(hidden)]
-    pub fn is_full_size_outdated(&self, slug: &str) -> bool {
-        // A release's reports were checked against its code.
-        !self.is_release()
-            && Provenance::read(&committed_folder(self, Size::Paper, slug)).is_ok()
-            && !self.confirms_full_size(slug)
     }
 
     /// Returns the time that the full size of these papers took, divided among this machine's cores, and the optional

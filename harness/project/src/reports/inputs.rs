@@ -1,19 +1,18 @@
-//! Says what produced a report: its options, code, manifest and files.
+//! Describes one run for `compare` and for a variant's page: its options, code, manifest and files.
 //!
 //! Like a full-size report, a variant keeps a copy of its manifest. A comment in that copy holds the other inputs. For a
-//! paper's own report this file is in the cache, so that an edit that keeps the results changes no committed file.
+//! paper's own report this file is in the cache, because it depends on the machine and on harmless edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::diagnostics::listed;
 use harness_core::{Size, user_file};
 use harness_report::{Provenance, code};
 use serde::{Deserialize, Serialize};
 
-use crate::maintenance::update::earlier;
 use crate::project::Project;
+use crate::staleness::manifest_copy;
 use crate::text::quoted;
 
 const COMMENT: &str = "# Inputs: ";
@@ -41,7 +40,7 @@ impl Inputs {
     /// Writes the inputs of the report in `folder` into `directory`.
     pub(crate) fn write(&self, directory: &Path, folder: &Path) -> Result<()> {
         let json = serde_json::to_string(self)?;
-        earlier::record_in(
+        manifest_copy::write_in(
             directory,
             folder,
             &format!("{COMMENT}{json}\n{}", self.manifest),
@@ -49,7 +48,7 @@ impl Inputs {
     }
 
     fn read_in(directory: &Path, folder: &Path) -> Option<Self> {
-        let text = earlier::recorded_in(directory, folder)?;
+        let text = manifest_copy::read_in(directory, folder)?;
         let (json, manifest) = text.strip_prefix(COMMENT)?.split_once('\n')?;
         Some(Self {
             manifest: manifest.to_owned(),
@@ -79,7 +78,7 @@ impl Inputs {
                 .verified
                 .map_or(provenance.source_digest, |it| it.source_digest),
             toolchain: provenance.toolchain,
-            manifest: earlier::recorded(folder).unwrap_or_default(),
+            manifest: manifest_copy::read(folder).unwrap_or_default(),
             ..Self::default()
         })
     }
@@ -129,21 +128,6 @@ impl Inputs {
         }
         found
     }
-
-    /// Says which of the files that the options name have changed since the run.
-    pub(crate) fn changed_files(&self) -> Option<String> {
-        let current = self.files.keys().cloned().filter_map(with_digest).collect();
-        describe_changes(&self.files, &current)
-    }
-}
-
-/// Says which names have different digests, if any have.
-pub(crate) fn describe_changes(
-    before: &BTreeMap<String, String>,
-    now: &BTreeMap<String, String>,
-) -> Option<String> {
-    let names: Vec<String> = changed(before, now).collect();
-    (!names.is_empty()).then(|| format!("{} changed", listed(names.into_iter(), 5, ", ")))
 }
 
 fn differs(before: &str, now: &str) -> bool {

@@ -3,12 +3,12 @@
 pub(crate) mod changes;
 pub(crate) mod committed;
 pub(crate) mod compare;
-pub(crate) mod earlier;
 pub(crate) mod export;
 pub(crate) mod frame;
 pub(crate) mod full_size;
 pub(crate) mod inputs;
 pub(crate) mod latest;
+pub(crate) mod parts;
 pub(crate) mod render;
 mod site;
 pub(crate) mod verdicts;

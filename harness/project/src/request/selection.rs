@@ -49,6 +49,16 @@ pub struct Selection {
 }
 
 impl Selected {
+    /// Returns the selected cells as work for an engine.
+    pub(crate) fn work(&self, root_seed: u64) -> Work<'_> {
+        Work {
+            paper: &self.paper,
+            manifest: &self.manifest,
+            cells: self.cells.clone(),
+            root_seed,
+        }
+    }
+
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {

@@ -18,13 +18,14 @@ use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
 use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
-use crate::maintenance::update::earlier::record_manifest;
 use crate::own_data;
 use crate::project::provenance::cpu;
 use crate::reports::changes::{Baseline, Changes};
 use crate::reports::full_size::with_full_size;
 use crate::reports::latest;
 use crate::request::selection::{Selected, Selection};
+use crate::staleness::manifest_copy;
+use crate::staleness::recording::record_smoke_results;
 use crate::variant;
 
 /// Evaluates the claims and writes the reports.
@@ -158,7 +159,7 @@ fn record_full_size(
 ) -> Result<()> {
     let (project, slug) = (destination.project, &provenance.paper);
     let loaded = project.parsed_one(slug)?;
-    record_manifest(folder, loaded.paper.manifest)?;
+    manifest_copy::write(folder, loaded.paper.manifest)?;
     if project.is_release() {
         return Ok(provenance.write(folder)?);
     }
@@ -172,7 +173,7 @@ fn record_full_size(
         drift.unknown.clear();
         digests = digests.except(&drift, committed);
     }
-    project.write_smoke_digests(slug, &digests)
+    record_smoke_results(project, slug, &digests)
 }
 
 /// Compares the numbers of a paper's own cells with its baseline.

@@ -10,11 +10,13 @@ use harness_report::is_same_file;
 use kit_race::Entry;
 
 use super::destination::Destination;
+use crate::project::layout::COMMITTED;
 use crate::project::{Project, edits};
 use crate::race::entries::Entrants;
 use crate::reports::inputs::{Inputs, options, with_digest};
 use crate::request::RunRequest;
 use crate::request::selection::Selected;
+use crate::staleness::recording::record_run;
 use crate::study::script::tracked_inputs;
 use crate::{own_data, variant};
 
@@ -50,9 +52,16 @@ pub(super) fn record_inputs(
         variant::edited::add_to_page(project, (slug, request), &inputs, folder)?;
         return inputs.write(folder, folder);
     }
-    if is_same_file(folder, &project.own_reports(request.size).join(slug)) {
-        // With a read-only cache, `check` and `compare` only know less.
-        drop(inputs.write(&destination.tables_folder(slug), folder));
+    if !is_same_file(folder, &project.own_reports(request.size).join(slug)) {
+        return Ok(());
+    }
+
+    // With a read-only cache, `check` and `compare` only know less.
+    drop(inputs.write(&destination.tables_folder(slug), folder));
+    // Results that were adopted from other inputs are no rerun, so they must not make a stale report current.
+    let is_adopted = destination.mixed.contains(&slug);
+    if COMMITTED.contains(&request.size) && !project.is_release() && !is_adopted {
+        record_run(project, &work, request.size, runs, folder)?;
     }
     Ok(())
 }

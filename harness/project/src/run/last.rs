@@ -1,6 +1,5 @@
 //! Detects a run that would change nothing.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
@@ -8,6 +7,7 @@ use harness_engine::LastRun;
 
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
+use crate::project::manifest_text::manifest_paths;
 use crate::project::processor::processor;
 use crate::project::provenance::committed_hash;
 use crate::reports::latest;
@@ -41,8 +41,11 @@ impl Project {
             root.join("reports"),
             store.join("segments"),
         ];
-        let manifests = papers.iter().map(|paper| self.manifest_file(paper.slug));
-        reads.extend(manifests.flat_map(with_siblings));
+        for paper in papers {
+            let manifest = self.manifest_file(paper.slug);
+            reads.extend(manifest_paths(&manifest)?);
+            reads.push(manifest.with_file_name("EXAMPLE.md"));
+        }
         let mut writes: Vec<PathBuf> = ["README.md", "ARTIFACT.md", "docs", "reports/README.md"]
             .map(|page| root.join(page))
             .into();
@@ -53,16 +56,4 @@ impl Project {
         let name = &blake3::hash(command.as_bytes()).to_hex()[..12];
         LastRun::look(store.join("last-run").join(name), facts, reads, writes)
     }
-}
-
-/// Returns a manifest's path, and those of the files beside it that it could include.
-fn with_siblings(manifest: PathBuf) -> BTreeSet<PathBuf> {
-    let entries = manifest.parent().and_then(|path| fs::read_dir(path).ok());
-    let paths = entries
-        .into_iter()
-        .flatten()
-        .flatten()
-        .map(|entry| entry.path());
-    let siblings = paths.filter(|path| path.extension().is_some_and(|end| end == "toml"));
-    siblings.chain([manifest]).collect()
 }

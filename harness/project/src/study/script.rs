@@ -58,41 +58,67 @@ fn list_runs(
     source.list(&runs.collect::<Vec<_>>())
 }
 
-/// Returns a digest of each file and variable that the valid runs of some cells have read; empty for other papers.
+/// Returns the fingerprint of each file and variable that the valid runs of some cells have read; empty for other papers.
+pub(crate) fn traced_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<String, String> {
+    let inputs = map_tasks(project, work, |source, task| source.tracked(task));
+    inputs.into_iter().flatten().collect()
+}
+
+/// Returns the [`traced_inputs`] in a form that a report can hold.
 pub(crate) fn tracked_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<String, String> {
     // Enough to see a change, and too few to identify the value of a secret variable.
     const DIGITS: usize = 5;
+
+    let mut inputs = BTreeMap::new();
+    for (name, fingerprint) in traced_inputs(project, work) {
+        // A report names no folder of this machine.
+        let name = match Path::new(&name).file_name() {
+            Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
+            _ => name,
+        };
+        inputs.insert(
+            name,
+            blake3::hash(fingerprint.as_bytes()).to_hex()[..DIGITS].to_owned(),
+        );
+    }
+    inputs
+}
+
+/// Returns whether a name in [`tracked_inputs`] is that of an environment variable.
+pub(crate) fn is_variable(name: &str) -> bool {
+    name.starts_with('$')
+}
+
+/// Returns whether some runs of a script are outdated, and all of those only because of environment variables.
+pub(crate) fn has_only_other_variables(project: &Project, work: &Work<'_>) -> bool {
+    let answers = map_tasks(project, work, |source, task| {
+        source.has_only_other_variables(task)
+    });
+    answers.contains(&Some(true)) && !answers.contains(&Some(false))
+}
+
+/// Asks a study's source about each of some cells; empty for other papers.
+fn map_tasks<T>(
+    project: &Project,
+    work: &Work<'_>,
+    ask: impl Fn(&dyn Source, &Task<'_>) -> T,
+) -> Vec<T> {
     let (Some(source), Some(experiment)) = (
         source(project, work.paper.slug),
         work.manifest.experiments.first(),
     ) else {
-        return BTreeMap::new();
+        return Vec::new();
     };
 
     let store = project.store();
     let model = project.model_of(work.manifest);
-    let mut inputs = BTreeMap::new();
+    let mut answers = Vec::new();
     for cell in &work.cells {
         let mut task = Task::new(cell, experiment, &store, work.root_seed);
         task.study = model.study();
-        inputs.extend(source.tracked(&task));
+        answers.push(ask(source, &task));
     }
-
-    inputs
-        .into_iter()
-        .map(|(name, fingerprint)| {
-            let digest = blake3::hash(fingerprint.as_bytes()).to_hex();
-            (portable_name(name), digest[..DIGITS].to_owned())
-        })
-        .collect()
-}
-
-/// Shortens an absolute path, because a report names no folder of this machine.
-fn portable_name(name: String) -> String {
-    match Path::new(&name).file_name() {
-        Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
-        _ => name,
-    }
+    answers
 }
 
 fn source<'a>(project: &'a Project, slug: &str) -> Option<&'a dyn Source> {

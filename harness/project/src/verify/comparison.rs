@@ -10,13 +10,13 @@ use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
-use harness_report::{Context, PROVENANCE_FILE, Report, Results};
+use harness_report::{Context, Report, Results};
 use walkdir::WalkDir;
 
-use crate::maintenance::smoke::SMOKE_FILE;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
+use crate::staleness::record;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 
 /// The counts and differences of a comparison.
@@ -240,7 +240,8 @@ fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
         let extension = path.extension().and_then(|extension| extension.to_str());
         let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
         if !entry.file_type().is_dir()
-            && ![PROVENANCE_FILE, SMOKE_FILE, NATIVE_FILE].contains(&&*name)
+            && !record::FILES.contains(&&*name)
+            && name != NATIVE_FILE
             && !is_hidden
             && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
         {

@@ -10,6 +10,7 @@ use crate::maintenance::recorded;
 use crate::maintenance::smoke::{SmokeDigests, has_result, listed};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
+use crate::staleness::recording::{record_smoke_results, stamp_files};
 
 /// Stamps a report from which none of these runs differs. Returns the reason if too little was compared.
 pub(super) fn stamp(
@@ -49,7 +50,8 @@ pub(super) fn stamp(
             )));
         }
         recorded::stamp(project, slug, size)?;
-        project.write_smoke_digests(slug, &fresh)?;
+        record_smoke_results(project, slug, &fresh)?;
+        stamp_files(project, loaded, &folder)?;
         let mut provenance = Provenance::read(&folder)?;
         provenance.verified = Some(Verified {
             source_digest: project.source_digest(slug),

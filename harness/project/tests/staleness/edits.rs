@@ -1,18 +1,19 @@
-//! Seeded sequences of edits: `check` fails exactly for those that change results, and refreshing repairs the reports.
+//! Seeded sequences of edits: all commands agree on which reports each edit makes stale, and refreshing repairs them.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, Runner};
-use harness_project::{Config, PaperFacts, Project, RunRequest, Size};
+use harness_project::{Config, ExportRequest, Format, PaperFacts, Project, RunRequest, Size};
 use harness_testkit::tempfile::{TempDir, tempdir};
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use sha2::{Digest as _, Sha256};
 
-use super::{DATA, MANIFEST_FILE, META, assert_problems, files, write};
+use super::{DATA, MANIFEST_FILE, META, Messages, assert_problems, files, write};
 use crate::{FACTS, git};
 
 #[derive(serde::Deserialize)]
@@ -40,6 +41,7 @@ impl Experiment for Noisy {
 }
 
 const MANIFEST: &str = r#"schema = 2
+include = ["more/claims.toml"]
 paper.title = "Noise"
 
 [[experiment]]
@@ -62,8 +64,10 @@ axes = { x = 100, scale = 3, shift = 0 }
 streams = { noise = ["scale"] }
 replicates = 1
 scalars = { y = "output", z = "noise" }
+"#;
 
-[[claim]]
+const INCLUDED_FILE: &str = "papers/my-paper/more/claims.toml";
+const INCLUDED: &str = r#"[[claim]]
 id = "C1"
 says = "The output is small."
 experiment = "noisy"
@@ -78,37 +82,52 @@ static PAPER: Paper = Paper {
     checks: &[],
 };
 
-/// The manifest, the dataset and the sources before any edit.
-const FIRST: [&str; 3] = [MANIFEST, "pixel,class\n0.5,0\n0.25,1\n", "first build"];
+/// The manifest, its included file, the dataset and the digest of the sources.
+type Inputs = [String; 4];
 
-/// Replacements in the manifest or the dataset that change a result or a committed grid.
-const CHANGES: [(&str, &str); 11] = [
-    (r#"noise = ["x"]"#, r#"noise = ["x", "scale"]"#),
+/// The inputs before any edit.
+const FIRST: [&str; 4] = [
+    MANIFEST,
+    INCLUDED,
+    "pixel,class\n0.5,0\n0.25,1\n",
+    "first build",
+];
+
+const QUICK: &[Size] = &[Size::Quick];
+const FULL: &[Size] = &[Size::Paper];
+const BOTH: &[Size] = &[Size::Quick, Size::Paper];
+
+/// Replacements in the inputs, each with the reports that it makes stale.
+const EDITS: [(&str, &str, &[Size]); 18] = [
+    (r#"noise = ["x"]"#, r#"noise = ["x", "scale"]"#, BOTH),
     // No smoke cell shows this one.
-    (r#"noise = ["scale"]"#, r#"noise = "experiment""#),
-    ("scale = 1 }", "scale = 2 }"),
-    ("0.5,0", "0.75,0"),
-    ("[3, 4]", "[3, 8]"),
-    ("[5, 6]", "[5, 6, 9]"),
-    ("replicates = 3", "replicates = 4"),
-    (r#"metric = "y""#, r#"metric = "z""#),
+    (r#"noise = ["scale"]"#, r#"noise = "experiment""#, FULL),
+    ("scale = 1 }", "scale = 2 }", BOTH),
+    ("0.5,0", "0.75,0", BOTH),
+    ("[3, 4]", "[3, 8]", QUICK),
+    ("[5, 6]", "[5, 6, 9]", FULL),
+    ("replicates = 3", "replicates = 4", BOTH),
+    (r#"metric = "y""#, r#"metric = "z""#, BOTH),
+    ("tables = ", "chance = { z = 0.5 }\ntables = ", BOTH),
     // A report stores its numbers under these names.
-    (r#"id = "C1""#, r#"id = "C9""#),
-    (r#"id = "outputs""#, r#"id = "values""#),
-    (r#"metrics = "y""#, r#"metrics = "z""#),
+    (r#"id = "C1""#, r#"id = "C9""#, BOTH),
+    (r#"id = "outputs""#, r#"id = "values""#, BOTH),
+    (r#"metrics = "y""#, r#"metrics = "z""#, BOTH),
+    ("schema = 2", "# A comment.\nschema = 2", &[]),
+    ("x = 100, scale = 3", "scale = 3, x = 100", &[]),
+    ("is small", "stays small", &[]),
+    ("at-most = 1000", "at-most = 2000", &[]),
+    ("pixel,class", "ink,class", &[]),
+    // This one stands for an edit of the code.
+    ("first build", "second build", &[]),
 ];
 
-/// Replacements that change neither. The last one stands for an edit of the code.
-const HARMLESS: [(&str, &str); 5] = [
-    ("schema = 2", "# A comment.\nschema = 2"),
-    ("x = 100, scale = 3", "scale = 3, x = 100"),
-    ("is small", "stays small"),
-    ("pixel,class", "ink,class"),
-    ("first build", "second build"),
-];
+fn open(folder: &TempDir, inputs: &Inputs) -> Project {
+    Project::open(folder.path(), prepare(folder, inputs)).expect("a project")
+}
 
-/// Writes a manifest and a dataset, and opens the project with this digest of its sources.
-fn open(folder: &TempDir, [manifest, rows, sources]: &[String; 3]) -> Project {
+/// Writes a manifest and a dataset, and configures a program with this digest of its sources.
+fn prepare(folder: &TempDir, [manifest, included, rows, sources]: &Inputs) -> Config {
     let digits: Vec<String> = Sha256::digest(rows)
         .iter()
         .map(|byte| format!("{byte:02x}"))
@@ -119,6 +138,7 @@ fn open(folder: &TempDir, [manifest, rows, sources]: &[String; 3]) -> Project {
         &format!("sha256 = \"{}\", rows = 2", digits.concat()),
     );
     write(folder, MANIFEST_FILE, manifest);
+    write(folder, INCLUDED_FILE, included);
     write(folder, "datasets/images/meta.toml", &meta);
     write(folder, DATA, rows);
     let mut config = Config::new(&[&PAPER], FACTS);
@@ -128,10 +148,10 @@ fn open(folder: &TempDir, [manifest, rows, sources]: &[String; 3]) -> Project {
         ..FACTS.papers[0]
     }]
     .leak();
-    Project::open(folder.path(), config).expect("a project")
+    config
 }
 
-fn from_an_empty_cache(inputs: &[String; 3]) -> TempDir {
+fn from_an_empty_cache(inputs: &Inputs) -> TempDir {
     let folder = tempdir().expect("a folder");
     let project = open(&folder, inputs);
     for size in [Size::Quick, Size::Paper] {
@@ -157,38 +177,102 @@ fn reports(folder: &TempDir) -> BTreeMap<PathBuf, String> {
     reports
 }
 
+/// Asserts that `open`, `export`, the quoting of results and `check` call exactly these reports stale, in the same words.
+fn assert_agreement(folder: &TempDir, inputs: &Inputs, stale: &[Size], label: &str) {
+    let mut answers = Vec::new();
+    for has_cache in [true, false] {
+        let elsewhere = tempdir().expect("a folder");
+        let messages = Arc::new(Messages::default());
+        let mut config = prepare(folder, inputs);
+        config.observer = messages.clone();
+        config.store = (!has_cache).then(|| elsewhere.path().join("store"));
+        let project = Project::open(folder.path(), config).expect("a project");
+
+        // `check` comes last, because it discards what the cache remembers.
+        assert_eq!(
+            project.is_full_size_outdated("my-paper"),
+            stale.contains(&Size::Paper),
+            "{label}"
+        );
+        project.warn_if_earlier(Some("my-paper"));
+        answers.push(messages.take("is stale"));
+        for size in BOTH {
+            let mut request =
+                ExportRequest::new("my-paper", Format::Csv, elsewhere.path().join(size.name()));
+            request.size = *size;
+            // It fails without cached runs, but warns first.
+            drop(project.export(&request));
+        }
+        answers.push(messages.take("is stale"));
+        answers.push(project.check(&[]).expect("it checks").problems);
+    }
+
+    assert!(
+        answers.iter().all(|answer| *answer == answers[0]),
+        "{label}: {answers:#?}"
+    );
+    assert_eq!(answers[0].len(), stale.len(), "{label}: {answers:#?}");
+    for (message, size) in answers[0].iter().zip(stale) {
+        assert!(
+            message.starts_with(&format!("reports/{size}/my-paper is stale")),
+            "{label}: {message}"
+        );
+        assert!(
+            message.contains("reproduce check my-paper --fix`"),
+            "{label}: {message}"
+        );
+    }
+}
+
+fn commit(folder: &TempDir, paths: &str) {
+    git(folder, &format!("add {paths}"));
+    git(folder, "commit --allow-empty -qm edit");
+}
+
 #[test]
-fn check_fails_only_for_edits_that_change_results() {
+fn all_commands_agree_on_the_edits_that_change_results() {
     for seed in 0..3 {
-        let mut edits = [&CHANGES[..], &HARMLESS].concat();
+        let mut edits = EDITS;
         edits.shuffle(&mut ChaCha8Rng::seed_from_u64(seed));
         let mut inputs = FIRST.map(str::to_owned);
         let folder = from_an_empty_cache(&inputs);
         git(&folder, "init -q");
-        for (index, edit @ (from, to)) in edits.into_iter().enumerate() {
-            // The first sequence commits after each edit, and the others more rarely.
-            if (index as u64).is_multiple_of(1 + 2 * seed) {
-                git(&folder, "add papers reports");
-                git(&folder, "commit --allow-empty -qm reports");
+        for (index, (from, to, stale)) in edits.into_iter().enumerate() {
+            // The first sequence commits the reports after each edit, and the others more rarely.
+            let commits_reports = (index as u64).is_multiple_of(1 + 2 * seed);
+            if commits_reports {
+                commit(&folder, "papers reports");
             }
+            let record = || {
+                fs::read(folder.path().join("reports/quick/my-paper/inputs.json"))
+                    .expect("a record")
+            };
+            let earlier_record = record();
+
             assert!(inputs.concat().contains(from), "{from}");
             inputs = inputs.map(|text| text.replacen(from, to, 1));
-            let project = open(&folder, &inputs);
-            let problems = || project.check(&[]).expect("it checks").problems;
-            let found = problems();
-            assert_eq!(
-                found.is_empty(),
-                HARMLESS.contains(&edit),
-                "seed {seed}, {to}: {found:?}"
-            );
+            let label = format!("seed {seed}, {to}");
+            assert_agreement(&folder, &inputs, stale, &label);
+            commit(&folder, "papers datasets");
+            assert_agreement(&folder, &inputs, stale, &label);
 
-            // The steps of `just refresh`.
+            let project = open(&folder, &inputs);
+            project.refresh(&[]).expect("it refreshes");
+            assert_agreement(&folder, &inputs, &[], &label);
+            if commits_reports && !stale.is_empty() {
+                let comparison = project.compare("HEAD", &[]).expect("it compares").remove(0);
+                assert!(!comparison.inputs.is_empty(), "{label}");
+            }
+
             project
                 .run(&RunRequest::new("my-paper", Size::Quick))
                 .expect("it runs");
-            project.refresh(&[]).expect("it refreshes");
             project.render(&[], None, false).expect("it renders");
-            assert_eq!(problems(), [""; 0], "seed {seed}, {to}");
+            assert_eq!(
+                record() != earlier_record,
+                stale.contains(&Size::Quick),
+                "{label}"
+            );
             let (refreshed, expected) = (reports(&folder), reports(&from_an_empty_cache(&inputs)));
             assert!(refreshed.keys().eq(expected.keys()), "seed {seed}, {to}");
             for (name, text) in &expected {
@@ -201,6 +285,20 @@ fn check_fails_only_for_edits_that_change_results() {
             }
         }
     }
+}
+
+#[test]
+fn a_repeated_run_notices_an_edit_of_an_included_file() {
+    let inputs = FIRST.map(str::to_owned);
+    let folder = from_an_empty_cache(&inputs);
+    let project = open(&folder, &inputs);
+    let request = RunRequest::new("my-paper", Size::Quick);
+    let last_run = || project.last_run(&request, "").expect("a paper's own run");
+    last_run().remember(None, "the output");
+    assert_eq!(last_run().printed().as_deref(), Some("the output"));
+
+    write(&folder, INCLUDED_FILE, &INCLUDED.replace("1000", "-1"));
+    assert_eq!(last_run().printed(), None);
 }
 
 #[test]
@@ -238,6 +336,9 @@ fn an_edited_test_is_found_after_an_experiment_has_left_the_report() {
     let edited = inputs.map(|text| text.replace(r#"metric = "y""#, r#"metric = "z""#));
     assert_problems(
         &open(&folder, &edited),
-        &["reports/paper/my-paper is stale: a test"],
+        &[
+            "reports/quick/my-paper is stale: a test",
+            "reports/paper/my-paper is stale: a test",
+        ],
     );
 }

@@ -6,11 +6,12 @@ mod preserving;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, Runner};
 use harness_project::{
-    Config, PaperFacts, Project, RunRequest, Size, StabilityRequest, UpdateRequest, Verification,
-    VerifyRequest,
+    Config, Observer, PaperFacts, Project, RunRequest, Size, StabilityRequest, UpdateRequest,
+    Verification, VerifyRequest,
 };
 use harness_testkit::tempfile::{TempDir, tempdir};
 
@@ -101,8 +102,40 @@ files = [{ path = "rows.csv", format = "csv", rows = 2, columns = 2 }]
 const DATA: &str = "datasets/images/rows.csv";
 const MANIFEST_FILE: &str = "papers/my-paper/paper.toml";
 
+/// Collects a project's notices and warnings.
+#[derive(Default)]
+struct Messages(Mutex<Vec<String>>);
+
+impl Messages {
+    /// Empties the list, and returns the messages that contain a text.
+    fn take(&self, text: &str) -> Vec<String> {
+        let mut messages = self.0.lock().expect("no thread has panicked");
+        messages
+            .drain(..)
+            .filter(|message| message.contains(text))
+            .collect()
+    }
+}
+
+impl Observer for Messages {
+    fn notice(&self, message: &str) {
+        self.warning(message);
+    }
+
+    fn warning(&self, message: &str) {
+        self.0
+            .lock()
+            .expect("no thread has panicked")
+            .push(message.to_owned());
+    }
+}
+
 /// Opens the project with a program that has these constants and this digest of the shared sources.
 fn build<const KERNEL: u8, const PIXELS: u8>(folder: &TempDir, shared: &'static str) -> Project {
+    Project::open(folder.path(), program::<KERNEL, PIXELS>(shared)).expect("a project")
+}
+
+fn program<const KERNEL: u8, const PIXELS: u8>(shared: &'static str) -> Config {
     let runners = vec![
         Runner::of::<Kernel<KERNEL>>("kernel"),
         Runner::of::<Pixels<PIXELS>>("pixels"),
@@ -119,7 +152,7 @@ fn build<const KERNEL: u8, const PIXELS: u8>(folder: &TempDir, shared: &'static 
         ..FACTS.papers[0]
     }]
     .leak();
-    Project::open(folder.path(), config).expect("a project")
+    config
 }
 
 fn write(folder: &TempDir, name: &str, text: &str) {
@@ -199,7 +232,7 @@ fn a_change_that_keeps_all_results_touches_no_report() {
 fn a_changed_constant_fails_until_its_experiment_runs_again() {
     let folder = committed();
     let project = build::<2, 1>(&folder, "changed");
-    let stale = ["results of `kernel` have changed"];
+    let stale = ["results of `kernel` have changed"; 2];
     assert_problems(&project, &stale);
     // Neither a sample that misses the change nor an unrelated update hides it.
     assert!(
@@ -254,7 +287,7 @@ fn missing_digests_are_written_only_after_a_comparison() {
         .expect_err("it differs");
     assert!(error.to_string().contains("results differ"), "{error}");
     let renamed = build::<1, 1>(&folder, "renamed");
-    assert_problems(&renamed, &["no smoke result of `kernel,pixels`"]);
+    assert_problems(&renamed, &["no smoke result of `kernel`, `pixels`"]);
     renamed.refresh(&[]).expect("it refreshes");
     assert_problems(&renamed, &[]);
 }
@@ -277,7 +310,10 @@ fn a_new_full_size_experiment_needs_neither_a_stamp_nor_other_seeds() {
         .expect("it runs");
     assert_problems(
         &changed,
-        &["my-paper.csv is out of date", "`kernel,large` have changed"],
+        &[
+            "`kernel`, `large` have changed",
+            "my-paper.csv is out of date",
+        ],
     );
 }
 
@@ -286,7 +322,7 @@ fn a_stamp_does_not_hide_changed_results() {
     let folder = committed();
     // The sources are the same, as after the upgrade of a package.
     let project = build::<2, 1>(&folder, "first");
-    let stale = ["results of `kernel` have changed"];
+    let stale = ["results of `kernel` have changed"; 2];
     assert_problems(&project, &stale);
     assert!(project.is_full_size_outdated("my-paper"));
     project
@@ -304,6 +340,60 @@ fn a_paper_with_only_a_quick_report_is_compared_too() {
     assert_problems(&changed, &["reports/quick/my-paper is stale"]);
     changed.refresh(&[]).expect("it refreshes");
     assert_problems(&changed, &[]);
+}
+
+#[test]
+fn a_quick_report_without_a_record_gets_a_warning_until_it_is_refreshed() {
+    let folder = committed();
+    let before = files(&folder.path().join("reports"));
+    fs::remove_file(folder.path().join("reports/quick/my-paper/inputs.json")).expect("removed");
+    let project = build::<1, 1>(&folder, "first");
+    let has_doubts = || {
+        let checked = project.check(&[]).expect("it checks");
+        assert_eq!(checked.problems, [""; 0]);
+        checked
+            .warnings
+            .concat()
+            .contains("cannot tell whether reports/quick/my-paper is current")
+    };
+
+    assert!(has_doubts());
+    project.refresh(&[]).expect("it refreshes");
+    assert!(!has_doubts());
+    assert!(files(&folder.path().join("reports")) == before);
+}
+
+#[test]
+fn a_refresh_announces_its_long_runs_and_the_confirmation_first() {
+    let folder = committed();
+    let statement = "[[statement]]\nsays = \"It is small\"\ncentral = true\nclaims = \"C1\"\n";
+    let manifest =
+        MANIFEST.replace("paper.title", "paper.confirmation-seed = 5\npaper.title") + statement;
+    write(&folder, MANIFEST_FILE, &manifest);
+    build::<1, 1>(&folder, "first")
+        .confirm(&StabilityRequest::new(1, Size::Paper))
+        .expect("it confirms");
+
+    let messages = Arc::new(Messages::default());
+    let mut config = program::<2, 1>("changed");
+    config.observer = messages.clone();
+    let project = Project::open(folder.path(), config).expect("a project");
+    project.refresh(&[]).expect("it refreshes");
+
+    let text = messages.take("").join("\n");
+    let positions = [
+        "the refresh needs these runs, which take about",
+        "my-paper: `kernel` at size full",
+        "my-paper: the claims at size quick under 2 other seeds",
+        "will then need a new confirmation",
+        "testing the claims with other seeds",
+    ]
+    .map(|line| text.find(line));
+    assert!(positions[0].is_some() && positions.is_sorted(), "{text}");
+    assert_eq!(
+        project.render(&[], None, true).expect("it renders").len(),
+        0
+    );
 }
 
 #[test]

@@ -160,6 +160,15 @@ impl Program {
         self.study.as_deref()
     }
 
+    /// Returns the files outside `sources` that the cells in the folder `store` have read.
+    #[doc(hidden)]
+    pub fn unlisted_names(&self, store: &Path) -> Vec<String> {
+        match &self.sources {
+            Ok((sources, _)) => unlisted::names(store, self.slug, sources),
+            Err(_) => Vec::new(),
+        }
+    }
+
     /// Names the files outside `sources` that the cells in the folder `store` read, if they have changed since.
     pub(crate) fn changed_unlisted(&self, store: &Path) -> Option<String> {
         let (sources, _) = self.sources.as_ref().ok()?;

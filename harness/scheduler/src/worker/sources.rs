@@ -66,6 +66,14 @@ impl Sources {
         })
     }
 
+    /// Returns the names of the files that [`Self::read`] reads; empty if it would fail.
+    pub fn names(folder: &Path, worker: &Worker, is_output: &dyn Fn(&Path) -> bool) -> Vec<String> {
+        files(folder, worker, is_output)
+            .unwrap_or_default()
+            .into_keys()
+            .collect()
+    }
+
     /// Returns whether a canonical path is one of the sources.
     pub(super) fn contains(&self, file: &Path) -> bool {
         self.files.contains_key(file)

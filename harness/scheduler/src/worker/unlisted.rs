@@ -99,6 +99,14 @@ impl Unlisted {
     }
 }
 
+/// Returns the names of the unlisted files that cached cells have read.
+pub(super) fn names(store: &Path, slug: &str, sources: &Sources) -> Vec<String> {
+    Record::open(store, slug, sources)
+        .files
+        .into_keys()
+        .collect()
+}
+
 /// Returns a warning that names the unlisted files that changed since cells were cached.
 pub(super) fn changed(
     store: &Store,

@@ -8,6 +8,7 @@ use harness_scheduler::source::{Outlook, Task};
 use super::inputs::named_inputs;
 use super::{Script, is_first_run};
 use crate::run_folder::RunFolder;
+use crate::workspace::variable_name;
 
 impl Script {
     pub(super) fn run_folder(&self, task: &Task<'_>) -> RunFolder {
@@ -41,6 +42,16 @@ impl Script {
         named_inputs(&record.inputs, &self.listing.root)
             .map(|(name, fingerprint)| (name, fingerprint.to_owned()))
             .collect()
+    }
+
+    pub(crate) fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
+        let (Some(_), run, mut record) = self.nearest(&self.run_folder(task))? else {
+            return None;
+        };
+        record
+            .inputs
+            .retain(|name, fingerprint| variable_name(name, fingerprint).is_none());
+        Some(self.obstacle(&run, &record).is_none())
     }
 
     /// Returns a CSV file with each run's settings, seed, metrics, outcome and folder. The metrics are read under the

@@ -32,7 +32,7 @@ pub(super) fn with_level() -> Folder {
 fn no_command_takes_outdated_runs_for_current_ones() {
     let folder = with_level();
     page(&folder);
-    assert!(!printed(&folder, "open study", 0).contains("earlier"));
+    assert!(!printed(&folder, "open study", 0).contains("stale"));
     printed(&folder, "export study ../first --format csv", 0);
     folder.write("level", "22");
     let before = calls(&folder);
@@ -41,7 +41,7 @@ fn no_command_takes_outdated_runs_for_current_ones() {
         ("explain", 0, "0 cached, 10 to run"),
         ("export study ../tables", 2, "not cached: 10 cells"),
         ("export study/runs ../tables", 2, "not cached: 10 cells"),
-        ("open study", 0, "an earlier run"),
+        ("open study", 0, "reports/quick/study is stale"),
         ("check", 1, "reports/quick/study is stale"),
     ] {
         assert_contains(
@@ -86,6 +86,18 @@ fn cluster_jobs_do_not_take_outdated_runs_for_current_ones() {
         &printed(&folder, &format!("merge {plan}"), 0),
         &["may be outdated: `level` changed"],
     );
+}
+
+#[test]
+fn a_named_run_opens_before_any_other_run() {
+    let folder = with_level();
+    printed(&folder, "run --name first", 0);
+    for line in ["open first", "open"] {
+        assert_contains(
+            &printed(&folder, line, 0),
+            &["variant-first/study/index.html"],
+        );
+    }
 }
 
 #[test]

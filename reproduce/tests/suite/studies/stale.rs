@@ -1,7 +1,6 @@
 //! `check` finds a study's stale reports without starting a run, and no failed run replaces a table.
 
 use std::fs;
-use std::process::Command;
 
 use super::agreement::{printed, with_level};
 use super::scripts::{calls, shell};
@@ -75,14 +74,10 @@ fn failed_runs_do_not_replace_a_stability_table() {
 }
 
 #[test]
-fn changes_that_keep_the_results_pass() {
+fn a_variable_of_the_shell_gets_only_a_warning() {
     let folder = with_level();
     page(&folder);
-    folder.write("level", "1\n");
-    page(&folder);
     let before = calls(&folder);
-    folder.write("level", "1");
-    printed(&folder, "check", 0);
     // The script reads this variable, but it belongs to the shell and not to the project.
     let output = folder
         .command(&["--root", "study", "check"])
@@ -94,35 +89,46 @@ fn changes_that_keep_the_results_pass() {
         &["`$EMPTY` changed"],
     );
     assert!(output.status.success());
-    edit(
-        &folder,
-        "[study]",
-        "[study]\nfailures = \"diverged\"\npattern = \"loss {loss}\"",
-    );
-    printed(&folder, "check", 0);
     assert_eq!(calls(&folder), before);
 }
 
 #[test]
-fn without_a_cache_git_shows_an_edit_of_the_script() {
+fn an_edit_is_stale_until_the_next_run_with_or_without_the_cache() {
     let folder = with_level();
     page(&folder);
-    fs::remove_dir_all(folder.path().join("study/runs")).expect("a cache");
-    for line in [
-        "init -q",
-        "add .",
-        "-c user.name=test -c user.email=test@localhost commit -qm study",
+    let script = read(&folder, "train.sh") + "\n# A comment.\n";
+    let manifest =
+        read(&folder, "study/paper.toml").replace("[study]", "[study]\npattern = \"loss {loss}\"");
+    // None of these changes a result, but only a run can show that.
+    for (name, text, cause) in [
+        ("level", "1\n", "`level` changed"),
+        ("train.sh", &script, "`train.sh` changed"),
+        ("study/paper.toml", &manifest, "`pattern` changed"),
     ] {
-        let status = Command::new("git")
-            .args(line.split(' '))
-            .current_dir(folder.path())
-            .env("GIT_CONFIG_GLOBAL", "/dev/null")
-            .status();
-        assert!(status.expect("git starts").success());
+        folder.write(name, text);
+        let before = calls(&folder);
+        let with_cache = printed(&folder, "check", 1);
+        assert_contains(&with_cache, &[cause, "`reproduce check study --fix`"]);
+        assert_eq!(printed(&folder, "check --store ../empty", 1), with_cache);
+        assert_eq!(calls(&folder), before);
+        printed(&folder, "check --fix", 0);
     }
-    printed(&folder, "check", 0);
-    folder.write("train.sh", "echo loss 1");
-    assert_contains(&printed(&folder, "check", 1), &["`../train.sh` changed"]);
+
+    let record = read(&folder, "study/reports/quick/study/inputs.json");
+    assert!(!record.contains("\"/") && !record.contains('$'), "{record}");
+}
+
+#[test]
+fn absent_data_is_named_and_is_no_failure() {
+    let folder = with_level();
+    page(&folder);
+    fs::remove_file(folder.path().join("level")).expect("removed");
+    for line in ["check", "check --store ../empty"] {
+        assert_contains(
+            &printed(&folder, line, 0),
+            &["cannot tell whether", "`level` could not be found"],
+        );
+    }
 }
 
 #[test]

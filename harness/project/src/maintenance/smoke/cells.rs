@@ -1,15 +1,15 @@
-//! Chooses the cheap cells that represent each experiment of a full-size report.
+//! Chooses the cheap cells that represent each experiment of a report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Cell, Size, grid};
 
-/// Returns the first replicate of each experiment's smoke grid, including controls.
+/// Returns the first replicate of the smoke grid, including controls, of each experiment that runs at `size`.
 ///
 /// An experiment that starts at a larger size may be slow, so it gets one cell per named axis value. If it has no
 /// smoke values either, another experiment that runs the same code represents it.
-pub(super) fn by_experiment(manifest: &Manifest) -> BTreeMap<&str, Vec<Cell>> {
+pub(super) fn by_experiment(manifest: &Manifest, size: Size) -> BTreeMap<&str, Vec<Cell>> {
     let smoke = grid::cells(manifest, Size::Smoke);
     let cells = |spec: &ExperimentSpec| {
         if spec.waits_for(Size::Smoke).is_some() {
@@ -19,7 +19,7 @@ pub(super) fn by_experiment(manifest: &Manifest) -> BTreeMap<&str, Vec<Cell>> {
         smoke.iter().filter(is_own).cloned().collect()
     };
     let specs = manifest.experiments.iter();
-    let reported = specs.filter(|spec| spec.waits_for(Size::Paper).is_none());
+    let reported = specs.filter(|spec| spec.waits_for(size).is_none());
     reported
         .map(|spec| {
             let mut candidates = std::iter::once(spec).chain(&manifest.experiments);
@@ -35,7 +35,7 @@ fn is_cheap(spec: &ExperimentSpec) -> bool {
 }
 
 /// Returns the first cell of a size, and each later one that has a new named value, such as a method.
-pub(crate) fn one_per_named_value(
+pub(super) fn one_per_named_value(
     manifest: &Manifest,
     spec: &ExperimentSpec,
     size: Size,

@@ -1,6 +1,6 @@
-//! Digests of smoke results, which show whether a change to the code affects a full-size report.
+//! Digests of smoke results, which show whether a change to the code affects a report.
 
-pub(crate) mod cells;
+mod cells;
 mod stand_ins;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +11,8 @@ use anyhow::{Context as _, Result};
 use harness_core::manifest::{Manifest, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
-use harness_engine::Work;
-use harness_report::write_atomically;
+use harness_engine::{Datasets, Work};
+use harness_report::{Report, write_atomically};
 use serde::{Deserialize, Serialize};
 
 use crate::execution::{execute, threads};
@@ -36,7 +36,7 @@ pub(crate) struct SmokeDigests {
     tolerance: Option<NativeArithmetic>,
 }
 
-/// The experiments whose full-size results the current code is not known to give.
+/// The experiments whose reported results the current code is not known to give.
 #[derive(Debug, Default)]
 pub(crate) struct Drift {
     /// Experiments with a smoke result that differs.
@@ -80,39 +80,152 @@ impl SmokeDigests {
         }
     }
 
-    /// Runs a paper's smoke cells without the cache. The result is empty for an external worker, whose smoke cells
-    /// need be neither cheap nor identical across machines.
+    /// Runs the smoke cells that represent a paper's full-size report.
     pub(crate) fn compute(
         project: &Project,
-        loaded: &ParsedPaper,
+        paper: &ParsedPaper,
         jobs: Option<u32>,
     ) -> Result<Self> {
-        let manifest = &*loaded.model;
+        Self::compute_for(project, paper, Size::Paper, &RunTable::default(), jobs)
+    }
+
+    /// Runs the smoke cells that represent a report of this size, without the cache, unless they are among the
+    /// `finished` runs. The result is empty for an external worker, whose smoke cells need be neither cheap nor identical
+    /// across machines.
+    pub(crate) fn compute_for(
+        project: &Project,
+        paper: &ParsedPaper,
+        size: Size,
+        finished: &RunTable,
+        jobs: Option<u32>,
+    ) -> Result<Self> {
+        let manifest = &*paper.model;
         if manifest.worker.is_some() {
             return Ok(Self::default());
         }
-        let chosen = cells::by_experiment(manifest);
+
+        let chosen = cells::by_experiment(manifest, size);
+        let library = Datasets::new(project.datasets());
+        let (reused, to_run): (Vec<Cell>, Vec<Cell>) =
+            chosen.values().flatten().cloned().partition(|cell| {
+                finished.get(cell).is_some() && !reads_stand_in(manifest, &library, cell)
+            });
+
         let scratch = Scratch::new(&project.store(), project.observer())?;
         let datasets = scratch.path().join("datasets");
         stand_ins::write(&project.datasets(), manifest, &datasets)?;
-        let cells = chosen.values().flatten().cloned().collect();
-        let table = run_uncached(project, loaded, cells, datasets, jobs)?;
-        let runs = table.runs().iter().filter(|run| has_result(&run.outcome));
-        let digests: BTreeMap<&Cell, String> = runs
-            .clone()
-            .map(|run| (&run.cell, run.records.digest(&run.outcome)))
+        let table = run_uncached(project, paper, to_run, datasets, jobs)?;
+
+        let runs = table
+            .runs()
+            .iter()
+            .chain(reused.iter().filter_map(|cell| finished.get(cell)));
+        Ok(Self::of_runs(manifest, chosen, runs))
+    }
+
+    /// Runs one quick cell for each method of each experiment. Returns their digests in the report, and the fresh ones.
+    pub(crate) fn of_quick_sample(
+        project: &Project,
+        paper: &ParsedPaper,
+        folder: &Path,
+        report: &Report,
+    ) -> Result<(Self, Self)> {
+        let manifest = &*paper.model;
+        if manifest.worker.is_some() {
+            return Ok(Default::default());
+        }
+
+        let digests: BTreeMap<Cell, &String> = report
+            .cells
+            .iter()
+            .filter(|row| has_result(&row.outcome))
+            .map(|row| (row.cell(paper.paper.slug), &row.digest))
             .collect();
-        let entry = |cell: &Cell| (cell.id().short(), digests.get(cell).cloned());
-        let experiments = chosen
-            .into_iter()
-            .map(|(name, cells)| (name.to_owned(), cells.iter().map(entry).collect()))
+        let sample = manifest
+            .experiments
+            .iter()
+            .flat_map(|spec| cells::one_per_named_value(manifest, spec, Size::Quick))
+            .filter(|cell| digests.contains_key(cell));
+        let table = run_uncached(project, paper, sample.collect(), project.datasets(), None)?;
+
+        let mut reported = Self {
+            native: Samples::read(folder)?,
+            ..Self::default()
+        };
+        let mut chosen: BTreeMap<&str, Vec<Cell>> = BTreeMap::new();
+        for Run { cell, outcome, .. } in table.runs() {
+            let cells = chosen.entry(&cell.experiment).or_default();
+            // A cell without its dataset cannot be compared.
+            if !matches!(outcome, Outcome::Skipped { .. }) {
+                cells.push(cell.clone());
+                let experiment = reported
+                    .experiments
+                    .entry(cell.experiment.to_string())
+                    .or_default();
+                experiment.insert(cell.id().short(), Some(digests[cell].clone()));
+            }
+        }
+        Ok((
+            reported,
+            Self::of_runs(manifest, chosen, table.runs().iter()),
+        ))
+    }
+
+    /// Digests the runs of the cells that were chosen for each experiment.
+    fn of_runs<'a>(
+        manifest: &Manifest,
+        chosen: BTreeMap<&str, Vec<Cell>>,
+        runs: impl Iterator<Item = &'a Run>,
+    ) -> Self {
+        let runs: BTreeMap<&Cell, &Run> = runs
+            .filter(|run| has_result(&run.outcome))
+            .map(|run| (&run.cell, run))
             .collect();
-        let (tolerance, is_mixed) = (manifest.annotations().native_arithmetic, false);
-        Ok(Self {
-            experiments,
-            native: tolerance.map(|_| Samples::of(runs, is_mixed)),
-            tolerance,
-        })
+        let mut digests = Self::default().with_tolerance_of(manifest);
+        for (name, cells) in chosen {
+            let experiment = digests.experiments.entry(name.to_owned()).or_default();
+            for cell in &cells {
+                let digest = runs.get(cell).map(|run| run.records.digest(&run.outcome));
+                experiment.insert(cell.id().short(), digest);
+            }
+        }
+
+        if digests.tolerance.is_some() {
+            let is_mixed = false;
+            digests.native = Some(Samples::of(runs.into_values(), is_mixed));
+        }
+        digests
+    }
+
+    /// Marks digests as fresh ones, which are compared under the manifest's tolerance.
+    pub(crate) fn with_tolerance_of(mut self, manifest: &Manifest) -> Self {
+        self.tolerance = manifest.annotations().native_arithmetic;
+        self
+    }
+
+    /// Keeps the experiments that run at size quick. To keep the record small, one digest then replaces all those of an
+    /// experiment, unless another processor needs the numbers of each cell.
+    pub(crate) fn for_quick_report(mut self, manifest: &Manifest) -> Self {
+        self.experiments.retain(|name, _| {
+            manifest
+                .experiment(name)
+                .is_some_and(|spec| spec.waits_for(Size::Quick).is_none())
+        });
+
+        if self.native.is_some() {
+            // This drops the samples of the other experiments.
+            return self.except(&Drift::default(), Self::default());
+        }
+        for cells in self.experiments.values_mut() {
+            let ids = combine(cells.keys().map(String::as_str));
+            let results = combine(
+                cells
+                    .values()
+                    .map(|digest| digest.as_deref().unwrap_or("none")),
+            );
+            *cells = BTreeMap::from([(ids, Some(results))]);
+        }
+        self
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -169,25 +282,24 @@ impl SmokeDigests {
         self
     }
 
-    /// Returns whether the digests in a folder come from another processor, and agree with these in every cell.
-    fn confirms(&self, folder: &Path) -> bool {
-        let ids = |digests: &Self| -> Vec<String> {
-            let cells = digests.experiments.values().flat_map(BTreeMap::keys);
-            cells.cloned().collect()
-        };
+    /// Returns whether the committed digests come from another processor, and agree with these in every cell.
+    pub(crate) fn confirms(&self, committed: &Self) -> bool {
         self.tolerance.is_some()
-            && Self::read(folder).is_ok_and(|committed| {
-                committed.native.as_ref().is_some_and(Samples::is_foreign)
-                    && ids(&committed) == ids(self)
-                    && self.drift_from(&committed).is_empty()
-            })
+            && committed.native.as_ref().is_some_and(Samples::is_foreign)
+            && committed.cell_ids().eq(self.cell_ids())
+            && self.drift_from(committed).is_empty()
+    }
+
+    fn cell_ids(&self) -> impl Iterator<Item = &String> {
+        self.experiments.values().flat_map(BTreeMap::keys)
     }
 
     /// Writes the digests into a report's folder, unless there are none to write or to replace, or they only confirm
     /// those of another processor.
     pub(crate) fn write(&self, folder: &Path) -> Result<()> {
         let path = folder.join(SMOKE_FILE);
-        if (!self.is_empty() || path.exists()) && !self.confirms(folder) {
+        let is_confirmed = Self::read(folder).is_ok_and(|committed| self.confirms(&committed));
+        if (!self.is_empty() || path.exists()) && !is_confirmed {
             let text = serde_json::to_string_pretty(self)? + "\n";
             write_atomically(&path, text.as_bytes())?;
         }
@@ -195,8 +307,22 @@ impl SmokeDigests {
     }
 }
 
+/// Returns whether a cell may read an optional dataset, which a stand-in replaces in a smoke cell.
+fn reads_stand_in(manifest: &Manifest, library: &Datasets, cell: &Cell) -> bool {
+    manifest.experiment(&cell.experiment).is_some_and(|spec| {
+        spec.datasets
+            .iter()
+            .any(|name| library.meta(name).is_ok_and(|meta| meta.optional))
+    })
+}
+
+/// Returns one short digest of several.
+fn combine<'a>(digests: impl Iterator<Item = &'a str>) -> String {
+    blake3::hash(digests.collect::<String>().as_bytes()).to_hex()[..16].to_owned()
+}
+
 /// Runs cells silently, without cached or recorded results.
-pub(crate) fn run_uncached(
+fn run_uncached(
     project: &Project,
     loaded: &ParsedPaper,
     cells: Vec<Cell>,

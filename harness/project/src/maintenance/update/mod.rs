@@ -1,36 +1,35 @@
 //! Updates a committed full-size report by running only the cells that a change affects.
 
-pub(crate) mod earlier;
-pub(crate) mod reuse;
+mod committed;
+mod reuse;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
-use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, RunTable, Size};
 use harness_engine::{Engine, Plan, Work};
-use harness_report::{Provenance, Report, Results};
+use harness_report::{Report, Results};
 
-use self::earlier::record_manifest;
-use self::reuse::ReusePlan;
+use self::committed::CommittedReport;
+use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
 use crate::maintenance::overview::overview;
-use crate::maintenance::smoke::{SmokeDigests, listed};
-use crate::project::git;
+use crate::maintenance::smoke::{Drift, listed};
 use crate::project::observer::Purpose;
-use crate::project::scratch::Scratch;
 use crate::project::{ParsedPaper, Project, experiment};
 use crate::reports::committed::{context, write_committed};
 use crate::reports::render::render_report;
 use crate::run::RunPlan;
+use crate::staleness::change::Change;
+use crate::staleness::compare::changes;
+use crate::staleness::recording::record_smoke_results;
+use crate::staleness::warnings::warn_of_report;
+use crate::staleness::{current, manifest_copy};
 use crate::verify::native::Samples;
-
-/// Smaller sizes are cheap enough to run whole.
-const SIZE: Size = Size::Paper;
 
 /// The report to update.
 #[derive(Clone, Debug)]
@@ -76,66 +75,9 @@ impl Project {
     /// result equals that of a whole run unless the code has changed outside [`UpdateRequest::rerun`].
     pub fn update(&self, request: &UpdateRequest) -> Result<Updated> {
         let _files = self.enter_file_scope();
-        let update = Update::new(self, request)?;
-        let plan = update.plan(self)?;
-        update.engine.store().prepare_to_write()?;
-        let jobs = threads(request.jobs);
-        let mut executed = execute(self, &update.engine, &plan, jobs, Purpose::Run, &[])?;
-        drop(plan);
-        let (slug, manifest) = (update.loaded.paper.slug, &update.loaded.model);
-        let runs = executed.execution.tables.remove(slug).unwrap_or_default();
-        update.check(self, &runs)?;
-        let smoke = SmokeDigests::compute(self, &update.loaded, request.jobs)?;
-        let mut drift = smoke.drift_from(&update.smoke);
-        drift.clear_covered(manifest, runs.runs());
-        if update.provenance.stands_for(&self.source_digest(slug)) {
-            drift
-                .unknown
-                .retain(|name| update.smoke.has_results_of(name));
-        } else {
-            update.warn_of_other_code(self);
-        }
-
-        let context = context(self, manifest, SIZE)?;
-        let partial = Results::measure(manifest, update.loaded.paper.checks, SIZE, &runs, &context);
-        let report = update.reuse.complete(slug, partial.report);
-        let mut provenance = update.provenance;
-        let (before, after) = (counts(&update.committed), counts(&report));
-        let seconds = after.iter().map(|(name, cells)| {
-            let earlier = provenance.experiment_seconds.get(*name);
-            let scaled = earlier.filter(|_| !update.stale.contains(*name));
-            let scaled = scaled.and_then(|seconds| Some(seconds * (cells / before.get(name)?)));
-            let fresh = || Some(executed.durations.get(slug)?.get(*name)?.as_secs_f64());
-            ((*name).to_owned(), scaled.or_else(fresh).unwrap_or(0.0))
-        });
-        provenance.experiment_seconds = seconds.collect();
-        provenance.cells = report.cells.len();
-
-        let results = Results::judge(manifest, SIZE, report, &context);
-        let results = results.typed(manifest);
-        let folder = self.reports(SIZE).join(slug);
-        write_committed(self, &results, &folder, &folder)?;
-        provenance.write(&folder)?;
-        record_manifest(&folder, update.loaded.paper.manifest)?;
-        if manifest.has_native_arithmetic() {
-            let is_mixed = false;
-            let mut samples = Samples::of(runs.runs(), is_mixed);
-            let digests = results.report.cells.iter().map(|row| &*row.digest);
-            samples.complete(&digests.collect(), update.samples.unwrap_or_default());
-            samples.write(&folder)?;
-        }
-        self.write_smoke_digests(slug, &smoke.except(&drift, update.smoke))?;
-        let check_only = false;
-        if self.reports(Size::Quick).join(slug).is_dir() {
-            render_report(self, &update.loaded, Size::Quick, check_only)?;
-        }
-        overview(self, check_only)?;
-        Ok(Updated {
-            read: runs.runs().len(),
-            kept: provenance.cells - runs.runs().len(),
-            answer: results.answer(),
-            problems: results.problems(SIZE),
-        })
+        let updated = apply(self, request)?;
+        warn_of_report(self, &request.paper, SIZE);
+        Ok(updated)
     }
 
     /// Returns the cells that [`Self::update`] would read and a time estimate, without running them.
@@ -146,14 +88,49 @@ impl Project {
     }
 }
 
-/// A committed report, compared with the current manifest.
+/// Runs the needed cells, and writes the report and the pages that quote it.
+pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Updated> {
+    let update = Update::new(project, request)?;
+    let paper = update.paper.clone();
+    let slug = paper.paper.slug;
+
+    let plan = update.plan(project)?;
+    update.engine.store().prepare_to_write()?;
+    let mut executed = execute(
+        project,
+        &update.engine,
+        &plan,
+        threads(request.jobs),
+        Purpose::Run,
+        &[],
+    )?;
+    drop(plan);
+    let runs = executed.execution.tables.remove(slug).unwrap_or_default();
+    let durations = executed.durations.remove(slug).unwrap_or_default();
+
+    update.check(project, &runs)?;
+    update.warn_of_other_code(project);
+    let updated = update.write(project, &runs, &durations)?;
+
+    let check_only = false;
+    if project.reports(Size::Quick).join(slug).is_dir() {
+        render_report(project, &paper, Size::Quick, check_only)?;
+    }
+    overview(project, check_only)?;
+    Ok(updated)
+}
+
+/// Returns the changes since the full-size report in Git's `HEAD`.
+pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Result<Vec<Change>> {
+    Ok(Update::new(project, &UpdateRequest::new(paper.paper.slug))?.changes)
+}
+
+/// A committed report, compared with the current manifest and code.
 struct Update {
-    loaded: ParsedPaper,
+    paper: ParsedPaper,
     engine: Engine,
-    committed: Report,
-    provenance: Provenance,
-    smoke: SmokeDigests,
-    samples: Option<Samples>,
+    committed: CommittedReport,
+    changes: Vec<Change>,
     /// Experiments of which no result is kept.
     stale: BTreeSet<String>,
     reuse: ReusePlan,
@@ -162,63 +139,120 @@ struct Update {
 impl Update {
     fn new(project: &Project, request: &UpdateRequest) -> Result<Self> {
         project.require_own("update")?;
-        let loaded = project.parsed_one(&request.paper)?;
-        let (slug, manifest) = (loaded.paper.slug, &loaded.model);
+        let paper = project.parsed_one(&request.paper)?;
         for name in &request.rerun {
-            experiment(manifest, name)?;
+            experiment(&paper.model, name)?;
         }
-        let advice = format!("run `{} run {slug} --size full`", project.call());
-        if manifest.race().is_some() {
+        let advice = format!(
+            "run `{} run {} --size full`",
+            project.call(),
+            paper.paper.slug
+        );
+        if paper.model.race().is_some() {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
-        let (folder, file) = (
-            format!("reports/{SIZE}/{slug}"),
-            project.manifest_name(slug),
-        );
-        let (root, scratch) = (
-            &project.root,
-            Scratch::new(&project.store(), project.observer())?,
-        );
-        let is_data = |path: &Path| {
-            path.extension()
-                .is_some_and(|end| end != "md" && end != "svg")
-        };
-        if !git::export(root, ("HEAD", folder.as_str()), is_data, scratch.path())? {
-            return usage_error(format!("{folder} is not in git; {advice}, and commit it"));
-        }
-        let text = match earlier::recorded(&scratch.path().join(&folder)) {
-            None => earlier::from_history(root, &folder, file.as_ref())?,
-            text => text,
-        };
-        let Some(earlier) = text.and_then(|text| earlier::parse(slug, &text)) else {
-            return usage_error(format!(
-                "{file} was invalid when {folder} was committed; {advice}"
-            ));
-        };
-        let folder = scratch.path().join(folder);
-        let (committed, provenance) = (Report::read(&folder)?, Provenance::read(&folder)?);
 
-        let is_stale = |spec: &&ExperimentSpec| {
-            request.rerun.contains(&spec.name) || !has_same_runs(spec, &earlier)
-        };
-        let stale = manifest.experiments.iter().filter(is_stale);
-        let stale: BTreeSet<String> = stale.map(|spec| spec.name.clone()).collect();
+        let committed = CommittedReport::read(project, &paper, &advice)?;
+        let mut current =
+            current::describe(project, &paper, SIZE, &committed.record, &committed.report);
+        current.results = current::smoke_results(project, &paper, SIZE)?;
+        let changes = changes(&committed.record, &current);
+
+        let mut stale: BTreeSet<String> = request.rerun.iter().cloned().collect();
+        for change in &changes {
+            match change {
+                Change::Setup(name) => {
+                    stale.insert(name.clone());
+                }
+                Change::Key(_) => stale.extend(current.cells.keys().cloned()),
+                _ => {}
+            }
+        }
+
         Ok(Self {
             engine: project.engine(project.store(), project.datasets())?,
-            reuse: ReusePlan::new((manifest, SIZE), (&earlier, &committed), &stale),
-            loaded,
+            reuse: ReusePlan::new(&paper.model, &committed, &stale),
+            paper,
             committed,
-            provenance,
-            smoke: SmokeDigests::read(&folder)?,
-            samples: Samples::read(&folder)?,
+            changes,
             stale,
         })
     }
 
+    /// Writes the report from the new runs and the kept numbers, and then its record.
+    fn write(
+        self,
+        project: &Project,
+        runs: &RunTable,
+        durations: &BTreeMap<String, Duration>,
+    ) -> Result<Updated> {
+        let drift = self.remaining_drift(runs);
+        let Self {
+            paper,
+            committed,
+            stale,
+            reuse,
+            ..
+        } = self;
+        let slug = paper.paper.slug;
+        let model = &paper.model;
+        let folder = project.reports(SIZE).join(slug);
+
+        let context = context(project, model, SIZE)?;
+        let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &context);
+        let results = Results::judge(model, SIZE, reuse.complete(slug, partial.report), &context);
+        let results = results.typed(model);
+        write_committed(project, &results, &folder, &folder)?;
+
+        let seconds = experiment_seconds(&committed, &results.report, &stale, durations);
+        let mut provenance = committed.provenance;
+        provenance.experiment_seconds = seconds;
+        provenance.cells = results.report.cells.len();
+        provenance.write(&folder)?;
+
+        if model.has_native_arithmetic() {
+            let is_mixed = false;
+            let mut samples = Samples::of(runs.runs(), is_mixed);
+            let digests = results.report.cells.iter().map(|row| &*row.digest);
+            samples.complete(&digests.collect(), committed.samples.unwrap_or_default());
+            samples.write(&folder)?;
+        }
+
+        manifest_copy::write(&folder, paper.paper.manifest)?;
+        if let Some(file) = committed.record_file {
+            file.write(&folder)?;
+        }
+        let smoke = current::smoke_results(project, &paper, SIZE)?;
+        record_smoke_results(
+            project,
+            slug,
+            &smoke.except(&drift, committed.record.results),
+        )?;
+
+        Ok(Updated {
+            read: runs.runs().len(),
+            kept: provenance.cells - runs.runs().len(),
+            answer: results.answer(),
+            problems: results.problems(SIZE),
+        })
+    }
+
+    /// Returns the experiments that stay stale, because their smoke results differ and these runs do not cover them.
+    fn remaining_drift(&self, runs: &RunTable) -> Drift {
+        let mut drift = Drift::default();
+        for change in &self.changes {
+            if let Change::Results(name) | Change::Unverified(name) = change {
+                drift.changed.insert(name.clone());
+            }
+        }
+        drift.clear_covered(&self.paper.model, runs.runs());
+        drift
+    }
+
     fn plan(&self, project: &Project) -> Result<Plan<'_>> {
         let mut plan = self.engine.plan([Work {
-            paper: &self.loaded.paper,
-            manifest: &self.loaded.model,
+            paper: &self.paper.paper,
+            manifest: &self.paper.model,
             cells: self.reuse.needed.iter().cloned().collect(),
             root_seed: ROOT_SEED,
         }])?;
@@ -229,10 +263,14 @@ impl Update {
 
     /// Warns if results of a worker's earlier code are kept. Unlike those of Rust code, no smoke run checks them.
     fn warn_of_other_code(&self, project: &Project) {
-        let manifest = &self.loaded.model;
-        let names = manifest.experiments.iter().map(|spec| spec.name.clone());
-        let kept: BTreeSet<String> = names.filter(|name| !self.stale.contains(name)).collect();
-        if manifest.worker.is_some() && !kept.is_empty() {
+        let mut kept: BTreeSet<String> = self.committed.record.cells.keys().cloned().collect();
+        kept.retain(|name| {
+            !self.stale.contains(name) && self.paper.model.experiment(name).is_some()
+        });
+        if self.paper.model.worker.is_some()
+            && self.changes.contains(&Change::Sources)
+            && !kept.is_empty()
+        {
             project.warn(&format!(
                 "the sources have changed since the report was run; if that alters results, add `--rerun {}`",
                 listed(&kept)
@@ -242,12 +280,16 @@ impl Update {
 
     /// Refuses runs that would lose a committed result, or that show the kept ones to be outdated.
     fn check(&self, project: &Project, runs: &RunTable) -> Result<()> {
-        let rows = self.committed.cells.iter();
+        let rows = self.committed.report.cells.iter();
         let rows: BTreeMap<_, _> = rows
-            .map(|row| (row.cell(self.loaded.paper.slug), row))
+            .map(|row| (row.cell(self.paper.paper.slug), row))
             .collect();
-        let foreign = self.samples.as_ref().filter(|samples| samples.is_foreign());
-        let foreign = foreign.zip(self.loaded.model.annotations().native_arithmetic);
+        let foreign = self
+            .committed
+            .samples
+            .as_ref()
+            .filter(|samples| samples.is_foreign());
+        let foreign = foreign.zip(self.paper.model.annotations().native_arithmetic);
         for run in runs.runs() {
             let (cell, name) = (&run.cell, &*run.cell.experiment);
             let differs = |digest: &str| {
@@ -274,11 +316,30 @@ impl Update {
     }
 }
 
-/// Returns whether a cell of this experiment runs as it did under the earlier manifest.
-fn has_same_runs(spec: &ExperimentSpec, earlier: &Manifest) -> bool {
-    earlier.experiment(&spec.name).is_some_and(|old| {
-        (&old.runs, &old.streams, &old.record) == (&spec.runs, &spec.streams, &spec.record)
-    })
+/// Returns the CPU time of each experiment. That of a kept one is scaled by its new number of cells.
+fn experiment_seconds(
+    committed: &CommittedReport,
+    report: &Report,
+    stale: &BTreeSet<String>,
+    durations: &BTreeMap<String, Duration>,
+) -> BTreeMap<String, f64> {
+    let earlier_counts = counts(&committed.report);
+    let mut times = BTreeMap::new();
+    for (name, cells) in counts(report) {
+        let earlier = committed
+            .provenance
+            .experiment_seconds
+            .get(name)
+            .zip(earlier_counts.get(name));
+        let seconds = match earlier {
+            Some((seconds, earlier_cells)) if !stale.contains(name) => {
+                seconds * (cells / earlier_cells)
+            }
+            _ => durations.get(name).map_or(0.0, Duration::as_secs_f64),
+        };
+        times.insert(name.to_owned(), seconds);
+    }
+    times
 }
 
 /// Returns the number of cells of each experiment.

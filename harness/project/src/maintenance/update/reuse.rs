@@ -2,125 +2,120 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::{self, Measurement};
-use harness_core::manifest::{ExperimentSpec, Manifest, Selection};
+use harness_core::claims::Measurement;
+use harness_core::manifest::{ExperimentSpec, Manifest, Model};
 use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
 
-/// The claim, test, group and control of a series of measurements.
-type MeasurementSeries = (String, String, Axes, Option<String>);
+use super::committed::CommittedReport;
+use crate::reports::parts::{MeasurementSeries, PartName, ReportPart, parts};
 
-/// The name under which a report stores a part.
-#[derive(Clone, Debug, PartialEq)]
-enum PartName {
-    Measurements(MeasurementSeries),
-    Figure(String),
-    Table(String),
-}
+/// Smaller sizes are cheap enough to run whole.
+pub(super) const SIZE: Size = Size::Paper;
 
-/// Numbers of a report that are computed together.
-struct ReportPart {
-    name: PartName,
-    /// How the cells become numbers. Parts with equal reductions and equal cells have equal
-    /// numbers.
-    reduction: String,
-    cells: Vec<Cell>,
-}
+/// The reduction and the cells of a part. Parts with equal keys have equal numbers.
+type PartKey = (String, Vec<Cell>);
 
 /// The numbers that are kept, and the cells that all others need.
-pub(crate) struct ReusePlan {
+pub(super) struct ReusePlan {
     /// The kept parts, under their current names.
     kept: Report,
     pub(super) needed: BTreeSet<Cell>,
-    /// The cells of the tests, figures and tables that are new, changed or renamed.
-    pub(crate) unmeasured: BTreeSet<Cell>,
 }
 
 impl ReusePlan {
-    /// Compares `manifest` with the one that produced `report`. No result of a `stale` experiment is kept.
-    pub(crate) fn new(
-        (manifest, size): (&Manifest, Size),
-        (earlier, report): (&Manifest, &Report),
+    /// Compares `model` with the manifest of a committed report. No result of a `stale` experiment is kept.
+    pub(super) fn new(
+        model: &Model<'_>,
+        committed: &CommittedReport,
         stale: &BTreeSet<String>,
     ) -> Self {
-        let slug = &manifest.paper.slug;
-        let planned: BTreeSet<Cell> = grid::cells(manifest, size).into_iter().collect();
-        let is_valid = |cell: &Cell| !stale.contains(&*cell.experiment);
+        let planned: BTreeSet<Cell> = grid::cells(model, SIZE).into_iter().collect();
         let mut kept = Report::default();
-        let mut needed = planned.clone();
-        for row in &report.cells {
-            let cell = row.cell(slug);
-            if is_valid(&cell) && needed.remove(&cell) {
+        let mut missing = planned.clone();
+        for row in &committed.report.cells {
+            if !stale.contains(&row.experiment) && missing.remove(&row.cell(&model.paper.slug)) {
                 kept.cells.push(row.clone());
             }
         }
-        let missing = needed.clone();
 
+        let mut plan = Self {
+            kept,
+            needed: missing.clone(),
+        };
+        plan.keep_parts(model, committed, &missing);
+        plan.keep_tables_of_failed_runs(model, committed, &missing);
+        plan.needed.retain(|cell| planned.contains(cell));
+        plan
+    }
+
+    /// Keeps each test, figure and table that the report has under any name, unless one of its cells is `missing`.
+    fn keep_parts(
+        &mut self,
+        model: &Model<'_>,
+        committed: &CommittedReport,
+        missing: &BTreeSet<Cell>,
+    ) {
+        let report = &committed.report;
         let mut measured: BTreeMap<MeasurementSeries, Vec<&Measurement>> = BTreeMap::new();
         for row in &report.measurements {
             measured.entry(series(row)).or_default().push(row);
         }
-        let mut stored_parts: BTreeMap<(String, Vec<Cell>), Vec<PartName>> = BTreeMap::new();
-        for part in parts(earlier, size) {
+
+        let mut stored: BTreeMap<PartKey, PartName> = BTreeMap::new();
+        for part in parts(&Model::new(&committed.manifest), SIZE) {
             let is_stored = match &part.name {
                 PartName::Measurements(series) => measured.contains_key(series),
                 PartName::Figure(stem) => report.figures.contains_key(stem),
                 PartName::Table(stem) => report.tables.contains_key(stem),
             };
             if is_stored {
-                stored_parts
-                    .entry((part.reduction, part.cells))
-                    .or_default()
-                    .push(part.name);
+                stored.insert(key(model, &part), part.name);
             }
         }
+        stored.retain(|(_, cells), _| !cells.iter().any(|cell| missing.contains(cell)));
 
-        let mut unmeasured = BTreeSet::new();
-        for part in parts(manifest, size) {
-            let key = (part.reduction, part.cells);
-            let is_complete = !key.1.iter().any(|cell| missing.contains(cell));
-            let names = match stored_parts.get(&key) {
-                Some(names) if is_complete => names.as_slice(),
-                _ => &[],
-            };
-            if !names.contains(&part.name) {
-                unmeasured.extend(key.1.iter().filter(|cell| planned.contains(cell)).cloned());
-            }
-            match (names.last(), part.name) {
+        for part in parts(model, SIZE) {
+            let key = key(model, &part);
+            match (stored.get(&key), part.name) {
                 (Some(PartName::Measurements(from)), PartName::Measurements(to)) => {
-                    let rows = measured[from].iter();
-                    kept.measurements.extend(rows.map(|row| renamed(row, &to)));
+                    self.kept
+                        .measurements
+                        .extend(measured[from].iter().map(|row| renamed(row, &to)));
                 }
                 (Some(PartName::Figure(from)), PartName::Figure(to)) => {
-                    kept.figures.insert(to, report.figures[from].clone());
+                    self.kept.figures.insert(to, report.figures[from].clone());
                 }
                 (Some(PartName::Table(from)), PartName::Table(to)) => {
-                    kept.tables.insert(to, report.tables[from].clone());
+                    self.kept.tables.insert(to, report.tables[from].clone());
                 }
-                _ => needed.extend(key.1.into_iter().filter(|cell| planned.contains(cell))),
+                _ => self.needed.extend(key.1),
             }
         }
-        // A table of failed runs covers its whole experiment.
-        for (stem, table) in &report.tables {
+    }
+
+    /// Keeps the table of an experiment's failed runs if the whole experiment is unchanged.
+    fn keep_tables_of_failed_runs(
+        &mut self,
+        manifest: &Manifest,
+        committed: &CommittedReport,
+        missing: &BTreeSet<Cell>,
+    ) {
+        for (stem, table) in &committed.report.tables {
             let Some(spec) = stem
                 .strip_suffix(".suspect")
                 .and_then(|name| manifest.experiment(name))
             else {
                 continue;
             };
-            let all = cells(manifest, size, spec, grid::points(spec, size));
-            if earlier.experiment(&spec.name) == Some(spec)
-                && !all.iter().any(|cell| missing.contains(cell))
-            {
-                kept.tables.insert(stem.clone(), table.clone());
+
+            let cells = cells(manifest, spec, &grid::points(spec, SIZE));
+            let is_unchanged = committed.manifest.experiment(&spec.name) == Some(spec);
+            if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
+                self.kept.tables.insert(stem.clone(), table.clone());
             } else {
-                needed.extend(all.into_iter().filter(|cell| planned.contains(cell)));
+                self.needed.extend(cells);
             }
-        }
-        Self {
-            kept,
-            needed,
-            unmeasured,
         }
     }
 
@@ -135,8 +130,10 @@ impl ReusePlan {
                 *row = earlier;
             }
         }
+
         report.figures.extend(self.kept.figures);
         report.tables.extend(self.kept.tables);
+
         let rows = self.kept.cells.into_iter().chain(report.cells);
         let rows: BTreeMap<Cell, _> = rows.map(|row| (row.cell(slug), row)).collect();
         report.cells = rows.into_values().collect();
@@ -160,62 +157,24 @@ fn renamed(row: &Measurement, to: &MeasurementSeries) -> Measurement {
     }
 }
 
-/// Returns every part of a manifest's report.
-fn parts(manifest: &Manifest, size: Size) -> Vec<ReportPart> {
-    let mut parts = Vec::new();
-    for inputs in claims::inputs(manifest, size) {
-        let experiment = manifest.experiment(&inputs.experiment);
-        let cells = experiment.map(|experiment| cells(manifest, size, experiment, inputs.points));
-        parts.push(ReportPart {
-            name: PartName::Measurements((inputs.claim, inputs.test, inputs.group, inputs.control)),
-            reduction: inputs.reduction,
-            cells: cells.unwrap_or_default(),
-        });
-    }
-    let selected = |experiment: &ExperimentSpec, select: &Selection| {
-        let mut points = grid::points(experiment, size);
-        points.retain(|point| select.takes(point));
-        cells(manifest, size, experiment, points)
-    };
-    for experiment in &manifest.experiments {
-        for figure in &experiment.figures {
-            let others = figure.with.iter();
-            let sources = std::iter::once(experiment)
-                .chain(others.filter_map(|name| manifest.experiment(name)))
-                .flat_map(|source| selected(source, &figure.select));
-            let overlays: Vec<_> = figure.overlays.iter().map(|line| &line.metric).collect();
-            let axes = (&figure.x, &figure.y, &figure.series, &figure.panels);
-            parts.push(ReportPart {
-                name: PartName::Figure(format!("{}-{}", experiment.name, figure.id)),
-                reduction: format!("{axes:?} {overlays:?} {:?}", figure.with),
-                cells: sources.collect(),
-            });
-        }
-        for table in &experiment.tables {
-            parts.push(ReportPart {
-                name: PartName::Table(format!("{}-{}", experiment.name, table.id)),
-                reduction: format!("{:?} {:?}", table.metrics, experiment.axis_names()),
-                cells: selected(experiment, &table.select),
-            });
-        }
-    }
-    parts
+fn key(manifest: &Manifest, part: &ReportPart<'_>) -> PartKey {
+    let cells = part
+        .sources
+        .iter()
+        .flat_map(|(experiment, points)| cells(manifest, experiment, points));
+    (part.reduction.clone(), cells.collect())
 }
 
 /// Returns every replicate of some grid points.
-fn cells(
-    manifest: &Manifest,
-    size: Size,
-    experiment: &ExperimentSpec,
-    points: Vec<Axes>,
-) -> Vec<Cell> {
-    let replicates = |axes: Axes| {
-        (0..*experiment.replicates.at(size)).map(move |replicate| Cell {
+fn cells(manifest: &Manifest, experiment: &ExperimentSpec, points: &[Axes]) -> Vec<Cell> {
+    let mut cells = Vec::new();
+    for axes in points {
+        cells.extend((0..*experiment.replicates.at(SIZE)).map(|replicate| Cell {
             paper: manifest.paper.slug.as_str().into(),
             experiment: experiment.name.as_str().into(),
             axes: axes.clone(),
             replicate,
-        })
-    };
-    points.into_iter().flat_map(replicates).collect()
+        }));
+    }
+    cells
 }

@@ -15,6 +15,8 @@ pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
 use crate::project::Project;
 use crate::reports::inputs::Inputs;
+use crate::staleness::compare::changes;
+use crate::staleness::messages::differing_input;
 
 /// The differences between two sets of reports.
 #[derive(Clone, Debug)]
@@ -112,6 +114,8 @@ fn changed_inputs(one: &ReportSet, other: &ReportSet, keys: &[[Key; 2]]) -> Vec<
     for [was, is] in keys {
         if was.1 != is.1 {
             found.push("the size".to_owned());
+        } else if let (Some(before), Some(now)) = (one.records.get(was), other.records.get(is)) {
+            found.extend(changes(before, now).iter().filter_map(differing_input));
         }
         if let (Some(before), Some(now)) = (one.inputs.get(was), other.inputs.get(is)) {
             found.extend(Inputs::differences([

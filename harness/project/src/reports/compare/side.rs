@@ -16,6 +16,7 @@ use crate::project::scratch::Scratch;
 use crate::reports::inputs::Inputs;
 use crate::reports::latest;
 use crate::reports::verdicts::verdicts;
+use crate::staleness::record::{self, Record};
 use crate::variant::{self, PREFIX};
 
 /// A paper and a size.
@@ -30,6 +31,8 @@ pub(super) struct ReportSet {
     pub(super) claims: BTreeMap<Key, serde_json::Value>,
     /// The inputs of each report, where they are known.
     pub(super) inputs: BTreeMap<Key, Inputs>,
+    /// The record of each report that is no variant.
+    pub(super) records: BTreeMap<Key, Record>,
 }
 
 impl ReportSet {
@@ -40,6 +43,7 @@ impl ReportSet {
             reports: BTreeMap::new(),
             claims: BTreeMap::new(),
             inputs: BTreeMap::new(),
+            records: BTreeMap::new(),
         };
         if let Some(folders) = folders(project, name) {
             for folder in folders {
@@ -49,7 +53,11 @@ impl ReportSet {
             let scratch = Scratch::new(&project.store(), project.observer())?;
             let is_compared = |path: &Path| {
                 let names = ["claims.csv", "claims.json", "cells.csv"];
-                path.iter().count() == 4 && names.iter().any(|name| path.ends_with(name))
+                path.iter().count() == 4
+                    && names
+                        .iter()
+                        .chain(&record::FILES)
+                        .any(|name| path.ends_with(name))
             };
             git::export(
                 &project.root,
@@ -85,6 +93,11 @@ impl ReportSet {
                 Inputs::read(project, folder).or((!report.is_variant).then(Inputs::default));
             self.inputs
                 .extend(inputs.map(|inputs| (key.clone(), inputs)));
+            if !report.is_variant
+                && let Ok(record) = Record::read(folder, &key.0)
+            {
+                self.records.insert(key.clone(), record);
+            }
             self.reports.insert(key.clone(), report);
             self.claims.insert(key, json);
             return;

@@ -14,7 +14,7 @@ use harness_site::Pictures;
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
-use crate::maintenance::overview::entries;
+use crate::maintenance::overview::{documents, entries};
 use crate::maintenance::performance;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
@@ -101,6 +101,11 @@ fn build(
     also: &[String],
     kept: &BTreeSet<String>,
 ) -> Result<usize> {
+    // A project that has only run variants has no front page yet.
+    if !project.is_release() && !project.root.join("README.md").exists() {
+        documents(project)?;
+    }
+
     let papers = if kept.contains("index.html") {
         Vec::new()
     } else {

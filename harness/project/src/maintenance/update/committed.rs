@@ -1,0 +1,105 @@
+//! Reads the full-size report in Git's `HEAD`, from which an update starts.
+
+use std::path::Path;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::manifest::{Manifest, Model, join_files};
+use harness_report::{Provenance, Report};
+
+use crate::error::usage_error;
+use crate::project::scratch::Scratch;
+use crate::project::{ParsedPaper, Project, git};
+use crate::staleness::definition::Definition;
+use crate::staleness::manifest_copy;
+use crate::staleness::record::{Record, RecordFile};
+use crate::verify::native::Samples;
+
+/// A full-size report, with what produced it.
+pub(super) struct CommittedReport {
+    pub(super) report: Report,
+    pub(super) manifest: Manifest,
+    pub(super) provenance: Provenance,
+    pub(super) record: Record,
+    pub(super) record_file: Option<RecordFile>,
+    pub(super) samples: Option<Samples>,
+}
+
+impl CommittedReport {
+    /// Reads a paper's report. `advice` ends the message if there is no usable one.
+    pub(super) fn read(project: &Project, paper: &ParsedPaper, advice: &str) -> Result<Self> {
+        let slug = paper.paper.slug;
+        let report_name = format!("reports/paper/{slug}");
+        let scratch = Scratch::new(&project.store(), project.observer())?;
+        if !git::export(
+            &project.root,
+            ("HEAD", report_name.as_str()),
+            is_data,
+            scratch.path(),
+        )? {
+            return usage_error(format!(
+                "{report_name} is not in git; {advice}, and commit it"
+            ));
+        }
+        let folder = scratch.path().join(&report_name);
+
+        let manifest_name = project.manifest_name(slug);
+        let text = match manifest_copy::read(&folder) {
+            // Early releases kept no copy.
+            None => manifest_from_history(&project.root, &report_name, manifest_name.as_ref())?,
+            text => text,
+        };
+        let Some(manifest) = text.and_then(|text| manifest_copy::parse(slug, &text)) else {
+            return usage_error(format!(
+                "{manifest_name} was invalid when {report_name} was committed; {advice}"
+            ));
+        };
+
+        let report = Report::read(&folder)?;
+        let mut record = Record::read(&folder, slug)?.with_cells(&paper.model, &report);
+        if record.definition.is_none() {
+            record.definition = Definition::of(&Model::new(&manifest), Size::Paper);
+        }
+        Ok(Self {
+            report,
+            manifest,
+            provenance: Provenance::read(&folder)?,
+            record,
+            record_file: RecordFile::read(&folder)?,
+            samples: Samples::read(&folder)?,
+        })
+    }
+}
+
+fn is_data(path: &Path) -> bool {
+    path.extension()
+        .is_some_and(|extension| extension != "md" && extension != "svg")
+}
+
+/// Returns `manifest` as of the last commit that changed a report's data. Both paths are relative to `root`.
+fn manifest_from_history(root: &Path, report: &str, manifest: &Path) -> Result<Option<String>> {
+    let data = format!(":(glob){report}/**/*.csv");
+    let line = git::text(root, "log -1 --format=%H:%P --", &[&data])?.unwrap_or_default();
+    let Some((commit, parents)) = line.split_once(':') else {
+        return Ok(None);
+    };
+
+    // The first commit of a shallow clone seems to have added every file.
+    let is_shallow = git::text(root, "rev-parse --is-shallow-repository", &[])?;
+    if parents.is_empty() && is_shallow.as_deref() == Some("true") {
+        return usage_error(format!(
+            "{report} does not record its manifest, and this shallow clone lacks the history; run `git fetch --unshallow`"
+        ));
+    }
+
+    let text = text_at(root, commit, manifest)?;
+    join_files(text, |name| {
+        text_at(root, commit, &manifest.with_file_name(name))
+    })
+    .map(Some)
+}
+
+fn text_at(root: &Path, commit: &str, path: &Path) -> Result<String> {
+    let object = format!("{commit}:./{}", path.display());
+    git::text(root, "cat-file blob", &[&object]).map(Option::unwrap_or_default)
+}

@@ -1,0 +1,68 @@
+//! Lists the tests, figures and tables of a report, with the cells that each reads.
+
+use harness_core::manifest::{ExperimentSpec, Model, Selection};
+use harness_core::{Axes, Size, grid};
+
+/// The claim, test, group and control of a series of measurements.
+pub(crate) type MeasurementSeries = (String, String, Axes, Option<String>);
+
+/// The name under which a report stores a part.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum PartName {
+    Measurements(MeasurementSeries),
+    Figure(String),
+    Table(String),
+}
+
+/// Numbers of a report that are computed together.
+pub(crate) struct ReportPart<'a> {
+    pub(crate) name: PartName,
+    /// How the cells become numbers. Parts with equal reductions and equal cells have equal numbers.
+    pub(crate) reduction: String,
+    /// The experiments that it reads, each with the grid points of which it reads every replicate.
+    pub(crate) sources: Vec<(&'a ExperimentSpec, Vec<Axes>)>,
+}
+
+/// Returns every part of a manifest's report.
+pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>> {
+    let mut parts = Vec::new();
+    for inputs in model.inputs(size) {
+        let experiment = model.experiment(&inputs.experiment);
+        parts.push(ReportPart {
+            name: PartName::Measurements((inputs.claim, inputs.test, inputs.group, inputs.control)),
+            reduction: inputs.reduction,
+            sources: Vec::from_iter(experiment.map(|experiment| (experiment, inputs.points))),
+        });
+    }
+
+    for experiment in &model.experiments {
+        for figure in &experiment.figures {
+            let others = figure.with.iter().filter_map(|name| model.experiment(name));
+            let sources = std::iter::once(experiment)
+                .chain(others)
+                .map(|source| (source, selected_points(source, &figure.select, size)));
+            let overlays: Vec<_> = figure.overlays.iter().map(|line| &line.metric).collect();
+            let axes = (&figure.x, &figure.y, &figure.series, &figure.panels);
+            parts.push(ReportPart {
+                name: PartName::Figure(format!("{}-{}", experiment.name, figure.id)),
+                reduction: format!("{axes:?} {overlays:?} {:?}", figure.with),
+                sources: sources.collect(),
+            });
+        }
+
+        for table in &experiment.tables {
+            parts.push(ReportPart {
+                name: PartName::Table(format!("{}-{}", experiment.name, table.id)),
+                reduction: format!("{:?} {:?}", table.metrics, experiment.axis_names()),
+                sources: vec![(experiment, selected_points(experiment, &table.select, size))],
+            });
+        }
+    }
+    parts
+}
+
+fn selected_points(experiment: &ExperimentSpec, selection: &Selection, size: Size) -> Vec<Axes> {
+    let mut points = grid::points(experiment, size);
+    points.retain(|point| selection.takes(point));
+    points
+}

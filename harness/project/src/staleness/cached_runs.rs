@@ -1,0 +1,166 @@
+//! Finds the changes that only a report's runs can show, such as an edit of the code that evaluates claims, or of a
+//! file outside a script's folder. No cell and no script starts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::Result;
+use harness_core::manifest::Study;
+use harness_core::{Cell, RunTable, Size};
+use harness_engine::{Engine, Reason, Work};
+use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
+
+use super::change::Change;
+use super::compare::differing_values;
+use super::record::RecordFile;
+use crate::execution::{read, with_saved_runs};
+use crate::maintenance::smoke::has_result;
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::{committed_folder, reported_work};
+use crate::reports::inputs::{Inputs, tables_folder};
+use crate::study::script::{has_only_other_variables, is_variable, tracked_inputs};
+
+/// Compares a paper's own report with its runs; `None` unless it is a table's, or a run with this cache wrote it.
+pub(super) fn of_report(
+    project: &Project,
+    paper: &ParsedPaper,
+    size: Size,
+    report: &Report,
+) -> Result<Option<Vec<Change>>> {
+    let slug = paper.paper.slug;
+    let folder = committed_folder(project, size, slug);
+    if paper.model.study().is_some_and(Study::is_imported) {
+        return of_table(project, paper, size, report).map(Some);
+    }
+    let Some(inputs) = Inputs::cached(project, &folder) else {
+        return Ok(None);
+    };
+
+    // A stamp for edited sources is newer than the cached runs.
+    let is_superseded = Provenance::read(&folder)
+        .is_ok_and(|provenance| provenance.source_digest != project.source_digest(slug));
+    let mut changes = Vec::new();
+    if paper.model.worker.is_some() && !is_superseded {
+        let engine = project.engine(project.store(), project.datasets())?;
+        let work = reported_work(project, paper, size)?;
+        // Cells that cannot be planned show nothing, and the next run names the reason.
+        changes = of_cells(project, engine, work, &inputs, &report.cells)
+            .ok()
+            .flatten()
+            .unwrap_or_default();
+    }
+
+    let tables = tables_folder(project, &folder);
+    if let Some(runs) = tables.and_then(|tables| read_runs(&tables, slug, &report.cells)) {
+        changes.extend(other_numbers(&measure(paper, size, &runs), report));
+    }
+    Ok(Some(changes))
+}
+
+/// Measures a study's table again.
+fn of_table(
+    project: &Project,
+    paper: &ParsedPaper,
+    size: Size,
+    report: &Report,
+) -> Result<Vec<Change>> {
+    let engine = project.engine(project.store(), project.datasets())?;
+    let plan = engine.plan([reported_work(project, paper, size)?])?;
+    let mut fresh = measure(paper, size, &read(project, &engine, &plan)?);
+
+    // An earlier release may have written the report, with other tables and figures.
+    if RecordFile::read(&committed_folder(project, size, paper.paper.slug))?.is_none() {
+        fresh.tables.clear();
+        fresh.figures.clear();
+    }
+    Ok(Vec::from_iter(other_numbers(&fresh, report)))
+}
+
+/// Compares the rows of a run that had these inputs with the cache; `None` if the cache lacks some of them.
+pub(super) fn of_cells(
+    project: &Project,
+    mut engine: Engine,
+    mut work: Work<'_>,
+    inputs: &Inputs,
+    rows: &[CellRow],
+) -> Result<Option<Vec<Change>>> {
+    let rows: BTreeMap<Cell, &CellRow> = rows
+        .iter()
+        .map(|row| (row.cell(work.paper.slug), row))
+        .collect();
+    if let Some(cell) = work.cells.iter().find(|cell| !rows.contains_key(cell)) {
+        return Ok(Some(vec![Change::Grid(cell.experiment.to_string())]));
+    }
+    // Failed and skipped cells are never cached.
+    work.cells.retain(|cell| has_result(&rows[cell].outcome));
+
+    let cached = with_saved_runs(project, &mut engine, &work)?;
+    if let Some(cause) = cached.cause() {
+        let change = if has_only_other_variables(project, &work) {
+            Change::Environment(cause)
+        } else {
+            Change::CachedRuns(cause)
+        };
+        return Ok(Some(vec![change]));
+    }
+    for explanation in engine.explain(&cached.plan) {
+        if let Reason::Changed { components } = explanation.reason
+            && !components.is_empty()
+        {
+            let names: Vec<String> = components.iter().map(ToString::to_string).collect();
+            let cause = format!("its inputs have changed ({})", names.join(", "));
+            return Ok(Some(vec![Change::CachedRuns(cause)]));
+        }
+    }
+
+    let table = read(project, &engine, &cached.only_hits(&engine, &work)?)?;
+    let Some(run) = table
+        .runs()
+        .iter()
+        .find(|run| *rows[&run.cell] != CellRow::of(run))
+    else {
+        return Ok((table.runs().len() == work.cells.len()).then(Vec::new));
+    };
+
+    // A later run with other inputs has replaced the cached results.
+    let tracked = tracked_inputs(project, &work);
+    let mut changes =
+        Vec::from_iter(differing_values(&inputs.tracked, &tracked).map(changed_input));
+    if changes.is_empty() {
+        changes.push(Change::Results(run.cell.experiment.to_string()));
+    }
+    Ok(Some(changes))
+}
+
+fn changed_input(name: String) -> Change {
+    if is_variable(&name) {
+        Change::Environment(format!("{} changed", code(&name)))
+    } else {
+        Change::File(name)
+    }
+}
+
+fn measure(paper: &ParsedPaper, size: Size, runs: &RunTable) -> Report {
+    Results::measure(
+        &paper.model,
+        paper.paper.checks,
+        size,
+        runs,
+        &Context::default(),
+    )
+    .report
+}
+
+/// Names the first file of `fresh` with a row that `report` lacks. Removing or reordering claims outdates no number.
+fn other_numbers(fresh: &Report, report: &Report) -> Option<Change> {
+    fn rows(bytes: &[u8]) -> BTreeSet<&[u8]> {
+        bytes.split(|byte| *byte == b'\n').collect()
+    }
+
+    let stored = report.files();
+    fresh.files().into_iter().find_map(|(name, bytes)| {
+        let is_known = stored
+            .get(&name)
+            .is_some_and(|old| *old == bytes || rows(&bytes).is_subset(&rows(old)));
+        (!is_known).then_some(Change::Numbers(name))
+    })
+}

@@ -1,0 +1,105 @@
+//! Compares two records. Nothing here reads a file, the cache or Git.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::change::{Change, Unknown};
+use super::definition::Definition;
+use super::record::{FOLDER_DIGEST, FileDigests, Record};
+
+/// Returns the sorted changes from one record to another. A part that `current` leaves out is not compared.
+pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
+    let mut changes = Vec::from_iter(differing(&recorded.cells, &current.cells).map(Change::Grid));
+
+    match (&recorded.definition, &current.definition) {
+        (Some(before), Some(now)) => changes.extend(definition_changes(before, now)),
+        (None, Some(_)) => changes.push(Change::Unknown(Unknown::Manifest)),
+        (_, None) => {}
+    }
+    match (&recorded.files, &current.files) {
+        (Some(before), Some(now)) => changes.extend(file_changes(before, now)),
+        (None, Some(_)) => changes.push(Change::Unknown(Unknown::Files)),
+        (_, None) => {}
+    }
+    changes.extend(code_changes(recorded, current));
+
+    changes.sort();
+    changes
+}
+
+fn definition_changes(before: &Definition, now: &Definition) -> Vec<Change> {
+    let mut changes = Vec::from_iter(differing(&before.keys, &now.keys).map(Change::Key));
+
+    for (name, new) in &now.experiments {
+        // A new experiment shows in the cells.
+        let Some(old) = before.experiments.get(name) else {
+            continue;
+        };
+        // Streams are keyed by name, so adding or removing one changes no other.
+        let has_other_seeds = differing_values(&old.streams, &new.streams)
+            .next()
+            .is_some();
+        if has_other_seeds || old.setup != new.setup {
+            changes.push(Change::Setup(name.clone()));
+        }
+        // Removing or reordering claims outdates no number.
+        if !new.measurements.is_subset(&old.measurements) {
+            changes.push(Change::Measurement(name.clone()));
+        }
+    }
+    changes
+}
+
+fn file_changes(before: &FileDigests, now: &FileDigests) -> impl Iterator<Item = Change> {
+    differing(before, now).map(|name| {
+        if now.contains_key(&name) {
+            Change::File(name)
+        } else if before[&name] == FOLDER_DIGEST {
+            Change::Unknown(Unknown::Folder(name))
+        } else {
+            Change::Unknown(Unknown::AbsentFile(name))
+        }
+    })
+}
+
+/// Compares the sources and the results of cheap cells.
+fn code_changes(recorded: &Record, current: &Record) -> Vec<Change> {
+    let drift = current.results.drift_from(&recorded.results);
+    let mut changes = Vec::from_iter(drift.changed.into_iter().map(Change::Results));
+
+    let records_sources = !recorded.sources.is_empty();
+    let is_stamped = !recorded.sources.is_disjoint(&current.sources);
+    if records_sources && current.sources.is_empty() {
+        changes.push(Change::Unknown(Unknown::Sources));
+    } else if records_sources && !is_stamped {
+        changes.push(Change::Sources);
+    }
+
+    for name in drift.unknown {
+        if !records_sources {
+            changes.push(Change::Unknown(Unknown::Results(name)));
+        } else if !is_stamped || recorded.results.has_results_of(&name) {
+            // The stamp is enough only without digests: early releases wrote none, and smoke cells can fail.
+            changes.push(Change::Unverified(name));
+        }
+    }
+    changes
+}
+
+/// Returns the keys that only one map has, or that have different values.
+fn differing<T: PartialEq>(
+    before: &BTreeMap<String, T>,
+    now: &BTreeMap<String, T>,
+) -> impl Iterator<Item = String> {
+    let keys: BTreeSet<&String> = before.keys().chain(now.keys()).collect();
+    keys.into_iter()
+        .filter(|key| before.get(*key) != now.get(*key))
+        .cloned()
+}
+
+/// Returns the keys that both maps have, with different values.
+pub(crate) fn differing_values(
+    before: &BTreeMap<String, String>,
+    now: &BTreeMap<String, String>,
+) -> impl Iterator<Item = String> {
+    differing(before, now).filter(|key| before.contains_key(key) && now.contains_key(key))
+}

@@ -1,0 +1,123 @@
+//! Digests the files that a worker or a script reads, by their paths from its folder.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Component, Path, PathBuf};
+
+use harness_core::manifest::{Study, split_files};
+use harness_engine::Work;
+
+use super::record::{FOLDER_DIGEST, FileDigests};
+use crate::project::{ParsedPaper, Project};
+use crate::study::script::traced_inputs;
+
+/// Of a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
+const MAX_HASHED_BYTES: u64 = 256 << 20;
+
+/// Digests the recorded files that still exist, and the listed sources; `None` for Rust code and for a table.
+pub(super) fn current(
+    project: &Project,
+    paper: &ParsedPaper,
+    recorded: Option<&FileDigests>,
+) -> Option<FileDigests> {
+    let folder = program_folder(project, paper)?;
+    let mut names = project.papers.source_names(&folder, &paper.model);
+    names.extend(recorded.into_iter().flat_map(FileDigests::keys).cloned());
+
+    let mut digests = digest_all(project, paper, &folder, names);
+    digests.retain(|_, digest| digest != FOLDER_DIGEST);
+    Some(digests)
+}
+
+/// Digests the files that the cached runs of some cells have read, and the listed sources; `None` for Rust code, for a
+/// table, and if the cache has no trace of a script's runs.
+pub(super) fn read_by(
+    project: &Project,
+    paper: &ParsedPaper,
+    work: &Work<'_>,
+) -> Option<FileDigests> {
+    let folder = program_folder(project, paper)?;
+    let mut names = project.papers.source_names(&folder, &paper.model);
+
+    if paper.model.study().is_some() {
+        let traced = traced_inputs(project, work);
+        if traced.is_empty() {
+            return None;
+        }
+        // A name with a final slash is a folder that was only listed, and `FOLDER/**` is a path in `shared`.
+        let read = traced.keys().filter(|name| !name.ends_with('/'));
+        names.extend(read.map(|name| name.trim_end_matches("/**").to_owned()));
+    } else {
+        let program = project.papers.program(paper.paper.slug)?;
+        names.extend((**program).as_ref().unlisted_names(&project.store()));
+    }
+    Some(digest_all(project, paper, &folder, names))
+}
+
+fn program_folder(project: &Project, paper: &ParsedPaper) -> Option<PathBuf> {
+    let study = paper.model.study();
+    if paper.model.worker.is_none() || study.is_some_and(Study::is_imported) {
+        return None;
+    }
+
+    let mut folder = project.papers.folder(paper.paper.slug);
+    folder.extend(study.map(|study| &study.folder));
+    Some(folder)
+}
+
+/// Digests the named paths that exist. The manifest is left out, so that rewording it changes no record.
+fn digest_all(
+    project: &Project,
+    paper: &ParsedPaper,
+    folder: &Path,
+    names: Vec<String>,
+) -> FileDigests {
+    let home = project.papers.folder(paper.paper.slug);
+    let manifest_files: Vec<PathBuf> = split_files(paper.paper.manifest)
+        .iter()
+        .filter_map(|(name, _)| home.join(name).canonicalize().ok())
+        .collect();
+
+    let mut digests = FileDigests::new();
+    for name in names {
+        if is_same_in_every_clone(&name)
+            && !digests.contains_key(&name)
+            && let Ok(path) = folder.join(&name).canonicalize()
+            && !manifest_files.contains(&path)
+            && let Some(digest) = digest(&path)
+        {
+            digests.insert(name, digest);
+        }
+    }
+    digests
+}
+
+/// Returns whether a path stays inside the program's folder, and avoids the files that tools generate there.
+fn is_same_in_every_clone(name: &str) -> bool {
+    Path::new(name)
+        .components()
+        .all(|component| match component {
+            Component::Normal(part) => ![".git", "__pycache__", "site-packages"]
+                .iter()
+                .any(|generated| part == *generated),
+            other => other == Component::CurDir,
+        })
+}
+
+fn digest(path: &Path) -> Option<String> {
+    let metadata = path.metadata().ok()?;
+    if metadata.is_dir() {
+        return Some(FOLDER_DIGEST.to_owned());
+    }
+    // Reading a pipe could block.
+    if !metadata.is_file() {
+        return None;
+    }
+
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&metadata.len().to_le_bytes());
+    hasher
+        .update_reader(File::open(path).ok()?.take(MAX_HASHED_BYTES))
+        .ok()?;
+    Some(hasher.finalize().to_hex()[..32].to_owned())
+}

@@ -65,6 +65,20 @@ def load(path):
     return json.loads(path.read_text(encoding="utf-8"))
 
 
+def rows(path):
+    with Path(path).open(encoding="utf-8", newline="") as file:
+        return list(csv.DictReader(file))
+
+
+def export_without_a_run(name, store):
+    """Exports a named run to `tables`, and returns its cells."""
+    segments = Path(store, "segments")
+    before = {file: file.read_bytes() for file in segments.iterdir()}
+    succeed(f"export {name} tables --format csv --store {store}")
+    assert {file: file.read_bytes() for file in segments.iterdir()} == before
+    return rows("tables/cells.csv")
+
+
 def assert_report_is_kept(command, root, slug):
     """Checks that a study with one reproduced claim keeps its verdict, estimate, keys and columns."""
     new = Path(root, "reports/quick", slug)

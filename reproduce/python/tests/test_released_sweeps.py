@@ -2,32 +2,17 @@
 
 from __future__ import annotations
 
-import csv
 import json
 import statistics
 from pathlib import Path
 
 import pytest
-from released import assert_report_is_kept, enter_copy, header, load, succeed
+from released import assert_report_is_kept, enter_copy, export_without_a_run, header, load, rows, succeed
 
 
 @pytest.fixture(autouse=True)
 def disk(empty_folder: None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     enter_copy("d15149c7", tmp_path, monkeypatch)
-
-
-def rows(path: str) -> list[dict[str, str]]:
-    with Path(path).open(encoding="utf-8", newline="") as file:
-        return list(csv.DictReader(file))
-
-
-def export_without_a_run(name: str, store: str) -> list[dict[str, str]]:
-    """Exports a named run to `tables`, and returns its cells."""
-    segments = Path(store, "segments")
-    before = {file: file.read_bytes() for file in segments.iterdir()}
-    succeed(f"export {name} tables --format csv --store {store}")
-    assert {file: file.read_bytes() for file in segments.iterdir()} == before
-    return rows("tables/cells.csv")
 
 
 def test_named_runs_of_a_demo_keep_their_numbers(monkeypatch: pytest.MonkeyPatch) -> None:

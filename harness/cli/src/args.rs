@@ -270,7 +270,7 @@ pub(crate) enum Command {
     ///
     /// With --plan, prints the scripts and submits nothing.
     #[command(after_help = "Examples:\n  \
-        cargo reproduce submit slurm sgd-max-margin --size large --shards 20\n  \
+        cargo reproduce submit slurm core --size full --shards 10\n  \
         cargo reproduce submit slurm sgd-max-margin --size full --shards 4 --plan\n\n\
         Pass sbatch options last, after `--`. Submitting again runs only the missing cells.")]
     Submit(SubmitArguments),

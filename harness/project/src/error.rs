@@ -92,15 +92,23 @@ const MAX_SHOWN_WITH_HINT: usize = 8;
 /// Formats the message for an unknown name, with the nearest match and the allowed names.
 pub fn unknown(kind: &str, given: &str, allowed: &[&str]) -> String {
     let near = harness_core::diagnostics::nearest(given, allowed.iter().copied());
-    let mut containing = allowed.iter().filter(|name| name.contains(given));
-    let only = containing.next().filter(|_| containing.next().is_none());
-    let hint = match near.or(only.copied()) {
+    let containing: Vec<&str> = allowed
+        .iter()
+        .copied()
+        .filter(|name| name.contains(given))
+        .collect();
+    let suggestion = match containing[..] {
+        [only] => near.or(Some(only)),
+        _ => near,
+    };
+    let hint = match suggestion {
         Some(name) if allowed.len() > MAX_SHOWN_WITH_HINT => {
             return format!("unknown {kind} `{given}`; did you mean `{name}`?");
         }
         Some(name) => format!("did you mean `{name}`? "),
         None => String::new(),
     };
+
     let (shown, rest) = allowed.split_at(allowed.len().min(MAX_SHOWN));
     let rest = match rest.len() {
         0 => String::new(),

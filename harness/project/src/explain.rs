@@ -23,14 +23,17 @@ impl Project {
     #[doc(hidden)]
     pub fn explain(&self, request: &RunRequest) -> Result<(usize, Vec<Miss>)> {
         let _files = self.enter_file_scope();
-        let (request, store) = (&request.resolved()?, self.store());
+        let request = &request.resolved()?;
+        let store = self.store();
         let mut selection = select(self, request)?;
         let engine = self.engine(&store, own_data::datasets(self, &store, request)?)?;
+
         let cells = selection.take_cells();
         let mut plan = engine.plan(work(&selection, cells))?;
         self.supply_recorded(&engine, &mut plan);
         let checks_hits = true;
         let mut outdated = plan.look_up_saved_runs(checks_hits);
+
         let uncached = plan
             .jobs()
             .iter()

@@ -168,7 +168,7 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
     ("project", "execution"),
     // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
-    ("project", "run run/conclude run/inputs run/writing"),
+    ("project", "run/conclude run/inputs run/runner run/writing"),
     // Look up the cached results of a run on the user's data.
     ("project", "explain staleness/warnings"),
     // Ask which files and variables a script has read.

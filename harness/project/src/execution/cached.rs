@@ -25,8 +25,10 @@ impl<'a> Cached<'a> {
     pub(crate) fn look_up(project: &Project, engine: &Engine, work: &Work<'a>) -> Result<Self> {
         let mut plan = engine.plan([work.clone()])?;
         project.supply_recorded(engine, &mut plan);
-        let (adopt, checks_hits) = (true, true);
+
+        let adopt = true;
         let other_processors = engine.on_other_processors(&mut plan, adopt);
+        let checks_hits = true;
         let reasons = plan.look_up_saved_runs(checks_hits).into_values().collect();
         Ok(Self {
             plan,

@@ -22,6 +22,7 @@ pub(crate) fn estimate_from_hits(plan: &mut Plan<'_>) {
         *time += job.estimate.unwrap_or_default();
         *count += 1;
     }
+
     plan.assume(|cell| sums.get(&key(cell)).map(|(time, count)| *time / *count));
 }
 
@@ -30,26 +31,33 @@ pub(crate) fn estimate(project: &Project, size: Size, plan: &mut Plan<'_>) -> Re
     plan.discount_saved_runs();
     let unknown = plan.misses().filter(|job| job.estimate.is_none());
     let slugs: BTreeSet<String> = unknown.map(|job| job.cell.paper.to_string()).collect();
+
     // A missing estimate must not fail the run.
     let recorded = seconds::read(&project.performance_folder()).unwrap_or_default();
     let mut papers: BTreeMap<String, (Manifest, BTreeMap<String, f64>)> = BTreeMap::new();
     for slug in slugs {
         let manifest = project.load_whole(&slug)?.manifest;
-        let own = recorded.iter().filter(|row| row.paper == slug);
-        let quick = own.map(|row| (row.experiment.clone(), row.seconds));
-        let full = Provenance::read(&project.reports(Size::Paper).join(&slug));
-        let full = full.map_or_else(|_| BTreeMap::new(), |read| read.experiment_seconds);
+        let quick = recorded
+            .iter()
+            .filter(|row| row.paper == slug)
+            .map(|row| (row.experiment.clone(), row.seconds));
+        let full = Provenance::read(&project.reports(Size::Paper).join(&slug))
+            .map(|provenance| provenance.experiment_seconds)
+            .unwrap_or_default();
+
         let mut timings = [(Size::Paper, full), (Size::Quick, quick.collect())];
         // The nearer size comes last, so that it overrides the other.
         if size >= Size::Paper {
             timings.reverse();
         }
+
         let mut rates = BTreeMap::new();
         for (size, seconds) in timings {
             rates.extend(per_step(&manifest, size, &seconds));
         }
         papers.insert(slug, (manifest, rates));
     }
+
     plan.assume(|cell| {
         let (manifest, rates) = papers.get(cell.paper.as_str())?;
         let rate = rates.get(cell.experiment.as_str())?;
@@ -67,10 +75,12 @@ fn per_step(
     if seconds.is_empty() {
         return BTreeMap::new();
     }
+
     let mut all_steps: BTreeMap<String, f64> = BTreeMap::new();
     for cell in &grid::cells(manifest, size) {
         *all_steps.entry(cell.experiment.to_string()).or_default() += steps(manifest, cell);
     }
+
     let rates = all_steps.into_iter().filter_map(|(name, steps)| {
         let rate = seconds.get(&name)? / steps;
         Some((name, rate))

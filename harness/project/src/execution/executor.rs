@@ -63,6 +63,7 @@ impl<H: Hooks> Progress for Timer<'_, H> {
             let paper = durations.entry(cell.paper.to_string()).or_default();
             *paper.entry(cell.experiment.to_string()).or_default() += finished.duration;
         }
+
         if let Outcome::Failed { message } = finished.outcome
             && let Some(message) = self.hooks.fatal_error(cell, message)
         {
@@ -89,7 +90,7 @@ pub(crate) fn execute(
     batch: &Batch<'_, '_>,
     hooks: &impl Hooks,
 ) -> Result<Executed> {
-    let (jobs, purpose) = (batch.jobs, batch.purpose);
+    let Batch { jobs, purpose, .. } = *batch;
     let mut monitor = project.observer().monitor(batch);
     let timer = Timer {
         hooks,
@@ -103,23 +104,27 @@ pub(crate) fn execute(
         share: purpose != Purpose::Verify,
         ..Options::new(monitor.stop_flag())
     };
+
     let execution = hooks.around(batch, &timer, || engine.execute(batch.plan, &options));
     let durations = timer.durations.into_inner();
+
     if let Some(message) = timer.fatal_error.into_inner() {
         let is_interrupted = true;
         monitor.end(is_interrupted);
         monitor.stop_flag().store(false, Ordering::Relaxed);
         return usage_error(message);
     }
+
     let remaining = execution
         .as_ref()
         .map_or(0, |done| done.summary.interrupted);
     monitor.end(remaining > 0);
+
     let mut execution = execution?;
-    execution
-        .tables
-        .values_mut()
-        .for_each(|runs| hooks.finish(runs));
+    for runs in execution.tables.values_mut() {
+        hooks.finish(runs);
+    }
+
     let failed = execution.summary.failed;
     if failed > 1 {
         project.warn(&format!(
@@ -129,6 +134,7 @@ pub(crate) fn execute(
     if remaining > 0 {
         return Err(Interrupted(interruption(purpose, remaining)).into());
     }
+
     Ok(Executed {
         execution,
         durations: durations.unwrap_or_else(PoisonError::into_inner),

@@ -9,7 +9,8 @@ use crate::text::count;
 
 /// Returns the description of an optional dataset if one of its files is missing.
 pub(crate) fn absent(datasets: &Datasets, name: &str) -> Option<Meta> {
-    let (meta, folder) = (datasets.meta(name).ok()?, datasets.directory().join(name));
+    let meta = datasets.meta(name).ok()?;
+    let folder = datasets.directory().join(name);
     let is_complete = meta
         .files
         .iter()
@@ -31,7 +32,9 @@ pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
     if missing.is_empty() {
         return;
     }
-    let (mut fetched, mut remedies) = (Vec::new(), Vec::new());
+
+    let mut fetched = Vec::new();
+    let mut remedies = Vec::new();
     for (name, meta) in &missing {
         match &meta.remedy {
             Some(remedy) if meta.fetch.is_none() && !engine.datasets().is_idx(name) => {
@@ -47,6 +50,7 @@ pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
             fetched.join(" ")
         ));
     }
+
     let skipped = plan.misses().filter(|job| {
         plan.datasets_of(job)
             .iter()

@@ -60,6 +60,7 @@ pub(crate) fn stored_in(
             "{count} results with native arithmetic come from {origin}"
         ));
     }
+
     let missing = cached.plan.misses().count();
     if missing > 0 {
         let cause = cached
@@ -74,6 +75,7 @@ pub(crate) fn stored_in(
         }
         project.warn(&message);
     }
+
     read(project, engine, &cached.only_hits(engine, work)?)
 }
 
@@ -88,6 +90,7 @@ pub(crate) fn with_saved_runs<'a>(
     if cached.plan.misses().next().is_none() || !cached.plan.misses().all(Job::is_reused) {
         return Ok(cached);
     }
+
     engine.set_outdated_aside([work.clone()])?;
     // That can change the cache keys. A former hit whose log is gone would then start the script.
     let plan = Cached::look_up(project, engine, work)?.plan;

@@ -83,7 +83,7 @@ fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
 impl Checked {
     /// Checks that a manifest is fit for publication. In a user's own project, most shortcomings are only warnings.
     fn check_manifest(&mut self, project: &Project, paper: &ParsedPaper) {
-        let slug = paper.paper.slug;
+        let slug = paper.slug();
         let file = project.manifest_name(slug);
         let has_requirements = project.is_main_repository();
 
@@ -129,7 +129,7 @@ impl Checked {
         paper: &ParsedPaper,
         stamp: Stamp,
     ) -> Result<()> {
-        let slug = paper.paper.slug;
+        let slug = paper.slug();
         let mut are_current = true;
         for size in COMMITTED {
             let changes = report_changes(project, paper, size, stamp)?;
@@ -166,7 +166,7 @@ impl Checked {
             match stability::table_state(project, paper, size)? {
                 TableState::OutOfDate(problem) => self.problems.push(problem),
                 TableState::Missing if size == Size::Quick && expects_table => {
-                    self.without_stability.push(paper.paper.slug);
+                    self.without_stability.push(paper.slug());
                 }
                 TableState::Missing | TableState::Current => {}
             }
@@ -191,8 +191,8 @@ fn dataset_problems(project: &Project) -> Vec<String> {
 }
 
 /// Checks that a committed report is complete, and that its claims are not vacuous (unable to fail).
-fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<Vec<String>> {
-    let slug = loaded.paper.slug;
+fn report_problems(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<String>> {
+    let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let command = format!(
         "`{} run {slug} --size {word}` regenerates it",
@@ -207,7 +207,7 @@ fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Resul
         return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
     }
     let results = Results::judge(
-        &loaded.model,
+        &paper.model,
         size,
         Report::read(&folder)?,
         &Context::default(),
@@ -218,14 +218,14 @@ fn report_problems(project: &Project, loaded: &ParsedPaper, size: Size) -> Resul
         .report
         .cells
         .iter()
-        .any(|row| loaded.model.is_on_request(&row.experiment))
+        .any(|row| paper.model.is_on_request(&row.experiment))
     {
         problems.push(format!(
 "reports/{size}/{slug} holds an experiment that is `on-request`; `{} report {slug}` takes it out",
 project.call()
 ));
     }
-    if loaded.model.annotations().native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
+    if paper.model.annotations().native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
         problems.push(format!(
             "reports/{size}/{slug} has no {NATIVE_FILE}, which other processors compare with; {command}"
         ));
@@ -238,8 +238,9 @@ project.call()
 }
 
 /// Returns the statements to which the two committed reports give opposite results, without an explanation.
-fn contradictions(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
-    let (slug, manifest) = (loaded.paper.slug, &loaded.model);
+fn contradictions(project: &Project, paper: &ParsedPaper) -> Vec<String> {
+    let slug = paper.slug();
+    let manifest = &paper.model;
     let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper]
         .map(|size| committed_claims(project, manifest, size, &Context::default()))
     else {

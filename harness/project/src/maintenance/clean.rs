@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Size, user_file};
+use harness_core::{Cell, Size, user_file};
 use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work, count_outputs, folder_size};
 
 use crate::error::{error_text, usage_error};
@@ -46,52 +46,65 @@ impl Project {
     ) -> Result<Cleanup> {
         let _files = self.enter_file_scope();
         let directory = self.store();
-        let installed = self.installed.as_ref();
-        let before = installed.map(|installed| (installed, installed.size()));
+        let cache_before = self
+            .installed
+            .as_ref()
+            .map(|installed| (installed, installed.size()));
+
         let mut store = if stale {
             clean_stale(self, &directory)?
         } else {
             Store::clean(&directory)?
         };
-        let (size, runs) = (folder_size(&directory), count_outputs(&directory));
+        let bytes_before = folder_size(&directory);
+        let runs_before = count_outputs(&directory);
+
         // A process may be working on a plan without Slurm.
-        let shards = match store.in_use {
-            0 => clean_shards(&directory),
-            _ => Ok(0),
-        };
-        let shards = shards.unwrap_or_else(|error| {
-            self.warn(&format!("{error:#}"));
-            0
-        });
-        // Running and queued jobs still need their variant's record and data.
-        if store.in_use == 0 && pending_plans(&directory).next().is_none() {
-            if !stale {
-                remove_variant_records(&directory)?;
-                harness_engine::remove_outputs(&directory)
-                    .context("cannot remove the output of scripts")?;
-                crate::race::entries::journal::remove_all(&directory);
-            }
-            let papers = self.papers().iter().filter(|_| stale);
-            let programs = papers.filter_map(|paper| self.papers.program(paper.slug));
-            for source in programs.filter_map(|program| (**program).as_ref().source()) {
-                source
-                    .remove_outdated(&directory)
-                    .context("cannot remove the earlier runs of a script")?;
-            }
-            remove_unused_data(&directory)?;
-            if let Some(installed) = installed {
-                installed.clean(stale)?;
+        let mut shards = 0;
+        if store.in_use == 0 {
+            match clean_shards(&directory) {
+                Ok(count) => shards = count,
+                Err(error) => self.warn(&format!("{error:#}")),
             }
         }
-        store.bytes += size.saturating_sub(folder_size(&directory));
+
+        // Running and queued jobs still need their variant's record and data.
+        if store.in_use == 0 && pending_plans(&directory).next().is_none() {
+            remove_other_files(self, &directory, stale)?;
+        }
+
+        store.bytes += bytes_before.saturating_sub(folder_size(&directory));
         Ok(Cleanup {
             store,
             shards,
-            script_runs: runs.saturating_sub(count_outputs(&directory)),
-            cache: before.map(|(installation, before)| {
-                (installation.cache().to_owned(), before, installation.size())
+            script_runs: runs_before.saturating_sub(count_outputs(&directory)),
+            cache: cache_before.map(|(installed, before)| {
+                (installed.cache().to_owned(), before, installed.size())
             }),
         })
+    }
+}
+
+/// Removes what a store holds besides results: the records and data of variants, and the runs of scripts and entries.
+fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Result<()> {
+    if only_stale {
+        for program in project.papers.programs() {
+            if let Some(source) = (**program).as_ref().source() {
+                source
+                    .remove_outdated(store)
+                    .context("cannot remove the earlier runs of a script")?;
+            }
+        }
+    } else {
+        remove_variant_records(store)?;
+        harness_engine::remove_outputs(store).context("cannot remove the output of scripts")?;
+        crate::race::entries::journal::remove_all(store);
+    }
+
+    remove_unused_data(store)?;
+    match &project.installed {
+        Some(installed) => installed.clean(only_stale),
+        None => Ok(()),
     }
 }
 
@@ -103,6 +116,7 @@ fn clean_stale(project: &Project, store: &Path) -> Result<Cleaned> {
         .with_recorded(Vec::new());
     let stored = engine.store().papers_by_key();
     let with_results: BTreeSet<&str> = stored.values().map(String::as_str).collect();
+
     // Planning every paper takes seconds, so those without results wait until a key may be theirs: that of a snapshot,
     // or of a result that another process has just written.
     let (first, later): (Vec<&str>, Vec<&str>) = project
@@ -116,12 +130,14 @@ fn clean_stale(project: &Project, store: &Path) -> Result<Cleaned> {
         let keys = later_keys.get_or_init(|| own_keys(project, &engine, &later));
         keys.as_ref().map_or(true, |keys| keys.contains(key))
     };
+
     let cleaned = Store::clean_stale_except(
         store,
         |key| needed.keys.contains(key) || !stored.contains_key(key) && is_needed_later(key),
         &needed.unfinished,
         Some(&|cell: &Identity| needed.is_unknown(cell) || needed.predates_axes(cell)),
     )?;
+    // If that planning failed, every such key was kept, and the error is reported here.
     later_keys.into_inner().transpose()?;
     Ok(cleaned)
 }
@@ -185,10 +201,10 @@ impl NeededCells {
         };
         self.unfinished
             .range(first..)
-            .take_while(|it| it.paper == cell.paper && it.experiment == cell.experiment)
-            .any(|it| {
-                it.axes.len() > cell.axes.len()
-                    && cell.axes.iter().all(|axis| it.axes.contains(axis))
+            .take_while(|other| other.paper == cell.paper && other.experiment == cell.experiment)
+            .any(|other| {
+                other.axes.len() > cell.axes.len()
+                    && cell.axes.iter().all(|axis| other.axes.contains(axis))
             })
     }
 }
@@ -198,13 +214,14 @@ fn own_keys(project: &Project, engine: &Engine, slugs: &[&str]) -> Result<BTreeS
     if slugs.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let slugs: Vec<String> = slugs.iter().map(|slug| (*slug).to_owned()).collect();
     let papers = project.parsed(&slugs)?;
-    let work = papers.iter().flat_map(|loaded| {
+    let work = papers.iter().flat_map(|paper| {
         Size::ALL.map(|size| {
-            let mut work = Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED);
+            let mut work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
             work.cells
-                .extend(possible_confirmations(&loaded.model, size));
+                .extend(possible_confirmations(&paper.model, size));
             work
         })
     });
@@ -226,6 +243,7 @@ fn needed_cells(
         papers: papers.map(|paper| paper.slug.to_owned()).collect(),
         unplanned: Vec::new(),
     };
+
     for record in variant::recorded(store)? {
         if !needed.papers.iter().any(|slug| record.may_have_run(slug)) {
             continue;
@@ -264,14 +282,8 @@ fn keep_variant(
         }
     }
     let cells = selection.take_cells();
-    for cell in cells.iter().flatten() {
-        let words = cell.axes.iter().filter_map(|(_, value)| value.as_text());
-        for path in words.filter_map(|word| word.strip_prefix("file:")) {
-            let path = kit_files::axis::path_of(path);
-            // Without the file, the cells' keys cannot be computed.
-            user_file::bytes(path).or_else(|problem| usage_error(format!("`{path}` {problem}")))?;
-        }
-    }
+    cells.iter().flatten().try_for_each(require_files)?;
+
     let data_engine = if request.data.is_empty() {
         None
     } else {
@@ -287,6 +299,7 @@ fn keep_variant(
     needed.keys.extend(plan.jobs().iter().map(|job| job.key));
     let unfinished = plan.misses().map(|job| Identity::from(&job.cell));
     needed.unfinished.extend(unfinished);
+
     if !request.data.is_empty() && plan.hits().next().is_none() {
         // Earlier releases also ran the cells that do not read the user's data, and their reports list them.
         let mut without_data = request.clone();
@@ -294,6 +307,16 @@ fn keep_variant(
         let papers = select(project, &without_data).map(|selection| selection.papers);
         let cells = papers.iter().flatten().flat_map(|paper| &paper.cells);
         needed.unfinished.extend(cells.map(Identity::from));
+    }
+    Ok(())
+}
+
+/// Fails if a file that a cell names is unreadable, because its key could not be computed.
+fn require_files(cell: &Cell) -> Result<()> {
+    let words = cell.axes.iter().filter_map(|(_, value)| value.as_text());
+    for path in words.filter_map(|word| word.strip_prefix("file:")) {
+        let path = kit_files::axis::path_of(path);
+        user_file::bytes(path).or_else(|problem| usage_error(format!("`{path}` {problem}")))?;
     }
     Ok(())
 }

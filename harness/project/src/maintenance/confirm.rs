@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
-use harness_core::Size;
 use harness_core::claims::{self, Measurement};
 use harness_core::manifest::{Manifest, Model};
+use harness_core::{RunTable, Size};
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
 
@@ -30,11 +30,13 @@ impl Project {
     pub fn confirm(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
-        let (mut has_confirmed, mut differing) = (false, Vec::new());
-        for loaded in self.parsed(&request.papers)? {
-            let slug = loaded.paper.slug;
-            match loaded.model.annotations().confirmation_seed {
-                Some(seed) => differing.extend(confirm(self, &loaded, seed, request.jobs)?),
+
+        let mut has_confirmed = false;
+        let mut differing = Vec::new();
+        for paper in self.parsed(&request.papers)? {
+            let slug = paper.slug();
+            match paper.model.annotations().confirmation_seed {
+                Some(seed) => differing.extend(confirm(self, &paper, seed, request.jobs)?),
                 None if request.papers.is_empty() => continue,
                 None => return without_seed(&self.manifest_name(slug)),
             }
@@ -42,6 +44,7 @@ impl Project {
             render_again(self, &[slug.to_owned()])?;
             has_confirmed = true;
         }
+
         if !has_confirmed {
             return without_seed("this project");
         }
@@ -56,14 +59,15 @@ fn without_seed<T>(place: &str) -> Result<T> {
     ))
 }
 
+/// Writes a paper's confirmation, and returns the claims whose verdicts differ from the full-size report's.
 fn confirm(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     root_seed: u64,
     jobs: Option<u32>,
 ) -> Result<Vec<FragileClaim>> {
-    let slug = loaded.paper.slug;
-    let (manifest, committed) = deciding(project, loaded)?;
+    let slug = paper.slug();
+    let (manifest, committed) = deciding(project, paper)?;
     if committed.is_empty() {
         let program = project.call();
         return usage_error(format!(
@@ -73,54 +77,71 @@ fn confirm(
     if let Some(reason) = unwritable(&project.root.join(FOLDER)) {
         bail!("cannot write into {FOLDER}: {reason}");
     }
-    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
+
     let work = Work {
-        paper: &loaded.paper,
+        paper: &paper.paper,
         manifest: &manifest,
         cells: cells(&manifest, SIZE),
         root_seed,
     };
+    let runs = run_completely(project, work, threads(jobs))?;
+    let measured = claims::measure(&manifest, paper.paper.checks, SIZE, &runs);
+    let first_findings = claims::judge_at(&manifest, SIZE, &committed);
+    let second_findings = claims::judge_at(&manifest, SIZE, &measured);
+
+    let table = Stability {
+        cells: table_digest(&paper.model, &manifest, &committed),
+        seeds: vec![measured],
+    };
+    write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
+
+    let fragile = first_findings
+        .into_iter()
+        .zip(second_findings)
+        .filter(|(first, second)| first.verdict != second.verdict)
+        .map(|(first, second)| FragileClaim {
+            paper: slug,
+            claim: first.claim,
+            verdict: first.verdict,
+            flipped: "1 of 1".to_owned(),
+            verdicts: second.verdict.name().to_owned(),
+        });
+    Ok(fragile.collect())
+}
+
+/// Runs cells with the store of other seeds. Fails unless each has a result.
+fn run_completely(project: &Project, work: Work<'_>, jobs: usize) -> Result<RunTable> {
+    let slug = work.paper.slug;
+    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
     for warning in engine.recheck_workers([work.clone()])? {
         project.warn(&warning);
     }
+
     let plan = engine.plan([work])?;
     missing_data::warn(project, &engine, &plan);
-    let (to_run, all) = (plan.misses().count(), plan.jobs().len());
-    let notes = [format!("{slug}: {to_run} of {all} cells to run")];
-    let jobs = threads(jobs);
+    let notes = [format!(
+        "{slug}: {} of {} cells to run",
+        plan.misses().count(),
+        plan.jobs().len()
+    )];
     let mut executed = execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?;
+
     let runs = executed.execution.tables.remove(slug).unwrap_or_default();
     if let Some(problem) = runs.runs().iter().find_map(missing_result) {
         bail!("{slug} is not confirmed, because {problem}");
     }
-    let measured = claims::measure(&manifest, loaded.paper.checks, SIZE, &runs);
-    let [first, second] =
-        [&committed, &measured].map(|rows| claims::judge_at(&manifest, SIZE, rows));
-    let table = Stability {
-        cells: table_digest(&loaded.model, &manifest, &committed),
-        seeds: vec![measured],
-    };
-    write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
-    let pairs = first.into_iter().zip(second);
-    let differing = pairs.filter(|(first, second)| first.verdict != second.verdict);
-    let fragile = differing.map(|(first, second)| FragileClaim {
-        paper: slug,
-        claim: first.claim,
-        verdict: first.verdict,
-        flipped: "1 of 1".to_owned(),
-        verdicts: second.verdict.name().to_owned(),
-    });
-    Ok(fragile.collect())
+    Ok(runs)
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
-fn deciding(project: &Project, loaded: &ParsedPaper) -> Result<(Manifest, Vec<Measurement>)> {
-    let ids = loaded.model.annotations().deciding_claims();
-    let mut manifest = without_controls(&loaded.model);
+fn deciding(project: &Project, paper: &ParsedPaper) -> Result<(Manifest, Vec<Measurement>)> {
+    let ids = paper.model.annotations().deciding_claims();
+    let mut manifest = without_controls(&paper.model);
     manifest.claims.retain(|claim| ids.contains(&*claim.id));
     // It is part of a table's digest, but has no effect on a confirmation.
     manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
-    let mut committed = measurements(project, SIZE, loaded.paper.slug)?;
+
+    let mut committed = measurements(project, SIZE, paper.slug())?;
     committed.retain(|row| row.affects_verdict() && ids.contains(&*row.claim));
     Ok((manifest, committed))
 }
@@ -132,13 +153,14 @@ fn table_digest(whole: &Model<'_>, deciding: &Manifest, committed: &[Measurement
 }
 
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.
-pub(crate) fn problem(project: &Project, loaded: &ParsedPaper) -> Result<Option<String>> {
-    let slug = loaded.paper.slug;
+pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<String>> {
+    let slug = paper.slug();
     let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
         return Ok(None);
     };
-    let (manifest, committed) = deciding(project, loaded)?;
-    let is_current = table.cells == table_digest(&loaded.model, &manifest, &committed);
+
+    let (manifest, committed) = deciding(project, paper)?;
+    let is_current = table.cells == table_digest(&paper.model, &manifest, &committed);
     Ok((!is_current).then(|| {
         format!(
             "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \
@@ -154,7 +176,7 @@ pub(super) fn forecast(
     paper: &ParsedPaper,
     rerun: &BTreeSet<String>,
 ) -> Result<Option<String>> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     if rerun.is_empty() || !table_path(&project.root, slug).exists() {
         return Ok(None);
     }

@@ -1,8 +1,11 @@
 //! Takes the experiments that have become `on-request` out of the committed reports, without running anything.
 
+use std::path::Path;
+
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::Measurement;
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_report::{Files, Provenance, Report, write_atomically};
 
 use super::stability;
@@ -13,59 +16,86 @@ use crate::staleness::{manifest_copy, memo};
 
 /// Removes such experiments from one report and its stability table. The full-size measurements of their claims are
 /// kept under `reports/on-request`. The pages must be rendered afterwards.
-pub(crate) fn take_out(project: &Project, loaded: &ParsedPaper, size: Size) -> Result<()> {
-    let (slug, whole) = (loaded.paper.slug, &loaded.whole);
+pub(crate) fn take_out(project: &Project, paper: &ParsedPaper, size: Size) -> Result<()> {
+    let slug = paper.slug();
+    let whole = &paper.whole;
     let folder = committed_folder(project, size, slug);
     if whole.on_request().next().is_none() || !folder.is_dir() {
         return Ok(());
     }
+
     let mut report = Report::read(&folder)?;
-    let is_reported = |name: &&str| report.cells.iter().any(|row| row.experiment == *name);
-    let names: Vec<&str> = whole.on_request().filter(is_reported).collect();
-    let is_own = |row: &Measurement| loaded.model.claims.iter().any(|it| it.id == row.claim);
-    let is_known = |row: &Measurement| whole.claims.iter().any(|it| it.id == row.claim);
-    let (moved, kept): (Vec<_>, Vec<_>) =
-        (report.measurements.iter().cloned()).partition(|row| is_known(row) && !is_own(row));
+    let names: Vec<&str> = whole
+        .on_request()
+        .filter(|name| report.cells.iter().any(|row| row.experiment == *name))
+        .collect();
+    let (moved, kept): (Vec<_>, Vec<_>) = report
+        .measurements
+        .iter()
+        .cloned()
+        .partition(|row| has_claim(whole, &row.claim) && !has_claim(&paper.model, &row.claim));
     if names.is_empty() && moved.is_empty() {
         return Ok(());
     }
+
     if size == Size::Paper && !moved.is_empty() {
         record(project, slug, moved)?;
     }
-    let before = (&*whole.requested(&names), &report.measurements[..]);
-    stability::narrow(project, (loaded, size), before, &kept)?;
+    stability::narrow(
+        project,
+        paper,
+        size,
+        &whole.requested(&names),
+        &report.measurements,
+        &kept,
+    )?;
     report.measurements = kept;
-    report
-        .cells
-        .retain(|row| !whole.is_on_request(&row.experiment));
     for spec in names.iter().filter_map(|name| whole.experiment(name)) {
-        let name = &spec.name;
-        for figure in &spec.figures {
-            report.figures.remove(&format!("{name}-{}", figure.id));
-        }
-        for table in &spec.tables {
-            report.tables.remove(&format!("{name}-{}", table.id));
-        }
-        report.tables.remove(&format!("{name}.suspect"));
+        remove_experiment(&mut report, spec);
     }
+
     if let Ok(mut provenance) = Provenance::read(&folder) {
         provenance.cells = report.cells.len();
         let seconds = &mut provenance.experiment_seconds;
         seconds.retain(|name, _| !whole.is_on_request(name));
         provenance.write(&folder)?;
     }
-    // Both records name the report's data, which is about to change.
-    let measured_with = manifest_copy::read(&folder);
-    let record_file = RecordFile::read(&folder)?;
-    report.write_with(&folder, &Files::new())?;
+    rewrite_report(&report, &folder)?;
+
+    memo::forget(project, paper);
+    project.forget(slug);
+    Ok(())
+}
+
+fn has_claim(manifest: &Manifest, id: &str) -> bool {
+    manifest.claims.iter().any(|claim| claim.id == id)
+}
+
+/// Removes an experiment's cells, figures and tables.
+fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
+    let name = &spec.name;
+    report.cells.retain(|row| row.experiment != *name);
+    for figure in &spec.figures {
+        report.figures.remove(&format!("{name}-{}", figure.id));
+    }
+    for table in &spec.tables {
+        report.tables.remove(&format!("{name}-{}", table.id));
+    }
+    report.tables.remove(&format!("{name}.suspect"));
+}
+
+/// Replaces a report's data. Its records name that data by a digest, so they are written again too.
+fn rewrite_report(report: &Report, folder: &Path) -> Result<()> {
+    let measured_with = manifest_copy::read(folder);
+    let record_file = RecordFile::read(folder)?;
+
+    report.write_with(folder, &Files::new())?;
     if let Some(text) = measured_with {
-        manifest_copy::write(&folder, &text)?;
+        manifest_copy::write(folder, &text)?;
     }
     if let Some(file) = record_file {
-        file.write(&folder)?;
+        file.write(folder)?;
     }
-    memo::forget(project, loaded);
-    project.forget(slug);
     Ok(())
 }
 

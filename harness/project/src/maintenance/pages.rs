@@ -31,11 +31,13 @@ pub(crate) fn update_other_pages(
             render_report(project, &project.parsed_one(slug)?, other, check_only)?;
         }
     }
+
     // A program that cannot update the index warns only if there is something to update.
     let is_same = |paper: &PaperRun| paper.changes.as_ref().is_some_and(Changes::is_empty);
     if project.has_uncompiled_report() && papers.iter().all(is_same) {
         return Ok(true);
     }
+
     let check_only = false;
     let renewed = overview(project, check_only);
     if let Err(error) = &renewed {

@@ -11,8 +11,8 @@ use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 use crate::staleness::change::Change;
 
-fn is_recorded(loaded: &ParsedPaper, size: Size) -> bool {
-    COMMITTED.contains(&size) && loaded.model.race().is_some_and(|race| race.is_recorded)
+fn is_recorded(paper: &ParsedPaper, size: Size) -> bool {
+    COMMITTED.contains(&size) && paper.model.race().is_some_and(|race| race.is_recorded)
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.
@@ -21,9 +21,10 @@ pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded
 }
 
 /// Reads a race's recorded results if they have exactly the manifest's cells.
-fn complete(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<Recorded> {
-    let recorded = read(project, loaded.paper.slug, size)?;
-    let (cells, durations) = (grid::cells(&loaded.model, size), recorded.durations());
+fn complete(project: &Project, paper: &ParsedPaper, size: Size) -> Option<Recorded> {
+    let recorded = read(project, paper.slug(), size)?;
+    let cells = grid::cells(&paper.model, size);
+    let durations = recorded.durations();
     let is_known = |cell| durations.contains_key(&Identity::from(cell));
     (durations.len() == cells.len() && cells.iter().all(is_known)).then_some(recorded)
 }
@@ -43,16 +44,17 @@ fn has_same_results(project: &Project, slug: &str) -> bool {
 /// smoke results confirm.
 fn is_valid(project: &Project, slug: &str, recorded: &Recorded) -> bool {
     recorded.sources == project.source_digest(slug)
-        || provenance(project, slug).is_some_and(|it| it.stands_for(&recorded.sources))
+        || provenance(project, slug).is_some_and(|report| report.stands_for(&recorded.sources))
             && has_same_results(project, slug)
 }
 
 /// Returns whether a race's smoke results have changed although its sources have not, as after the upgrade of a
 /// package. Its recorded results then only seem to be valid.
-pub(crate) fn is_contradicted(project: &Project, loaded: &ParsedPaper, size: Size) -> bool {
-    let slug = loaded.paper.slug;
-    is_recorded(loaded, size)
-        && provenance(project, slug).is_some_and(|it| it.stands_for(&project.source_digest(slug)))
+pub(crate) fn is_contradicted(project: &Project, paper: &ParsedPaper, size: Size) -> bool {
+    let slug = paper.slug();
+    is_recorded(paper, size)
+        && provenance(project, slug)
+            .is_some_and(|report| report.stands_for(&project.source_digest(slug)))
         && !has_same_results(project, slug)
 }
 
@@ -76,11 +78,12 @@ impl Project {
 }
 
 /// Returns why a race's recorded results would not spare its users the run.
-pub(crate) fn problem(project: &Project, loaded: &ParsedPaper, size: Size) -> Option<String> {
-    let slug = loaded.paper.slug;
-    let is_current =
-        || complete(project, loaded, size).is_some_and(|it| is_valid(project, slug, &it));
-    (is_recorded(loaded, size) && !is_current()).then(|| {
+pub(crate) fn problem(project: &Project, paper: &ParsedPaper, size: Size) -> Option<String> {
+    let slug = paper.slug();
+    let is_current = || {
+        complete(project, paper, size).is_some_and(|recorded| is_valid(project, slug, &recorded))
+    };
+    (is_recorded(paper, size) && !is_current()).then(|| {
         format!(
             "the recorded results of {slug} at size {} are out of date; `{}` writes them",
             size.word(),
@@ -93,16 +96,15 @@ pub(crate) fn problem(project: &Project, loaded: &ParsedPaper, size: Size) -> Op
 pub(crate) fn write(
     project: &Project,
     engine: &Engine,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     size: Size,
 ) -> Result<()> {
-    if !is_recorded(loaded, size) {
+    if !is_recorded(paper, size) {
         return Ok(());
     }
-    let (slug, work) = (
-        loaded.paper.slug,
-        Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED),
-    );
+
+    let slug = paper.slug();
+    let work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
     let Some(mut fresh) = engine.record(&engine.plan([work])?, project.source_digest(slug)) else {
         return Ok(());
     };

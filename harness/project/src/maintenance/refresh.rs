@@ -48,7 +48,7 @@ impl Project {
 }
 
 fn refresh_quick_report(project: &Project, paper: &ParsedPaper) -> Result<()> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let needs_run = match report_changes(project, paper, Size::Quick, Stamp::Optional) {
         Ok(changes) => is_stale(&changes) || changes.iter().any(Change::is_gap_in_record),
         Err(error) if ErrorKind::of(&error) == ErrorKind::Interrupted => return Err(error),
@@ -113,7 +113,7 @@ impl<'a> RefreshPlan<'a> {
 
     /// Returns a description and an estimate of each run.
     fn runs(&self, project: &Project) -> Result<Vec<(String, Estimate)>> {
-        let slug = self.paper.paper.slug;
+        let slug = self.paper.slug();
         let mut runs = Vec::new();
         if let Rerun::Parts(request) = &self.rerun {
             let names = listed(&self.affected_experiments());
@@ -151,7 +151,7 @@ impl<'a> RefreshPlan<'a> {
     }
 
     fn execute(&self, project: &Project) -> Result<()> {
-        let slug = self.paper.paper.slug;
+        let slug = self.paper.slug();
         match &self.rerun {
             Rerun::Nothing => {}
             Rerun::Parts(request) => drop(update::apply(project, request)?),
@@ -178,7 +178,7 @@ impl<'a> RefreshPlan<'a> {
 }
 
 fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> Result<Rerun> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     if changes
         .iter()
         .all(|change| !change.makes_stale() || matches!(change, Change::Unverified(_)))
@@ -241,7 +241,7 @@ fn announce(project: &Project, plans: &[RefreshPlan<'_>]) -> Result<()> {
 
 /// Records the current smoke results. For an experiment that has none to compare with, a full-size cell must agree first.
 fn renew_smoke_digests(project: &Project, paper: &ParsedPaper) -> Result<()> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let changes = report_changes(project, paper, Size::Paper, Stamp::Optional)?;
     // A rerun with failed or skipped cells has left the report as it was, so it must remain stale.
     if changes

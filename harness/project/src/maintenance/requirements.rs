@@ -14,46 +14,28 @@ const MAX_PAGE_WORDS: usize = 1000;
 const MAX_PAGE_BYTES: usize = 25_000;
 
 /// Returns one message for each requirement that a paper under `papers/` misses.
-pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
-    let slug = loaded.paper.slug;
+pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
+    let slug = paper.slug();
     let folder = format!("papers/{slug}");
     if !project.root.join(&folder).join("paper.toml").is_file() {
         return Vec::new();
     }
+
     let file = project.manifest_name(slug);
-    let documented = manifest::parse_documented(&file, loaded.paper.manifest);
+    let documented = manifest::parse_documented(&file, paper.paper.manifest);
     let mut problems: Vec<String> = documented.err().iter().map(ToString::to_string).collect();
-    let missing = missing_keys(&loaded.model).into_iter();
-    problems.extend(missing.map(|key| format!("{file} needs {key}; see docs/manifest.md")));
-    let read = |name: &str| fs::read_to_string(project.root.join(name));
-    if let Some(package) = package(project, slug) {
-        for (name, content) in [
-            ("README.md", "the idea, the notation and your choices"),
-            ("SHEET.md", "the paper's results and your criteria"),
-        ] {
-            let path = format!("{folder}/{name}");
-            let text = read(&path).unwrap_or_default();
-            if text
-                .lines()
-                .all(|line| line.trim().is_empty() || line.starts_with('#'))
-            {
-                problems.push(format!(
-                    "{path} is missing or has only headings; describe {content} there"
-                ));
-            }
-        }
-        let benchmarks = undeclared_benchmarks(&project.root.join(&folder), &package);
-        problems.extend(benchmarks.iter().map(|name| {
-            format!(
-                "{folder}/Cargo.toml does not let criterion run benches/{name}.rs; add\n\
-                 [[bench]]\nname = \"{name}\"\nharness = false"
-            )
-        }));
+    for key in missing_keys(&paper.model) {
+        problems.push(format!("{file} needs {key}; see docs/manifest.md"));
     }
+    if let Some(package) = package(project, slug) {
+        problems.extend(crate_problems(&project.root, &folder, &package));
+    }
+
     for size in COMMITTED {
         let path = format!("reports/{size}/{slug}/README.md");
-        let page = read(&path).unwrap_or_default();
-        let (words, bytes) = (visible_words(&page), page.len());
+        let page = fs::read_to_string(project.root.join(&path)).unwrap_or_default();
+        let words = visible_words(&page);
+        let bytes = page.len();
         if words > MAX_PAGE_WORDS || bytes > MAX_PAGE_BYTES {
             problems.push(format!(
                 "{path} has {words} words and {bytes} bytes, but at most {MAX_PAGE_WORDS} and \
@@ -64,11 +46,40 @@ pub(crate) fn unmet(project: &Project, loaded: &ParsedPaper) -> Vec<String> {
     problems
 }
 
+/// Returns a message for each missing document and each undeclared benchmark of a paper's crate.
+fn crate_problems(root: &Path, folder: &str, package: &Table) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (name, content) in [
+        ("README.md", "the idea, the notation and your choices"),
+        ("SHEET.md", "the paper's results and your criteria"),
+    ] {
+        let path = format!("{folder}/{name}");
+        let text = fs::read_to_string(root.join(&path)).unwrap_or_default();
+        if text
+            .lines()
+            .all(|line| line.trim().is_empty() || line.starts_with('#'))
+        {
+            problems.push(format!(
+                "{path} is missing or has only headings; describe {content} there"
+            ));
+        }
+    }
+
+    for name in undeclared_benchmarks(&root.join(folder), package) {
+        problems.push(format!(
+            "{folder}/Cargo.toml does not let criterion run benches/{name}.rs; add\n\
+             [[bench]]\nname = \"{name}\"\nharness = false"
+        ));
+    }
+    problems
+}
+
 /// Returns a message for each Rust paper that the program does not list.
 pub(crate) fn unregistered(project: &Project) -> Vec<String> {
     let Ok(list) = fs::read_to_string(project.root.join("reproduce/src/main.rs")) else {
         return Vec::new();
     };
+
     let entries = fs::read_dir(project.root.join("papers")).into_iter();
     let entries = entries.flatten().flatten();
     let crates = entries.filter(|entry| entry.path().join("Cargo.toml").is_file());
@@ -95,6 +106,7 @@ pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
             .iter()
             .any(|parent| project.root.join(parent).join(slug).is_dir())
     };
+
     let mut problems = Vec::new();
     for size in COMMITTED {
         for entry in fs::read_dir(project.own_reports(size))
@@ -118,11 +130,12 @@ pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
 }
 
 /// Returns why a paper's use of faer would give other results on another machine, if it would.
-pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<String> {
-    let slug = loaded.paper.slug;
+pub(crate) fn arithmetic(project: &Project, paper: &ParsedPaper) -> Option<String> {
+    let slug = paper.slug();
     let package = package(project, slug)?;
     let faer = package.get("dependencies")?.get("faer")?;
     let file = project.manifest_name(slug);
+
     let flag = |key: &str| faer.get(key).and_then(Value::as_bool);
     let has_defaults = flag("workspace") != Some(true) && flag("default-features") != Some(false);
     let mut features = faer
@@ -136,25 +149,21 @@ pub(crate) fn arithmetic(project: &Project, loaded: &ParsedPaper) -> Option<Stri
             Path::new(&file).with_file_name("Cargo.toml").display()
         ));
     }
+
     let sources = project.manifest_file(slug).with_file_name("src");
     let mut references = vec![sources.join("method"), sources.join("compat.rs")];
-    if loaded.model.is_on_request("demo") {
+    if paper.model.is_on_request("demo") {
         references.push(sources.join("experiments/demo.rs"));
     }
-    if limits_faer_to_references(&package) && !calls_faer(&sources, &references) {
+    let is_portable = limits_faer_to_references(&package) && !calls_faer(&sources, &references);
+    if is_portable || paper.model.annotations().native_arithmetic.is_some() {
         return None;
     }
-    loaded
-        .model
-        .annotations()
-        .native_arithmetic
-        .is_none()
-        .then(|| {
-            format!(
-                "{file}: the paper calls faer, whose last bits depend on the processor; add \
-             `native-arithmetic = {{ relative = 1e-9, absolute = 1e-12 }}` to [paper]"
-            )
-        })
+
+    Some(format!(
+        "{file}: the paper calls faer, whose last bits depend on the processor; add \
+         `native-arithmetic = {{ relative = 1e-9, absolute = 1e-12 }}` to [paper]"
+    ))
 }
 
 /// Returns whether a `Cargo.toml` declares that faer serves only forms that enter no committed report.
@@ -189,10 +198,12 @@ fn package(project: &Project, slug: &str) -> Option<Table> {
 
 /// Lists what the manifest lacks for a complete page.
 pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
-    let (paper, annotations) = (&manifest.paper, manifest.annotations());
+    let paper = &manifest.paper;
+    let annotations = manifest.annotations();
     let explanation = &annotations.explanation;
     let statements = annotations.statements.len();
     let has_figures = (1..=2).contains(&explanation.figures.len());
+
     let keys = [
         (paper.answers.is_some(), "`answers` in [paper]"),
         (paper.lead.is_some(), "`lead` in [paper]"),
@@ -211,6 +222,7 @@ pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
             "one or two `figures` in [paper], because it is `featured`",
         ),
     ];
+
     let missing = keys.into_iter().filter(|(is_present, _)| !is_present);
     missing.map(|(_, key)| key).collect()
 }
@@ -224,8 +236,11 @@ fn undeclared_benchmarks(folder: &Path, package: &Table) -> Vec<String> {
                 && bench.get("harness").and_then(Value::as_bool) == Some(false)
         })
     };
-    let entries = fs::read_dir(folder.join("benches")).into_iter();
-    let mut names: Vec<String> = (entries.flatten().flatten())
+
+    let mut names: Vec<String> = fs::read_dir(folder.join("benches"))
+        .into_iter()
+        .flatten()
+        .flatten()
         .filter_map(|entry| {
             let file = entry.file_name().into_string().ok()?;
             let name = file.strip_suffix(".rs")?;
@@ -252,15 +267,18 @@ fn visible_words(page: &str) -> usize {
         let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
         text = first.into_iter().chain(rest).collect();
     }
-    let is_limit = |word: &str| {
-        let low = word
-            .strip_prefix('[')
-            .and_then(|rest| rest.strip_suffix(','));
-        let number = low.or(word.trim_end_matches([',', '.', ';']).strip_suffix(']'));
-        number.is_some_and(|text| !text.contains(char::is_alphabetic))
-    };
-    let words = text.split_whitespace();
-    words
-        .filter(|word| !is_limit(word) && word.contains(char::is_alphanumeric))
+
+    text.split_whitespace()
+        .filter(|word| !is_interval_bound(word) && word.contains(char::is_alphanumeric))
         .count()
+}
+
+/// Returns whether a word is one half of a confidence interval such as `[0.5, 0.7]`.
+fn is_interval_bound(word: &str) -> bool {
+    let low = word
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(','));
+    let high = word.trim_end_matches([',', '.', ';']).strip_suffix(']');
+    low.or(high)
+        .is_some_and(|number| !number.contains(char::is_alphabetic))
 }

@@ -12,7 +12,7 @@ use harness_core::claims::{self, Kind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_engine::{Estimate, Work};
+use harness_engine::{Engine, Estimate, Execution, Work};
 use harness_report::{
     Report, SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds,
     write_atomically,
@@ -76,97 +76,147 @@ pub struct FragileClaim {
     pub verdicts: String,
 }
 
+/// A paper, with the table that is being measured.
+struct SeedRuns {
+    parsed: ParsedPaper,
+    /// Its manifest without controls, which do not affect verdicts.
+    manifest: Manifest,
+    table: Stability,
+}
+
+/// Measures and writes the tables of a request, and returns the fragile claims.
 fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
-    let papers = project.parsed(&request.papers)?;
     let size = request.size;
-    let stripped: Vec<Manifest> = papers
-        .iter()
-        .map(|loaded| without_controls(&loaded.model))
-        .collect();
-    let jobs = threads(request.jobs);
+    let papers = project.parsed(&request.papers)?;
     let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
-    let mut measured = Vec::new();
-    for (loaded, stripped) in papers.iter().zip(&stripped) {
-        let slug = loaded.paper.slug;
-        let committed = measurements(project, size, slug)?;
-        if committed.is_empty() && matches!(size, Size::Quick | Size::Paper) {
-            return usage_error(format!(
-                "{slug} has no report of size {word} to compare with; run `{} run \
-                 {slug} --size {word}` first",
-                project.call(),
-                word = size.word()
-            ));
-        }
-        measured.push(Stability {
-            cells: digest(stripped, size, &committed),
-            seeds: Vec::new(),
-        });
-    }
+    let mut papers = papers
+        .into_iter()
+        .map(|paper| start_table(project, paper, size))
+        .collect::<Result<Vec<_>>>()?;
     let out_folder = folder(project, size);
     if let Some(reason) = unwritable(&out_folder) {
         bail!("cannot write into {}: {reason}", out_folder.display());
     }
-    let empty = RunTable::default();
+
     for seed in 0..u64::from(request.seeds) {
-        let work = papers.iter().zip(&stripped).map(|(loaded, stripped)| Work {
-            paper: &loaded.paper,
-            manifest: stripped,
-            cells: cells(stripped, size),
-            root_seed: root_seed(first_seed(stripped) + seed),
-        });
-        let work: Vec<Work<'_>> = work.collect();
-        for warning in engine.recheck_workers(work.iter().cloned())? {
-            project.warn(&warning);
-        }
-        let plan = engine.plan(work)?;
-        if seed == 0 {
-            missing_data::warn(project, &engine, &plan);
-        }
-        let (to_run, all) = (plan.misses().count(), plan.jobs().len());
-        let notes = [format!("seed {seed}: {to_run} of {all} cells to run")];
-        let execution =
-            execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?.execution;
-        for ((loaded, stripped), measured) in papers.iter().zip(&stripped).zip(&mut measured) {
-            let table = execution.tables.get(loaded.paper.slug).unwrap_or(&empty);
-            require_complete(project, (loaded.paper.slug, size), table)?;
-            let rows = claims::measure(stripped, loaded.paper.checks, size, table);
-            measured.seeds.push(rows);
+        let mut execution = run_seed(project, &mut engine, &papers, request, seed)?;
+        for SeedRuns {
+            parsed,
+            manifest,
+            table,
+        } in &mut papers
+        {
+            let runs = execution.tables.remove(parsed.slug()).unwrap_or_default();
+            require_complete(project, parsed.slug(), size, &runs)?;
+            table
+                .seeds
+                .push(claims::measure(manifest, parsed.paper.checks, size, &runs));
         }
     }
-    for (loaded, measured) in papers.iter().zip(&measured) {
-        write_table(project, loaded, size, measured)?;
+
+    for paper in &papers {
+        write_table(project, &paper.parsed, size, &paper.table)?;
     }
     let check_only = false;
     pages(project, check_only)?;
+
     let mut fragile = Vec::new();
-    for loaded in &papers {
-        let slug = loaded.paper.slug;
-        let entry = stability_entry(project, loaded, size)?;
-        let flips = entry.iter().flat_map(|entry| &entry.flips);
-        for flips in flips.filter(|flips| flips.seeds.is_fragile()) {
-            let seeds = judged_seeds(project, &loaded.model, size)?;
-            let tally =
-                seeds.and_then(|seeds| Tally::of_claim(&loaded.model, &seeds, &flips.claim));
-            fragile.push(FragileClaim {
-                paper: slug,
-                claim: flips.claim.clone(),
-                verdict: flips.committed,
-                flipped: flips.words(),
-                verdicts: tally.map(|tally| tally.words()).unwrap_or_default(),
-            });
-        }
+    for paper in &papers {
+        fragile.extend(fragile_claims(project, &paper.parsed, size)?);
+    }
+    Ok(fragile)
+}
+
+/// Creates an empty table that belongs to a paper's committed report.
+fn start_table(project: &Project, parsed: ParsedPaper, size: Size) -> Result<SeedRuns> {
+    let slug = parsed.slug();
+    let committed = measurements(project, size, slug)?;
+    if committed.is_empty() && COMMITTED.contains(&size) {
+        let word = size.word();
+        return usage_error(format!(
+            "{slug} has no report of size {word} to compare with; run `{} run {slug} --size {word}` first",
+            project.call()
+        ));
+    }
+
+    let manifest = without_controls(&parsed.model);
+    let table = Stability {
+        cells: digest(&manifest, size, &committed),
+        seeds: Vec::new(),
+    };
+    Ok(SeedRuns {
+        parsed,
+        manifest,
+        table,
+    })
+}
+
+/// Runs the cells that the papers' claims read, under the root seed with this index.
+fn run_seed(
+    project: &Project,
+    engine: &mut Engine,
+    papers: &[SeedRuns],
+    request: &StabilityRequest,
+    seed: u64,
+) -> Result<Execution> {
+    let work: Vec<Work<'_>> = papers
+        .iter()
+        .map(|paper| Work {
+            paper: &paper.parsed.paper,
+            manifest: &paper.manifest,
+            cells: cells(&paper.manifest, request.size),
+            root_seed: root_seed(first_seed(&paper.manifest) + seed),
+        })
+        .collect();
+    for warning in engine.recheck_workers(work.iter().cloned())? {
+        project.warn(&warning);
+    }
+
+    let plan = engine.plan(work)?;
+    if seed == 0 {
+        missing_data::warn(project, engine, &plan);
+    }
+    let notes = [format!(
+        "seed {seed}: {} of {} cells to run",
+        plan.misses().count(),
+        plan.jobs().len()
+    )];
+    let jobs = threads(request.jobs);
+    Ok(execute(project, engine, &plan, jobs, Purpose::Stability, &notes)?.execution)
+}
+
+/// Returns the claims whose verdicts differ too often in a paper's table.
+fn fragile_claims(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<FragileClaim>> {
+    let Some(entry) = stability_entry(project, paper, size)? else {
+        return Ok(Vec::new());
+    };
+    let seeds = judged_seeds(project, &paper.model, size)?;
+
+    let mut fragile = Vec::new();
+    for flips in entry.flips.iter().filter(|flips| flips.seeds.is_fragile()) {
+        let tally = seeds
+            .as_ref()
+            .and_then(|seeds| Tally::of_claim(&paper.model, seeds, &flips.claim));
+        fragile.push(FragileClaim {
+            paper: paper.slug(),
+            claim: flips.claim.clone(),
+            verdict: flips.committed,
+            flipped: flips.words(),
+            verdicts: tally.map(|tally| tally.words()).unwrap_or_default(),
+        });
     }
     Ok(fragile)
 }
 
 /// Fails if a table exists, and a cell with a reported result has failed or was skipped under another seed.
-fn require_complete(project: &Project, (slug, size): (&str, Size), table: &RunTable) -> Result<()> {
+fn require_complete(project: &Project, slug: &str, size: Size, table: &RunTable) -> Result<()> {
     if table.runs().iter().all(|run| has_result(&run.outcome))
         || !COMMITTED.contains(&size)
         || !stability_table(project, size, slug).exists()
     {
         return Ok(());
     }
+
     let rows = Report::read(&committed_folder(project, size, slug))?.cells;
     let reported = rows.iter().filter(|row| has_result(&row.outcome));
     let mut runs = reported.filter_map(|row| table.get(&row.cell(slug)));
@@ -192,12 +242,14 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     let papers = project.parsed(&[])?;
     let mut files = Vec::new();
     for size in Size::ALL {
-        let (mut entries, mut seeds) = (Vec::new(), SeedsByPaper::new());
-        for loaded in &papers {
-            let judged = judged_seeds(project, &loaded.model, size)?;
-            seeds.extend(judged.map(|judged| (loaded.paper.slug.to_owned(), judged)));
-            entries.extend(stability_entry(project, loaded, size)?);
+        let mut entries = Vec::new();
+        let mut seeds = SeedsByPaper::new();
+        for paper in &papers {
+            let judged = judged_seeds(project, &paper.model, size)?;
+            seeds.extend(judged.map(|judged| (paper.slug().to_owned(), judged)));
+            entries.extend(stability_entry(project, paper, size)?);
         }
+
         if entries.is_empty() {
             continue;
         }
@@ -210,16 +262,18 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
 /// Returns a paper's stability results; `None` if it has none or no report.
 pub(crate) fn stability_entry<'a>(
     project: &Project,
-    loaded: &'a ParsedPaper,
+    paper: &'a ParsedPaper,
     size: Size,
 ) -> Result<Option<StabilityEntry<'a>>> {
-    let (manifest, slug) = (&loaded.model, loaded.paper.slug);
-    let measurements = measurements(project, size, slug)?;
-    let Some(other_seeds) =
-        judged_seeds(project, manifest, size)?.filter(|_| !measurements.is_empty())
-    else {
+    let manifest = &paper.model;
+    let measurements = measurements(project, size, paper.slug())?;
+    let Some(other_seeds) = judged_seeds(project, manifest, size)? else {
         return Ok(None);
     };
+    if measurements.is_empty() {
+        return Ok(None);
+    }
+
     Ok(Some(StabilityEntry {
         manifest,
         flips: other_seeds.flips(&manifest.judge(size, &measurements)),
@@ -240,19 +294,21 @@ pub(crate) enum TableState {
 /// Checks whether a paper's stability table matches its committed report.
 pub(crate) fn table_state(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     size: Size,
 ) -> Result<TableState> {
-    let slug = loaded.paper.slug;
+    let slug = paper.slug();
     let Some(stability) = Stability::read(&stability_table(project, size, slug))? else {
         return Ok(TableState::Missing);
     };
+
     let committed = measurements(project, size, slug)?;
-    let mut claims = loaded.model.claims.iter();
+    let mut claims = paper.model.claims.iter();
     let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    if !has_headline || is_current(&stability.cells, &loaded.model, size, &committed) {
+    if !has_headline || is_current(&stability.cells, &paper.model, size, &committed) {
         return Ok(TableState::Current);
     }
+
     Ok(TableState::OutOfDate(format!(
         "reports/stability/{size}/{slug}.csv is out of date: cells or their numbers have changed; \
          `{}` measures it again",
@@ -271,7 +327,7 @@ pub(super) fn refresh_cost(
     if !will_change && !matches!(table_state(project, paper, size)?, TableState::OutOfDate(_)) {
         return Ok(None);
     }
-    let Some(table) = Stability::read(&stability_table(project, size, paper.paper.slug))? else {
+    let Some(table) = Stability::read(&stability_table(project, size, paper.slug()))? else {
         return Ok(None);
     };
 
@@ -297,7 +353,7 @@ pub(super) fn refresh_cost(
 /// Measures an outdated table again, or converts the digest of a current one to the newest format. Returns whether the
 /// table has new numbers.
 pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Result<bool> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
         return Ok(false);
     };
@@ -319,32 +375,37 @@ pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Res
     Ok(false)
 }
 
-/// Keeps a table current when claims leave its report. `before` is the manifest and measurements with those claims.
+/// Keeps a table current when claims leave its report. The earlier manifest and measurements still have those claims.
 pub(super) fn narrow(
     project: &Project,
-    (loaded, size): (&ParsedPaper, Size),
-    before: (&Manifest, &[claims::Measurement]),
+    paper: &ParsedPaper,
+    size: Size,
+    earlier_manifest: &Manifest,
+    earlier_measurements: &[claims::Measurement],
     kept: &[claims::Measurement],
 ) -> Result<()> {
-    let table = Stability::read(&stability_table(project, size, loaded.paper.slug))?;
-    let Some(mut table) = table.filter(|it| is_current(&it.cells, before.0, size, before.1)) else {
+    let Some(mut table) = Stability::read(&stability_table(project, size, paper.slug()))? else {
         return Ok(());
     };
-    table.cells = digest(&without_controls(&loaded.model), size, kept);
-    for rows in &mut table.seeds {
-        rows.retain(|row| loaded.model.claims.iter().any(|it| it.id == row.claim));
+    if !is_current(&table.cells, earlier_manifest, size, earlier_measurements) {
+        return Ok(());
     }
-    write_table(project, loaded, size, &table)
+
+    table.cells = digest(&without_controls(&paper.model), size, kept);
+    for rows in &mut table.seeds {
+        rows.retain(|row| paper.model.claims.iter().any(|claim| claim.id == row.claim));
+    }
+    write_table(project, paper, size, &table)
 }
 
 /// Writes a table and discards the cached verdicts of the previous one.
 fn write_table(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     size: Size,
     table: &Stability,
 ) -> Result<()> {
-    let slug = loaded.paper.slug;
+    let slug = paper.slug();
     write_atomically(&stability_table(project, size, slug), &table.to_csv())?;
     let cache = project.judged_seeds.lock();
     let mut cache = cache.unwrap_or_else(PoisonError::into_inner);

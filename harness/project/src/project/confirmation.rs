@@ -19,12 +19,14 @@ pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
 pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
     let annotations = model.annotations();
     let seed = annotations.confirmation_seed?;
+
     let mut lines = Vec::new();
     for statement in &annotations.statements {
         let mut ids = statement.claims.clone();
         ids.sort();
         lines.push(format!("{} {}", statement.is_central, ids.join(" ")));
     }
+
     let deciding = annotations.deciding_claims();
     for claim in &model.claims {
         let id = claim.id.as_str();
@@ -34,12 +36,15 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
         let is_withdrawn = annotations.withdrawn.contains_key(id);
         let lineage = annotations.lineage(id).join(" ");
         lines.push(format!("{lineage} {is_withdrawn}"));
-        lines.extend(claim.tests.iter().map(|test| {
-            let (name, limits, estimand) = (&test.name, test.criterion, test.estimand);
-            let (low, high, is_open) = (limits.low, limits.high, limits.open);
-            format!("{id} {name} {low} {high} {is_open} {estimand:?}")
-        }));
+        for test in &claim.tests {
+            let criterion = test.criterion;
+            lines.push(format!(
+                "{id} {} {} {} {} {:?}",
+                test.name, criterion.low, criterion.high, criterion.open, test.estimand
+            ));
+        }
     }
+
     lines.sort();
     let digest = blake3::hash(format!("{seed}\n{}", lines.join("\n")).as_bytes());
     Some(digest.to_hex()[..16].to_owned())
@@ -51,11 +56,13 @@ pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
     let Ok(Some(table)) = Stability::read(&table_path(root, &model.paper.slug)) else {
         return model;
     };
-    let frozen = frozen_digest(&model);
-    let is_current = frozen.is_some_and(|frozen| table.cells.starts_with(&frozen));
-    let Some(measurements) = table.seeds.first().filter(|_| is_current) else {
+    if !frozen_digest(&model).is_some_and(|frozen| table.cells.starts_with(&frozen)) {
+        return model;
+    }
+    let Some(measurements) = table.seeds.first() else {
         return model;
     };
+
     let report = Report {
         measurements: measurements.clone(),
         ..Report::default()
@@ -63,7 +70,10 @@ pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
     let results = Results::judge(&model, Size::Paper, report, &Context::default());
     let numbers = results.typed(&model).numbers_as_text();
     let findings = results.claims.into_iter().map(|judged| judged.finding);
-    let verdicts = findings.map(|it| (it.claim, it.verdict)).collect();
+    let verdicts = findings
+        .map(|finding| (finding.claim, finding.verdict))
+        .collect();
+
     model.annotate(|annotations| {
         annotations.second_run = verdicts;
         annotations.second_numbers = numbers;

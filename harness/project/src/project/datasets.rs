@@ -2,7 +2,7 @@
 //! such as Python scripts.
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf, absolute};
 
@@ -20,6 +20,7 @@ pub(crate) fn folder(root: &Path, papers: &Papers, config: &Config) -> Result<Pa
     if papers.has_builtin_paper {
         return Ok(project_folder);
     }
+
     let project_names = Datasets::new(&project_folder).names();
     let mut manifests = papers
         .all
@@ -28,6 +29,7 @@ pub(crate) fn folder(root: &Path, papers: &Papers, config: &Config) -> Result<Pa
     if !manifests.any(|manifest| names_unknown_dataset(&manifest, &project_names)) {
         return Ok(project_folder);
     }
+
     let Some(installation) = Installation::open(config, root)? else {
         return Ok(project_folder);
     };
@@ -35,6 +37,7 @@ pub(crate) fn folder(root: &Path, papers: &Papers, config: &Config) -> Result<Pa
     if project_names.is_empty() {
         return Ok(shipped);
     }
+
     let project_folder = absolute(project_folder)?;
     let digest = blake3::hash(
         format!("{}\n{}", project_folder.display(), project_names.join("\n")).as_bytes(),
@@ -43,19 +46,24 @@ pub(crate) fn folder(root: &Path, papers: &Papers, config: &Config) -> Result<Pa
     let linked = installation
         .release
         .join(format!("datasets-{}", &digest.to_hex()[..12]));
-    fs::create_dir_all(&linked).with_context(|| linked.display().to_string())?;
-    // The project's own datasets come first, and so override shipped ones of the same name.
-    for source in [project_folder, shipped] {
-        for name in Datasets::new(&source).names() {
-            match symlink(source.join(&name), linked.join(&name)) {
-                Err(error) if error.kind() != ErrorKind::AlreadyExists => {
-                    return Err(error).with_context(|| linked.display().to_string());
-                }
-                _ => {}
+    link_datasets(&[project_folder, shipped], &linked)
+        .with_context(|| linked.display().to_string())?;
+    Ok(linked)
+}
+
+/// Links the datasets of several folders into one. Of two with the same name, the first is used.
+fn link_datasets(sources: &[PathBuf], target: &Path) -> io::Result<()> {
+    fs::create_dir_all(target)?;
+    for source in sources {
+        for name in Datasets::new(source).names() {
+            if let Err(error) = symlink(source.join(&name), target.join(&name))
+                && error.kind() != ErrorKind::AlreadyExists
+            {
+                return Err(error);
             }
         }
     }
-    Ok(linked)
+    Ok(())
 }
 
 /// Returns whether a `datasets` key anywhere in a manifest names a dataset that is not `known`.

@@ -30,6 +30,7 @@ pub(crate) fn of_code<'a>(
             &[":!*/tests/*", ":!*/benches/*", ":!*.md"],
         );
     };
+
     let mut patterns = Vec::new();
     if let Some(study) = model.study() {
         folder.push(&study.folder);
@@ -55,12 +56,14 @@ fn edited(project: &Project, patterns: &[PathBuf], excluded: &[&str]) -> Vec<Str
     if project.is_release() || patterns.is_empty() {
         return Vec::new();
     }
+
     let globs: Vec<String> = patterns
         .iter()
         .map(|path| format!(":(glob){}", path.display()))
         .collect();
     let mut pathspecs: Vec<&str> = globs.iter().map(String::as_str).collect();
     pathspecs.extend([":!reports"].iter().chain(excluded));
+
     let ask = |command, arguments: &[&str]| {
         git::text(&project.root, command, arguments)
             .ok()
@@ -71,6 +74,7 @@ fn edited(project: &Project, patterns: &[PathBuf], excluded: &[&str]) -> Vec<Str
     if names.is_empty() {
         return Vec::new();
     }
+
     // A study's script may lie above the project's root, and `--relative` would omit it.
     let prefix = ask("rev-parse --show-prefix", &[]);
     let from_root = |name: &str| match name.strip_prefix(&prefix) {

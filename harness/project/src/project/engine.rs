@@ -16,32 +16,43 @@ impl Project {
         store: impl Into<PathBuf>,
         datasets: impl Into<PathBuf>,
     ) -> Result<Engine, StoreError> {
-        let (facts, programs) = (self.config.facts, self.papers.programs());
-        let mut compiled = self.config.papers.iter();
-        let Some(unknown) = compiled.find(|paper| facts.of_paper(paper.slug).is_none()) else {
-            let engine = Engine::open(store, datasets, facts)?;
-            let engine = engine.with_recorded(self.current_recordings());
-            let engine = engine.on_processor(processor());
-            return Ok(engine.with_programs(programs).signed(self.origin()));
-        };
-        self.warn(&format!(
-            "results are not cached, because the build has no source digest for `{}`; call \
-             `harness_build::state_facts()` in the build script, and name the paper's package after \
-             its slug",
-            unknown.slug
-        ));
-        Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs))
+        let facts = self.config.facts;
+        let programs = self.papers.programs();
+        if let Some(unknown) = self
+            .config
+            .papers
+            .iter()
+            .find(|paper| facts.of_paper(paper.slug).is_none())
+        {
+            self.warn(&format!(
+                "results are not cached, because the build has no source digest for `{}`; call \
+                 `harness_build::state_facts()` in the build script, and name the paper's package after \
+                 its slug",
+unknown.slug
+));
+            return Ok(Engine::open(store, datasets, BuildFacts::UNSTATED)?.with_programs(programs));
+        }
+
+        Ok(Engine::open(store, datasets, facts)?
+            .with_recorded(self.current_recordings())
+            .on_processor(processor())
+            .with_programs(programs)
+            .signed(self.origin()))
     }
 
     /// Returns the recorded results that hold for this program's sources.
     fn current_recordings(&self) -> Vec<Recorded> {
-        let slugs = self.papers().iter().map(|paper| paper.slug);
-        let files = slugs.flat_map(|slug| COMMITTED.map(|size| (slug, size)));
-        let read = |(slug, size)| {
-            let recorded = Recorded::read(&recorded_file(&self.root, slug, size));
-            recorded.filter(|it| it.sources == self.source_digest(slug))
-        };
-        files.filter_map(read).collect()
+        let mut recordings = Vec::new();
+        for paper in self.papers() {
+            for size in COMMITTED {
+                if let Some(recorded) = Recorded::read(&recorded_file(&self.root, paper.slug, size))
+                    && recorded.sources == self.source_digest(paper.slug)
+                {
+                    recordings.push(recorded);
+                }
+            }
+        }
+        recordings
     }
 
     /// Describes the program that produces results. Its revision is a digest of the sources that it

@@ -53,6 +53,7 @@ fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8
     if !real.ancestors().any(|folder| folder.join(".git").exists()) {
         return Ok(None);
     }
+
     let mut command = Command::new("git");
     for variable in VARIABLES {
         command.env_remove(variable);
@@ -64,6 +65,7 @@ fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8
         .arg(root)
         .args(arguments.split(' '))
         .args(verbatim);
+
     match output_with_timeout(&mut command, TIMEOUT) {
         Ok(output) if output.status.success() => Ok(Some(output.stdout)),
         Ok(output) if output.status.code() == Some(1) && output.stderr.is_empty() => Ok(None),
@@ -94,13 +96,15 @@ pub(crate) fn commit(root: &Path, revision: &str) -> Result<Option<String>> {
 /// relative to `root`, which may lie inside a repository.
 pub(crate) fn export(
     root: &Path,
-    (revision, folder): (&str, &str),
+    revision: &str,
+    folder: &str,
     is_wanted: impl Fn(&Path) -> bool,
     target: &Path,
 ) -> Result<bool> {
     let Some(commit) = commit(root, revision)? else {
         return Ok(false);
     };
+
     // `git archive` would obey `export-ignore`.
     let names = text(root, "ls-tree -r -z --name-only", &[&commit, "--", folder])?;
     let is_inside = |path: &Path| {
@@ -111,6 +115,7 @@ pub(crate) fn export(
     let names: Vec<&str> = names
         .filter(|name| is_inside(name.as_ref()) && is_wanted(name.as_ref()))
         .collect();
+
     for name in &names {
         // The filters resolve the pointers of Git LFS.
         let bytes = call(root, "cat-file --filters", &[&format!("{commit}:./{name}")])?;
@@ -134,6 +139,7 @@ pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> i
         })?;
         Ok(receiver)
     }
+
     command.stdin(Stdio::null());
     let mut child = kit_process::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()))?;
     let mut polls = 0..timeout.as_millis() / POLL.as_millis();
@@ -142,6 +148,7 @@ pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> i
         let bytes = polls.find_map(|_| reader.recv_timeout(POLL).ok());
         bytes.ok_or(io::ErrorKind::TimedOut)?
     });
+
     if stdout.is_err() || stderr.is_err() {
         child.kill()?;
     }

@@ -16,7 +16,8 @@ use crate::error::{UsageError, unknown, usage_error};
 impl Project {
     /// Returns the outlines of the named papers, or of all, sorted by slug.
     pub fn outlines(&self, slugs: &[String]) -> Result<Vec<(&'static str, Outline)>> {
-        let (mut outlines, mut unreadable) = (Vec::new(), Vec::new());
+        let mut outlines = Vec::new();
+        let mut unreadable = Vec::new();
         for paper in self.named_papers(slugs)? {
             let file = self.manifest_file(paper.slug);
             let text = whole_manifest(&file).unwrap_or_default();
@@ -26,6 +27,7 @@ impl Project {
                 _ => unreadable.push(paper.slug.to_owned()),
             }
         }
+
         // Loading them produces the proper error.
         if !unreadable.is_empty() {
             self.parsed(&unreadable)?;
@@ -43,16 +45,18 @@ impl Project {
     pub(crate) fn parsed(&self, slugs: &[String]) -> Result<Vec<ParsedPaper>> {
         let wanted = self.named_papers(&self.expand_core(slugs)?)?;
         let datasets = Datasets::new(self.datasets()).names();
-        let mut loaded = Vec::new();
+
+        let mut papers = Vec::new();
         let mut problems = Vec::new();
         for paper in par_map(wanted, |paper| self.read(paper, &datasets)) {
             match paper {
-                Ok(paper) => loaded.push(paper),
+                Ok(paper) => papers.push(paper),
                 Err(problem) => problems.push(problem),
             }
         }
+
         if problems.is_empty() {
-            Ok(loaded)
+            Ok(papers)
         } else {
             usage_error(problems.join("\n"))
         }
@@ -63,19 +67,13 @@ impl Project {
         if let Some(parsed) = self.known(paper.slug) {
             return Ok(parsed);
         }
+
         let file = self.manifest_name(paper.slug);
         let text = whole_manifest(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
-        let (paper, mut model) = self.parse(paper, text, datasets)?;
-        if let Ok(example) = fs::read_to_string(self.root.join(&file).with_file_name("EXAMPLE.md"))
-        {
-            model = model.annotate(|annotations| annotations.example = example);
-        }
-        if let Some(mut race) = model.race().filter(|race| !race.is_recorded).cloned() {
-            race.optional_datasets = self.optional_datasets(&model);
-            model = model.annotate(|annotations| annotations.race = Some(race));
-        }
-        let whole = Arc::new(confirmation::attach(&self.root, model));
+        let (paper, model) = self.parse(paper, text, datasets)?;
+
+        let whole = Arc::new(self.attach_other_files(model));
         let model = match whole.on_request().next() {
             Some(_) => Arc::new(on_request::own_model(&self.root, &whole)),
             None => Arc::clone(&whole),
@@ -85,9 +83,25 @@ impl Project {
             model,
             whole,
         };
+
         let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(paper.slug, parsed.clone());
         Ok(parsed)
+    }
+
+    /// Adds what the pages show from outside the manifest: the example, a race's optional datasets and the confirmation.
+    fn attach_other_files(&self, mut model: Model<'static>) -> Model<'static> {
+        let example = self
+            .manifest_file(&model.paper.slug)
+            .with_file_name("EXAMPLE.md");
+        if let Ok(example) = fs::read_to_string(example) {
+            model = model.annotate(|annotations| annotations.example = example);
+        }
+        if let Some(mut race) = model.race().filter(|race| !race.is_recorded).cloned() {
+            race.optional_datasets = self.optional_datasets(&model);
+            model = model.annotate(|annotations| annotations.race = Some(race));
+        }
+        confirmation::attach(&self.root, model)
     }
 
     fn optional_datasets(&self, manifest: &Manifest) -> Vec<String> {
@@ -138,8 +152,8 @@ impl Project {
 
     /// Returns the model of one paper.
     pub(crate) fn parsed_one(&self, slug: &str) -> Result<ParsedPaper> {
-        let mut loaded = self.parsed(&[slug.to_owned()])?;
-        loaded
+        let mut papers = self.parsed(&[slug.to_owned()])?;
+        papers
             .pop()
             .ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
     }
@@ -179,10 +193,13 @@ impl Project {
         paper: &Paper,
         extension: Option<(&str, &str)>,
     ) -> Result<Model<'m>, String> {
-        let is_table = |_: &_| model.study().is_some_and(Study::is_imported);
-        let Some(program) = self.papers.program(paper.slug).filter(is_table) else {
+        if !model.study().is_some_and(Study::is_imported) {
+            return Ok(model);
+        }
+        let Some(program) = self.papers.program(paper.slug) else {
             return Ok(model);
         };
+
         program.facts()?;
         let imported = program
             .imported()
@@ -219,6 +236,7 @@ impl Project {
             }
             return usage_error(self.unknown_paper(slug));
         }
+
         let wanted =
             |paper: &&Paper| slugs.is_empty() || slugs.iter().any(|slug| slug == paper.slug);
         Ok(self.papers().iter().filter(wanted).collect())
@@ -233,6 +251,7 @@ impl Project {
                 self.call()
             );
         }
+
         let compiled = self.papers().iter().map(|paper| paper.slug);
         let others = self.uncompiled_slugs().filter(|other| *other != slug);
         let known: Vec<&str> = compiled.chain(others).collect();

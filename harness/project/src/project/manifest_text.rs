@@ -48,13 +48,8 @@ fn invalid_excerpt(bytes: &[u8]) -> Option<String> {
     let start = std::str::from_utf8(bytes).err()?.valid_up_to();
     let before = String::from_utf8_lossy(&bytes[..start]);
     let after = String::from_utf8_lossy(&bytes[start..]);
-    let before: Vec<char> = before
-        .lines()
-        .next_back()
-        .filter(|_| !before.ends_with('\n'))
-        .unwrap_or_default()
-        .chars()
-        .collect();
+
+    let before: Vec<char> = before.rsplit('\n').next()?.chars().collect();
     let before = &before[before.len().saturating_sub(CONTEXT)..];
     let after = after.lines().next()?.chars().take(CONTEXT);
     Some(before.iter().copied().chain(after).collect())

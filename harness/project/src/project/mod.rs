@@ -83,6 +83,10 @@ pub(crate) struct ParsedPaper {
 }
 
 impl ParsedPaper {
+    pub(crate) const fn slug(&self) -> &'static str {
+        self.paper.slug
+    }
+
     fn into_loaded(self) -> LoadedPaper {
         LoadedPaper {
             paper: self.paper,

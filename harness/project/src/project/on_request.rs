@@ -23,26 +23,21 @@ pub(super) fn own_model(root: &Path, whole: &Model<'_>) -> Model<'static> {
     };
     let results = Results::judge(whole, Size::Paper, report, &Context::default());
     let (mut numbers, _) = results.typed(whole).numbers_as_text();
-    let listed = results.judged().filter(|(claim, finding)| {
+
+    let mut rows = Vec::new();
+    for (claim, finding) in results.judged() {
         let id = &claim.id;
-        results
-            .report
-            .measurements
-            .iter()
-            .any(|row| row.claim == *id)
-            && finding.verdict != Verdict::Untested
-            && own.claims.iter().all(|other| other.id != *id)
-            && !whole.annotations().superseded.contains_key(id)
-    });
-    let rows = listed.map(|(claim, finding)| {
-        let measured = numbers.remove(&claim.id).unwrap_or_default();
-        (
-            claim.id.clone(),
-            claim.says.clone(),
-            finding.verdict,
-            measured,
-        )
-    });
-    let rows = rows.collect();
+        let is_tested = finding.verdict != Verdict::Untested
+            && results
+                .report
+                .measurements
+                .iter()
+                .any(|row| row.claim == *id);
+        let is_on_request = own.claims.iter().all(|other| other.id != *id);
+        if is_tested && is_on_request && !whole.annotations().superseded.contains_key(id) {
+            let measured = numbers.remove(id).unwrap_or_default();
+            rows.push((id.clone(), claim.says.clone(), finding.verdict, measured));
+        }
+    }
     own.annotate(|annotations| annotations.recorded = rows)
 }

@@ -33,53 +33,68 @@ pub(crate) struct Papers {
 impl Papers {
     /// Scans a project. Fails if two folders hold papers with the same slug.
     pub(crate) fn scan(root: &Path, compiled: &[&Paper]) -> Result<Self> {
-        let (mut all, mut workers, mut uncompiled) = (Vec::new(), Vec::new(), Vec::new());
-        let mut found: BTreeMap<&str, PathBuf> = BTreeMap::new();
-        let mut has_builtin_paper = false;
+        let mut papers = Self {
+            root: root.to_owned(),
+            all: Vec::new(),
+            has_builtin_paper: false,
+            uncompiled: Vec::new(),
+            folders: BTreeMap::new(),
+            workers: Vec::new(),
+            programs: OnceLock::new(),
+        };
         for folder in folders(root) {
-            let is_here = |paper: &&&Paper| folder != root && folder.ends_with(paper.slug);
-            let compiled = compiled.iter().find(is_here);
-            let is_crate =
-                compiled.is_some() || folder != root && folder.join("Cargo.toml").exists();
-            let slug = if let Some((paper, worker)) = external(&folder, is_crate) {
-                all.push(paper);
-                workers.push((paper.slug, worker));
-                paper.slug
-            } else {
-                let Some(paper) = compiled else {
-                    uncompiled.push(folder);
-                    continue;
-                };
-                has_builtin_paper = true;
-                paper.slug
-            };
-            if let Some(first) = found.insert(slug, folder.clone()) {
-                return usage_error(format!(
-                    "{} and {} both hold the paper `{slug}`; rename one with `slug` in [paper]",
-                    first.display(),
-                    folder.display()
-                ));
+            papers.add_folder(&folder, compiled)?;
+        }
+
+        // In an unrelated project, the program only runs that project's workers.
+        if papers.has_builtin_paper {
+            papers.add_compiled(compiled);
+        }
+        papers.all.sort_by_key(|paper| paper.slug);
+        Ok(papers)
+    }
+
+    /// Classifies a folder with a manifest as a worker, a compiled paper, or a paper that this program lacks.
+    fn add_folder(&mut self, folder: &Path, compiled: &[&Paper]) -> Result<()> {
+        let is_subfolder = folder != self.root;
+        let compiled = compiled
+            .iter()
+            .find(|paper| is_subfolder && folder.ends_with(paper.slug));
+        let is_crate = compiled.is_some() || (is_subfolder && folder.join("Cargo.toml").exists());
+
+        let slug = if let Some((paper, worker)) = external(folder, is_crate) {
+            self.all.push(paper);
+            self.workers.push((paper.slug, worker));
+            paper.slug
+        } else if let Some(paper) = compiled {
+            self.has_builtin_paper = true;
+            paper.slug
+        } else {
+            self.uncompiled.push(folder.to_owned());
+            return Ok(());
+        };
+
+        match self.folders.insert(slug, folder.to_owned()) {
+            None => Ok(()),
+            Some(first) => usage_error(format!(
+                "{} and {} both hold the paper `{slug}`; rename one with `slug` in [paper]",
+                first.display(),
+                folder.display()
+            )),
+        }
+    }
+
+    /// Adds the compiled papers that no worker replaces.
+    fn add_compiled(&mut self, compiled: &[&Paper]) {
+        for paper in compiled {
+            let is_replaced = self.workers.iter().any(|(slug, _)| *slug == paper.slug);
+            // Projects from before there were races have no folders for them.
+            let is_absent_race =
+                !self.folders.contains_key(paper.slug) && declares_race(paper.manifest);
+            if !is_replaced && !is_absent_race {
+                self.all.push(**paper);
             }
         }
-        // In an unrelated project, the program only runs that project's workers.
-        if has_builtin_paper {
-            let is_external = |paper: &Paper| workers.iter().any(|(slug, _)| *slug == paper.slug);
-            let compiled = compiled.iter().map(|paper| **paper);
-            // Projects from before there were races have no folders for them.
-            let is_absent =
-                |paper: &Paper| !found.contains_key(paper.slug) && declares_race(paper.manifest);
-            all.extend(compiled.filter(|paper| !is_external(paper) && !is_absent(paper)));
-        }
-        all.sort_by_key(|paper| paper.slug);
-        Ok(Self {
-            root: root.to_owned(),
-            all,
-            has_builtin_paper,
-            uncompiled,
-            folders: found,
-            workers,
-            programs: OnceLock::new(),
-        })
     }
 
     /// Returns the folder of a paper.
@@ -164,6 +179,7 @@ fn external_manifest(folder: &Path, is_crate: bool) -> Option<(String, Worker)> 
     if is_crate && matches!(decoded, Some(Ok(text)) if !may_name_worker(text)) {
         return None;
     }
+
     let text = String::from_utf8_lossy(&bytes.unwrap_or_default())
         .trim_start_matches('\u{feff}')
         .to_owned();
@@ -178,6 +194,7 @@ fn is_malformed(text: &str) -> bool {
     let Ok(file) = text.parse::<toml::Table>() else {
         return true;
     };
+
     // These keys remain if their table's header is misspelt or missing.
     let mut tables = file
         .values()
@@ -190,6 +207,7 @@ fn is_malformed(text: &str) -> bool {
         .chain([&file]);
     let has_source =
         tables.any(|table| table.contains_key("command") || table.contains_key("results"));
+
     let has_title = file
         .get("paper")
         .is_some_and(|paper| paper.get("title").is_some());
@@ -220,11 +238,13 @@ fn external(folder: &Path, is_crate: bool) -> Option<(Paper, Worker)> {
     // Loading the paper reports an included file that cannot be read.
     let read = |name: &str| fs::read_to_string(folder.join(name));
     let text = join_files(text.clone(), read).unwrap_or(text);
+
     let mut slug = extends(&text).paper;
     if slug.is_empty() {
         let folder = folder.canonicalize().ok()?;
         slug = slug_of(&folder.file_name()?.to_string_lossy());
     }
+
     // `Paper` holds `&'static str`, so these are leaked once per opened project.
     let paper = Paper {
         slug: slug.leak(),

@@ -94,7 +94,8 @@ impl Installation {
     /// and the tables.
     pub(crate) fn clean(&self, only_others: bool) -> Result<()> {
         for entry in fs::read_dir(&self.cache)?.flatten() {
-            let (path, name) = (entry.path(), entry.file_name());
+            let path = entry.path();
+            let name = entry.file_name();
             let is_release = name.to_string_lossy().starts_with(unpack::PREFIX);
             let is_unwanted = if only_others {
                 is_release && path != self.release
@@ -105,6 +106,7 @@ impl Installation {
                 fs::remove_dir_all(&path).with_context(|| path.display().to_string())?;
             }
         }
+
         let tables = self.store().join("tables");
         if !only_others && tables.is_dir() {
             fs::remove_dir_all(&tables).with_context(|| tables.display().to_string())?;

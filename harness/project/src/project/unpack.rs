@@ -58,12 +58,36 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
     // The archive's fixed dates would make every file look old enough to purge.
     archive.set_preserve_mtime(false);
     archive.unpack(&new)?;
+    write_manifests(config, &new)?;
+
+    let folders = list_folders(&new)?;
+    fs::create_dir(new.join(INDEX_FOLDER))?;
+    let target = parent.join(name);
+    move_missing(&new, &target)?;
+
+    let mut index = Vec::new();
+    for folder in &folders {
+        index.push(format!(
+            "{} {}\n",
+            modified(&target.join(folder))?,
+            folder.display()
+        ));
+    }
+    write_atomically(
+        &target.join(INDEX_FOLDER).join(INDEX_FILE),
+        index.concat().as_bytes(),
+    )?;
+    Ok(())
+}
+
+/// Writes the manifests, which the papers embed and the archive therefore lacks.
+fn write_manifests(config: &Config, root: &Path) -> io::Result<()> {
     for paper in &config.papers {
-        let race = new.join("races").join(paper.slug);
+        let race = root.join("races").join(paper.slug);
         let folder = if race.is_dir() {
             race
         } else {
-            new.join("papers").join(paper.slug)
+            root.join("papers").join(paper.slug)
         };
         for (name, text) in split_files(paper.manifest) {
             let path = folder.join(name);
@@ -71,27 +95,20 @@ pub(crate) fn unpack(release: &Release, config: &Config, parent: &Path, name: &s
             fs::write(path, text)?;
         }
     }
-    let mut folders: Vec<PathBuf> = Vec::new();
-    for entry in WalkDir::new(&new).contents_first(true) {
+    Ok(())
+}
+
+/// Returns the relative paths of `root` and of all folders below it.
+fn list_folders(root: &Path) -> Result<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for entry in WalkDir::new(root).contents_first(true) {
         let entry = entry.map_err(io::Error::from)?;
         if entry.file_type().is_dir() {
-            let name = entry.path().strip_prefix(&new)?;
+            let name = entry.path().strip_prefix(root)?;
             folders.push(Path::new(".").iter().chain(name).collect());
         }
     }
-    fs::create_dir(new.join(INDEX_FOLDER))?;
-    let target = parent.join(name);
-    move_missing(&new, &target)?;
-    let line = |folder: &PathBuf| {
-        let time = modified(&target.join(folder))?;
-        Ok(format!("{time} {}\n", folder.display()))
-    };
-    let index: String = folders.iter().map(line).collect::<io::Result<_>>()?;
-    write_atomically(
-        &target.join(INDEX_FOLDER).join(INDEX_FILE),
-        index.as_bytes(),
-    )?;
-    Ok(())
+    Ok(folders)
 }
 
 fn modified(folder: &Path) -> io::Result<String> {

@@ -64,22 +64,23 @@ impl Baseline {
             // A table without its last line break counts as truncated.
             committed_text(&project.root, &path).map(|text| text.trim_end().to_owned() + "\n")
         };
-        match (!project.is_release()).then(|| in_git(FILES[0])).flatten() {
-            Some(verdicts) => {
-                let [measurements, cells] = [FILES[1], FILES[2]]
-                    .map(in_git)
-                    .map(Option::unwrap_or_default);
-                Self {
-                    texts: [verdicts, measurements, cells],
-                    inputs: None,
-                    is_committed: true,
-                }
-            }
-            None => Self {
-                texts: read_texts(&project.reports(size).join(slug)),
-                inputs: Inputs::cached(project, &project.reports(size).join(slug)),
-                is_committed: project.is_release(),
-            },
+        if !project.is_release()
+            && let Some(verdicts) = in_git(FILES[0])
+        {
+            let measurements = in_git(FILES[1]).unwrap_or_default();
+            let cells = in_git(FILES[2]).unwrap_or_default();
+            return Self {
+                texts: [verdicts, measurements, cells],
+                inputs: None,
+                is_committed: true,
+            };
+        }
+
+        let folder = project.reports(size).join(slug);
+        Self {
+            texts: read_texts(&folder),
+            inputs: Inputs::cached(project, &folder),
+            is_committed: project.is_release(),
         }
     }
 
@@ -107,9 +108,11 @@ impl Baseline {
     /// Compares the report in a folder with this one; `None` if one of them has no readable cells.
     pub(crate) fn changes(&self, folder: &Path) -> Option<Changes> {
         let [_, measurements, cells] = read_texts(folder);
-        let parse = |text: &str| outcomes::read(folder, text.as_bytes()).ok();
-        let (before, now) = (parse(&self.texts[2])?, parse(&cells)?);
-        let (before, now) = (digests(&before), digests(&now));
+        let earlier_rows = outcomes::read(folder, self.texts[2].as_bytes()).ok()?;
+        let rows = outcomes::read(folder, cells.as_bytes()).ok()?;
+        let before = digests(&earlier_rows);
+        let now = digests(&rows);
+
         let both = now
             .iter()
             .filter_map(|(cell, digest)| Some((before.get(cell)?, digest)));
@@ -128,13 +131,15 @@ impl Baseline {
     pub(crate) fn keep(
         &self,
         project: &Project,
-        (size, slug): (Size, &str),
+        size: Size,
+        slug: &str,
         is_different: bool,
     ) -> Result<String> {
         if self.is_committed {
             let release = project.is_release().then(|| project.reports(size));
             return Ok(release.map_or("HEAD".to_owned(), |folder| folder.display().to_string()));
         }
+
         let folder: PathBuf = project.scratch(size).join("previous-run");
         for (name, text) in FILES.iter().zip(&self.texts) {
             let path = folder.join(slug).join(name);
@@ -145,6 +150,7 @@ impl Baseline {
                 drop(fs::remove_file(path));
             }
         }
+
         let copy = folder.join(slug);
         match &self.inputs {
             Some(inputs) if is_different => inputs.write(&copy, &copy)?,

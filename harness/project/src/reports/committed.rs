@@ -107,19 +107,19 @@ pub(crate) fn expected_cells(
 /// Selects the cells of a paper's own report.
 pub(crate) fn reported_work<'a>(
     project: &Project,
-    loaded: &'a ParsedPaper,
+    paper: &'a ParsedPaper,
     size: Size,
 ) -> Result<Work<'a>> {
-    let mut work = Work::whole(&loaded.paper, &loaded.model, size, ROOT_SEED);
-    if loaded
+    let mut work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
+    if paper
         .model
         .study()
         .is_some_and(|study| !study.is_imported())
     {
         work.cells = expected_cells(
-            &loaded.model,
+            &paper.model,
             size,
-            &measurements(project, size, loaded.paper.slug)?,
+            &measurements(project, size, paper.slug())?,
         );
     }
     Ok(work)

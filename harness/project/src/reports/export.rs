@@ -80,15 +80,11 @@ impl Project {
 }
 
 fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
-    let ExportRequest {
-        paper,
-        format,
-        size,
-        ..
-    } = request;
+    let ExportRequest { paper, size, .. } = request;
     if let Some(record) = named::find(project, paper, *size)? {
         return export_variant(project, request, Some(&record), &record.request);
     }
+
     if !project.has_paper(paper)
         && let Some(folder) = variant::folders(project.scratch_parent(), paper).pop()
     {
@@ -97,6 +93,7 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
             folder.display()
         ));
     }
+
     if paper.contains('/') {
         return export_variant(
             project,
@@ -105,27 +102,41 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
             &RunRequest::new(paper, *size).resolved()?,
         );
     }
-    let loaded = project.parsed_one(paper)?;
-    warn_of_report(project, loaded.paper.slug, *size);
-    let work = reported_work(project, &loaded, *size)?;
+    export_paper(project, request)
+}
+
+/// Exports a paper's own run from the cache or, at full size, from its committed report.
+fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> {
+    let ExportRequest {
+        paper,
+        format,
+        size,
+        ..
+    } = request;
+    let paper = project.parsed_one(paper)?;
+    warn_of_report(project, paper.slug(), *size);
+    let work = reported_work(project, &paper, *size)?;
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
-    let origin = committed_origin(project, no_folder, loaded.paper.slug, *size);
-    let has_frames = *size == Size::Paper && loaded.model.race().is_none();
-    if has_frames && let Some(exported) = export_committed(project, request, (&loaded, &work))? {
+    let origin = committed_origin(project, no_folder, paper.slug(), *size);
+
+    let has_frames = *size == Size::Paper && paper.model.race().is_none();
+    if has_frames && let Some(exported) = export_committed(project, request, &paper, &work)? {
         return Ok(exported);
     }
+
     let table = stored(project, &work, &origin.command)?;
-    let manifest = &with_full_size(project, &loaded.model, *size);
+    let manifest = &with_full_size(project, &paper.model, *size);
     let context = context(project, manifest, *size)?;
-    let results = Results::measure(manifest, loaded.paper.checks, *size, &table, &context);
+    let results = Results::measure(manifest, paper.paper.checks, *size, &table, &context);
+
     let metadata = metadata(
         project,
         request,
         &results,
         origin,
         &context,
-        loaded.paper.manifest,
+        paper.paper.manifest,
     )?;
     let mut files = export_as(&results, &table, *format, &metadata)?;
     if let (true, ExportFormat::Data(format)) = (has_frames, format) {
@@ -138,14 +149,17 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
 fn export_committed(
     project: &Project,
     request: &ExportRequest,
-    (loaded, work): (&ParsedPaper, &Work<'_>),
+    paper: &ParsedPaper,
+    work: &Work<'_>,
 ) -> Result<Option<Exported>> {
-    let (slug, size) = (loaded.paper.slug, request.size);
+    let slug = paper.slug();
+    let size = request.size;
     let needs_runs = [Format::Json, Format::RoCrate].map(ExportFormat::from);
     if needs_runs.contains(&request.format) || !committed_folder(project, size, slug).is_dir() {
         return Ok(None);
     }
-    let results = committed_results(project, &loaded.model, size)?;
+
+    let results = committed_results(project, &paper.model, size)?;
     let engine = project.engine(project.store(), project.datasets())?;
     let plan = Cached::look_up(project, &engine, work)?.plan;
     let missing: BTreeSet<&Cell> = plan.misses().map(|job| &job.cell).collect();
@@ -157,6 +171,7 @@ fn export_committed(
     if !finished.any(|row| missing.contains(&row.cell(slug))) {
         return Ok(None);
     }
+
     let command = committed_origin(project, Path::new(""), slug, size).command;
     project.notice(&format!(
         "exporting the committed report; the values of single runs need `{command}`"
@@ -180,6 +195,29 @@ fn export_committed(
     }))
 }
 
+/// Returns the paper that `target` selects. It is `NAME` or `NAME/PAPER` for a named run, and otherwise
+/// `PAPER/EXPERIMENT`.
+fn choose_paper<'a>(papers: &'a [Selected], target: &str, is_named: bool) -> Result<&'a Selected> {
+    let (first, second) = target.split_once('/').unwrap_or((target, ""));
+    let slug = if is_named { second } else { first };
+    let matching: Vec<&Selected> = papers
+        .iter()
+        .filter(|selected| slug.is_empty() || slug == selected.paper.slug)
+        .collect();
+    if let [selected] = matching[..] {
+        return Ok(selected);
+    }
+
+    let allowed: Vec<String> = papers
+        .iter()
+        .map(|selected| format!("{first}/{}", selected.paper.slug))
+        .collect();
+    usage_error(format!(
+        "`{target}` does not select exactly one paper of that run; allowed: {}",
+        allowed.join(", ")
+    ))
+}
+
 /// Exports the cached results of a variant.
 fn export_variant(
     project: &Project,
@@ -189,32 +227,23 @@ fn export_variant(
 ) -> Result<Exported> {
     let target = &request.paper;
     let selection = select(project, run)?;
-    let (name, slug) = target.split_once('/').unwrap_or((target, ""));
-    let wanted = if record.is_some() { slug } else { name };
-    let is_requested = |selected: &&Selected| wanted.is_empty() || wanted == selected.paper.slug;
-    let chosen: Vec<&Selected> = selection.papers.iter().filter(is_requested).collect();
-    let [selected] = chosen[..] else {
-        let all = selection
-            .papers
-            .iter()
-            .map(|candidate| format!("{name}/{}", candidate.paper.slug));
-        let all = all.collect::<Vec<_>>().join(", ");
-        return usage_error(format!(
-            "`{target}` does not select exactly one paper of that run; allowed: {all}"
-        ));
-    };
+    let is_named = record.is_some();
+    let selected = choose_paper(&selection.papers, target, is_named)?;
     if request.format == Format::RoCrate.into() && selected.manifest.race().is_none() {
         return usage_error(format!(
             "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
         ));
     }
+
     let mut selected = selected.clone();
     let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
     if let Some(name) = &run.name {
         let slug = selected.paper.slug;
-        let folder = latest::named(project, &format!("{name}/{slug}"))
-            .filter(|_| record.is_some_and(|it| it.has_out))
-            .unwrap_or_else(|| named::reports(project, run).join(slug));
+        let out_folder = match record {
+            Some(record) if record.has_out => latest::named(project, &format!("{name}/{slug}")),
+            _ => None,
+        };
+        let folder = out_folder.unwrap_or_else(|| named::reports(project, run).join(slug));
         let rows: Vec<CellRow> = table.runs().iter().map(CellRow::of).collect();
         warn_of_variant(
             project,
@@ -224,6 +253,7 @@ fn export_variant(
             &rows,
         );
     }
+
     let Selected {
         paper,
         manifest,
@@ -236,6 +266,7 @@ fn export_variant(
     };
     let model = project.model_of(manifest);
     let results = Results::measure(&model, paper.checks, run.size, &table, &context);
+
     let origin = Origin {
         command: variant::command(project, paper.slug, run),
         root_seed: selection.root_seed,

@@ -26,6 +26,7 @@ impl Project {
         let _files = self.enter_file_scope();
         let request = request.resolved()?;
         let selection = select(self, &request)?;
+
         let cells = selection.papers.iter().flat_map(|paper| &paper.cells);
         let experiments: BTreeSet<_> = cells.map(|cell| (&cell.paper, &cell.experiment)).collect();
         let (Some((slug, name)), 1) = (experiments.first().copied(), experiments.len()) else {
@@ -36,9 +37,11 @@ impl Project {
                 names.join(", ")
             ));
         };
+
         let spec = crate::project::experiment(&selection.papers[0].manifest, name)?;
         let points = grid::points(spec, request.size);
         let execution = self.run_cells(&request)?;
+
         let runs = execution
             .tables
             .get(&**slug)
@@ -56,11 +59,13 @@ impl Project {
     ) -> Result<BTreeMap<&'static str, DataFrame>> {
         let model = self.parsed_one(slug)?.model;
         if !committed_folder(self, size, slug).is_dir() {
-            let (call, size) = (self.call(), size.word());
+            let call = self.call();
+            let size = size.word();
             return usage_error(format!(
                 "{slug} has no committed report of size {size}; `{call} run {slug} --size full` writes one of size full"
             ));
         }
+
         warn_of_report(self, slug, size);
         Ok(committed_results(self, &model, size)?.frames())
     }

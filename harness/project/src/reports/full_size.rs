@@ -18,7 +18,8 @@ use crate::reports::committed::{committed_claims, committed_folder};
 /// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
 /// the committed full-size report. A damaged or outdated report is ignored here, and named by `check`.
 pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
-    let (copy, slug) = (model.clone().into_owned(), &model.paper.slug);
+    let copy = model.clone().into_owned();
+    let slug = &model.paper.slug;
     if size != Size::Quick
         || model.annotations().statements.is_empty()
         || project.is_full_size_outdated(slug)
@@ -28,6 +29,7 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
         return copy;
     };
+
     // A variant's model lacks the confirmation, which belongs to the full-size results.
     let own = project.parsed_one(slug);
     let model = own.as_ref().map_or(model, |own| &own.model);
@@ -53,12 +55,13 @@ impl Project {
     pub fn full_size_cost(&self, papers: &[&Manifest]) -> (Duration, BTreeSet<String>) {
         let folders = papers
             .iter()
-            .map(|it| committed_folder(self, Size::Paper, &it.paper.slug));
+            .map(|manifest| committed_folder(self, Size::Paper, &manifest.paper.slug));
         let recorded = folders.filter_map(|folder| Provenance::read(&folder).ok());
         let seconds: f64 = recorded
-            .flat_map(|it| it.experiment_seconds.into_values())
+            .flat_map(|provenance| provenance.experiment_seconds.into_values())
             .sum();
         let time = Duration::try_from_secs_f64(seconds / threads(None) as f64);
+
         let datasets = Datasets::new(self.datasets());
         let is_absent = |name: &&String| missing_data::absent(&datasets, name).is_some();
         let experiments = papers.iter().flat_map(|manifest| &manifest.experiments);

@@ -76,7 +76,7 @@ impl Inputs {
             options: options(&shlex::split(&provenance.command)?),
             code: provenance
                 .verified
-                .map_or(provenance.source_digest, |it| it.source_digest),
+                .map_or(provenance.source_digest, |stamp| stamp.source_digest),
             toolchain: provenance.toolchain,
             manifest: manifest_copy::read(folder).unwrap_or_default(),
             ..Self::default()
@@ -85,13 +85,13 @@ impl Inputs {
 
     /// Names each input that differs between two reports, which come with their labels.
     pub(crate) fn differences([(was, before), (is, now)]: [(&str, &Self); 2]) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut differences = Vec::new();
         for (label, own, other) in [(was, before, now), (is, now, before)] {
             let only = own.options.difference(&other.options);
-            found.extend(only.map(|option| format!("{} only in {label}", code(option))));
+            differences.extend(only.map(|option| format!("{} only in {label}", code(option))));
         }
         if differs(&before.code, &now.code) {
-            found.push("the source code".to_owned());
+            differences.push("the source code".to_owned());
         }
         // Committing an edit removes it from the list, but leaves the code the same.
         if before.code != now.code {
@@ -100,33 +100,34 @@ impl Inputs {
                 .into_iter()
                 .filter(|path| !now.tracked.contains_key(*path))
                 .filter(|path| before.edits.get(*path) != now.edits.get(*path));
-            found.extend(edited.map(|path| format!("uncommitted edits of {}", code(path))));
+            differences.extend(edited.map(|path| format!("uncommitted edits of {}", code(path))));
         }
-        found.extend(before.differences_besides_code(now));
-        found
+        differences.extend(before.differences_besides_code(now));
+        differences
     }
 
     /// Names the inputs that differ, other than options and code.
     pub(crate) fn differences_besides_code(&self, other: &Self) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut differences = Vec::new();
         if differs(&self.toolchain, &other.toolchain) {
-            found.push("the toolchain".to_owned());
+            differences.push("the toolchain".to_owned());
         }
         if differs(&self.manifest, &other.manifest) {
-            found.push("the manifest".to_owned());
+            differences.push("the manifest".to_owned());
         }
         let names =
             changed(&self.files, &other.files).chain(changed(&self.tracked, &other.tracked));
-        found.extend(names.map(|name| format!("the contents of {name}")));
+        differences.extend(names.map(|name| format!("the contents of {name}")));
         // Other options may read other files, and are named already.
         if self.options == other.options && !self.tracked.is_empty() && !other.tracked.is_empty() {
-            let [own, others] = [self, other].map(|it| it.tracked.keys().collect::<BTreeSet<_>>());
-            found.extend(
+            let [own, others] =
+                [self, other].map(|inputs| inputs.tracked.keys().collect::<BTreeSet<_>>());
+            differences.extend(
                 own.symmetric_difference(&others)
                     .map(|name| format!("the use of {}", code(name))),
             );
         }
-        found
+        differences
     }
 }
 

@@ -43,10 +43,8 @@ pub(crate) fn record(project: &Project, request: &RunRequest, manifest: &Manifes
             name.as_bytes(),
         ));
     }
-    let (slug, folder) = (
-        &manifest.paper.slug,
-        absolute(folder).unwrap_or_default().display().to_string(),
-    );
+
+    let slug = &manifest.paper.slug;
     for spec in &manifest.experiments {
         // This run supersedes those of single experiments. Usually there are none.
         drop(fs::remove_file(note(
@@ -54,16 +52,16 @@ pub(crate) fn record(project: &Project, request: &RunRequest, manifest: &Manifes
             &format!("{slug}/{}", spec.name),
         )));
     }
+
     let mut targets = vec![slug.clone()];
-    targets.extend(
-        request
-            .experiment
-            .iter()
-            .map(|name| format!("{slug}/{name}")),
-    );
+    if let Some(experiment) = &request.experiment {
+        targets.push(format!("{slug}/{experiment}"));
+    }
     if let Some(name) = &request.name {
         targets.extend([format!("--name {name}"), format!("--name {name}/{slug}")]);
     }
+
+    let folder = absolute(folder).unwrap_or_default().display().to_string();
     for target in &targets {
         drop(write_atomically(&note(project, target), folder.as_bytes()));
     }
@@ -76,15 +74,15 @@ pub(crate) fn page(project: &Project, target: Option<&str>) -> Option<(PathBuf, 
         (None, [only]) => only.slug,
         _ => target?,
     };
+
     let by_name = || (!project.has_paper(target)).then(|| named(project, target))?;
     if let Some(folder) = folder(project, target).or_else(by_name) {
         return Some((folder, "README.md".to_owned()));
     }
+
     let (slug, experiment) = target.split_once('/')?;
-    let (folder, file) = (
-        folder(project, slug)?,
-        format!("experiments/{experiment}.md"),
-    );
+    let folder = folder(project, slug)?;
+    let file = format!("experiments/{experiment}.md");
     folder.join(&file).is_file().then_some((folder, file))
 }
 

@@ -38,20 +38,20 @@ impl Project {
             }
         };
         self.require_own("report")?;
-        for loaded in self.parsed(slugs)?.iter().filter(|_| !check) {
-            for size in &sizes {
-                on_request::take_out(self, loaded, *size)?;
+
+        if !check {
+            for paper in &self.parsed(slugs)? {
+                for size in &sizes {
+                    on_request::take_out(self, paper, *size)?;
+                }
             }
         }
-        let render_paper = |loaded: ParsedPaper| {
-            let exists = |size: &&Size| committed_folder(self, **size, loaded.paper.slug).is_dir();
-            let reports = sizes.iter().filter(exists);
-            let changed = reports.map(|size| render_report(self, &loaded, *size, check));
-            changed.collect::<Result<Vec<_>>>()
-        };
+
         let mut changed = Vec::new();
-        for paper in par_map(self.parsed(slugs)?, render_paper) {
-            changed.extend(paper?.concat());
+        for files in par_map(self.parsed(slugs)?, |paper| {
+            render_paper(self, &paper, &sizes, check)
+        }) {
+            changed.extend(files?);
         }
         changed.extend(overview(self, check)?);
         // These pages list every paper too.
@@ -59,31 +59,50 @@ impl Project {
             changed.extend(performance_page(self, check)?);
             changed.extend(stability::pages(self, check)?);
         }
+
         let relative = |path: &PathBuf| path.strip_prefix(&self.root).unwrap_or(path).to_owned();
         Ok(changed.iter().map(relative).collect())
     }
 }
 
+/// Renders a paper's existing reports of these sizes, and returns the files that differ.
+fn render_paper(
+    project: &Project,
+    paper: &ParsedPaper,
+    sizes: &[Size],
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let mut changed = Vec::new();
+    for &size in sizes {
+        if committed_folder(project, size, paper.slug()).is_dir() {
+            changed.extend(render_report(project, paper, size, check)?);
+        }
+    }
+    Ok(changed)
+}
+
 /// Renders one committed report and returns the files that differ.
 pub(crate) fn render_report(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     size: Size,
     check: bool,
 ) -> Result<Vec<PathBuf>> {
-    let slug = loaded.paper.slug;
+    let slug = paper.slug();
     let folder = &committed_folder(project, size, slug);
-    let model = with_full_size(project, &loaded.model, size);
+    let model = with_full_size(project, &paper.model, size);
     let results = committed_results(project, &model, size)?;
     let results = results.typed(&model);
+
     if !check {
         let synced = write_committed(project, &results, folder, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
         return Ok(names.map(|name| folder.join(name)).collect());
     }
+
     let mut files = results.report.files();
     let origin = committed_origin(project, folder, slug, size);
-    let seeds = other_seeds(project, &loaded.model, size)?;
+    let seeds = other_seeds(project, &paper.model, size)?;
     files.extend(results.render(&origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)

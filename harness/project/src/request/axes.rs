@@ -9,7 +9,7 @@ use harness_core::{Axes, Value};
 /// Describes the values that `axis` accepts when the other axes have the values in `point`.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
     let mut words = allowed_values(runner, spec, point, axis);
-    if let Some(condition) = further_condition(runner, spec, point, (axis, &words)) {
+    if let Some(condition) = further_condition(runner, spec, point, axis, &words) {
         words = format!("{words}; but {condition}");
     }
     if accepts_files(runner, spec, point, axis) && !words.contains("file:") {
@@ -25,18 +25,20 @@ fn further_condition(
     runner: &Runner,
     spec: &ExperimentSpec,
     point: &Axes,
-    (axis, range): (&str, &str),
+    axis: &str,
+    range: &str,
 ) -> Option<String> {
     let present = point.get(axis)?.as_f64()?;
     let ends = range.split([' ', ',']).filter_map(|word| word.parse().ok());
     let mut probes = [present + 1.0, present - 1.0].into_iter().chain(ends);
+
     probes.find_map(|number: f64| {
         let probe = point.clone().with(axis, number);
         let error = (runner.validate)(&probe, spec.schedule_axis()).err()?;
         let message = error.problem.to_string();
         let is_of_type = ["invalid type", "invalid value", range]
             .iter()
-            .any(|it| message.contains(it));
+            .any(|phrase| message.contains(phrase));
         (!is_of_type).then_some(message)
     })
 }
@@ -50,8 +52,9 @@ pub(crate) fn nearest_accepted(
 ) -> String {
     /// The greatest distance at which an integer is still near.
     const REACH: i64 = 256;
+
     let axis = error.axis.as_deref().unwrap_or_default();
-    let found: Vec<String> = match (&error.problem, point.get(axis)) {
+    let suggestions: Vec<String> = match (&error.problem, point.get(axis)) {
         (AxisProblem::UnknownValue { given, allowed }, _) => {
             let name = nearest(given, allowed.iter().map(String::as_str));
             name.map(str::to_owned).into_iter().collect()
@@ -61,15 +64,22 @@ pub(crate) fn nearest_accepted(
                 let probe = point.clone().with(axis, *value);
                 (runner.validate)(&probe, spec.schedule_axis()).is_ok()
             };
-            let towards = |sign: i64| (1..=REACH).map(move |by| given.saturating_add(sign * by));
-            let sides = [-1, 1]
+            let below = (1..=REACH)
+                .map(|distance| given.saturating_sub(distance))
+                .find(is_accepted);
+            let above = (1..=REACH)
+                .map(|distance| given.saturating_add(distance))
+                .find(is_accepted);
+            below
                 .into_iter()
-                .filter_map(|sign| towards(sign).find(is_accepted));
-            sides.map(|value| value.to_string()).collect()
+                .chain(above)
+                .map(|value| value.to_string())
+                .collect()
         }
         _ => Vec::new(),
     };
-    match found.as_slice() {
+
+    match suggestions.as_slice() {
         [] => String::new(),
         values => format!(
             "\n  Did you mean {axis}={}?",
@@ -86,27 +96,32 @@ pub(crate) fn limits_beside_file(
     point: &Axes,
     message: &str,
 ) -> String {
-    let is_file = |value: &Value| {
-        value
-            .as_text()
-            .is_some_and(|text| text.starts_with("file:"))
-    };
-    if !point.iter().any(|(_, value)| is_file(value)) {
+    let has_file = point
+        .iter()
+        .filter_map(|(_, value)| value.as_text())
+        .any(|text| text.starts_with("file:"));
+    if !has_file {
         return String::new();
     }
-    let is_mentioned = |axis: &str| {
-        let mut words = message.split(|c: char| !c.is_alphanumeric() && c != '-');
-        words.any(|word| word == axis || Some(word) == axis.strip_suffix('s'))
-    };
-    let limits = point.iter().filter_map(|(axis, value)| {
-        let allowed = (value.as_f64().is_some() && is_mentioned(axis))
-            .then(|| allowed_values(runner, spec, point, axis))
-            .filter(|allowed| !message.contains(allowed))?;
-        Some(format!(
-            "\n  `{axis}` is {value} in this experiment; `--set {axis}=VALUE` accepts {allowed}."
-        ))
-    });
-    limits.collect()
+
+    let mut limits = Vec::new();
+    for (axis, value) in point.iter() {
+        if value.as_f64().is_none() || !mentions(message, axis) {
+            continue;
+        }
+        let allowed = allowed_values(runner, spec, point, axis);
+        if !message.contains(&allowed) {
+            limits.push(format!("\n  `{axis}` is {value} in this experiment; `--set {axis}=VALUE` accepts {allowed}."));
+        }
+    }
+    limits.concat()
+}
+
+/// Returns whether a message has the name of an axis as a word, perhaps in the singular.
+fn mentions(message: &str, axis: &str) -> bool {
+    message
+        .split(|c: char| !c.is_alphanumeric() && c != '-')
+        .any(|word| word == axis || Some(word) == axis.strip_suffix('s'))
 }
 
 /// Returns whether an axis accepts `file:PATH`. Such an axis rejects an unknown string for a different
@@ -136,6 +151,7 @@ fn allowed_values(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &s
         AxisProblem::UnknownValue { allowed, .. } => return allowed.join(", "),
         other => other.to_string(),
     };
+
     // The phrases that precede the expected value in the errors of serde, range types and papers.
     let prefixes = [
         ", expected ",
@@ -145,15 +161,11 @@ fn allowed_values(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &s
         "? is not ",
         "` is neither ",
     ];
-    let after_prefix = |words: &&str| {
-        message
-            .split_once(*words)
-            .map(|(_, expected)| expected.to_owned())
-    };
     let expected = prefixes
         .iter()
-        .find_map(after_prefix)
-        .unwrap_or(message.clone());
+        .find_map(|prefix| message.split_once(prefix))
+        .map_or(&*message, |(_, expected)| expected);
+
     match expected.trim_end_matches(", found `?`") {
         "f64" | "f32" => "a number".to_owned(),
         "a boolean" | "bool" => "true, false".to_owned(),

@@ -49,6 +49,7 @@ impl Extension {
                 "{path}: [study] cannot be overridden; edit {own}, or use --set"
             ));
         }
+
         let datasets = Datasets::new(project.datasets()).names();
         let manifest = check_extended(paper, &own, (&path, &self.text), &datasets);
         let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;

@@ -14,6 +14,7 @@ impl Project {
             (Some(generated), [slug]) => vec![self.load_generated(slug, &generated.text)?],
             (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),
         };
+
         for loaded in &mut papers {
             if request.is_variant() && loaded.manifest.on_request().next().is_some() {
                 if request.generated.is_none() {

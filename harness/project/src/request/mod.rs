@@ -93,7 +93,6 @@ impl RunRequest {
 
     /// Validates the request, splits `PAPER/EXPERIMENT` and adds the paper that `with` names.
     pub fn resolved(&self) -> Result<Self> {
-        let mut request = self.clone();
         if let Some(name) = &self.name {
             variant_name(name)
                 .or_else(|problem| usage_error(format!("--name {name}: {problem}")))?;
@@ -106,9 +105,12 @@ impl RunRequest {
                 "--until-decided needs whole claims and cannot be combined with --cell",
             );
         }
+
+        let mut request = self.clone();
         if let (Some(with), []) = (&self.with, self.papers.as_slice()) {
             request.papers.push(with.paper()?);
         }
+
         let Some(target) = self.papers.iter().find(|paper| paper.contains('/')) else {
             return Ok(request);
         };
@@ -160,48 +162,55 @@ impl RunRequest {
 
     /// Returns the experiments that the request names, directly or through a claim.
     pub(crate) fn named_experiments<'a>(&self, manifest: &'a Manifest) -> Vec<&'a str> {
-        let with = self.with.iter();
-        let mut named: Vec<String> = with
-            .flat_map(|it| it.affected_experiments(manifest))
-            .collect();
-        named.extend(self.experiment.clone());
-        let claims = manifest.claims.iter();
-        let claims = claims.filter(|claim| self.claim.as_ref() == Some(&claim.id));
-        let tests = claims.flat_map(|claim| &claim.tests);
-        named.extend(tests.map(|test| test.experiment.clone()));
-        let axes = self.set.iter().chain(&self.case);
-        let axes = axes.filter_map(|text| text.split('=').next()?.split_once('.'));
-        named.extend(axes.map(|(experiment, _)| experiment.to_owned()));
-        let names = manifest.experiments.iter().map(|spec| spec.name.as_str());
-        names
-            .filter(|name| named.iter().any(|it| it == name))
+        let mut named = Vec::from_iter(self.experiment.clone());
+        if let Some(with) = &self.with {
+            named.extend(with.affected_experiments(manifest));
+        }
+        for claim in &manifest.claims {
+            if self.claim.as_ref() == Some(&claim.id) {
+                named.extend(claim.tests.iter().map(|test| test.experiment.clone()));
+            }
+        }
+        for text in self.set.iter().chain(&self.case) {
+            let axis = text.split('=').next().unwrap_or_default();
+            if let Some((experiment, _)) = axis.split_once('.') {
+                named.push(experiment.to_owned());
+            }
+        }
+
+        manifest
+            .experiments
+            .iter()
+            .filter(|spec| named.contains(&spec.name))
+            .map(|spec| spec.name.as_str())
             .collect()
     }
 
     /// Returns the command of a request that brings its own claims, which describe this very run.
     pub(crate) fn own_command(&self) -> Option<&str> {
-        let entries = self
-            .entries
-            .as_ref()
-            .map(|entries| entries.command.as_str());
-        entries.or(self
-            .generated
-            .as_ref()
-            .map(|generated| generated.command.as_str()))
+        match (&self.entries, &self.generated) {
+            (Some(entries), _) => Some(&entries.command),
+            (None, Some(generated)) => Some(&generated.command),
+            (None, None) => None,
+        }
     }
 
     /// Returns the options that make this a variant, in a fixed order.
     pub(crate) fn flags(&self) -> Vec<String> {
         let mut flags = Vec::new();
         let mut add = |flag: &str, value: Option<String>| {
-            flags.extend(value.into_iter().flat_map(|value| [flag.to_owned(), value]));
+            if let Some(value) = value {
+                flags.extend([flag.to_owned(), value]);
+            }
         };
+
         add("--experiment", self.experiment.clone());
         add("--claim", self.claim.clone());
         add("--cell", self.cell.clone());
         add("--replicates", self.replicates.map(|n| n.to_string()));
         let seed = self.seed.filter(|seed| *seed != ROOT_SEED);
         add("--seed", seed.map(|seed| seed.to_string()));
+
         for (flag, texts) in [
             ("--set", &self.set),
             ("--case", &self.case),
@@ -211,6 +220,7 @@ impl RunRequest {
                 add(flag, Some(text.clone()));
             }
         }
+
         let with = self.with.as_ref();
         add("--with", with.map(|with| with.path.display().to_string()));
         if let Some(generated) = &self.generated {
@@ -220,11 +230,16 @@ impl RunRequest {
         let entries = self.entries.as_ref();
         add(
             "--entries",
-            entries.and_then(|it| serde_json::to_string(it).ok()),
+            entries.and_then(|entries| serde_json::to_string(entries).ok()),
         );
+
         add("--name", self.name.clone());
-        flags.extend(self.until_decided.then(|| "--until-decided".to_owned()));
-        flags.extend(self.allow_mixed.then(|| "--allow-mixed".to_owned()));
+        if self.until_decided {
+            flags.push("--until-decided".to_owned());
+        }
+        if self.allow_mixed {
+            flags.push("--allow-mixed".to_owned());
+        }
         flags
     }
 
@@ -241,6 +256,7 @@ impl RunRequest {
         if words.next().as_deref() != Some("run") {
             return usage_error("expected the arguments of `run`");
         }
+
         let mut request = Self::default();
         while let Some(word) = words.next() {
             match word.as_str() {
@@ -248,9 +264,12 @@ impl RunRequest {
                 "--until-decided" => request.until_decided = true,
                 "--fail-on-change" => request.fail_on_change = true,
                 flag if flag.starts_with('-') => {
-                    let value = words.next().ok_or_else(|| "missing value".to_owned());
-                    let set = value.and_then(|value| request.set_option(flag, value));
-                    set.or_else(|problem| usage_error(format!("{flag}: {problem}")))?;
+                    let Some(value) = words.next() else {
+                        return usage_error(format!("{flag}: missing value"));
+                    };
+                    if let Err(problem) = request.set_option(flag, value) {
+                        return usage_error(format!("{flag}: {problem}"));
+                    }
                 }
                 _ => request.papers.push(word),
             }
@@ -298,10 +317,12 @@ pub fn variant_name(text: &str) -> Result<String, String> {
     if Size::ALL.iter().any(|size| size.name() == text) {
         return Err("this name is reserved for a size".to_owned());
     }
+
     let is_allowed = |c: char| c.is_alphanumeric() || "-_.".contains(c);
-    let is_name = text.starts_with(char::is_alphanumeric) && text.chars().all(is_allowed);
-    let allowed = "expected letters, digits and any of - _ . starting with a letter or digit";
-    is_name
-        .then(|| text.to_owned())
-        .ok_or_else(|| allowed.to_owned())
+    if !text.starts_with(char::is_alphanumeric) || !text.chars().all(is_allowed) {
+        return Err(
+            "expected letters, digits and any of - _ . starting with a letter or digit".to_owned(),
+        );
+    }
+    Ok(text.to_owned())
 }

@@ -84,6 +84,7 @@ impl Selected {
         if model.study().is_none_or(Study::is_imported) {
             return 0;
         }
+
         let rows = model.measure(self.paper.checks, request.size, runs);
         let further = claims::confirmations(&self.manifest, request.size, &rows);
         self.cells = cells(&self.manifest, request);
@@ -119,77 +120,104 @@ impl Selection {
 
 /// Loads the papers, applies the request's changes and filters the cells.
 pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
-    let size = request.size;
-    let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
     let mut papers = project.load_requested(request)?;
     if let Some(entries) = &request.entries {
         for race in &mut papers {
-            entries.enter(race, size, &request.data)?;
+            entries.enter(race, request.size, &request.data)?;
         }
     }
+
+    let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
     let data = own_data::arguments(project, request)?;
     let changes = ManifestChange::from_request(request, &data)?;
     let is_changed = request.with.is_some() || !changes.is_empty();
-    let is_varied = is_changed
-        || request.replicates.is_some()
-        || root_seed != ROOT_SEED
-        || request.until_decided;
-    if is_varied {
-        papers = changed_papers(project, &papers, request, (&changes, &data))?;
+    let has_other_seeds =
+        request.replicates.is_some() || root_seed != ROOT_SEED || request.until_decided;
+    if is_changed || has_other_seeds {
+        papers = change_papers(project, &papers, request, &changes, &data)?;
     }
-    let total = papers
-        .iter()
-        .map(|paper| grid::count(&paper.manifest, size))
-        .fold(0, u64::saturating_add);
-    if total > MAX_CELLS {
-        return usage_error(format!(
-            "{total} cells at size {word} are too many; at most {MAX_CELLS} are planned at once",
-            word = size.word()
-        ));
-    }
-    let larger_size = first_size(&papers, request).filter(|first| *first > size);
+    check_cell_count(&papers, request.size)?;
+
+    let larger_size = first_size(&papers, request).filter(|first| *first > request.size);
     let filtered = par_map(papers, |paper| filter(paper, request, is_changed));
     let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
     selected.retain(|paper| !paper.cells.is_empty());
+    check_all_found(&selected, request, larger_size)?;
+
     if request.until_decided {
-        let mut is_redesigned = false;
-        for paper in &mut selected {
-            // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
-            // confirmations do.
-            let is_study = project.model_of(&paper.manifest).study().is_some();
-            is_redesigned |= paper.manifest.declare_looks(DEFAULT_LOOKS) && !is_study;
-        }
-        // The ordinary run has already used the whole error rate on these streams.
-        if is_redesigned {
-            root_seed = fresh_seed(root_seed);
-        }
-    }
-    let is_found = |digits: &&str| {
-        let mut cells = selected.iter().flat_map(|paper| &paper.cells);
-        cells.any(|cell| starts_with(cell, digits))
-    };
-    let mut prefixes = request.cell.iter().flat_map(|cells| cells.split(','));
-    let missing = prefixes.find(|digits| !is_found(digits));
-    if selected.is_empty() || missing.is_some() {
-        let what = missing
-            .or(request.claim.as_deref())
-            .or(request.experiment.as_deref());
-        let problem = match what {
-            Some(what) => format!("`{what}` is in none of the selected papers"),
-            None => "the selected experiments have no cells".to_owned(),
-        };
-        let remedy = larger_size.map(|size| format!("; add --size {}", size.word()));
-        return usage_error(format!(
-            "{problem} at size {}{}",
-            size.word(),
-            remedy.unwrap_or_default()
-        ));
+        root_seed = declare_looks(project, &mut selected, root_seed);
     }
     Ok(Selection {
         papers: selected,
         root_seed,
         is_whole: !request.is_variant(),
     })
+}
+
+/// Refuses a grid that is too large to list.
+fn check_cell_count(papers: &[LoadedPaper], size: Size) -> Result<()> {
+    let total = papers
+        .iter()
+        .map(|paper| grid::count(&paper.manifest, size))
+        .fold(0, u64::saturating_add);
+    if total > MAX_CELLS {
+        return usage_error(format!(
+            "{total} cells at size {} are too many; at most {MAX_CELLS} are planned at once",
+            size.word()
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if nothing is selected, or if a requested cell is not. The message suggests `larger_size`.
+fn check_all_found(
+    selected: &[Selected],
+    request: &RunRequest,
+    larger_size: Option<Size>,
+) -> Result<()> {
+    let mut prefixes = request.cell.iter().flat_map(|cells| cells.split(','));
+    let missing_cell = prefixes.find(|digits| {
+        !selected
+            .iter()
+            .flat_map(|paper| &paper.cells)
+            .any(|cell| starts_with(cell, digits))
+    });
+    if !selected.is_empty() && missing_cell.is_none() {
+        return Ok(());
+    }
+
+    let requested = missing_cell
+        .or(request.claim.as_deref())
+        .or(request.experiment.as_deref());
+    let problem = match requested {
+        Some(name) => format!("`{name}` is in none of the selected papers"),
+        None => "the selected experiments have no cells".to_owned(),
+    };
+    let remedy = larger_size.map(|size| format!("; add --size {}", size.word()));
+    usage_error(format!(
+        "{problem} at size {}{}",
+        request.size.word(),
+        remedy.unwrap_or_default()
+    ))
+}
+
+/// Gives looks to the experiments that declare none. Returns the root seed of the sequential run.
+fn declare_looks(project: &Project, papers: &mut [Selected], root_seed: u64) -> u64 {
+    let mut needs_new_streams = false;
+    for paper in papers {
+        // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
+        // confirmations do.
+        let is_study = project.model_of(&paper.manifest).study().is_some();
+        let has_new_looks = paper.manifest.declare_looks(DEFAULT_LOOKS);
+        needs_new_streams |= has_new_looks && !is_study;
+    }
+
+    // The ordinary run has already used the whole error rate on its streams.
+    if needs_new_streams {
+        fresh_seed(root_seed)
+    } else {
+        root_seed
+    }
 }
 
 /// Returns the smallest size at which a requested experiment has cells.
@@ -223,6 +251,7 @@ pub fn recheck_workers(
     if request.allow_mixed || request.trust_cache {
         return Ok(());
     }
+
     let _files = project.enter_file_scope();
     let papers = selection.papers.iter();
     // Only workers' cells are copied, since a selection may have millions.
@@ -247,13 +276,15 @@ pub fn planned<'a>(
     let _files = project.enter_file_scope();
     let mut plan = engine
         .plan(work(selection, cells))
-        .map_err(|error| with_files(selection, error))?;
+        .map_err(|error| with_accepted_values(selection, error))?;
     project.supply_recorded(engine, &mut plan);
+
     if request.allow_mixed {
         for (origin, count) in engine.adopt(&mut plan) {
             project.warn(&format!("{count} results of {origin}"));
         }
     }
+
     for (origin, count) in engine.on_other_processors(&mut plan, request.trust_cache) {
         let results = format!("{count} results with native arithmetic come from {origin}");
         project.warn(&if request.trust_cache {
@@ -267,12 +298,14 @@ pub fn planned<'a>(
 
 /// Adds to an error about an axis the nearest values that it accepts, and `file:PATH` if it accepts files. Adds the
 /// limits of related axes to an error about a file.
-fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
+fn with_accepted_values(selection: &Selection, error: EngineError) -> anyhow::Error {
     let text = error.to_string();
     if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
         && let Some(axis) = &problem.axis
-        && let mut papers = selection.papers.iter()
-        && let Some(selected) = papers.find(|selected| cell.paper == selected.paper.slug)
+        && let Some(selected) = selection
+            .papers
+            .iter()
+            .find(|selected| cell.paper == selected.paper.slug)
         && let Some(spec) = selected.manifest.experiment(&cell.experiment)
         && let Some(runner) = selected.paper.runner(&spec.runs)
     {
@@ -286,11 +319,12 @@ fn with_files(selection: &Selection, error: EngineError) -> anyhow::Error {
 }
 
 /// Returns the manifests with all changes applied, without the papers that no change touches.
-fn changed_papers(
+fn change_papers(
     project: &Project,
     papers: &[LoadedPaper],
     request: &RunRequest,
-    (changes, data): (&[ManifestChange], &[DataArgument]),
+    changes: &[ManifestChange],
+    data: &[DataArgument],
 ) -> Result<Vec<LoadedPaper>> {
     let mut used = vec![false; changes.len()];
     let mut changed_papers = Vec::new();
@@ -299,6 +333,7 @@ fn changed_papers(
         else {
             continue;
         };
+
         if let Some(replicates) = request.replicates {
             // The requested count is that of the first look.
             manifest.set_looks(1);
@@ -308,21 +343,20 @@ fn changed_papers(
                 spec.replicates.set(request.size, replicates);
             }
         }
+
         if request.own_command().is_none() {
-            mark_as_variant(project, (&original.manifest, &mut manifest), request, data);
+            mark_as_variant(project, &original.manifest, &mut manifest, request, data);
         }
         changed_papers.push(LoadedPaper {
             paper: original.paper,
             manifest,
         });
     }
-    let mut unused = changes.iter().zip(used).filter(|(_, used)| !used);
-    match unused.next() {
-        Some((change, _)) => change
-            .unused(project, papers, request.size)
-            .map(|()| changed_papers),
-        None => Ok(changed_papers),
+
+    if let Some(index) = used.iter().position(|is_used| !is_used) {
+        return usage_error(changes[index].explain_unused(project, papers, request.size));
     }
+    Ok(changed_papers)
 }
 
 /// Restricts a paper to the requested experiment, claim and cells.
@@ -335,28 +369,22 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
     if request.is_variant() {
         confirmation::detach(&mut manifest);
     }
-    let only_one = request.papers.len() == 1;
-    if let Some(name) = request.experiment.as_ref().filter(|_| !is_changed) {
+
+    // Applying changes has already restricted the manifest to the experiment.
+    if !is_changed && let Some(name) = &request.experiment {
         check_experiment(&manifest, request)?;
         restrict(&mut manifest, |experiment| experiment == name);
         leave_untested(&mut manifest, size);
     }
     if let Some(id) = &request.claim {
-        if only_one && !manifest.claims.iter().any(|claim| claim.id == *id) {
-            let claims = manifest.claims.iter();
-            let known: Vec<&str> = claims.map(|claim| claim.id.as_str()).collect();
-            return usage_error(unknown("claim", id, &known));
-        }
-        manifest.claims.retain(|claim| claim.id == *id);
-        let tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
-        let names: BTreeSet<String> = tests.map(|test| test.experiment.clone()).collect();
-        let specs = &mut manifest.experiments;
-        specs.retain(|spec| names.contains(&spec.name));
+        restrict_to_claim(&mut manifest, id, request)?;
     }
+
     let mut cells = cells(&manifest, request);
     if let Some(digits) = &request.cell {
         cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
     }
+
     if is_changed || request.experiment.is_some() || request.claim.is_some() {
         prune_references(&mut manifest);
     }
@@ -366,6 +394,26 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
         cells,
         is_changed,
     })
+}
+
+/// Keeps one claim and the experiments that it reads. With a single paper, an unknown claim is an error.
+fn restrict_to_claim(manifest: &mut Manifest, id: &str, request: &RunRequest) -> Result<()> {
+    let known: Vec<&str> = manifest
+        .claims
+        .iter()
+        .map(|claim| claim.id.as_str())
+        .collect();
+    if request.papers.len() == 1 && !known.contains(&id) {
+        return usage_error(unknown("claim", id, &known));
+    }
+
+    manifest.claims.retain(|claim| claim.id == id);
+    let tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+    let names: BTreeSet<&String> = tests.map(|test| &test.experiment).collect();
+    manifest
+        .experiments
+        .retain(|spec| names.contains(&spec.name));
+    Ok(())
 }
 
 /// Returns whether a cell's id starts with these digits.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{RunTable, Size, claims};
-use harness_engine::{join, par_map};
-use harness_report::Provenance;
+use harness_engine::{Execution, join, par_map};
+use harness_report::{Provenance, Report, ReportError, SweepTable};
 
 use super::destination::Destination;
 use super::inputs::record_inputs;
@@ -28,114 +28,247 @@ use crate::staleness::manifest_copy;
 use crate::staleness::recording::record_smoke_results;
 use crate::variant;
 
+/// A selected paper whose cells have finished.
+struct FinishedPaper {
+    selected: Selected,
+    /// The model with which its claims are judged.
+    model: Model<'static>,
+    /// The earlier report with which the new one is compared.
+    baseline: Baseline,
+}
+
+/// The facts that all papers of a run share.
+struct FinishedRun<'a> {
+    destination: &'a Destination<'a>,
+    root_seed: u64,
+    execution: Execution,
+    /// CPU time by paper and experiment.
+    durations: BTreeMap<String, BTreeMap<String, Duration>>,
+    revision: String,
+    is_dirty: bool,
+    /// The datasets that the user replaced.
+    replaced: Vec<String>,
+    /// The first failure to write Parquet tables into the cache.
+    tables_error: Option<ReportError>,
+}
+
 /// Evaluates the claims and writes the reports.
 pub(super) fn conclude(
     destination: &Destination<'_>,
     selection: Selection,
     executed: Executed,
 ) -> Result<RunOutcome> {
-    let (project, request) = (destination.project, destination.request);
+    let Destination {
+        project, request, ..
+    } = destination;
     let Executed {
-        mut execution,
+        execution,
         durations,
         monitor,
     } = executed;
-    let (size, summary) = (request.size, execution.summary);
-    // Read them first: the new reports may replace them.
-    let committed = |paper: &Selected| baseline(destination, paper.paper.slug, summary.failed);
-    let committed = par_map(&selection.papers, committed);
-    let models = par_map(&selection.papers, |paper| model(destination, paper));
+    let root_seed = selection.root_seed;
+
+    // The baselines are read first, because the new reports may replace them.
+    let finished = par_map(selection.papers, |selected| FinishedPaper {
+        baseline: baseline(destination, selected.paper.slug, execution.summary.failed),
+        model: model(destination, &selected),
+        selected,
+    });
+
+    // Git answers while the reports are measured and written.
     let _lock = destination.lock_variant();
-    let write = |paper| destination.write(paper, selection.root_seed, &execution);
-    let (revision, written) = join(
+    let ((revision, is_dirty), reports) = join(
         || project.revision(),
-        || par_map(selection.papers.iter().zip(&models), write),
+        || {
+            par_map(&finished, |paper| {
+                destination.write(&paper.selected, &paper.model, root_seed, &execution)
+            })
+        },
     );
-    let data = own_data::arguments(project, request)?.into_iter();
-    let replaced: Vec<String> = data.map(|given| given.name).collect();
-    let (mut is_success, mut unwritten, mut papers) = (true, None, Vec::new());
-    let selected = selection.papers.into_iter().zip(models);
-    for (((selected, model), written), committed) in selected.zip(written).zip(committed) {
-        let WrittenReport {
-            folder,
-            report,
-            findings,
-            answer,
-            reference,
-            is_kept,
-            tables,
-        } = written?;
+
+    let replaced = own_data::arguments(project, request)?
+        .into_iter()
+        .map(|given| given.name)
+        .collect();
+    let mut run = FinishedRun {
+        destination,
+        root_seed,
+        execution,
+        durations,
+        revision,
+        is_dirty,
+        replaced,
+        tables_error: None,
+    };
+    let mut papers = Vec::new();
+    let mut have_passed = true;
+    for (paper, report) in finished.into_iter().zip(reports) {
+        let paper = run.conclude_paper(paper, report?)?;
+        have_passed &= has_passed(destination, &paper);
+        papers.push(paper);
+    }
+
+    let outcome = run.into_outcome(papers, have_passed);
+    // Until here, `status` shows the run as active.
+    drop(monitor);
+    outcome
+}
+
+impl FinishedRun<'_> {
+    /// Records what produced a paper's report, and compares it with its baseline.
+    fn conclude_paper(&mut self, paper: FinishedPaper, written: WrittenReport) -> Result<PaperRun> {
+        let FinishedPaper {
+            selected,
+            model,
+            baseline,
+        } = paper;
+        let destination = self.destination;
+        let request = destination.request;
         let slug = selected.paper.slug;
-        let runs = execution.tables.remove(slug).unwrap_or_default();
-        let provenance = provenance(destination, slug, &revision, &runs, durations.get(slug));
-        let tables = tables.and_then(|()| provenance.write(&destination.tables_folder(slug)));
-        unwritten = unwritten.or(tables.err());
-        let is_own = destination.is_committed && folder.starts_with(&destination.folder);
-        if is_own && size == Size::Paper {
-            record_full_size(destination, &provenance, &folder)?;
+        let runs = self.execution.tables.remove(slug).unwrap_or_default();
+        let is_own = destination.is_own(&written.folder);
+
+        let provenance = self.provenance(slug, &runs);
+        if let Err(error) = written
+            .tables
+            .and_then(|()| provenance.write(&destination.tables_folder(slug)))
+        {
+            self.tables_error.get_or_insert(error);
+        }
+        if is_own && request.size == Size::Paper {
+            record_full_size(destination, &provenance, &written.folder)?;
         }
         record_inputs(
             destination,
-            (&selected, selection.root_seed),
+            &selected,
+            self.root_seed,
             &runs,
-            &folder,
+            &written.folder,
         )?;
-        latest::record(project, request, &selected.manifest, &folder);
-        let variant = destination.variants.get(slug);
-        let is_shown = answer.is_empty() && (request.is_sweep() || request.experiment.is_some());
-        let sweeps = variant
-            .filter(|_| is_shown)
-            .into_iter()
-            .flat_map(|it| &it.sweeps);
+        latest::record(
+            destination.project,
+            request,
+            &selected.manifest,
+            &written.folder,
+        );
+
         let mut paper = PaperRun {
-            changed: variant.map(|it| it.changes.clone()).unwrap_or_default(),
-            tables: sweeps.filter_map(|sweep| sweep.table(&report)).collect(),
-            reference: reference.filter(|_| replaced.is_empty()),
+            changed: destination
+                .variants
+                .get(slug)
+                .map(|variant| variant.changes.clone())
+                .unwrap_or_default(),
+            // The answer about a user's table replaces the sweep's tables.
+            tables: if written.answer.is_empty() {
+                sweep_tables(destination, slug, &written.report)
+            } else {
+                Vec::new()
+            },
+            // Results on other data cannot be compared with the committed ones.
+            reference: if self.replaced.is_empty() {
+                written.reference
+            } else {
+                None
+            },
             paper: selected.paper,
             manifest: Manifest::clone(&model),
             model,
-            size,
+            size: request.size,
             runs,
-            report,
-            claims: findings,
-            committed: committed.verdicts(),
+            report: written.report,
+            claims: written.findings,
+            committed: baseline.verdicts(),
             changes: None,
-            has_commit: committed.is_committed,
+            has_commit: baseline.is_committed,
             is_own,
-            replaced: replaced.clone(),
-            answer,
-            folder,
+            replaced: self.replaced.clone(),
+            answer: written.answer,
+            folder: written.folder,
         };
-        paper.changes = changes(destination, &paper, &committed, is_kept)?;
-        is_success &= has_passed(destination, &paper);
-        papers.push(paper);
+        paper.changes = changes(destination, &paper, &baseline, written.is_kept)?;
+        Ok(paper)
     }
-    // A repetition would be compared with this run, and so find no changes.
-    let is_changed = |paper: &PaperRun| paper.changes.as_ref().is_some_and(|it| !it.is_empty());
-    let is_compared_anew = papers.iter().any(|it| !it.has_commit && is_changed(it));
-    let mut is_complete = unwritten.is_none() && !is_compared_anew;
-    if destination.is_committed && !project.is_release() {
-        is_complete &= update_other_pages(project, size, &papers)?;
+
+    /// Describes how a paper's runs were produced.
+    fn provenance(&self, slug: &str, runs: &RunTable) -> Provenance {
+        let Destination {
+            project, request, ..
+        } = self.destination;
+        let durations = self.durations.get(slug).into_iter().flatten();
+        Provenance {
+            schema: 2,
+            paper: slug.to_owned(),
+            size: request.size.name().to_owned(),
+            command: variant::command(project, slug, request),
+            revision: self.revision.clone(),
+            dirty: self.is_dirty,
+            source_digest: project.source_digest(slug),
+            toolchain: project.toolchain(slug),
+            target: project.config.facts.target.to_owned(),
+            cpu: cpu(),
+            jobs: threads(request.jobs),
+            cells: runs.runs().len(),
+            experiment_seconds: durations
+                .map(|(experiment, time)| (experiment.clone(), time.as_secs_f64()))
+                .collect(),
+            verified: None,
+        }
     }
-    is_complete &= papers.iter().all(|paper| paper.is_own);
-    if let Some(problem) = &unwritten {
-        project.warn(&format!("cannot write the Parquet tables: {problem}"));
+
+    /// Updates the pages that refer to the new reports, and decides whether the run has succeeded.
+    fn into_outcome(self, papers: Vec<PaperRun>, have_passed: bool) -> Result<RunOutcome> {
+        let Destination {
+            project,
+            request,
+            folder,
+            is_committed,
+            ..
+        } = self.destination;
+        let summary = self.execution.summary;
+
+        let mut are_pages_current = true;
+        if *is_committed && !project.is_release() {
+            are_pages_current = update_other_pages(project, request.size, &papers)?;
+        }
+        if let Some(error) = &self.tables_error {
+            project.warn(&format!("cannot write the Parquet tables: {error}"));
+        }
+
+        // Missing tables are no failure if the store was only read.
+        let has_tables = self.tables_error.is_none();
+        let is_success = have_passed && summary.failed == 0 && (has_tables || summary.ran == 0);
+        let is_settled =
+            is_success && has_tables && are_pages_current && papers.iter().all(would_repeat_itself);
+        Ok(RunOutcome {
+            request: (*request).clone(),
+            size: request.size,
+            folder: folder.clone(),
+            summary,
+            papers,
+            is_success,
+            is_settled,
+            segment: None,
+        })
     }
-    // Missing tables are no failure if the store was only read.
-    if summary.failed > 0 || unwritten.is_some() && summary.ran > 0 {
-        is_success = false;
+}
+
+/// Returns whether a repetition would print the same. Without a commit, it would be compared with this run, and so
+/// find none of this run's changes.
+fn would_repeat_itself(paper: &PaperRun) -> bool {
+    paper.is_own && (paper.has_commit || paper.changes.as_ref().is_none_or(Changes::is_empty))
+}
+
+/// Returns the table of each experiment that was swept or named.
+fn sweep_tables(destination: &Destination<'_>, slug: &str, report: &Report) -> Vec<SweepTable> {
+    let request = destination.request;
+    match destination.variants.get(slug) {
+        Some(variant) if request.is_sweep() || request.experiment.is_some() => variant
+            .sweeps
+            .iter()
+            .filter_map(|sweep| sweep.table(report))
+            .collect(),
+        _ => Vec::new(),
     }
-    drop(monitor);
-    Ok(RunOutcome {
-        request: request.clone(),
-        size,
-        folder: destination.folder.clone(),
-        summary,
-        papers,
-        is_success,
-        is_settled: is_complete && is_success,
-        segment: None,
-    })
 }
 
 /// Reads the report with which a paper's run is compared.
@@ -157,17 +290,20 @@ fn record_full_size(
     provenance: &Provenance,
     folder: &Path,
 ) -> Result<()> {
-    let (project, slug) = (destination.project, &provenance.paper);
-    let loaded = project.parsed_one(slug)?;
-    manifest_copy::write(folder, loaded.paper.manifest)?;
+    let project = destination.project;
+    let slug = &provenance.paper;
+    let paper = project.parsed_one(slug)?;
+    manifest_copy::write(folder, paper.paper.manifest)?;
     if project.is_release() {
         return Ok(provenance.write(folder)?);
     }
+
     recorded::stamp(project, slug, Size::Paper)?;
     provenance.write(folder)?;
-    let mut digests = SmokeDigests::compute(project, &loaded, destination.request.jobs)?;
+
+    let mut digests = SmokeDigests::compute(project, &paper, destination.request.jobs)?;
     // Results that were adopted from another build are no rerun, so they replace no digest that differs.
-    if destination.mixed.contains(&loaded.paper.slug) {
+    if destination.mixed.contains(&paper.slug()) {
         let committed = SmokeDigests::read(folder)?;
         let mut drift = digests.drift_from(&committed);
         drift.unknown.clear();
@@ -183,49 +319,30 @@ fn changes(
     baseline: &Baseline,
     is_kept: bool,
 ) -> Result<Option<Changes>> {
-    let changes = (!destination.request.is_variant()).then(|| baseline.changes(&paper.folder));
-    let Some(mut changes) = changes.flatten() else {
+    if destination.request.is_variant() {
+        return Ok(None);
+    }
+    let Some(mut changes) = baseline.changes(&paper.folder) else {
         return Ok(None);
     };
+
     let is_different = !changes.is_empty() || !paper.changed_verdicts().is_empty();
-    let report = (paper.size, paper.paper.slug);
-    changes.baseline = baseline.keep(destination.project, report, is_different)?;
+    changes.baseline = baseline.keep(
+        destination.project,
+        paper.size,
+        paper.paper.slug,
+        is_different,
+    )?;
     changes.is_within_tolerance = is_kept;
     Ok(Some(changes))
 }
 
-/// Describes how a paper's runs were produced. `durations` has the CPU time of each experiment.
-fn provenance(
-    destination: &Destination<'_>,
-    slug: &str,
-    (revision, dirty): &(String, bool),
-    runs: &RunTable,
-    durations: Option<&BTreeMap<String, Duration>>,
-) -> Provenance {
-    let (project, request) = (destination.project, destination.request);
-    let times = durations.into_iter().flatten();
-    let seconds = times.map(|(experiment, time)| (experiment.clone(), time.as_secs_f64()));
-    Provenance {
-        schema: 2,
-        paper: slug.to_owned(),
-        size: request.size.name().to_owned(),
-        command: variant::command(project, slug, request),
-        revision: revision.clone(),
-        dirty: *dirty,
-        source_digest: project.source_digest(slug),
-        toolchain: project.toolchain(slug),
-        target: project.config.facts.target.to_owned(),
-        cpu: cpu(),
-        jobs: threads(request.jobs),
-        cells: runs.runs().len(),
-        experiment_seconds: seconds.collect(),
-        verified: None,
-    }
-}
-
 /// Warns about the errors in a paper's results. Returns whether they allow the exit status 0.
 fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
-    let (project, request) = (destination.project, destination.request);
+    let Destination {
+        project, request, ..
+    } = destination;
+
     // The rules for publishing a manifest, which the smallest size is exempt from, do not apply to a variant.
     let strictness = if request.is_variant() {
         Size::Smoke
@@ -236,6 +353,7 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
     for problem in &problems {
         project.warn(&format!("{}: {problem}", paper.paper.slug));
     }
+
     // The verdicts of a study are expected to change as it is edited.
     let must_keep_verdicts =
         request.fail_on_change || paper.is_own && paper.model.study().is_none();

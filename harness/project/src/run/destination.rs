@@ -47,6 +47,7 @@ impl<'a> Destination<'a> {
             (None, None) if is_committed => project.own_reports(size),
             (None, None) => project.scratch(size),
         };
+
         Self {
             project,
             request,
@@ -60,6 +61,11 @@ impl<'a> Destination<'a> {
             mixed: Vec::new(),
             variants,
         }
+    }
+
+    /// Returns whether a paper's report in this folder replaces the committed one. An incomplete report goes elsewhere.
+    pub(super) fn is_own(&self, folder: &Path) -> bool {
+        self.is_committed && folder.starts_with(&self.folder)
     }
 
     /// Notes the papers for which a plan has adopted results.
@@ -78,6 +84,7 @@ impl<'a> Destination<'a> {
                 other.display()
             ));
         }
+
         for slug in &self.slugs {
             let folder = self.folder.join(slug);
             check_place(&folder).or_else(|error| usage_error(error.to_string()))?;
@@ -105,9 +112,11 @@ impl<'a> Destination<'a> {
 
     /// Rejects folders that are read-only or full.
     pub(super) fn check_writable(&self) -> Result<()> {
-        let slugs = self.slugs.iter();
-        let mut reasons = slugs.filter_map(|slug| unwritable(&self.folder.join(slug)));
-        match (reasons.next(), &self.request.out) {
+        let reason = self
+            .slugs
+            .iter()
+            .find_map(|slug| unwritable(&self.folder.join(slug)));
+        match (reason, &self.request.out) {
             (None, _) => Ok(()),
             (Some(reason), Some(out)) => usage_error(format!("--out {}: {reason}", out.display())),
             (Some(reason), None) => bail!("cannot write into {}: {reason}", self.folder.display()),
@@ -119,6 +128,7 @@ impl<'a> Destination<'a> {
         let (Some(name), None) = (&self.request.name, &self.request.out) else {
             return;
         };
+
         if self.project.has_paper(name)
             && let Some(slug) = self.slugs.first()
         {
@@ -126,6 +136,7 @@ impl<'a> Destination<'a> {
                 "`{name}` is also a paper, so `open` and `export` know this run as `{name}/{slug}`"
             ));
         }
+
         for slug in &self.slugs {
             if let Ok(Provenance { command, .. }) = Provenance::read(&self.tables_folder(slug))
                 && command != variant::command(self.project, slug, self.request)

@@ -23,15 +23,16 @@ use crate::{own_data, variant};
 /// Records what produced the report in a folder.
 pub(super) fn record_inputs(
     destination: &Destination<'_>,
-    (selected, root_seed): (&Selected, u64),
+    selected: &Selected,
+    root_seed: u64,
     runs: &RunTable,
     folder: &Path,
 ) -> Result<()> {
-    let (project, request, slug) = (
-        destination.project,
-        destination.request,
-        selected.paper.slug,
-    );
+    let Destination {
+        project, request, ..
+    } = destination;
+    let slug = selected.paper.slug;
+
     let mut work = Work {
         paper: &selected.paper,
         manifest: &selected.manifest,
@@ -47,9 +48,10 @@ pub(super) fn record_inputs(
         work.cells
             .extend(runs.runs().iter().map(|run| run.cell.clone()));
     }
+
     let inputs = collect(project, request, &work)?;
     if request.is_variant() {
-        variant::edited::add_to_page(project, (slug, request), &inputs, folder)?;
+        variant::edited::add_to_page(project, slug, request, &inputs, folder)?;
         return inputs.write(folder, folder);
     }
     if !is_same_file(folder, &project.own_reports(request.size).join(slug)) {
@@ -70,7 +72,8 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
     let slug = work.paper.slug;
     // These two are no options that a user types, and they hold local paths.
     let mut typed = request.clone();
-    let (entries, generated) = (typed.entries.take(), typed.generated.take());
+    let entries = typed.entries.take();
+    let generated = typed.generated.take();
     let mut inputs = Inputs {
         options: options(&typed.flags()),
         code: project.source_digest(slug),
@@ -78,8 +81,10 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
         files: named_files(project, request)?,
         tracked: tracked_inputs(project, work),
         edits: BTreeMap::new(),
-        manifest: generated.map_or_else(|| work.paper.manifest.to_owned(), |it| it.text),
+        manifest: generated
+            .map_or_else(|| work.paper.manifest.to_owned(), |manifest| manifest.text),
     };
+
     if request.is_variant() {
         let model = project.model_of(work.manifest);
         let mut paths = edits::of_code(project, &model, inputs.tracked.keys());
@@ -90,6 +95,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
             }
         }
     }
+
     if let Some(entries) = entries {
         for entrant in entries.all() {
             inputs.options.insert(entrant.name.clone());
@@ -103,6 +109,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
                 .insert(format!("--baselines {}", names.join(",")));
         }
     }
+
     if let Some(study) = project.model_of(work.manifest).study()
         && study.is_imported()
     {
@@ -118,6 +125,7 @@ fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<Strin
     let data = own_data::arguments(project, request)?.into_iter();
     let mut paths: Vec<PathBuf> = data.map(|argument| argument.path.into()).collect();
     paths.extend(request.with.iter().map(|with| with.path.clone()));
+
     let current = std::env::current_dir().unwrap_or_default();
     let entrants = request.entries.iter().flat_map(Entrants::all);
     for entry in entrants.filter_map(|entrant| Entry::find(&entrant.id)) {
@@ -132,6 +140,7 @@ fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<Strin
             );
         }
     }
+
     let mut files = variant::files(request);
     files.extend(
         paths

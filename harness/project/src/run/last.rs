@@ -28,7 +28,9 @@ impl Project {
         if !is_own || request.out.is_some() {
             return None;
         }
-        let (root, store) = (&self.root, self.store());
+
+        let root = &self.root;
+        let store = self.store();
         let program = fs::metadata(std::env::current_exe().ok()?).ok()?;
         let mut facts = format!("{} {:?}", program.len(), program.modified().ok()?);
         facts += &processor();
@@ -36,6 +38,7 @@ impl Project {
             // The run compares its verdicts with those in Git.
             facts += &committed_hash(root, &format!("reports/{}", size.name()));
         }
+
         let mut reads = vec![
             self.datasets(),
             root.join("reports"),
@@ -46,12 +49,14 @@ impl Project {
             reads.extend(manifest_paths(&manifest)?);
             reads.push(manifest.with_file_name("EXAMPLE.md"));
         }
+
         let mut writes: Vec<PathBuf> = ["README.md", "ARTIFACT.md", "docs", "reports/README.md"]
             .map(|page| root.join(page))
             .into();
         writes.push(self.own_reports(size));
         writes.push(store.join("tables").join(size.name()));
         writes.extend(papers.iter().map(|paper| latest::note(self, paper.slug)));
+
         let command = format!("{:?}", (size, &request.papers, style));
         let name = &blake3::hash(command.as_bytes()).to_hex()[..12];
         LastRun::look(store.join("last-run").join(name), facts, reads, writes)

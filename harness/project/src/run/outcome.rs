@@ -158,11 +158,13 @@ impl PaperRun {
         let Some(spec) = self.manifest.experiment(&test.experiment) else {
             return false;
         };
+
         let is_replaced = |name: &str| self.replaced.iter().any(|own| own == name);
         let Some(runner) = self.paper.runner(&spec.runs) else {
             // An external worker may read any dataset that its experiment declares.
             return spec.datasets.iter().any(|name| is_replaced(name));
         };
+
         let mut points = grid::points(spec, self.size).into_iter();
         points.any(|point| {
             test.select.takes(&point)
@@ -179,12 +181,17 @@ impl PaperRun {
     /// Returns the claims whose verdict differs from the committed one: id, before, now. Claims
     /// that a variant cannot test do not count.
     pub fn changed_verdicts(&self) -> Vec<(&str, &str, &'static str)> {
-        let changed = self.claims.iter().filter_map(|finding| {
-            let (before, now) = (self.committed.get(&finding.claim)?, finding.verdict.name());
-            let counts = self.is_own || finding.verdict != Verdict::Untested;
-            (before != now && counts).then_some((finding.claim.as_str(), before.as_str(), now))
-        });
-        changed.collect()
+        let mut changed = Vec::new();
+        for finding in &self.claims {
+            let now = finding.verdict.name();
+            if let Some(before) = self.committed.get(&finding.claim)
+                && before != now
+                && (self.is_own || finding.verdict != Verdict::Untested)
+            {
+                changed.push((finding.claim.as_str(), before.as_str(), now));
+            }
+        }
+        changed
     }
 }
 

@@ -22,8 +22,12 @@ impl Destination<'_> {
     /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace
     /// committed results.
     pub(super) fn report_folder(&self, model: &Model<'_>, table: &RunTable) -> PathBuf {
-        let (project, size, slug) = (self.project, self.request.size, &model.paper.slug);
-        let (folder, runs) = (self.folder.join(slug), table.runs());
+        let project = self.project;
+        let size = self.request.size;
+        let slug = &model.paper.slug;
+        let folder = self.folder.join(slug);
+
+        let runs = table.runs();
         let incomplete = runs.iter().filter(|run| !has_result(&run.outcome)).count();
         // A gap in a user's table is part of its data.
         let is_table = model.study().is_some_and(Study::is_imported) && incomplete < runs.len();
@@ -32,10 +36,12 @@ impl Destination<'_> {
         if incomplete == 0 || is_table || !is_own {
             return folder;
         }
+
         let committed = Report::read(&committed_folder(project, size, slug));
         if !committed.is_ok_and(|report| loses_results(slug, &report, table)) {
             return folder;
         }
+
         let failed = runs
             .iter()
             .filter(|run| matches!(run.outcome, Outcome::Failed { .. }));
@@ -64,6 +70,7 @@ impl Destination<'_> {
         let Some(folder) = previous.filter(|folder| !is_repeated(slug, folder, results)) else {
             return Ok(());
         };
+
         let mut number = 1;
         let kept = loop {
             let kept = format!("{name}.{number}");
@@ -73,6 +80,7 @@ impl Destination<'_> {
             }
             number += 1;
         };
+
         let copy = self
             .project
             .scratch(self.request.size)
@@ -84,6 +92,7 @@ impl Destination<'_> {
             self.tables_folder(slug).join(PROVENANCE_FILE),
             copy.join(PROVENANCE_FILE),
         ));
+
         self.project.warn(&format!(
             "the results of {slug} differ from the previous run named `{name}`, which is kept as `{kept}`; \
              `{} compare {kept} {name}` shows the changes",
@@ -98,20 +107,27 @@ fn is_repeated(slug: &str, folder: &Path, results: &Results<'_>) -> bool {
     let Ok(earlier) = Report::read(folder) else {
         return true;
     };
-    let digests = |report: &Report| -> BTreeSet<(Cell, String)> {
-        let finished = report.cells.iter().filter(|row| has_result(&row.outcome));
-        finished
-            .map(|row| (row.cell(slug), row.digest.clone()))
-            .collect()
-    };
-    let (before, now) = (digests(&earlier), digests(&results.report));
+
+    let before = finished_cells(slug, &earlier);
+    let now = finished_cells(slug, &results.report);
     if before.len() < earlier.cells.len() {
         return before.is_subset(&now);
     }
+
     let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
     let document: Value = serde_json::from_str(&text).unwrap_or_default();
     let mut claims = document["claims"].as_array().into_iter().flatten();
     before == now && claims.all(|old| results.claims.iter().any(|new| is_same_claim(old, new)))
+}
+
+/// Returns the cells that have a result, with its digest.
+fn finished_cells<'a>(slug: &str, report: &'a Report) -> BTreeSet<(Cell, &'a str)> {
+    report
+        .cells
+        .iter()
+        .filter(|row| has_result(&row.outcome))
+        .map(|row| (row.cell(slug), row.digest.as_str()))
+        .collect()
 }
 
 /// Returns whether an entry of `claims.json` has the id, the verdict and the estimates of a claim.
@@ -137,12 +153,15 @@ fn loses_results(slug: &str, report: &Report, table: &RunTable) -> bool {
         .iter()
         .partition(|row| has_result(&row.outcome));
     let gaps: BTreeSet<Cell> = gaps.iter().map(|row| row.cell(slug)).collect();
-    let runs = table.runs().iter();
-    let is_empty = !runs.clone().any(|run| has_result(&run.outcome));
-    let affected: BTreeSet<&str> = runs
+
+    let is_empty = !table.runs().iter().any(|run| has_result(&run.outcome));
+    let affected: BTreeSet<&str> = table
+        .runs()
+        .iter()
         .filter(|run| !has_result(&run.outcome) && !gaps.contains(&run.cell))
         .map(|run| run.cell.experiment.as_str())
         .collect();
+
     results.iter().any(|row| {
         let is_lost = table
             .get(&row.cell(slug))

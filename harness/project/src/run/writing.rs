@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::manifest::Model;
+use harness_core::manifest::{Model, Study};
 use harness_core::{RunTable, Size};
 use harness_engine::{Execution, join};
 use harness_report::{
-    Context, JudgedClaim, Origin, Report, ReportError, Results, TypedResults, Variant,
-    write_parquet,
+    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, write_parquet,
 };
 
 use super::destination::Destination;
@@ -40,111 +39,202 @@ impl Destination<'_> {
     /// Writes a paper's report and its Parquet tables in parallel.
     pub(super) fn write(
         &self,
-        (selected, model): (&Selected, &Model<'_>),
+        selected: &Selected,
+        model: &Model<'_>,
         root_seed: u64,
         execution: &Execution,
     ) -> Result<WrittenReport> {
-        let paper = &selected.paper;
-        let (slug, size) = (paper.slug, self.request.size);
         let empty = RunTable::default();
-        let table = execution.tables.get(slug).unwrap_or(&empty);
-        let folder = self.report_folder(model, table);
-        let report = || {
-            let context = if self.is_committed {
-                context(self.project, model, size)?
-            } else {
-                Context {
-                    is_changed_grid: selected.is_changed,
-                    ..Context::default()
-                }
-            };
-            let results = Results::measure(model, paper.checks, size, table, &context);
-            self.keep_named(slug, &results)?;
-            let is_own = self.is_committed && folder.starts_with(&self.folder);
-            let kept =
-                || native::confirmed(self.project, (model, &results), table, (&folder, &context));
-            let kept = is_own.then(kept).flatten();
-            let is_kept = kept.is_some();
-            let mut results = kept.unwrap_or(results);
-            let origin = if is_own {
-                committed_origin(self.project, &folder, slug, size)
-            } else {
-                Origin {
-                    command: variant::command(self.project, slug, self.request),
-                    root_seed,
-                    also: None,
-                    method: methodology_link(self.project, &folder),
-                }
-            };
-            let (answer, reference) = if let Some(variant) = self.variants.get(slug) {
-                for sweep in &variant.sweeps {
-                    if let Some(spec) = model.experiment(&sweep.experiment) {
-                        sweep.collect(spec, size, table, &mut results.report);
-                    }
-                }
-                self.write_variant(variant, (&results.typed(model), table), &origin, &folder)?
-            } else {
-                results
-                    .typed(model)
-                    .write(&folder, &origin, context.other_seeds.as_deref())?;
-                (Vec::new(), None)
-            };
-            if is_own && !is_kept {
-                native::write_samples(&results, table, &folder, self.mixed.contains(&slug))?;
-            }
-            anyhow::Ok((results.report, results.claims, answer, reference, is_kept))
-        };
-        let tables = || match model.study() {
-            // The user has these numbers as a table already. A named run must outlast an edit of it.
-            Some(study) if study.is_imported() && self.request.name.is_none() => Ok(()),
-            _ => {
-                let folder = self.tables_folder(slug);
-                write_parquet(&folder, table)?;
-                write_runs(self.project, (selected, root_seed), table, &folder)
-            }
-        };
-        let (tables, results) = join(tables, report);
-        let (report, findings, answer, reference, is_kept) = results?;
-        Ok(WrittenReport {
+        let runs = execution.tables.get(selected.paper.slug).unwrap_or(&empty);
+        let folder = &self.report_folder(model, runs);
+        let writer = ReportWriter {
+            destination: self,
+            selected,
+            model,
+            root_seed,
+            runs,
             folder,
-            report,
-            findings,
+        };
+
+        let (tables, report) = join(|| writer.write_tables(), || writer.write_report());
+        Ok(WrittenReport { tables, ..report? })
+    }
+}
+
+/// One paper's runs, and the folder of their report.
+struct ReportWriter<'a> {
+    destination: &'a Destination<'a>,
+    selected: &'a Selected,
+    model: &'a Model<'a>,
+    root_seed: u64,
+    runs: &'a RunTable,
+    folder: &'a Path,
+}
+
+impl ReportWriter<'_> {
+    /// Measures and judges the claims, and writes the CSV files, figures and pages.
+    fn write_report(&self) -> Result<WrittenReport> {
+        let Self {
+            destination,
+            model,
+            runs,
+            folder,
+            ..
+        } = *self;
+        let paper = &self.selected.paper;
+
+        let context = self.context()?;
+        let mut results = Results::measure(
+            model,
+            paper.checks,
+            destination.request.size,
+            runs,
+            &context,
+        );
+        destination.keep_named(paper.slug, &results)?;
+
+        // With native arithmetic, an equivalent report from another processor keeps its numbers.
+        let is_own = destination.is_own(folder);
+        let mut is_kept = false;
+        if is_own
+            && let Some(kept) = native::equivalent_report(
+                destination.project,
+                model,
+                &results,
+                runs,
+                folder,
+                &context,
+            )
+        {
+            results = kept;
+            is_kept = true;
+        }
+
+        let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
+            self.write_variant(variant, &mut results)?
+        } else {
+            results
+                .typed(model)
+                .write(folder, &self.origin(), context.other_seeds.as_deref())?;
+            (Vec::new(), None)
+        };
+        if is_own && !is_kept {
+            native::write_samples(
+                &results,
+                runs,
+                folder,
+                destination.mixed.contains(&paper.slug),
+            )?;
+        }
+
+        Ok(WrittenReport {
+            folder: folder.to_owned(),
+            report: results.report,
+            findings: results.claims,
             answer,
             reference,
             is_kept,
-            tables,
+            tables: Ok(()),
         })
     }
 
-    /// Writes the report of a variant, with the published one of the same size as its reference.
+    /// Returns the other results to which the report refers.
+    fn context(&self) -> Result<Context> {
+        if self.destination.is_committed {
+            return context(
+                self.destination.project,
+                self.model,
+                self.destination.request.size,
+            );
+        }
+        Ok(Context {
+            is_changed_grid: self.selected.is_changed,
+            ..Context::default()
+        })
+    }
+
+    /// Returns the command, seed and links that the pages show.
+    fn origin(&self) -> Origin {
+        let Destination {
+            project, request, ..
+        } = self.destination;
+        let slug = self.selected.paper.slug;
+        if self.destination.is_own(self.folder) {
+            return committed_origin(project, self.folder, slug, request.size);
+        }
+
+        Origin {
+            command: variant::command(project, slug, request),
+            root_seed: self.root_seed,
+            also: None,
+            method: methodology_link(project, self.folder),
+        }
+    }
+
+    /// Writes the report of a variant. Returns the answer about the user's table, and the committed results of that size.
     fn write_variant(
         &self,
         variant: &Variant,
-        (results, runs): (&TypedResults<'_>, &RunTable),
-        origin: &Origin,
-        folder: &Path,
+        results: &mut Results<'_>,
     ) -> Result<(Vec<String>, Option<Reference>)> {
-        let (slug, size) = (&results.manifest.paper.slug, self.request.size);
-        let mut original = self.project.parsed_one(slug)?.model;
-        let has_answer = self.request.has_all_claims() && size != Size::Smoke;
-        if has_answer {
-            original = with_full_size(self.project, &original, size).into();
+        let Destination {
+            project, request, ..
+        } = self.destination;
+        let slug = self.selected.paper.slug;
+        let size = request.size;
+        for sweep in &variant.sweeps {
+            if let Some(spec) = self.model.experiment(&sweep.experiment) {
+                sweep.collect(spec, size, self.runs, &mut results.report);
+            }
         }
-        let published = self.project.reports(size).join(slug);
+        let results = results.typed(self.model);
+
+        let mut original = project.parsed_one(slug)?.model;
+        let has_answer = request.has_all_claims() && size != Size::Smoke;
+        if has_answer {
+            original = with_full_size(project, &original, size).into();
+        }
+
         // A missing or damaged reference must not cost the user their own report.
-        let report = Report::read(&published).ok();
-        let committed = report.map(|it| Results::judge(&original, size, it, &Context::default()));
+        let committed = Report::read(&project.reports(size).join(slug))
+            .ok()
+            .map(|report| Results::judge(&original, size, report, &Context::default()));
         let reference = committed.as_ref().map(|committed| Reference {
             answer: committed.typed(&original).conclusion().headline(),
             statements: committed.typed(&original).statements(),
             claims: committed.claims.clone(),
         });
+
         let mut variant = variant.clone();
         if has_answer && !results.claims.is_empty() {
-            let answer = reference.as_ref().map(|it| it.answer.clone());
-            variant.holds = Some((results.answer(), answer));
+            let committed_answer = reference.as_ref().map(|reference| reference.answer.clone());
+            variant.holds = Some((results.answer(), committed_answer));
         }
-        let answer = variant.write((results, runs), committed.as_ref(), origin, folder)?;
+        let answer = variant.write(
+            (&results, self.runs),
+            committed.as_ref(),
+            &self.origin(),
+            self.folder,
+        )?;
         Ok((answer, reference))
+    }
+
+    /// Writes every recorded value into the cache.
+    fn write_tables(&self) -> Result<(), ReportError> {
+        // The user has these numbers as a table already. A named run must outlast an edit of it.
+        if self.model.study().is_some_and(Study::is_imported)
+            && self.destination.request.name.is_none()
+        {
+            return Ok(());
+        }
+
+        let folder = self.destination.tables_folder(self.selected.paper.slug);
+        write_parquet(&folder, self.runs)?;
+        write_runs(
+            self.destination.project,
+            (self.selected, self.root_seed),
+            self.runs,
+            &folder,
+        )
     }
 }

@@ -26,7 +26,7 @@ pub(super) fn of_report(
     size: Size,
     report: &Report,
 ) -> Result<Option<Vec<Change>>> {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     if paper.model.study().is_some_and(Study::is_imported) {
         return of_table(project, paper, size, report).map(Some);
@@ -68,7 +68,7 @@ fn of_table(
     let mut fresh = measure(paper, size, &read(project, &engine, &plan)?);
 
     // An earlier release may have written the report, with other tables and figures.
-    if RecordFile::read(&committed_folder(project, size, paper.paper.slug))?.is_none() {
+    if RecordFile::read(&committed_folder(project, size, paper.slug()))?.is_none() {
         fresh.tables.clear();
         fresh.figures.clear();
     }

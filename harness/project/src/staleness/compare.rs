@@ -90,10 +90,9 @@ fn differing<T: PartialEq>(
     before: &BTreeMap<String, T>,
     now: &BTreeMap<String, T>,
 ) -> impl Iterator<Item = String> {
-    let keys: BTreeSet<&String> = before.keys().chain(now.keys()).collect();
+    let mut keys: BTreeSet<String> = before.keys().chain(now.keys()).cloned().collect();
+    keys.retain(|key| before.get(key) != now.get(key));
     keys.into_iter()
-        .filter(|key| before.get(*key) != now.get(*key))
-        .cloned()
 }
 
 /// Returns the keys that both maps have, with different values.

@@ -19,7 +19,7 @@ pub(crate) fn describe(
     recorded: &Record,
     report: &Report,
 ) -> Record {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let mut current = Record {
         cells: by_experiment(expected_cells(&paper.model, size, &report.measurements)),
         definition: Definition::of(&paper.model, size),

@@ -48,7 +48,7 @@ pub(super) fn read_by(
         let read = traced.keys().filter(|name| !name.ends_with('/'));
         names.extend(read.map(|name| name.trim_end_matches("/**").to_owned()));
     } else {
-        let program = project.papers.program(paper.paper.slug)?;
+        let program = project.papers.program(paper.slug())?;
         names.extend((**program).as_ref().unlisted_names(&project.store()));
     }
     Some(digest_all(project, paper, &folder, names))
@@ -60,7 +60,7 @@ fn program_folder(project: &Project, paper: &ParsedPaper) -> Option<PathBuf> {
         return None;
     }
 
-    let mut folder = project.papers.folder(paper.paper.slug);
+    let mut folder = project.papers.folder(paper.slug());
     folder.extend(study.map(|study| &study.folder));
     Some(folder)
 }
@@ -72,7 +72,7 @@ fn digest_all(
     folder: &Path,
     names: Vec<String>,
 ) -> FileDigests {
-    let home = project.papers.folder(paper.paper.slug);
+    let home = project.papers.folder(paper.slug());
     let manifest_files: Vec<PathBuf> = split_files(paper.paper.manifest)
         .iter()
         .filter_map(|(name, _)| home.join(name).canonicalize().ok())

@@ -23,7 +23,7 @@ use crate::reports::committed::committed_folder;
 
 /// Discards the answers about a paper. `check` starts with this, so that it relies on no earlier command.
 pub(crate) fn forget(project: &Project, paper: &ParsedPaper) {
-    full_size(project).remove(paper.paper.slug);
+    full_size(project).remove(paper.slug());
     for size in COMMITTED {
         drop(fs::remove_file(smoke_path(project, paper, size)));
         drop(fs::remove_file(current_path(project, paper, size)));
@@ -72,7 +72,7 @@ pub(super) fn smoke_results(
 
 /// Returns whether the build identifies a paper's code. A worker may read any file.
 fn has_known_code(project: &Project, paper: &ParsedPaper) -> bool {
-    paper.model.worker.is_none() && project.config.facts.of_paper(paper.paper.slug).is_some()
+    paper.model.worker.is_none() && project.config.facts.of_paper(paper.slug()).is_some()
 }
 
 fn smoke_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
@@ -80,7 +80,7 @@ fn smoke_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
 }
 
 fn current_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let has_full_size = committed_folder(project, Size::Paper, slug).is_dir();
     // The code that evaluates claims is in no source digest.
@@ -105,11 +105,7 @@ fn current_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
 /// Hashes the build, the datasets and the manifest.
 fn hash_inputs(project: &Project, paper: &ParsedPaper, size: Size) -> blake3::Hasher {
     let facts = project.config.facts;
-    let build = (
-        facts.of_paper(paper.paper.slug),
-        facts.toolchain,
-        processor(),
-    );
+    let build = (facts.of_paper(paper.slug()), facts.toolchain, processor());
 
     let datasets: BTreeSet<&String> = paper
         .model

@@ -45,7 +45,7 @@ pub(crate) fn report_changes(
     size: Size,
     stamp: Stamp,
 ) -> Result<Vec<Change>> {
-    let folder = committed_folder(project, size, paper.paper.slug);
+    let folder = committed_folder(project, size, paper.slug());
     // The reports that a program embeds were checked against its code.
     if project.is_release() || !folder.is_dir() {
         return Ok(Vec::new());
@@ -55,9 +55,9 @@ pub(crate) fn report_changes(
     }
 
     let report = Report::read(&folder)?;
-    let mut recorded = Record::read(&folder, paper.paper.slug)?.with_cells(&paper.model, &report);
+    let mut recorded = Record::read(&folder, paper.slug())?.with_cells(&paper.model, &report);
     let mut current = current::describe(project, paper, size, &recorded, &report);
-    if committed_folder(project, Size::Paper, paper.paper.slug).is_dir() {
+    if committed_folder(project, Size::Paper, paper.slug()).is_dir() {
         current.results = current::smoke_results(project, paper, size)?;
     } else {
         (recorded.results, current.results) =

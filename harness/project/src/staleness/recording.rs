@@ -51,7 +51,7 @@ fn quick_smoke_results(
     paper: &ParsedPaper,
     runs: &RunTable,
 ) -> Result<SmokeDigests> {
-    if committed_folder(project, Size::Paper, paper.paper.slug).is_dir() {
+    if committed_folder(project, Size::Paper, paper.slug()).is_dir() {
         return current::smoke_results(project, paper, Size::Quick);
     }
     Ok(memo::smoke_results(project, paper, Size::Quick, runs)?.for_quick_report(&paper.model))

@@ -40,53 +40,69 @@ enum ChangeKind {
 impl ManifestChange {
     /// Parses all changes of a request.
     pub(crate) fn from_request(request: &RunRequest, data: &[DataArgument]) -> Result<Vec<Self>> {
-        let sets = request.set.iter().map(|text| {
-            let flag = format!("--set {text}");
-            let Some((name, values)) = text
-                .split_once('=')
-                .filter(|(_, values)| !values.is_empty())
-            else {
-                return usage_error(format!("{flag}: expected AXIS=V1,V2"));
+        let sets = request
+            .set
+            .iter()
+            .map(|text| Self::parse_set(text, &request.set));
+        let cases = request.case.iter().map(|text| Self::parse_case(text));
+        let mut changes: Vec<Self> = sets.chain(cases).collect::<Result<_>>()?;
+        changes.extend(data.iter().map(|given| Self {
+            flag: format!("--data {}", given.argument),
+            experiment: None,
+            kind: ChangeKind::Data(given.name.clone()),
+        }));
+        Ok(changes)
+    }
+
+    /// Parses `[EXPERIMENT.]AXIS=V1,V2`, which is one of `all`.
+    fn parse_set(text: &str, all: &[String]) -> Result<Self> {
+        let flag = format!("--set {text}");
+        let Some((name, values)) = text
+            .split_once('=')
+            .filter(|(_, values)| !values.is_empty())
+        else {
+            return usage_error(format!("{flag}: expected AXIS=V1,V2"));
+        };
+
+        let prefix = format!("{name}=");
+        if all
+            .iter()
+            .filter(|other| other.starts_with(&prefix))
+            .count()
+            > 1
+        {
+            return usage_error(format!(
+                "{flag}: `{name}` is set twice; list the values together: {name}=V1,V2"
+            ));
+        }
+
+        let (experiment, axis) = split_experiment(name);
+        Ok(Self {
+            flag,
+            experiment,
+            kind: ChangeKind::Values(axis.to_owned(), split(values)),
+        })
+    }
+
+    /// Parses `[EXPERIMENT.]AXIS=V,AXIS=V`.
+    fn parse_case(text: &str) -> Result<Self> {
+        let flag = format!("--case {text}");
+        let mut experiment = None;
+        let mut case = BTreeMap::new();
+        for pair in split(text) {
+            let Some((name, value)) = pair.split_once('=') else {
+                return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
             };
-            let (experiment, axis) = split_experiment(name);
-            let is_same =
-                |other: &&String| other.split_once('=').is_some_and(|(own, _)| own == name);
-            if request.set.iter().filter(is_same).count() > 1 {
-                return usage_error(format!(
-                    "{flag}: `{name}` is set twice; list the values together: {name}=V1,V2"
-                ));
-            }
-            Ok(Self {
-                flag,
-                experiment,
-                kind: ChangeKind::Values(axis.to_owned(), split(values)),
-            })
-        });
-        let cases = request.case.iter().map(|text| {
-            let flag = format!("--case {text}");
-            let (mut experiment, mut case) = (None, BTreeMap::new());
-            for pair in split(text) {
-                let Some((name, value)) = pair.split_once('=') else {
-                    return usage_error(format!("{flag}: expected AXIS=V,AXIS=V"));
-                };
-                let (own, axis) = split_experiment(name);
-                experiment = experiment.or(own);
-                case.insert(axis.to_owned(), value.to_owned());
-            }
-            Ok(Self {
-                flag,
-                experiment,
-                kind: ChangeKind::Case(case),
-            })
-        });
-        let data = data.iter().map(|given| {
-            Ok(Self {
-                flag: format!("--data {}", given.argument),
-                experiment: None,
-                kind: ChangeKind::Data(given.name.clone()),
-            })
-        });
-        sets.chain(cases).chain(data).collect()
+            let (named_experiment, axis) = split_experiment(name);
+            experiment = experiment.or(named_experiment);
+            case.insert(axis.to_owned(), value.to_owned());
+        }
+
+        Ok(Self {
+            flag,
+            experiment,
+            kind: ChangeKind::Case(case),
+        })
     }
 
     /// Returns the dataset that is replaced, if any.
@@ -106,6 +122,7 @@ impl ManifestChange {
             let is_requested = exists || request.papers.len() == 1;
             return is_requested.then(|| name.clone()).into_iter().collect();
         }
+
         let is_requested = |spec: &&ExperimentSpec| named.is_none_or(|name| spec.name == *name);
         let specs = manifest
             .experiments
@@ -172,50 +189,62 @@ impl ManifestChange {
         applied.or_else(|message| usage_error(format!("{}: {message}", self.flag)))
     }
 
-    /// Fails with the reason why the change fits no selected experiment.
-    pub(crate) fn unused(
+    /// Says why the change fits no selected experiment.
+    pub(crate) fn explain_unused(
         &self,
         project: &Project,
         papers: &[LoadedPaper],
         size: Size,
-    ) -> Result<()> {
-        let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
-        let flag = &self.flag;
-        let axis = match &self.kind {
-            ChangeKind::Values(axis, _) => axis.as_str(),
-            ChangeKind::Case(case) => case.keys().next().map_or("", String::as_str),
-            ChangeKind::Data(name) => {
-                let known: BTreeSet<&str> = specs
-                    .flat_map(|spec| &spec.datasets)
-                    .map(String::as_str)
-                    .collect();
-                let known: Vec<&str> = known.into_iter().collect();
-                return usage_error(if known.contains(&name.as_str()) {
-                    format!(
-                        "{flag}: no selected experiment reads `{name}` at size {word}",
-                        word = size.word()
-                    )
-                } else {
-                    format!("{flag}: {}", unknown("dataset", name, &known))
-                });
+    ) -> String {
+        let problem = match &self.kind {
+            ChangeKind::Data(name) => explain_unread_dataset(papers, name, size),
+            _ if self.experiment.is_some() => "no selected paper has such an experiment".to_owned(),
+            ChangeKind::Values(axis, _) => explain_unused_axis(project, papers, axis, size),
+            ChangeKind::Case(case) => {
+                let axis = case.keys().next().map_or("", String::as_str);
+                explain_unused_axis(project, papers, axis, size)
             }
         };
-        if self.experiment.is_none()
-            && let Some(problem) = only_at_larger_size(papers, axis, size)
-        {
-            return usage_error(format!("{flag}: {problem}"));
-        }
-        let known: BTreeSet<&str> = specs.flat_map(ExperimentSpec::axis_names).collect();
-        match (&self.experiment, known.contains(&axis)) {
-            (None, false) => {
-                let problem = unknown_axis(project, papers, axis, &known);
-                usage_error(format!("{flag}: {problem}"))
-            }
-            (None, true) => usage_error(format!("{flag}: no experiment has such cases")),
-            (Some(_), _) => {
-                usage_error(format!("{flag}: no selected paper has such an experiment"))
-            }
-        }
+        format!("{}: {problem}", self.flag)
+    }
+}
+
+fn explain_unread_dataset(papers: &[LoadedPaper], name: &str, size: Size) -> String {
+    let known: BTreeSet<&str> = papers
+        .iter()
+        .flat_map(|paper| &paper.manifest.experiments)
+        .flat_map(|spec| &spec.datasets)
+        .map(String::as_str)
+        .collect();
+    if known.contains(name) {
+        format!(
+            "no selected experiment reads `{name}` at size {}",
+            size.word()
+        )
+    } else {
+        unknown("dataset", name, &Vec::from_iter(known))
+    }
+}
+
+fn explain_unused_axis(
+    project: &Project,
+    papers: &[LoadedPaper],
+    axis: &str,
+    size: Size,
+) -> String {
+    if let Some(problem) = only_at_larger_size(papers, axis, size) {
+        return problem;
+    }
+
+    let known: BTreeSet<&str> = papers
+        .iter()
+        .flat_map(|paper| &paper.manifest.experiments)
+        .flat_map(ExperimentSpec::axis_names)
+        .collect();
+    if known.contains(axis) {
+        "no experiment has such cases".to_owned()
+    } else {
+        unknown_axis(project, papers, axis, &known)
     }
 }
 
@@ -246,89 +275,176 @@ pub(crate) fn apply_changes(
     if changes.is_empty() && request.with.is_none() {
         return Ok(Some(original.manifest.clone()));
     }
-    let (size, paper) = (request.size, &original.paper);
-    let mut base = match &request.with {
-        Some(with) => {
-            let whole = with.apply_to(project, paper)?;
-            whole.requested(&request.named_experiments(&whole))
-        }
-        None => original.manifest.clone(),
-    };
-    // A race keeps its other problems, and a study has no datasets.
-    let is_paper = *project.model_of(&base).kind() == ManifestKind::Paper;
-    let datasets = changes.iter().filter_map(ManifestChange::dataset);
-    let datasets: Vec<String> = datasets.filter(|_| is_paper).collect();
-    let paper_experiments = base.experiments.len();
-    add_own_experiment(&mut base, paper, request, &datasets);
-    check_experiment(&base, request)?;
-    let is_reader = |name: &String| {
-        let spec = base.experiment(name);
-        spec.is_some_and(|spec| reads_any(paper, spec, size, &datasets))
-    };
-    let mut touched: BTreeSet<String> = BTreeSet::new();
-    if let Some(with) = &request.with {
-        touched.extend(with.affected_experiments(&base));
-    }
-    // The experiments that the user's file or values are meant for.
-    let mut chosen = touched.clone();
-    let question = base
-        .experiments
-        .get(paper_experiments)
-        .map(|spec| &spec.name);
-    let mut manifest = base.clone();
+
+    let mut editor = ManifestEditor::new(project, original, request, changes)?;
     let mut is_touched = changes.is_empty();
-    for (change, used) in changes.iter().zip(used) {
-        let mut names = change.experiments(paper, &base, request);
+    for (change, is_used) in changes.iter().zip(used) {
+        let has_applied = editor.apply(project, change)?;
+        *is_used |= has_applied;
+        is_touched |= has_applied;
+    }
+    Ok(is_touched.then(|| editor.finish()))
+}
+
+/// One paper's manifest, while a request's changes are applied to it.
+struct ManifestEditor<'a> {
+    original: &'a LoadedPaper,
+    request: &'a RunRequest,
+    /// The manifest with the user's file, before any axis is changed.
+    base: Manifest,
+    manifest: Manifest,
+    /// Whether it is neither a race nor a study.
+    is_paper: bool,
+    /// The datasets that the user's tables replace.
+    datasets: Vec<String>,
+    /// The experiment of `[own-data]`, which answers the paper's question about the user's table.
+    question: Option<String>,
+    /// The experiments that a change has touched.
+    touched: BTreeSet<String>,
+    /// The experiments that a change has touched without touching the question too.
+    chosen: BTreeSet<String>,
+}
+
+impl<'a> ManifestEditor<'a> {
+    /// Applies `--with`, and adds the experiment for the user's table.
+    fn new(
+        project: &Project,
+        original: &'a LoadedPaper,
+        request: &'a RunRequest,
+        changes: &[ManifestChange],
+    ) -> Result<Self> {
+        let mut base = match &request.with {
+            Some(with) => {
+                let whole = with.apply_to(project, &original.paper)?;
+                whole.requested(&request.named_experiments(&whole))
+            }
+            None => original.manifest.clone(),
+        };
+
+        // A race keeps its other problems, and a study has no datasets.
+        let is_paper = *project.model_of(&base).kind() == ManifestKind::Paper;
+        let mut datasets = Vec::new();
+        if is_paper {
+            datasets.extend(changes.iter().filter_map(ManifestChange::dataset));
+        }
+
+        let question_index = base.experiments.len();
+        add_own_experiment(&mut base, &original.paper, request, &datasets);
+        let question = base
+            .experiments
+            .get(question_index)
+            .map(|spec| spec.name.clone());
+        check_experiment(&base, request)?;
+
+        let touched: BTreeSet<String> = request
+            .with
+            .iter()
+            .flat_map(|with| with.affected_experiments(&base))
+            .collect();
+        Ok(Self {
+            original,
+            request,
+            manifest: base.clone(),
+            base,
+            is_paper,
+            datasets,
+            question,
+            chosen: touched.clone(),
+            touched,
+        })
+    }
+
+    fn reads_users_table(&self, experiment: &str) -> bool {
+        self.base.experiment(experiment).is_some_and(|spec| {
+            reads_any(
+                &self.original.paper,
+                spec,
+                self.request.size,
+                &self.datasets,
+            )
+        })
+    }
+
+    /// Applies a change to the experiments that it is meant for. Returns whether there are any.
+    fn apply(&mut self, project: &Project, change: &ManifestChange) -> Result<bool> {
+        let mut names = change.experiments(&self.original.paper, &self.base, self.request);
         // Beside `--data`, other values are meant for the experiments on those data.
-        if change.experiment.is_none() && names.iter().any(is_reader) {
-            names.retain(is_reader);
+        if change.experiment.is_none() && names.iter().any(|name| self.reads_users_table(name)) {
+            names.retain(|name| self.reads_users_table(name));
         }
-        if question.is_none_or(|question| !names.contains(question)) {
-            chosen.extend(names.iter().cloned());
+        if self
+            .question
+            .as_ref()
+            .is_none_or(|question| !names.contains(question))
+        {
+            self.chosen.extend(names.iter().cloned());
         }
-        for name in names {
-            change.check_axis(project, original, &manifest, &name)?;
-            change.apply(&mut manifest, size, &name)?;
-            touched.insert(name);
-            (*used, is_touched) = (true, true);
+
+        for name in &names {
+            change.check_axis(project, self.original, &self.manifest, name)?;
+            change.apply(&mut self.manifest, self.request.size, name)?;
+            self.touched.insert(name.clone());
         }
+        Ok(!names.is_empty())
     }
-    if !is_touched {
-        return Ok(None);
-    }
-    let only = request.experiment.as_deref();
-    if touched.iter().any(is_reader) {
-        let mut kept = touched.clone();
-        kept.retain(|name| only.is_none_or(|only| only == name));
-        let with = request.with.iter();
-        let users_claims = with.flat_map(|with| with.extends.claims.clone()).collect();
-        keep_readers(
-            &mut manifest,
-            (paper, size),
-            &datasets,
-            (&kept, &users_claims),
-        );
-    }
-    if let Some(question) = question {
-        touched.retain(|name| {
-            name == question || chosen.contains(name) || !is_own_comparison(&base, name)
+
+    /// Restricts the manifest to the touched experiments, and adapts its figures and claims to the new grids.
+    fn finish(mut self) -> Manifest {
+        self.focus_on_users_table();
+        let Self {
+            request,
+            mut manifest,
+            touched,
+            ..
+        } = self;
+        let size = request.size;
+
+        // The figures of a race, a study or a user's table are chosen by their own rules.
+        if self.is_paper && request.is_sweep() && self.datasets.is_empty() {
+            for spec in &mut manifest.experiments {
+                if touched.contains(&spec.name) {
+                    show_every_value(spec, &request.swept_axes(spec), size);
+                }
+            }
+        }
+
+        judge_apart(&self.base, &mut manifest, size);
+        restrict(&mut manifest, |name| {
+            let is_touched = touched.is_empty() || touched.contains(name);
+            is_touched && request.experiment.as_ref().is_none_or(|only| only == name)
         });
+        leave_untested(&mut manifest, size);
+        drop_controls(&mut manifest, &self.original.paper, size);
+        manifest
     }
-    // The figures of a race, a study or a user's table are chosen by their own rules.
-    let has_sweep = is_paper && request.is_sweep() && datasets.is_empty();
-    for spec in &mut manifest.experiments {
-        if has_sweep && touched.contains(&spec.name) {
-            show_every_value(spec, &request.swept_axes(spec), size);
+
+    /// Drops the cells that do not read the user's table, and the comparisons that would compete with the question.
+    fn focus_on_users_table(&mut self) {
+        let request = self.request;
+        if self.touched.iter().any(|name| self.reads_users_table(name)) {
+            let mut kept = self.touched.clone();
+            kept.retain(|name| request.experiment.as_ref().is_none_or(|only| only == name));
+            let users_claims = request
+                .with
+                .iter()
+                .flat_map(|with| with.extends.claims.clone())
+                .collect();
+            keep_readers(
+                &mut self.manifest,
+                (&self.original.paper, request.size),
+                &self.datasets,
+                (&kept, &users_claims),
+            );
+        }
+
+        if let Some(question) = &self.question {
+            self.touched.retain(|name| {
+                name == question
+                    || self.chosen.contains(name)
+                    || !is_own_comparison(&self.base, name)
+            });
         }
     }
-    judge_apart(&base, &mut manifest, size);
-    restrict(&mut manifest, |name| {
-        let is_touched = touched.is_empty() || touched.contains(name);
-        is_touched && only.is_none_or(|only| only == name)
-    });
-    leave_untested(&mut manifest, size);
-    drop_controls(&mut manifest, paper, size);
-    Ok(Some(manifest))
 }
 
 /// Returns whether an experiment serves only findings that compare methods. Beside the question of `[own-data]`, they

@@ -14,21 +14,21 @@ use crate::request::RunRequest;
 /// Removes the text written about the paper's own results, and labels the manifest as a variant.
 pub(crate) fn mark_as_variant(
     project: &Project,
-    (original, manifest): (&Manifest, &mut Manifest),
+    original: &Manifest,
+    manifest: &mut Manifest,
     request: &RunRequest,
     data: &[DataArgument],
 ) {
     let is_paper = *project.model_of(original).kind() == ManifestKind::Paper;
     let title = &original.paper.title;
-    let is_read = |it: &&DataArgument| {
-        manifest
-            .experiments
-            .iter()
-            .any(|spec| spec.datasets.contains(&it.name))
-    };
     let files: BTreeSet<String> = data
         .iter()
-        .filter(is_read)
+        .filter(|given| {
+            manifest
+                .experiments
+                .iter()
+                .any(|spec| spec.datasets.contains(&given.name))
+        })
         .map(DataArgument::file_name)
         .collect();
     manifest.paper.title = match &request.name {
@@ -38,51 +38,81 @@ pub(crate) fn mark_as_variant(
         Some(name) => format!("Variant {name} of “{title}”"),
         None => format!("A variant of “{title}”"),
     };
+
     let command = code(&command(project, &original.paper.slug, request));
     manifest.paper.summary = format!("**This is a variant** with other data or values: {command}.");
     manifest.paper.answers = None;
     manifest.paper.formula = None;
+
+    // A caption names the data. A run of the whole paper is read beside the paper's page.
+    let is_alone = request.is_sweep() || request.experiment.is_some();
+    let keeps_captions = is_paper && is_alone && data.is_empty();
     for spec in &mut manifest.experiments {
         if let Some(original) = original.experiment(&spec.name) {
             clear_experiment(spec, original, !data.is_empty());
-            // A caption names the data. A run of the whole paper is read beside the paper's page.
-            let is_alone = request.is_sweep() || request.experiment.is_some();
-            let keeps_captions = is_paper && is_alone && data.is_empty();
-            for figure in &mut spec.figures {
-                if original
-                    .figures
-                    .iter()
-                    .any(|it| it.caption == figure.caption)
-                {
-                    figure.caption = if keeps_captions {
-                        kept_caption(&figure.caption, original, request.size)
-                    } else {
-                        String::new()
-                    };
-                }
-            }
+            replace_captions(spec, original, request.size, keeps_captions);
         }
     }
-    for claim in &mut manifest.claims {
-        let original = original.claims.iter().find(|other| other.id == claim.id);
-        clear_claim(claim, original.filter(|_| is_paper));
+
+    for control in manifest
+        .claims
+        .iter_mut()
+        .flat_map(|claim| &mut claim.controls)
+    {
+        control.finding = None;
     }
     if is_paper {
-        manifest
-            .deviations
-            .retain(|it| original.deviations.iter().all(|other| other.id != it.id));
         name_files(manifest, request.size, data);
-        manifest.edit(|_, annotations| {
-            annotations.revised.clear();
-            annotations.reclassified.clear();
-            // Only the paper's own grid has statements, whose verdicts need these.
-            if annotations.statements.is_empty() {
-                annotations.superseded.clear();
-                annotations.withdrawn.clear();
-                annotations.detached.clear();
-            }
-        });
+        clear_history(manifest, original);
     }
+}
+
+/// Quotes or removes the paper's own captions.
+fn replace_captions(
+    spec: &mut ExperimentSpec,
+    original: &ExperimentSpec,
+    size: Size,
+    keeps_captions: bool,
+) {
+    for figure in &mut spec.figures {
+        if original
+            .figures
+            .iter()
+            .any(|other| other.caption == figure.caption)
+        {
+            figure.caption = if keeps_captions {
+                kept_caption(&figure.caption, original, size)
+            } else {
+                String::new()
+            };
+        }
+    }
+}
+
+/// Removes the paper's deviations, its revisions and the reasons for its tolerances, which often quote results.
+fn clear_history(manifest: &mut Manifest, original: &Manifest) {
+    for claim in &mut manifest.claims {
+        if let Some(original) = original.claims.iter().find(|other| other.id == claim.id) {
+            clear_claim(claim, original);
+        }
+    }
+    manifest.deviations.retain(|deviation| {
+        original
+            .deviations
+            .iter()
+            .all(|other| other.id != deviation.id)
+    });
+
+    manifest.edit(|_, annotations| {
+        annotations.revised.clear();
+        annotations.reclassified.clear();
+        // Only the paper's own grid has statements, whose verdicts need these.
+        if annotations.statements.is_empty() {
+            annotations.superseded.clear();
+            annotations.withdrawn.clear();
+            annotations.detached.clear();
+        }
+    });
 }
 
 fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_data: bool) {
@@ -93,14 +123,15 @@ fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_da
     if has_data && spec.question == original.question {
         spec.question.clear();
     }
+
     for figure in &mut spec.figures {
-        let same = original.figures.iter().find(|it| it.id == figure.id);
+        let same = original.figures.iter().find(|other| other.id == figure.id);
         if same.is_some_and(|original| original.title == figure.title) {
             figure.title = format!("{} against {}", figure.y_label, figure.x_label);
         }
     }
     for table in &mut spec.tables {
-        let same = original.tables.iter().find(|it| it.id == table.id);
+        let same = original.tables.iter().find(|other| other.id == table.id);
         if same.is_some_and(|original| original.title == table.title) {
             table.title = table.metrics.join(", ");
         }
@@ -114,28 +145,28 @@ fn kept_caption(caption: &str, original: &ExperimentSpec, size: Size) -> String 
     if original.name == Sweep::DEMO {
         return text;
     }
+
     for axis in original.axis_names() {
         if let [value] = original.axis_values(axis, size).as_slice() {
             text = text.replace(&format!("{{{}/{axis}}}", original.name), &value.to_string());
         }
     }
+
     // Other references would be filled in with the sweep's numbers.
-    let sentences = text.split_inclusive(". ").filter(|it| !it.contains('{'));
+    let sentences = text
+        .split_inclusive(". ")
+        .filter(|sentence| !sentence.contains('{'));
     match sentences.collect::<String>().trim() {
         "" => String::new(),
         text => format!("The default run's caption: “{text}”"),
     }
 }
 
-/// Removes the findings of controls, and the reasons for a tolerance, which often quote results.
-fn clear_claim(claim: &mut Claim, original: Option<&Claim>) {
-    for control in &mut claim.controls {
-        control.finding = None;
-    }
-    if original.is_some_and(|original| original.tolerance == claim.tolerance) {
+fn clear_claim(claim: &mut Claim, original: &Claim) {
+    if claim.tolerance == original.tolerance {
         claim.tolerance.clear();
     }
-    if original.is_some_and(|original| original.sheet == claim.sheet) {
+    if claim.sheet == original.sheet {
         claim.sheet.clear();
     }
 }

@@ -14,13 +14,15 @@ use crate::request::RunRequest;
 /// Adds the edits below the title of the page in `folder`, whether it is that of a paper, a study or a race.
 pub(crate) fn add_to_page(
     project: &Project,
-    (slug, request): (&str, &RunRequest),
+    slug: &str,
+    request: &RunRequest,
     inputs: &Inputs,
     folder: &Path,
 ) -> Result<()> {
     if project.is_release() {
         return Ok(());
     }
+
     let mut notes = Vec::new();
     if !inputs.edits.is_empty() {
         let paths: Vec<String> = inputs.edits.keys().map(|path| code(path)).collect();
@@ -39,6 +41,7 @@ pub(crate) fn add_to_page(
     if notes.is_empty() {
         return Ok(());
     }
+
     let path = folder.join("README.md");
     let page =
         fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -54,10 +57,11 @@ fn other_sources(project: &Project, slug: &str, size: Size) -> Option<String> {
     if project
         .papers
         .program(slug)
-        .is_some_and(|it| it.imported().is_some())
+        .is_some_and(|program| program.imported().is_some())
     {
         return None;
     }
+
     let mut sizes = [Size::Paper, size].into_iter();
     let reference =
         sizes.find_map(|size| provenance(project, &project.reports(size).join(slug)))?;

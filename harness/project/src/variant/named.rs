@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::{Cell, RunTable, Size};
-use harness_engine::Work;
 use harness_report::{CellRow, Provenance, Report, is_same_file, read_runs};
 
 use super::record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
@@ -49,21 +48,45 @@ pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option
             return Ok(None);
         }
     }
+
     let mut named = recorded(&project.store())?;
     named.retain(|record| record.request.name.as_deref() == Some(name));
     // Separate runs of several papers may share a name.
     if project.has_paper(slug) && named.iter().any(|record| record.may_have_run(slug)) {
         named.retain(|record| record.may_have_run(slug));
     }
+
     let has_no_reports = folders(project.scratch_parent(), name).is_empty();
-    let (mut records, others): (Vec<VariantRecord>, Vec<VariantRecord>) =
+    let (local, foreign): (Vec<VariantRecord>, Vec<VariantRecord>) =
         named.into_iter().partition(|record| {
-            let (folder, papers) = (reports(project, &record.request), &record.request.papers);
-            let has_report = folder.is_dir()
-                && (papers.is_empty() || papers.iter().any(|slug| folder.join(slug).is_dir()));
             // Earlier releases did not record the owner, and a run with `--out` has no report here.
-            record.is_owned_by(project) || has_report || record.owner.is_none() && has_no_reports
+            record.is_owned_by(project)
+                || has_report(project, &record.request)
+                || (record.owner.is_none() && has_no_reports)
         });
+    if local.is_empty()
+        && let Some(owner) = foreign.into_iter().find_map(|record| record.owner)
+    {
+        return usage_error(format!(
+            "this folder has no variant `{name}`; there is one in {owner}"
+        ));
+    }
+    Ok(choose_record(project, local, size))
+}
+
+fn has_report(project: &Project, request: &RunRequest) -> bool {
+    let folder = reports(project, request);
+    folder.is_dir()
+        && (request.papers.is_empty()
+            || request.papers.iter().any(|slug| folder.join(slug).is_dir()))
+}
+
+/// Chooses among the records of one name: the one whose cells the report has, or else the latest.
+fn choose_record(
+    project: &Project,
+    mut records: Vec<VariantRecord>,
+    size: Size,
+) -> Option<VariantRecord> {
     records.sort_by_cached_key(|record| {
         let written = record.path.metadata().and_then(|file| file.modified()).ok();
         Reverse((
@@ -72,21 +95,17 @@ pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option
             written,
         ))
     });
-    let Some(latest) = records.first() else {
-        return match others.into_iter().find_map(|record| record.owner) {
-            Some(owner) => usage_error(format!(
-                "this folder has no variant `{name}`; there is one in {owner}"
-            )),
-            None => Ok(None),
-        };
-    };
-    let is_reported = |record: &VariantRecord| {
-        let (own, latest) = (&record.request, &latest.request);
-        own.size == latest.size && own.papers == latest.papers && has_cells_of_report(project, own)
-    };
-    let reported =
-        (records.len() > 1 && !latest.has_out).then(|| records.iter().position(is_reported));
-    Ok(Some(records.swap_remove(reported.flatten().unwrap_or(0))))
+    let latest = records.first()?;
+    if records.len() == 1 || latest.has_out {
+        return Some(records.swap_remove(0));
+    }
+
+    let reported = records.iter().position(|VariantRecord { request, .. }| {
+        request.size == latest.request.size
+            && request.papers == latest.request.papers
+            && has_cells_of_report(project, request)
+    });
+    Some(records.swap_remove(reported.unwrap_or(0)))
 }
 
 /// Returns the record of the variant, named or not, whose report is in a folder.
@@ -95,6 +114,7 @@ pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecor
     let is_parent =
         |record: &VariantRecord| is_same_file(&reports(project, &record.request), parent);
     let record = recorded(&project.store()).ok()?.into_iter().find(is_parent);
+
     let Some(name) = latest::name_of(project, folder) else {
         return record;
     };
@@ -117,11 +137,14 @@ pub(crate) fn results(
     root_seed: u64,
 ) -> Result<RunTable> {
     let slug = selected.paper.slug;
-    let reported = record.filter(|record| !record.has_out);
-    let rows = reported.and_then(|_| report_cells(project, request, slug));
-    if let Some(table) = rows
-        .as_ref()
-        .and_then(|rows| from_tables(project, request, slug, rows))
+    let rows = match record {
+        Some(record) if !record.has_out => report_cells(project, request, slug),
+        _ => None,
+    };
+
+    // The tables outlast an edit, which changes the keys of the cached cells.
+    if let Some(rows) = &rows
+        && let Some(table) = from_tables(project, request, slug, rows)
     {
         let mut has_next = request.until_decided;
         while has_next {
@@ -131,6 +154,7 @@ pub(crate) fn results(
         }
         return Ok(table);
     }
+
     let table = from_store(project, request, selected, root_seed)?;
     let is_foreign = record.is_some_and(|record| !record.is_owned_by(project));
     if rows.is_some_and(|rows| !table.runs().iter().map(CellRow::of).eq(rows)) {
@@ -161,17 +185,20 @@ fn report_cells(project: &Project, request: &RunRequest, slug: &str) -> Option<V
 
 /// Returns whether a request selects the cells that the reports of its name list.
 fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
-    let matches = |selected: &Selected| {
+    let Ok(selection) = select(project, request) else {
+        return false;
+    };
+
+    selection.papers.iter().all(|selected| {
         let slug = selected.paper.slug;
         let rows = report_cells(project, request, slug).unwrap_or_default();
         let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
         // A sequential run selects only its first look, and a study only its grid.
-        (request.until_decided
-            || project.model_of(&selected.manifest).study().is_some()
-            || listed.len() == selected.cells.len())
+        let may_list_more =
+            request.until_decided || project.model_of(&selected.manifest).study().is_some();
+        (may_list_more || listed.len() == selected.cells.len())
             && selected.cells.iter().all(|cell| listed.contains(cell))
-    };
-    select(project, request).is_ok_and(|selection| selection.papers.iter().all(matches))
+    })
 }
 
 /// Reads the tables of this name that hold the reported results, whichever folder wrote them.
@@ -190,6 +217,7 @@ fn from_tables(
     });
     let others = others.map(|entry| entry.path()).filter(|path| *path != own);
     let mut folders = std::iter::once(own.clone()).chain(others);
+
     folders.find_map(|folder| {
         let table = read_runs(&folder.join(slug), slug, rows)?;
         let provenance = Provenance::read(&folder.join(slug));
@@ -212,15 +240,10 @@ fn from_store(
     let store = project.store();
     let mut engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
     let command = command(project, selected.paper.slug, request);
+
     // A sequential run is replayed, because only its results say how many looks it took.
     loop {
-        let work = Work {
-            paper: &selected.paper,
-            manifest: &selected.manifest,
-            cells: selected.cells.clone(),
-            root_seed,
-        };
-        let table = stored_in(project, &mut engine, &work, &command)?;
+        let table = stored_in(project, &mut engine, &selected.work(root_seed), &command)?;
         let has_more = if request.until_decided {
             selected.next_look(request, &table)
         } else {

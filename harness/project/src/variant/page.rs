@@ -5,7 +5,7 @@ use std::slice::from_ref;
 
 use anyhow::Result;
 use harness_core::Value;
-use harness_core::manifest::{Manifest, ManifestKind};
+use harness_core::manifest::{ExperimentSpec, Manifest, ManifestKind};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
@@ -33,12 +33,14 @@ pub(crate) fn describe(
     {
         return Ok(None);
     }
+
     let mut variant = Variant::default();
     let original = project.load_whole(paper.slug)?.manifest;
     variant.changes = changes(&original, request);
     if variant.changes.is_empty() && files.is_empty() && request.experiment.is_none() {
         return Ok(None);
     }
+
     for (name, file) in files {
         let mut specs = manifest.experiments.iter();
         let is_read = specs.any(|spec| reads_any(paper, spec, request.size, from_ref(name)));
@@ -46,34 +48,41 @@ pub(crate) fn describe(
             variant.files.push(file.clone());
         }
     }
-    let names: Vec<String> = files.keys().cloned().collect();
-    for spec in manifest
-        .experiments
-        .iter()
-        .filter(|_| !variant.files.is_empty())
-    {
-        if !reads_any(paper, spec, request.size, &names) {
-            variant.on_other_data.insert(spec.name.clone());
+    if !variant.files.is_empty() {
+        let replaced: Vec<String> = files.keys().cloned().collect();
+        for spec in &manifest.experiments {
+            if !reads_any(paper, spec, request.size, &replaced) {
+                variant.on_other_data.insert(spec.name.clone());
+            }
         }
     }
-    let specs = manifest.experiments.iter().filter(|spec| {
-        spec.waits_for(request.size).is_none() && !variant.on_other_data.contains(&spec.name)
-    });
-    let mut specs: Vec<_> = specs.collect();
-    let further = original.annotations().explanation.figures;
-    let on_page: Vec<_> = original.paper.lead.iter().chain(&further).collect();
+
+    let mut shown: Vec<&ExperimentSpec> = manifest
+        .experiments
+        .iter()
+        .filter(|spec| {
+            spec.waits_for(request.size).is_none() && !variant.on_other_data.contains(&spec.name)
+        })
+        .collect();
+    sort_by_prominence(&mut shown, &original);
+    if !request.is_sweep() {
+        shown.truncate(MAX_EXPERIMENTS);
+    }
+    variant.sweeps = shown
+        .into_iter()
+        .map(|spec| sweep(&original, spec, request))
+        .collect();
+    Ok(Some(variant))
+}
+
+/// Puts the experiments of the paper's front page first, and those without a figure last.
+fn sort_by_prominence(specs: &mut [&ExperimentSpec], original: &Manifest) {
+    let further_figures = original.annotations().explanation.figures;
+    let on_page: Vec<_> = original.paper.lead.iter().chain(&further_figures).collect();
     specs.sort_by_key(|spec| {
         let rank = on_page.iter().position(|(name, _)| *name == spec.name);
         (rank.unwrap_or(usize::MAX), spec.figures.is_empty())
     });
-    if !request.is_sweep() {
-        specs.truncate(MAX_EXPERIMENTS);
-    }
-    let sweeps = specs
-        .into_iter()
-        .map(|spec| sweep(&original, spec, request));
-    variant.sweeps = sweeps.collect();
-    Ok(Some(variant))
 }
 
 /// Lists a request's changes, apart from its data.
@@ -84,17 +93,16 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
         let before = before.map(|values| format!(" instead of {}", code(&values)));
         changes.push(code(text) + &before.unwrap_or_default());
     }
-    changes.extend(
-        request
-            .case
-            .iter()
-            .map(|case| format!("the added case {}", code(case))),
-    );
-    let with = request
-        .with
-        .iter()
-        .map(|with| with.path.display().to_string());
-    changes.extend(with.map(|path| format!("the experiments and claims of {}", code(&path))));
+    for case in &request.case {
+        changes.push(format!("the added case {}", code(case)));
+    }
+    if let Some(with) = &request.with {
+        changes.push(format!(
+            "the experiments and claims of {}",
+            code(&with.path.display().to_string())
+        ));
+    }
+
     changes.extend(request.replicates.map(|n| count(n as usize, "replicate")));
     let seed = request.seed.filter(|seed| *seed != ROOT_SEED);
     changes.extend(seed.map(|seed| format!("root seed {seed}")));
@@ -115,18 +123,21 @@ fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Opt
     if only.is_none() && !request.data.is_empty() {
         return None;
     }
-    let specs = original.experiments.iter();
-    let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == only));
-    let specs = specs.filter(|spec| only.is_some() || !original.is_on_request(&spec.name));
-    let mut all: BTreeSet<Vec<Value>> =
-        specs.map(|it| it.axis_values(axis, request.size)).collect();
-    all.remove(&Vec::new());
-    let values = all.pop_first().filter(|_| all.is_empty())?;
-    Some(
-        values
-            .iter()
-            .map(Value::to_string)
-            .collect::<Vec<_>>()
-            .join(","),
-    )
+
+    let mut distinct: BTreeSet<Vec<Value>> = original
+        .experiments
+        .iter()
+        .filter(|spec| match only {
+            Some(only) => spec.name == only,
+            None => !original.is_on_request(&spec.name),
+        })
+        .map(|spec| spec.axis_values(axis, request.size))
+        .filter(|values| !values.is_empty())
+        .collect();
+    if distinct.len() > 1 {
+        return None;
+    }
+
+    let values: Vec<String> = distinct.pop_first()?.iter().map(Value::to_string).collect();
+    Some(values.join(","))
 }

@@ -26,6 +26,7 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
     if let Some(command) = request.own_command() {
         return command.to_owned();
     }
+
     let size = request.size.word();
     let mut flags = request.flags();
     let mut target = slug.to_owned();
@@ -33,6 +34,7 @@ pub(crate) fn command(project: &Project, slug: &str, request: &RunRequest) -> St
         target = format!("{slug}/{experiment}");
         flags.drain(..2);
     }
+
     let command = format!("{} run {target} --size {size}", project.call());
     flags.iter().fold(command, |command, word| {
         format!("{command} {}", quoted(word))
@@ -135,6 +137,7 @@ fn write(
     if !request.is_variant() {
         return Ok(());
     }
+
     let mut words = RunRequest {
         data: own_data::copies(datasets, request)?,
         ..request.clone()
@@ -150,6 +153,7 @@ fn write(
             word.clone_from(&copy);
         }
     }
+
     let key: Vec<String> = words
         .iter()
         .cloned()
@@ -180,9 +184,11 @@ pub(crate) fn files(request: &RunRequest) -> BTreeMap<String, String> {
     let texts = request.set.iter().chain(&request.case);
     let values = texts.flat_map(|text| split(text));
     let paths = values.filter_map(|value| Some(value.split_once("file:")?.1.to_owned()));
+
     let with = request.with.iter();
     let strings = with.flat_map(|with| with.text.split(['"', '\'']));
     let named = strings.filter_map(|text| Some(text.strip_prefix("file:")?.to_owned()));
+
     let paths = paths.chain(named).map(|file| path_of(&file).to_owned());
     let digest = |path: &str| Some(blake3::hash(&user_file::bytes(path).ok()?).to_string());
     paths
@@ -198,6 +204,7 @@ pub(crate) fn recorded(store: &Path) -> Result<Vec<VariantRecord>> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(error).with_context(|| folder.display().to_string()),
     };
+
     let mut recorded = Vec::new();
     for entry in entries {
         let path = entry.with_context(|| folder.display().to_string())?.path();
@@ -222,18 +229,14 @@ fn is_copy(name: &str) -> bool {
 /// Reads a record; returns `None` for any other file.
 fn read(path: &Path) -> Option<VariantRecord> {
     let value: Value = serde_json::from_str(&fs::read_to_string(path).ok()?).ok()?;
-    let words: Option<Vec<&str>> = value
-        .get("arguments")?
-        .as_array()?
-        .iter()
-        .map(Value::as_str)
-        .collect();
-    let mut words: Vec<String> = words?.into_iter().map(str::to_owned).collect();
+    let mut words: Vec<String> = serde_json::from_value(value.get("arguments")?.clone()).ok()?;
+
     if let Some(flag) = words.iter().position(|word| word == "--with") {
         let copy = words.get(flag + 1).filter(|copy| is_copy(copy))?;
         let copy = path.with_file_name(copy);
         copy.to_str()?.clone_into(&mut words[flag + 1]);
     }
+
     for index in 1..words.len() {
         if words[index - 1] == "--data" {
             // Resolve the tables relative to the record, since the project may have moved.
@@ -243,6 +246,7 @@ fn read(path: &Path) -> Option<VariantRecord> {
             words[index] = format!("{name}={}", copy.to_str()?.replace(',', "\\,"));
         }
     }
+
     Some(VariantRecord {
         path: path.to_owned(),
         request: RunRequest::from_words(words).ok()?,

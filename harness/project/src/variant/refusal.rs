@@ -28,17 +28,21 @@ pub(crate) fn leave_out_refused(
     } = selected;
     let mut refused = BTreeMap::new();
     let is_whole = request.experiment.is_none() && request.cell.is_none();
-    let own = Model::new(manifest).annotations().own_data.clone();
-    let own = own.filter(|own| is_whole && manifest.experiment(&own.experiment).is_some());
-    let Some(own) = own.filter(|_| paper.runner(DATA_CHECK).is_some()) else {
+    if !is_whole || paper.runner(DATA_CHECK).is_none() {
+        return Ok(refused);
+    }
+    let own_data = Model::new(manifest).annotations().own_data.clone();
+    let Some(own) = own_data.filter(|own| manifest.experiment(&own.experiment).is_some()) else {
         return Ok(refused);
     };
+
     let table = Datasets::new(datasets).load(&own.dataset)?;
     let tables = BTreeMap::from([(own.dataset, Arc::unwrap_or_clone(table))]);
     for spec in &manifest.experiments {
         let reason = refusal(paper, spec, cells, &tables);
         refused.extend(reason.map(|reason| (spec.name.clone(), reason)));
     }
+
     if !refused.is_empty() {
         restrict(manifest, |name| !refused.contains_key(name));
         leave_untested(manifest, request.size);

@@ -20,14 +20,46 @@ pub(super) fn unknown_axis(
     axis: &str,
     known: &BTreeSet<&str>,
 ) -> String {
+    let suggestion = match similar_axes(papers, axis, known).as_slice() {
+        [] => String::new(),
+        similar => format!("did you mean {}? ", similar.join(" or ")),
+    };
+    let allowed = if known.len() <= MAX_LISTED {
+        format!(
+            "allowed: {}",
+            known.iter().copied().collect::<Vec<_>>().join(", ")
+        )
+    } else {
+        format!(
+            "`{} show PAPER/EXPERIMENT` lists the axes of an experiment",
+            project.call()
+        )
+    };
+    let text = format!("unknown axis `{axis}`; {suggestion}{allowed}");
+
+    if let [only] = papers
+        && let Ok(whole) = project.load_whole(only.paper.slug)
+        && let Some(spec) = on_request_with(&whole.manifest, axis)
+    {
+        return format!(
+            "{text}\n  The experiment `{}/{}` has this axis, and runs only when it is named.",
+            only.paper.slug, spec.name
+        );
+    }
+    text
+}
+
+/// Suggests the known axes with a similar spelling, or whose name or display name contains the given one.
+fn similar_axes(papers: &[LoadedPaper], axis: &str, known: &BTreeSet<&str>) -> Vec<String> {
     let mut similar =
-        Vec::from_iter(nearest(axis, known.iter().copied()).map(|it| format!("`{it}`")));
-    let word = axis.to_lowercase().replace(['-', '_'], " ");
-    // The pages show an axis under its display name.
+        Vec::from_iter(nearest(axis, known.iter().copied()).map(|name| format!("`{name}`")));
+
+    let words = axis.to_lowercase().replace(['-', '_'], " ");
     for LoadedPaper { manifest, .. } in papers {
         for name in known {
-            let shown = manifest.names.get(*name);
-            if let Some(shown) = shown.filter(|it| it.to_lowercase().contains(&word)) {
+            if let Some(shown) = manifest.names.get(*name)
+                && shown.to_lowercase().contains(&words)
+            {
                 let unit = manifest.units.get(*name).map(|unit| format!(", in {unit}"));
                 similar.push(format!("`{name}` ({shown}{})", unit.unwrap_or_default()));
             }
@@ -35,41 +67,14 @@ pub(super) fn unknown_axis(
     }
     let containing = known
         .iter()
-        .filter(|name| name.replace('-', " ").contains(&word));
+        .filter(|name| name.replace('-', " ").contains(&words));
     similar.extend(containing.map(|name| format!("`{name}`")));
+
+    // Each suggestion starts with its axis, which must appear only once.
     let mut seen = BTreeSet::new();
     similar.retain(|text| seen.insert(text.split(' ').next().map(str::to_owned)));
     similar.truncate(MAX_SUGGESTED);
-
-    let mut text = format!("unknown axis `{axis}`; ");
-    if !similar.is_empty() {
-        text.extend(["did you mean ", &similar.join(" or "), "? "]);
-    }
-    let call = project.call();
-    if known.len() <= MAX_LISTED {
-        text.extend([
-            "allowed: ",
-            &known.iter().copied().collect::<Vec<_>>().join(", "),
-        ]);
-    } else {
-        text.extend([
-            "`",
-            call,
-            " show PAPER/EXPERIMENT` lists the axes of an experiment",
-        ]);
-    }
-    if let [only] = papers
-        && let Ok(whole) = project.load_whole(only.paper.slug)
-        && let Some(spec) = on_request_with(&whole.manifest, axis)
-    {
-        let target = format!("{}/{}", only.paper.slug, spec.name);
-        text.extend([
-            "\n  The experiment `",
-            &target,
-            "` has this axis, and runs only when it is named.",
-        ]);
-    }
-    text
+    similar
 }
 
 fn on_request_with<'a>(manifest: &'a Manifest, axis: &str) -> Option<&'a ExperimentSpec> {
@@ -88,11 +93,15 @@ pub(super) fn only_at_larger_size(
         let running = specs.filter(|spec| spec.waits_for(size).is_none());
         running.flat_map(ExperimentSpec::axis_names).collect()
     };
-    let mut sizes = Size::ALL.into_iter();
-    let first = sizes.find(|size| axes_at(*size).contains(axis));
+    let first = Size::ALL
+        .into_iter()
+        .find(|size| axes_at(*size).contains(axis));
     let larger = first.filter(|first| *first > size)?.word();
-    let similar = axes_at(size).into_iter();
-    let similar: Vec<&str> = similar.filter(|name| name.contains(axis)).collect();
+
+    let similar: Vec<&str> = axes_at(size)
+        .into_iter()
+        .filter(|name| name.contains(axis))
+        .collect();
     let alternative = match similar.as_slice() {
         [] => String::new(),
         names => format!(", or set one of these axes: {}", names.join(", ")),

@@ -40,19 +40,20 @@ impl DifferenceLog {
     pub(super) fn cells(
         &mut self,
         project: &Project,
-        loaded: &ParsedPaper,
+        paper: &ParsedPaper,
         size: Size,
         execution: &Execution,
     ) -> Result<()> {
-        let slug = loaded.paper.slug;
+        let slug = paper.slug();
         let committed = Report::read(&committed_folder(project, size, slug))?;
         let rows = committed.cells.iter();
         let digests = rows.map(|row| (row.cell(slug), row.digest.as_str()));
         let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
+
         let samples = Samples::read(&committed_folder(project, size, slug))?;
         let native = samples
             .as_ref()
-            .zip(loaded.model.annotations().native_arithmetic);
+            .zip(paper.model.annotations().native_arithmetic);
         if let Some((samples, _)) = native.filter(|(samples, _)| samples.is_foreign()) {
             let origin = samples.processor().to_owned();
             self.tolerated
@@ -74,7 +75,7 @@ impl DifferenceLog {
             let committed_digest = digests.get(&run.cell);
             let digest = run.records.digest(&run.outcome);
             let same = committed_digest.is_some_and(|committed| **committed == digest);
-            if let (Outcome::Skipped { reason }, false) = (&run.outcome, same) {
+            if !same && let Outcome::Skipped { reason } = &run.outcome {
                 let Cell {
                     paper, experiment, ..
                 } = &run.cell;
@@ -82,6 +83,7 @@ impl DifferenceLog {
                 *self.skipped.entry(key).or_default() += 1;
                 continue;
             }
+
             self.cells += usize::from(!matches!(run.outcome, Outcome::Skipped { .. }));
             let problem = match (committed_digest, native) {
                 _ if same => None,
@@ -114,32 +116,48 @@ impl DifferenceLog {
     fn numbers<'a>(
         &mut self,
         committed: Report,
-        (model, fresh): (&'a Model<'_>, Results<'a>),
+        model: &'a Model<'_>,
+        fresh: Results<'a>,
         context: &Context,
     ) -> Option<Results<'a>> {
-        let (slug, size) = (&fresh.manifest.paper.slug, fresh.size);
+        let slug = &fresh.manifest.paper.slug;
+        let size = fresh.size;
         let folder = format!("reports/{size}/{slug}");
         let has_skipped = self.skipped.keys().any(|(paper, ..)| paper == slug);
-        let tolerance = model.annotations().native_arithmetic;
-        let Some(tolerance) = tolerance.filter(|_| self.tolerated.contains_key(slug)) else {
-            let differs = !has_skipped && committed != fresh.report;
-            let gap = differs.then(|| Gap::of_reports(&committed, &fresh.report, None));
-            if let Some(gap) = gap.filter(|gap| !gap.is_zero()) {
-                self.notes
-                    .push(format!("{slug}: the largest difference: {gap}"));
+
+        // The tolerance applies only to a report from another processor.
+        let tolerance = match model.annotations().native_arithmetic {
+            Some(tolerance) if self.tolerated.contains_key(slug) => tolerance,
+            _ => {
+                if !has_skipped {
+                    self.note_largest_difference(slug, &committed, &fresh.report);
+                }
+                return Some(fresh);
             }
-            return Some(fresh);
         };
+
         if has_skipped {
             self.files_with_skipped.push(folder);
             return None;
         }
+
         let committed = Results::judge(model, size, committed, context);
         match self.judge(slug, report_gap(&committed, &fresh, tolerance)) {
             None => return Some(committed),
             Some(problem) => self.differences.push(format!("{folder}: {problem}")),
         }
         None
+    }
+
+    fn note_largest_difference(&mut self, slug: &str, committed: &Report, fresh: &Report) {
+        if committed == fresh {
+            return;
+        }
+        let gap = Gap::of_reports(committed, fresh, None);
+        if !gap.is_zero() {
+            self.notes
+                .push(format!("{slug}: the largest difference: {gap}"));
+        }
     }
 
     /// Returns the size of each paper's disagreement.
@@ -166,35 +184,31 @@ impl DifferenceLog {
     pub(super) fn files(
         &mut self,
         project: &Project,
-        loaded: &ParsedPaper,
+        paper: &ParsedPaper,
         size: Size,
         execution: &Execution,
         scratch: &Path,
     ) -> Result<()> {
-        let slug = loaded.paper.slug;
+        let slug = paper.slug();
         let fresh = scratch.join("reports").join(slug);
         let empty = RunTable::default();
-        let (paper, manifest) = (&loaded.paper, &with_full_size(project, &loaded.model, size));
+        let manifest = &with_full_size(project, &paper.model, size);
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let context = context(project, manifest, size)?;
         let committed = committed_folder(project, size, slug);
-        let results = Results::measure(manifest, paper.checks, size, table, &context);
-        let Some(results) = self.numbers(Report::read(&committed)?, (manifest, results), &context)
+        let results = Results::measure(manifest, paper.paper.checks, size, table, &context);
+        let Some(results) = self.numbers(Report::read(&committed)?, manifest, results, &context)
         else {
             return Ok(());
         };
+
         write_committed(project, &results.typed(manifest), &committed, &fresh)?;
-        let (mut fresh, committed) = (files_in(&fresh)?, files_in(&committed)?);
+        let mut fresh = files_in(&fresh)?;
+        let committed = files_in(&committed)?;
         if project.is_release() {
-            // A release's pages were rewritten when they were packed, including the remedies that they quote.
-            for (name, bytes) in &mut fresh {
-                if Path::new(name).extension().is_some_and(|own| own == "md") {
-                    let page =
-                        String::from_utf8_lossy(bytes).replace("just reproduce", "reproduce");
-                    *bytes = page.into_bytes();
-                }
-            }
+            adapt_commands(&mut fresh);
         }
+
         for name in fresh
             .keys()
             .chain(committed.keys().filter(|name| !fresh.contains_key(*name)))
@@ -227,6 +241,17 @@ impl DifferenceLog {
             .iter()
             .map(|path| format!("{path}: depends on skipped cells"));
         cells.chain(files).collect()
+    }
+}
+
+/// Rewrites the commands in pages as they were rewritten when the release was packed.
+fn adapt_commands(files: &mut BTreeMap<String, Vec<u8>>) {
+    for (name, bytes) in files {
+        if Path::new(name).extension() == Some("md".as_ref()) {
+            *bytes = String::from_utf8_lossy(bytes)
+                .replace("just reproduce", "reproduce")
+                .into_bytes();
+        }
     }
 }
 

@@ -15,17 +15,18 @@ use crate::staleness::recording::{record_smoke_results, stamp_files};
 /// Stamps a report from which none of these runs differs. Returns the reason if too little was compared.
 pub(super) fn stamp(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     size: Size,
     runs: &[Run],
     jobs: Option<u32>,
 ) -> Result<Option<String>> {
-    let slug = loaded.paper.slug;
+    let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let has_provenance = folder.join(PROVENANCE_FILE).exists();
     if !has_provenance && recorded::read(project, slug, size).is_none() {
         return Ok(Some("a report of this size has no provenance".into()));
     }
+
     let report = Report::read(&folder)?;
     let missing = not_compared(slug, &report, runs);
     if !missing.is_empty() {
@@ -39,36 +40,42 @@ pub(super) fn stamp(
     if cells == 0 {
         return Ok(Some("no cell was compared".into()));
     }
-    if has_provenance {
-        let fresh = SmokeDigests::compute(project, loaded, jobs)?;
-        let mut drift = fresh.drift_from(&SmokeDigests::read(&folder)?);
-        drift.clear_covered(&loaded.model, runs);
-        if !drift.changed.is_empty() {
-            return Ok(Some(format!(
-                "the smoke results of `{}` have changed, so a sample is not enough; omit --minutes",
-                listed(&drift.changed)
-            )));
-        }
+
+    // At size quick, only a race's recorded results have a stamp.
+    if !has_provenance {
         recorded::stamp(project, slug, size)?;
-        record_smoke_results(project, slug, &fresh)?;
-        stamp_files(project, loaded, &folder)?;
-        let mut provenance = Provenance::read(&folder)?;
-        provenance.verified = Some(Verified {
-            source_digest: project.source_digest(slug),
-            revision: project.revision().0,
-            cells,
-            of: report.cells.len(),
-        });
-        provenance.write(&folder)?;
-    } else {
-        recorded::stamp(project, slug, size)?;
+        return Ok(None);
     }
+
+    let fresh = SmokeDigests::compute(project, paper, jobs)?;
+    let mut drift = fresh.drift_from(&SmokeDigests::read(&folder)?);
+    drift.clear_covered(&paper.model, runs);
+    if !drift.changed.is_empty() {
+        return Ok(Some(format!(
+            "the smoke results of `{}` have changed, so a sample is not enough; omit --minutes",
+            listed(&drift.changed)
+        )));
+    }
+
+    recorded::stamp(project, slug, size)?;
+    record_smoke_results(project, slug, &fresh)?;
+    stamp_files(project, paper, &folder)?;
+
+    let mut provenance = Provenance::read(&folder)?;
+    provenance.verified = Some(Verified {
+        source_digest: project.source_digest(slug),
+        revision: project.revision().0,
+        cells,
+        of: report.cells.len(),
+    });
+    provenance.write(&folder)?;
     Ok(None)
 }
 
 /// Returns the experiments with reported results of which none was recomputed, or one was skipped.
 fn not_compared(slug: &str, report: &Report, runs: &[Run]) -> BTreeSet<String> {
-    let (mut compared, mut skipped) = (BTreeSet::new(), BTreeSet::new());
+    let mut compared = BTreeSet::new();
+    let mut skipped = BTreeSet::new();
     for run in runs {
         if has_result(&run.outcome) {
             compared.insert(run.cell.experiment.as_str());

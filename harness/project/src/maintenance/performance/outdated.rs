@@ -17,12 +17,14 @@ pub fn outdated(project: &Project, slugs: &[String]) -> Result<Vec<String>> {
     if project.is_release() || !project.performance_folder().is_dir() {
         return Ok(messages);
     }
+
     let mut measured: BTreeMap<Origin, Vec<String>> = BTreeMap::new();
     for (subject, origin) in page(project)?.origins {
         if slugs.is_empty() || slugs.contains(&subject) {
             measured.entry(origin).or_default().push(subject);
         }
     }
+
     for (origin, subjects) in measured {
         let revision = origin.revision.trim_end_matches('+');
         let changed = changed_since(
@@ -54,8 +56,9 @@ fn code_of(root: &Path, subject: &str) -> String {
         format!("harness/{subject}/src/"),
         format!("harness/kits/{kit}/src/"),
     ];
-    let mut folders = folders.into_iter();
-    let found = folders.find(|folder| root.join(folder).is_dir());
-    // Benchmarks of the harness as a whole.
-    found.unwrap_or_else(|| "harness/engine/src/".to_owned())
+    // The default serves the benchmarks of the harness as a whole.
+    folders
+        .into_iter()
+        .find(|folder| root.join(folder).is_dir())
+        .unwrap_or_else(|| "harness/engine/src/".to_owned())
 }

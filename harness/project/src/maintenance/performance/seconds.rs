@@ -20,30 +20,35 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     let engine = project.engine(project.store(), project.datasets())?;
     let work = papers
         .iter()
-        .map(|loaded| Work::whole(&loaded.paper, &loaded.whole, Size::Quick, ROOT_SEED));
+        .map(|paper| Work::whole(&paper.paper, &paper.whole, Size::Quick, ROOT_SEED));
     let plan = engine.plan(work)?;
+
     let folder = project.performance_folder();
     let earlier_rows = seconds::read(&folder)?;
     let current_run = point(project, None)?;
-    let (mut rows, mut missing) = (Vec::new(), Vec::new());
-    for loaded in &papers {
-        let slug = loaded.paper.slug;
+
+    let mut rows = Vec::new();
+    let mut missing = Vec::new();
+    for paper in &papers {
+        let slug = paper.slug();
         let jobs = plan.of_paper(slug);
-        let is_optional = |job: &Job| loaded.whole.is_on_request(&job.cell.experiment);
+        let is_optional = |job: &Job| paper.whole.is_on_request(&job.cell.experiment);
         if !jobs.iter().all(|job| job.is_hit() || is_optional(job)) {
             missing.push(slug);
             rows.extend(earlier_rows.iter().filter(|row| row.paper == slug).cloned());
             continue;
         }
+
         let is_demo = |job: &Job| job.cell.experiment == Sweep::DEMO;
         let is_demo_cached = jobs.iter().filter(|job| is_demo(job)).all(Job::is_hit);
         if !is_demo_cached {
             let earlier = earlier_rows.iter().filter(|row| row.paper == slug);
             rows.extend(earlier.filter(|row| row.experiment == Sweep::DEMO).cloned());
         }
-        let experiments = jobs.chunk_by(|a, b| a.cell.experiment == b.cell.experiment);
-        let experiments = experiments
-            .filter(|jobs| !is_optional(&jobs[0]) || is_demo(&jobs[0]) && is_demo_cached);
+
+        let experiments = jobs
+            .chunk_by(|a, b| a.cell.experiment == b.cell.experiment)
+            .filter(|jobs| !is_optional(&jobs[0]) || (is_demo(&jobs[0]) && is_demo_cached));
         rows.extend(experiments.map(|jobs| {
             let time: Duration = jobs.iter().filter_map(|job| job.estimate).sum();
             ExperimentSeconds {
@@ -57,11 +62,13 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
             }
         }));
     }
+
     if missing.len() == papers.len() {
         return usage_error(
             "no paper is fully cached at size quick; run `cargo reproduce run` first",
         );
     }
+
     write_atomically(&folder.join(SECONDS_FILE), &seconds::to_csv(&rows)?)?;
     let check_only = false;
     performance_page(project, check_only)?;

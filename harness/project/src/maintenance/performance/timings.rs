@@ -23,29 +23,19 @@ pub struct Timings {
 
 /// Reads the timings in `folder`. `now` describes the working tree, and names the point if the user saves it.
 pub fn timings(project: &Project, folder: &Path, now: &Point) -> Result<Timings> {
-    let (found, mut ignored) = read_timings(folder)?;
-    let changed = last_change(&project.root);
+    let (timings, mut ignored) = read_timings(folder)?;
+    let last_change = last_change(&project.root);
+
     let mut points: Vec<(Point, Vec<Estimate>)> = Vec::new();
-    for timing in found {
-        let is_old = changed.is_some_and(|changed| timing.written < changed);
-        let point = match timing
-            .recorded
-            .as_ref()
-            .map(|recorded| point_of(recorded, now))
-        {
-            // `abc+` names every modification of `abc`, so only the time tells them apart.
-            Some(point)
-                if is_old && point.revision == now.revision && now.revision.ends_with('+') =>
-            {
-                None
-            }
-            Some(point) => Some(point),
-            None => (!is_old).then(|| now.clone()),
+    for timing in timings {
+        let is_old = last_change.is_some_and(|time| timing.written < time);
+        let Some(point) = measured_at(timing.recorded.as_ref(), is_old, now) else {
+            ignored.push(timing.estimate.bench);
+            continue;
         };
-        match point.map(|point| (points.iter().position(|(known, _)| *known == point), point)) {
-            Some((Some(index), _)) => points[index].1.push(timing.estimate),
-            Some((None, point)) => points.push((point, vec![timing.estimate])),
-            None => ignored.push(timing.estimate.bench),
+        match points.iter_mut().find(|(known, _)| *known == point) {
+            Some((_, estimates)) => estimates.push(timing.estimate),
+            None => points.push((point, vec![timing.estimate])),
         }
     }
     if points.is_empty() {
@@ -54,10 +44,24 @@ pub fn timings(project: &Project, folder: &Path, now: &Point) -> Result<Timings>
             folder.display()
         ));
     }
+
     // The working tree's timings are the newest, so they go last.
     points.sort_by_cached_key(|(point, _)| (point == now, point.date.clone()));
     ignored.sort_unstable();
     Ok(Timings { points, ignored })
+}
+
+/// Returns the point of a timing, if it is known. `is_old` says that the sources were edited after it.
+fn measured_at(recorded: Option<&Recorded>, is_old: bool, now: &Point) -> Option<Point> {
+    let Some(recorded) = recorded else {
+        return (!is_old).then(|| now.clone());
+    };
+
+    // `abc+` names every modification of `abc`, so only the time tells them apart.
+    let point = point_of(recorded, now);
+    let is_other_modification =
+        is_old && point.revision == now.revision && now.revision.ends_with('+');
+    (!is_other_modification).then_some(point)
 }
 
 fn point_of(recorded: &Recorded, now: &Point) -> Point {

@@ -10,23 +10,30 @@ use harness_core::{Cell, Size, grid};
 /// An experiment that starts at a larger size may be slow, so it gets one cell per named axis value. If it has no
 /// smoke values either, another experiment that runs the same code represents it.
 pub(super) fn by_experiment(manifest: &Manifest, size: Size) -> BTreeMap<&str, Vec<Cell>> {
-    let smoke = grid::cells(manifest, Size::Smoke);
-    let cells = |spec: &ExperimentSpec| {
-        if spec.waits_for(Size::Smoke).is_some() {
-            return one_per_named_value(manifest, spec, Size::Smoke);
-        }
-        let is_own = |cell: &&Cell| cell.replicate == 0 && cell.experiment.as_str() == spec.name;
-        smoke.iter().filter(is_own).cloned().collect()
-    };
-    let specs = manifest.experiments.iter();
-    let reported = specs.filter(|spec| spec.waits_for(size).is_none());
-    reported
-        .map(|spec| {
-            let mut candidates = std::iter::once(spec).chain(&manifest.experiments);
-            let cheap = candidates.find(|other| other.runs == spec.runs && is_cheap(other));
-            (spec.name.as_str(), cells(cheap.unwrap_or(spec)))
-        })
-        .collect()
+    let smoke_grid = grid::cells(manifest, Size::Smoke);
+    let mut chosen = BTreeMap::new();
+    for spec in manifest
+        .experiments
+        .iter()
+        .filter(|spec| spec.waits_for(size).is_none())
+    {
+        let representative = std::iter::once(spec)
+            .chain(&manifest.experiments)
+            .find(|other| other.runs == spec.runs && is_cheap(other))
+            .unwrap_or(spec);
+
+        let cells = if representative.waits_for(Size::Smoke).is_some() {
+            one_per_named_value(manifest, representative, Size::Smoke)
+        } else {
+            smoke_grid
+                .iter()
+                .filter(|cell| cell.replicate == 0 && cell.experiment == representative.name)
+                .cloned()
+                .collect()
+        };
+        chosen.insert(spec.name.as_str(), cells);
+    }
+    chosen
 }
 
 fn is_cheap(spec: &ExperimentSpec) -> bool {
@@ -40,7 +47,8 @@ pub(super) fn one_per_named_value(
     spec: &ExperimentSpec,
     size: Size,
 ) -> Vec<Cell> {
-    let (mut cells, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut cells = Vec::new();
+    let mut seen = BTreeSet::new();
     for axes in &grid::points(spec, size) {
         let before = seen.len();
         let named = axes.iter().filter(|(_, value)| value.as_text().is_some());

@@ -139,7 +139,7 @@ impl SmokeDigests {
             .cells
             .iter()
             .filter(|row| has_result(&row.outcome))
-            .map(|row| (row.cell(paper.paper.slug), &row.digest))
+            .map(|row| (row.cell(paper.slug()), &row.digest))
             .collect();
         let sample = manifest
             .experiments
@@ -246,9 +246,9 @@ impl SmokeDigests {
             .filter(|samples| samples.is_foreign());
         let agree = |before: &str, now: &str| match (foreign, &self.native, self.tolerance) {
             _ if before == now => true,
-            (Some(foreign), Some(fresh), Some(tolerance)) => foreign
-                .gap_to(before, (fresh, now), tolerance)
-                .is_tolerated(),
+            (Some(foreign), Some(fresh), Some(tolerance)) => {
+                foreign.gap_to(before, fresh, now, tolerance).is_tolerated()
+            }
             _ => false,
         };
         let mut drift = Drift::default();
@@ -324,7 +324,7 @@ fn combine<'a>(digests: impl Iterator<Item = &'a str>) -> String {
 /// Runs cells silently, without cached or recorded results.
 fn run_uncached(
     project: &Project,
-    loaded: &ParsedPaper,
+    paper: &ParsedPaper,
     cells: Vec<Cell>,
     datasets: PathBuf,
     jobs: Option<u32>,
@@ -333,8 +333,8 @@ fn run_uncached(
     let engine = project.engine(scratch.path().join("store"), datasets)?;
     let engine = engine.with_recorded(Vec::new());
     let plan = engine.plan([Work {
-        paper: &loaded.paper,
-        manifest: &loaded.model,
+        paper: &paper.paper,
+        manifest: &paper.model,
         cells,
         root_seed: ROOT_SEED,
     }])?;
@@ -342,7 +342,7 @@ fn run_uncached(
     Ok(executed
         .execution
         .tables
-        .remove(loaded.paper.slug)
+        .remove(paper.slug())
         .unwrap_or_default())
 }
 

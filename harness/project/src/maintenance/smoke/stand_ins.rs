@@ -26,12 +26,15 @@ pub(super) fn write(source: &Path, manifest: &Manifest, folder: &Path) -> Result
     let names: BTreeSet<&String> = specs.flat_map(|spec| &spec.datasets).collect();
     let context = || format!("cannot write into {}", folder.display());
     fs::create_dir_all(folder).with_context(context)?;
+
     for name in names {
-        let (meta, target) = (library.meta(name)?, folder.join(name));
+        let meta = library.meta(name)?;
+        let target = folder.join(name);
         if !meta.optional {
             symlink(absolute(source.join(name))?, target).with_context(context)?;
             continue;
         }
+
         let width = meta.columns().saturating_sub(1);
         let rows = match meta.files.first().map(|file| file.format) {
             Some(Format::Documents | Format::Texts) => word_counts(),
@@ -51,6 +54,7 @@ fn write_dataset(folder: &Path, name: &str, rows: &[String]) -> Result<()> {
     let mut out = GzEncoder::new(file, Compression::none());
     out.write_all(rows.concat().as_bytes())?;
     out.finish()?;
+
     let (rows, columns) = (rows.len(), rows[0].split(',').count());
     let meta = format!(
         r#"name = "{name}"
@@ -68,7 +72,8 @@ files = [{{ path = "rows.csv.gz", format = "csv.gz", rows = {rows}, columns = {c
 
 /// Returns pseudo-random bytes that depend only on the arguments.
 fn noise(label: &str, index: usize, length: usize) -> Vec<u8> {
-    let (mut hasher, mut bytes) = (blake3::Hasher::new(), vec![0; length]);
+    let mut hasher = blake3::Hasher::new();
+    let mut bytes = vec![0; length];
     hasher.update(format!("{label} {index}").as_bytes());
     hasher.finalize_xof().fill(&mut bytes);
     bytes

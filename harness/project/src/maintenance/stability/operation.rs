@@ -26,10 +26,10 @@ impl Project {
 /// Renders the reports of some papers, or of all, and the overview.
 pub(in crate::maintenance) fn render_again(project: &Project, slugs: &[String]) -> Result<()> {
     let check_only = false;
-    for loaded in project.parsed(slugs)? {
+    for paper in project.parsed(slugs)? {
         for size in COMMITTED {
-            if committed_folder(project, size, loaded.paper.slug).is_dir() {
-                render_report(project, &loaded, size, check_only)?;
+            if committed_folder(project, size, paper.slug()).is_dir() {
+                render_report(project, &paper, size, check_only)?;
             }
         }
     }

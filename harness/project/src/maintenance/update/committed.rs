@@ -28,15 +28,10 @@ pub(super) struct CommittedReport {
 impl CommittedReport {
     /// Reads a paper's report. `advice` ends the message if there is no usable one.
     pub(super) fn read(project: &Project, paper: &ParsedPaper, advice: &str) -> Result<Self> {
-        let slug = paper.paper.slug;
+        let slug = paper.slug();
         let report_name = format!("reports/paper/{slug}");
         let scratch = Scratch::new(&project.store(), project.observer())?;
-        if !git::export(
-            &project.root,
-            ("HEAD", report_name.as_str()),
-            is_data,
-            scratch.path(),
-        )? {
+        if !git::export(&project.root, "HEAD", &report_name, is_data, scratch.path())? {
             return usage_error(format!(
                 "{report_name} is not in git; {advice}, and commit it"
             ));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Outcome, RunTable, Size};
+use harness_core::{Outcome, Run, RunTable, Size};
 use harness_engine::{Engine, Plan, Work};
 use harness_report::{Report, Results};
 
@@ -92,7 +92,7 @@ impl Project {
 pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Updated> {
     let update = Update::new(project, request)?;
     let paper = update.paper.clone();
-    let slug = paper.paper.slug;
+    let slug = paper.slug();
 
     let plan = update.plan(project)?;
     update.engine.store().prepare_to_write()?;
@@ -122,7 +122,7 @@ pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Update
 
 /// Returns the changes since the full-size report in Git's `HEAD`.
 pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Result<Vec<Change>> {
-    Ok(Update::new(project, &UpdateRequest::new(paper.paper.slug))?.changes)
+    Ok(Update::new(project, &UpdateRequest::new(paper.slug()))?.changes)
 }
 
 /// A committed report, compared with the current manifest and code.
@@ -143,11 +143,7 @@ impl Update {
         for name in &request.rerun {
             experiment(&paper.model, name)?;
         }
-        let advice = format!(
-            "run `{} run {} --size full`",
-            project.call(),
-            paper.paper.slug
-        );
+        let advice = format!("run `{} run {} --size full`", project.call(), paper.slug());
         if paper.model.race().is_some() {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
@@ -194,7 +190,7 @@ impl Update {
             reuse,
             ..
         } = self;
-        let slug = paper.paper.slug;
+        let slug = paper.slug();
         let model = &paper.model;
         let folder = project.reports(SIZE).join(slug);
 
@@ -280,24 +276,21 @@ impl Update {
 
     /// Refuses runs that would lose a committed result, or that show the kept ones to be outdated.
     fn check(&self, project: &Project, runs: &RunTable) -> Result<()> {
-        let rows = self.committed.report.cells.iter();
-        let rows: BTreeMap<_, _> = rows
-            .map(|row| (row.cell(self.paper.paper.slug), row))
-            .collect();
-        let foreign = self
+        let slug = self.paper.slug();
+        let rows: BTreeMap<_, _> = self
             .committed
-            .samples
-            .as_ref()
-            .filter(|samples| samples.is_foreign());
-        let foreign = foreign.zip(self.paper.model.annotations().native_arithmetic);
+            .report
+            .cells
+            .iter()
+            .map(|row| (row.cell(slug), row))
+            .collect();
+
         for run in runs.runs() {
-            let (cell, name) = (&run.cell, &*run.cell.experiment);
-            let differs = |digest: &str| {
-                let gap = foreign.map(|(samples, tolerance)| samples.gap(digest, run, tolerance));
-                digest != run.records.digest(&run.outcome)
-                    && !gap.is_some_and(|gap| gap.is_tolerated())
-            };
-            let is_changed = rows.get(cell).is_some_and(|row| differs(&row.digest));
+            let cell = &run.cell;
+            let name = &*cell.experiment;
+            let is_changed = rows
+                .get(cell)
+                .is_some_and(|row| !self.agrees_with(run, &row.digest));
             let problem = match &run.outcome {
                 Outcome::Failed { message } => format!("failed: {message}"),
                 Outcome::Skipped { reason } if is_changed => format!("was skipped: {reason}"),
@@ -313,6 +306,22 @@ impl Update {
             bail!("the report is unchanged, because {cell} {problem}");
         }
         Ok(())
+    }
+
+    /// Returns whether a run has the committed result, or one that native arithmetic tolerates on another processor.
+    fn agrees_with(&self, run: &Run, digest: &str) -> bool {
+        if digest == run.records.digest(&run.outcome) {
+            return true;
+        }
+        match (
+            &self.committed.samples,
+            self.paper.model.annotations().native_arithmetic,
+        ) {
+            (Some(samples), Some(tolerance)) => {
+                samples.is_foreign() && samples.gap(digest, run, tolerance).is_tolerated()
+            }
+            _ => false,
+        }
     }
 }
 

@@ -22,27 +22,39 @@ pub struct ChangedEstimate {
 
 /// Compares two documents `claims.json`. A part of a finer grid is compared with the part that contains it.
 pub(super) fn changed(paper: &str, was: &Value, is: &Value) -> Vec<ChangedEstimate> {
-    let of_claim = |claim: &Value| {
-        let earlier = items(&was["claims"]).find(|other| other["id"] == claim["id"])?;
-        let changes = items(&claim["parts"]).filter_map(|part| {
-            let own = group(part);
-            let before = items(&earlier["parts"]).find(|other| {
-                let is_shared = |(axis, value): (&str, &_)| own.get(axis) == Some(value);
-                other["test"] == part["test"] && group(other).iter().all(is_shared)
-            })?;
-            (before["value"] != part["value"]).then(|| ChangedEstimate {
-                paper: paper.to_owned(),
-                claim: text(&claim["id"]).to_owned(),
-                part: format!("{} {own}", text(&part["test"]))
-                    .trim_end()
-                    .to_owned(),
-                was: numbers(before),
-                is: numbers(part),
-            })
-        });
-        changes.max_by(|a, b| a.size().total_cmp(&b.size()))
-    };
-    items(&is["claims"]).filter_map(of_claim).collect()
+    let mut largest = Vec::new();
+    for claim in items(&is["claims"]) {
+        if let Some(earlier) = items(&was["claims"]).find(|other| other["id"] == claim["id"]) {
+            let changes =
+                items(&claim["parts"]).filter_map(|part| changed_part(paper, earlier, part));
+            largest.extend(changes.max_by(|a, b| a.size().total_cmp(&b.size())));
+        }
+    }
+    largest
+}
+
+/// Compares a part with its counterpart in an earlier claim; `None` if it has none, or the same estimate.
+fn changed_part(paper: &str, earlier_claim: &Value, part: &Value) -> Option<ChangedEstimate> {
+    let axes = group(part);
+    let before = items(&earlier_claim["parts"]).find(|other| {
+        other["test"] == part["test"]
+            && group(other)
+                .iter()
+                .all(|(axis, value)| axes.get(axis) == Some(value))
+    })?;
+    if before["value"] == part["value"] {
+        return None;
+    }
+
+    Some(ChangedEstimate {
+        paper: paper.to_owned(),
+        claim: text(&earlier_claim["id"]).to_owned(),
+        part: format!("{} {axes}", text(&part["test"]))
+            .trim_end()
+            .to_owned(),
+        was: numbers(before),
+        is: numbers(part),
+    })
 }
 
 impl ChangedEstimate {
@@ -68,8 +80,9 @@ fn group(part: &Value) -> Axes {
 /// Reads an estimate and its interval. JSON holds non-finite numbers as text.
 fn numbers(part: &Value) -> [f64; 3] {
     let values = [&part["value"], &part["interval"][0], &part["interval"][1]];
-    values.map(|it| {
-        it.as_f64()
-            .unwrap_or_else(|| text(it).parse().unwrap_or(f64::NAN))
+    values.map(|value| {
+        value
+            .as_f64()
+            .unwrap_or_else(|| text(value).parse().unwrap_or(f64::NAN))
     })
 }

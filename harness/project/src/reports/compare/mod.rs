@@ -71,19 +71,6 @@ impl Project {
 }
 
 fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
-    let papers = |side: &ReportSet| -> BTreeSet<String> {
-        side.reports
-            .keys()
-            .map(|(paper, _)| paper.clone())
-            .collect()
-    };
-    let (was, is) = (papers(one), papers(other));
-    // A variant leaves most papers out on purpose.
-    let is_variant = |side: &ReportSet| side.reports.values().all(|report| report.is_variant);
-    let only = |own: &BTreeSet<String>, others: &BTreeSet<String>, is_listed: bool| {
-        let papers = own.difference(others).filter(|_| is_listed);
-        papers.cloned().collect()
-    };
     let (pairs, keys): (Vec<_>, Vec<_>) = pairs(one, other).into_iter().unzip();
     let estimates = pairs.iter().zip(&keys).flat_map(|(pair, [was, is])| {
         estimates::changed(&pair.paper, &one.claims[was], &other.claims[is])
@@ -93,7 +80,8 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         let is = (other.label.as_str(), pair.is.report.as_ref()?);
         Some((pair.paper.clone(), SweepTable::of_pair([was, is])))
     });
-    let only_was: Vec<String> = only(&was, &is, is_variant(one) || !is_variant(other));
+
+    let only_was = one.papers_missing_from(other);
     Comparison {
         was: one.label.clone(),
         is: other.label.clone(),
@@ -104,29 +92,29 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         inputs: changed_inputs(one, other, &keys),
         regressions: Regressions::new(&pairs, &only_was),
         only_was,
-        only_is: only(&is, &was, is_variant(other) || !is_variant(one)),
+        only_is: other.papers_missing_from(one),
     }
 }
 
 /// Names each input that differs in some pair of reports.
 fn changed_inputs(one: &ReportSet, other: &ReportSet, keys: &[[Key; 2]]) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut differences = Vec::new();
     for [was, is] in keys {
         if was.1 != is.1 {
-            found.push("the size".to_owned());
+            differences.push("the size".to_owned());
         } else if let (Some(before), Some(now)) = (one.records.get(was), other.records.get(is)) {
-            found.extend(changes(before, now).iter().filter_map(differing_input));
+            differences.extend(changes(before, now).iter().filter_map(differing_input));
         }
         if let (Some(before), Some(now)) = (one.inputs.get(was), other.inputs.get(is)) {
-            found.extend(Inputs::differences([
+            differences.extend(Inputs::differences([
                 (&one.label, before),
                 (&other.label, now),
             ]));
         }
     }
     let mut seen = BTreeSet::new();
-    found.retain(|input| seen.insert(input.clone()));
-    found
+    differences.retain(|input| seen.insert(input.clone()));
+    differences
 }
 
 /// Pairs the reports of the papers that both sides have, and returns the keys of each pair too.

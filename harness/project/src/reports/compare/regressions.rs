@@ -41,10 +41,13 @@ impl Regressions {
             let Some(is) = pair.is.verdicts.get(claim) else {
                 continue;
             };
-            let is_tested = [was, is].iter().all(|it| *it != Verdict::Untested.name());
+            let is_tested = [was, is]
+                .iter()
+                .all(|verdict| *verdict != Verdict::Untested.name());
             if !is_tested || is_race && ScoreChanges::replaces_claim(claim) {
                 continue;
             }
+
             self.compared += 1;
             if was == Verdict::Reproduced.name() && is == Verdict::NotReproduced.name() {
                 let paper = &pair.paper;
@@ -56,9 +59,13 @@ impl Regressions {
 
     fn add_scores(&mut self, race: &str, scores: &ScoreChanges) {
         self.compared += scores.changes.len();
-        self.undecided.extend(scores.has_other_rules.then(|| {
-            format!("{race}: the two reports were scored by different rules; race both sides with one version of the program and one metric.")
-        }));
+        if scores.has_other_rules {
+            self.undecided.push(format!(
+                "{race}: the two reports were scored by different rules; race both sides with one version of the \
+                 program and one metric."
+));
+        }
+
         let undecided = scores.changes.iter().filter(|change| change.is_undecided());
         self.undecided.extend(undecided.map(|change| {
             format!(
@@ -67,6 +74,7 @@ impl Regressions {
                 change.method, change.was, change.is, change.replicates
             )
         }));
+
         let fallen = scores.changes.iter().filter(|change| change.has_fallen());
         self.found.extend(fallen.map(|change| {
             let drop = change.was - change.is;
@@ -79,6 +87,7 @@ impl Regressions {
                 change.method, change.was, change.is, -change.high, -change.low
             )
         }));
+
         self.found.extend(scores.missing.iter().map(|method| {
             format!(
                 "{race}: the later report has no runs of {method} to compare; use the same names, problems \

@@ -35,6 +35,17 @@ pub(super) struct ReportSet {
     pub(super) records: BTreeMap<Key, Record>,
 }
 
+/// The number of folders from `reports` down to a report, as in `reports/quick/mspd`.
+const MAX_DEPTH: usize = 2;
+
+/// Returns whether a path `reports/SIZE/PAPER/FILE` is one that a comparison reads.
+fn is_compared(path: &Path) -> bool {
+    let mut names = ["claims.csv", "claims.json", "cells.csv"]
+        .iter()
+        .chain(&record::FILES);
+    path.iter().count() == 4 && names.any(|name| path.ends_with(name))
+}
+
 impl ReportSet {
     /// Finds the reports with this name. Those of a git revision are unpacked into a temporary folder.
     pub(super) fn find(project: &Project, name: &str) -> Result<Self> {
@@ -45,30 +56,25 @@ impl ReportSet {
             inputs: BTreeMap::new(),
             records: BTreeMap::new(),
         };
+
         if let Some(folders) = folders(project, name) {
             for folder in folders {
-                side.add(project, &folder, 2);
+                side.add(project, &folder, MAX_DEPTH);
             }
         } else if let Some(commit) = git::commit(&project.root, name)? {
             let scratch = Scratch::new(&project.store(), project.observer())?;
-            let is_compared = |path: &Path| {
-                let names = ["claims.csv", "claims.json", "cells.csv"];
-                path.iter().count() == 4
-                    && names
-                        .iter()
-                        .chain(&record::FILES)
-                        .any(|name| path.ends_with(name))
-            };
             git::export(
                 &project.root,
-                (commit.as_str(), "reports"),
+                &commit,
+                "reports",
                 is_compared,
                 scratch.path(),
             )?;
-            side.add(project, &scratch.path().join("reports"), 2);
+            side.add(project, &scratch.path().join("reports"), MAX_DEPTH);
         } else {
             return usage_error(unknown(project, name));
         }
+
         if side.reports.is_empty() {
             return usage_error(format!("there are no reports of `{name}`"));
         }
@@ -78,38 +84,67 @@ impl ReportSet {
     /// Adds the report in a folder, or those below it.
     fn add(&mut self, project: &Project, folder: &Path, depth: usize) {
         if folder.join("claims.csv").is_file() {
-            let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
-            let json: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-            let field = |key: &str| json[key].as_str().unwrap_or_default().to_owned();
-            let mut ancestors = folder.ancestors();
-            let report = Compared {
-                verdicts: verdicts(folder),
-                is_variant: ancestors.any(is_variant),
-                report: Report::read(folder).ok(),
-            };
-            let key = (field("paper"), field("size"));
-            // A paper's own report has no options, even if nothing else is known about it.
-            let inputs =
-                Inputs::read(project, folder).or((!report.is_variant).then(Inputs::default));
-            self.inputs
-                .extend(inputs.map(|inputs| (key.clone(), inputs)));
-            if !report.is_variant
-                && let Ok(record) = Record::read(folder, &key.0)
-            {
-                self.records.insert(key.clone(), record);
-            }
-            self.reports.insert(key.clone(), report);
-            self.claims.insert(key, json);
+            return self.add_report(project, folder);
+        }
+        if depth == 0 {
             return;
         }
-        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-        // Variants share a parent folder with ordinary reports but are not part of that set.
-        let children = entries
-            .map(|entry| entry.path())
-            .filter(|path| !is_variant(path));
-        for path in children.filter(|path| depth > 0 && path.is_dir()) {
-            self.add(project, &path, depth - 1);
+
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            // Variants share a parent folder with ordinary reports but are not part of that set.
+            let path = entry.path();
+            if path.is_dir() && !is_variant(&path) {
+                self.add(project, &path, depth - 1);
+            }
         }
+    }
+
+    fn add_report(&mut self, project: &Project, folder: &Path) {
+        let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
+        let claims: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+        let key: Key = ["paper", "size"]
+            .map(|field| claims[field].as_str().unwrap_or_default().to_owned())
+            .into();
+        let report = Compared {
+            verdicts: verdicts(folder),
+            is_variant: folder.ancestors().any(is_variant),
+            report: Report::read(folder).ok(),
+        };
+
+        let mut inputs = Inputs::read(project, folder);
+        if !report.is_variant {
+            // A paper's own report has no options, even if nothing else is known about it.
+            inputs.get_or_insert_default();
+            if let Ok(record) = Record::read(folder, &key.0) {
+                self.records.insert(key.clone(), record);
+            }
+        }
+        if let Some(inputs) = inputs {
+            self.inputs.insert(key.clone(), inputs);
+        }
+
+        self.reports.insert(key.clone(), report);
+        self.claims.insert(key, claims);
+    }
+
+    /// Returns the papers that `other` lacks. A variant leaves most papers out on purpose, so nothing is missing from it
+    /// unless this set is a variant too.
+    pub(super) fn papers_missing_from(&self, other: &Self) -> Vec<String> {
+        if other.is_variant() && !self.is_variant() {
+            return Vec::new();
+        }
+        self.papers().difference(&other.papers()).cloned().collect()
+    }
+
+    fn is_variant(&self) -> bool {
+        self.reports.values().all(|report| report.is_variant)
+    }
+
+    fn papers(&self) -> BTreeSet<String> {
+        self.reports
+            .keys()
+            .map(|(paper, _)| paper.clone())
+            .collect()
     }
 
     fn sizes(&self) -> BTreeSet<&str> {

@@ -45,12 +45,14 @@ impl Project {
                 _ => paper_page(self, name)?,
             },
         };
+
         let mut folder = self.site_folder();
         if unwritable(&folder).is_some() {
             // A read-only project can still be viewed.
             folder = std::env::temp_dir().join(format!("site-{}", std::process::id()));
         }
         let html = Path::new(&page.replace("README.md", "index.md")).with_extension("html");
+
         // Taken before the build, so that a report that changes meanwhile causes another one.
         let inputs = Inputs::read(self);
         let mut changed = inputs.changed(self, &folder);
@@ -77,6 +79,7 @@ fn update(
     if changed.iter().any(|name| !name.starts_with("scratch/")) {
         changed.insert(SHARED.to_owned());
     }
+
     let names = listed(folder)?.into_iter();
     let (stale, kept): (BTreeSet<String>, _) =
         names.partition(|name| changed.contains(&section(name)));
@@ -112,6 +115,7 @@ fn build(
         project.parsed(&[])?
     };
     let entries = entries(project, &papers)?;
+
     let front = fs::read_to_string(project.root.join("README.md")).unwrap_or_default();
     let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
     let drawn = entries.iter().filter(|entry| {
@@ -125,6 +129,7 @@ fn build(
     if !kept.contains("index.html") {
         pictures.extend(performance::pictures(project)?);
     }
+
     let installed = project.installed.as_ref();
     let merged = installed
         .map(|installed| installed.merged_tree(project.observer()))

@@ -109,7 +109,8 @@ impl Inputs {
         let entries = fs::read_dir(folder).into_iter().flatten().flatten();
         let names: BTreeSet<_> = entries.map(|entry| entry.file_name()).collect();
         for name in names {
-            let (path, relative) = (folder.join(&name), format!("{relative}/{}", name.display()));
+            let path = folder.join(&name);
+            let relative = format!("{relative}/{}", name.display());
             if !path.is_dir() {
                 add_file(self.hasher(&relative), &path);
             } else if depth > 0 {

@@ -31,6 +31,7 @@ impl Gap {
         if let Some(name) = fresh.keys().find(|name| !committed.contains_key(*name)) {
             return Self::intolerable(format!("{name} is not in the report"));
         }
+
         let (relative, absolute) = tolerance.map_or((1.0, 0.0), |t| (t.relative(), t.absolute()));
         let mut largest = Self::default();
         for (name, &before) in committed {
@@ -47,6 +48,7 @@ impl Gap {
             if !difference.is_finite() {
                 return Self::intolerable(format!("{name} is {now:?} instead of {before:?}"));
             }
+
             let scale = now.abs().max(before.abs());
             let excess = difference / (absolute + relative * scale);
             if excess > largest.excess {
@@ -115,6 +117,7 @@ pub(super) fn of_run(run: &Run) -> Numbers {
             numbers.insert(format!("{metric} at step {step}"), value);
         }
     }
+
     let outcome = format!("the outcome `{}`", run.outcome.name());
     match run.outcome {
         Outcome::Done => None,
@@ -144,6 +147,7 @@ fn of_report(report: &Report) -> Numbers {
             _ => numbers.insert(format!("the lack of a number for {name}"), 0.0),
         };
     }
+
     for (stem, rows) in &report.figures {
         for (line, row) in (2..).zip(rows) {
             let labels = listed(&[&row.panel, &row.series, &row.metric]);
@@ -152,6 +156,7 @@ fn of_report(report: &Report) -> Numbers {
             numbers.extend(of_summary(&place, &row.y));
         }
     }
+
     for (stem, table) in &report.tables {
         for row in &table.rows {
             let labels = listed(&[&row.axes.to_string(), &row.metric]);

@@ -38,24 +38,30 @@ pub(crate) fn report_gap(
 
 /// Returns the report in `folder` if another processor computed it and this run agrees with it. Keeping it spares
 /// collaborators and continuous integration a change in the last digits of every file.
-pub(crate) fn confirmed<'a>(
+pub(crate) fn equivalent_report<'a>(
     project: &Project,
-    (model, fresh): (&'a Model<'_>, &Results<'_>),
+    model: &'a Model<'_>,
+    fresh: &Results<'_>,
     runs: &RunTable,
-    (folder, context): (&Path, &Context),
+    folder: &Path,
+    context: &Context,
 ) -> Option<Results<'a>> {
-    let (slug, tolerance) = (&model.paper.slug, model.annotations().native_arithmetic?);
+    let slug = &model.paper.slug;
+    let tolerance = model.annotations().native_arithmetic?;
     let samples = Samples::read(folder).ok()?.filter(Samples::is_foreign)?;
     let committed = Results::judge(model, fresh.size, Report::read(folder).ok()?, context);
+
     let rows = committed.report.cells.iter();
     let digests: BTreeMap<_, _> = rows.map(|row| (row.cell(slug), &row.digest)).collect();
     if digests.len() != runs.runs().len() {
         return None;
     }
+
     let mut gap = report_gap(&committed, fresh, tolerance);
     for run in runs.runs() {
         gap = gap.max(samples.gap(digests.get(&run.cell)?, run, tolerance));
     }
+
     let origin = samples.processor();
     if !gap.is_tolerated() {
         project.warn(&format!(

@@ -79,7 +79,8 @@ impl Samples {
     pub(crate) fn gap_to(
         &self,
         digest: &str,
-        (fresh, fresh_digest): (&Self, &str),
+        fresh: &Self,
+        fresh_digest: &str,
         tolerance: NativeArithmetic,
     ) -> Gap {
         compare(self.numbers(digest), fresh.numbers(fresh_digest), tolerance)

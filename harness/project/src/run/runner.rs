@@ -1,0 +1,374 @@
+//! Plans and executes the cells of one request.
+
+use std::collections::BTreeMap;
+use std::mem::take;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use harness_core::Cell;
+use harness_engine::{Engine, Execution, Plan, join};
+use harness_report::Variant;
+
+use super::destination::Destination;
+use super::outcome::RunPlan;
+use crate::error::usage_error;
+use crate::execution::estimates::{estimate, estimate_from_hits};
+use crate::execution::{Executed, execute, missing_data, threads};
+use crate::maintenance::recorded;
+use crate::own_data::{self, Descriptions};
+use crate::project::Project;
+use crate::project::observer::Purpose;
+use crate::race::entries;
+use crate::request::RunRequest;
+use crate::request::selection::{Selection, planned, recheck_workers, select, work};
+use crate::variant;
+
+/// An engine that is set up for one request.
+pub(super) struct RequestRunner<'a> {
+    project: &'a Project,
+    request: &'a RunRequest,
+    engine: Engine,
+    /// The datasets, including the user's replacements.
+    datasets: PathBuf,
+    /// The description of each paper that runs with other data or values, by slug.
+    variants: BTreeMap<&'static str, Variant>,
+}
+
+impl<'a> RequestRunner<'a> {
+    /// Opens the store and selects the cells, in parallel.
+    pub(super) fn open(project: &'a Project, request: &'a RunRequest) -> Result<(Self, Selection)> {
+        project.warn_of_ignored_manifest(&request.papers);
+        let (opened, selection) = join(
+            || open_engine(project, request),
+            || select(project, request),
+        );
+        let mut selection = selection?;
+        let (engine, datasets, user_files) = opened?;
+
+        let variants = describe_variants(project, request, &mut selection, &datasets, &user_files)?;
+
+        Ok((
+            Self {
+                project,
+                request,
+                engine,
+                datasets,
+                variants,
+            },
+            selection,
+        ))
+    }
+
+    /// Chooses the folder of the reports, and checks that they may replace what it holds.
+    pub(super) fn choose_destination(&mut self, selection: &Selection) -> Result<Destination<'a>> {
+        let destination = Destination::new(
+            self.project,
+            self.request,
+            selection,
+            take(&mut self.variants),
+        );
+        destination.check_folders()?;
+        Ok(destination)
+    }
+
+    /// Stops using the results that ship with a race, if its own report is written and its smoke results contradict them.
+    pub(super) fn without_contradicted_races(
+        mut self,
+        selection: &Selection,
+        destination: &Destination<'_>,
+    ) -> Result<Self> {
+        if !destination.is_committed {
+            return Ok(self);
+        }
+
+        for selected in &selection.papers {
+            let paper = self.project.parsed_one(selected.paper.slug)?;
+            if recorded::is_contradicted(self.project, &paper, self.request.size) {
+                self.engine = self.engine.with_recorded(Vec::new());
+            }
+        }
+        Ok(self)
+    }
+
+    /// Tells the observer where results go and what is damaged. Returns whether the store is intact.
+    pub(super) fn announce_store(&self) -> bool {
+        let project = self.project;
+        if let Some(installed) = &project.installed {
+            project.notice(
+                &installed.describe(self.request.out.as_deref(), project.config.store.as_deref()),
+            );
+        }
+
+        let store = self.engine.store();
+        for damage in store.damages() {
+            project.notice(&damage.to_string());
+        }
+        for problem in store.unread() {
+            project.notice(&format!("{problem}; its cells will run again"));
+        }
+        store.damages().is_empty() && store.unread().is_empty()
+    }
+
+    /// Executes the selected cells, and then those that their results call for.
+    pub(super) fn run_for_report(
+        &mut self,
+        selection: &mut Selection,
+        destination: &mut Destination<'_>,
+    ) -> Result<Executed> {
+        recheck_workers(self.project, &mut self.engine, selection, self.request)?;
+        let cells = selection.take_cells();
+        let sampled = self.time_users_table(selection, &cells, destination)?;
+
+        let plan = self.plan(selection, cells)?;
+        missing_data::warn(self.project, &self.engine, &plan);
+        destination.note_mixed(&plan);
+        let mut executed = self.execute(&plan, Some(destination))?;
+        drop(plan);
+        count_as_run(&mut executed, sampled);
+
+        let executed = if self.request.until_decided {
+            self.run_until_decided(selection, executed)?
+        } else {
+            self.confirm_studies(selection, executed)?
+        };
+        if destination.is_committed && !self.project.is_release() {
+            self.record_races(selection)?;
+        }
+        Ok(executed)
+    }
+
+    /// Executes only the selected cells.
+    pub(super) fn run_without_report(&mut self, selection: &mut Selection) -> Result<Execution> {
+        recheck_workers(self.project, &mut self.engine, selection, self.request)?;
+        let cells = selection.take_cells();
+        let plan = self.plan(selection, cells)?;
+        Ok(self.execute(&plan, None)?.execution)
+    }
+
+    /// Returns the cells that would run, and their estimated time.
+    pub(super) fn preview(&self, selection: &mut Selection) -> Result<RunPlan> {
+        let cells = selection.take_cells();
+        let mut refusals = Vec::new();
+        for (slug, variant) in &self.variants {
+            for (name, reason) in &variant.refused {
+                refusals.push(format!(
+                    "{slug}/{name} cannot use the table given with --data: {reason}"
+                ));
+            }
+        }
+        if !refusals.is_empty() && cells.iter().all(Vec::is_empty) {
+            return usage_error(refusals.join("\n"));
+        }
+        for refusal in &refusals {
+            self.project.warn(refusal);
+        }
+
+        let mut plan = self.plan(selection, cells)?;
+        let checks_hits = !self.request.allow_mixed && !self.request.trust_cache;
+        plan.look_up_saved_runs(checks_hits);
+        missing_data::warn(self.project, &self.engine, &plan);
+        Ok(RunPlan::new(&plan, threads(self.request.jobs)))
+    }
+
+    /// Frees the store's memory, which large reports need. Returns the segment that this run wrote.
+    pub(super) fn close(self) -> Option<PathBuf> {
+        self.engine.store().own_segment()
+    }
+
+    fn plan<'s>(&self, selection: &'s Selection, cells: Vec<Vec<Cell>>) -> Result<Plan<'s>> {
+        let mut plan = planned(self.project, &self.engine, selection, cells, self.request)?;
+        if let (Some(entrants), [race]) = (&self.request.entries, selection.papers.as_slice()) {
+            entries::cost::estimate(entrants, &self.project.model_of(&race.manifest), &mut plan);
+        }
+        if self.request.data.is_empty() {
+            estimate(self.project, self.request.size, &mut plan)?;
+        } else {
+            estimate_from_hits(&mut plan);
+        }
+        Ok(plan)
+    }
+
+    /// Runs a few cells of each experiment on a user's table, so that the plan of the others has an estimate. Neither
+    /// the table's size nor the times on the shipped data predict theirs. Returns the number of new results.
+    fn time_users_table(
+        &self,
+        selection: &Selection,
+        cells: &[Vec<Cell>],
+        destination: &Destination<'_>,
+    ) -> Result<usize> {
+        // A prime, so that the sample does not always meet the same values of the grid's axes.
+        const STRIDE: usize = 23;
+        if self.request.data.is_empty() {
+            return Ok(0);
+        }
+
+        let mut samples = Vec::new();
+        for paper_cells in cells {
+            let experiments = paper_cells.chunk_by(|a, b| a.experiment == b.experiment);
+            samples.push(
+                experiments
+                    .flat_map(|cells| cells.iter().step_by(STRIDE))
+                    .cloned()
+                    .collect(),
+            );
+        }
+        let plan = self.engine.plan(work(selection, samples));
+        // The whole plan reports an error, with its remedy.
+        let Some(plan) = plan.ok().filter(|plan| plan.misses().next().is_some()) else {
+            return Ok(0);
+        };
+
+        self.prepare_to_write()?;
+        destination.check_writable()?;
+        self.project
+            .notice("timing a sample of the cells on your table");
+        let jobs = threads(self.request.jobs);
+        let executed = execute(self.project, &self.engine, &plan, jobs, Purpose::Smoke, &[])?;
+
+        // Failed and skipped cells are not cached, so the whole plan runs them again.
+        let summary = executed.execution.summary;
+        Ok(summary.ran.saturating_sub(summary.failed + summary.skipped))
+    }
+
+    /// Doubles the replicates while a claim is inconclusive and no cell has failed. Each round is called a look.
+    fn run_until_decided(
+        &self,
+        selection: &mut Selection,
+        mut executed: Executed,
+    ) -> Result<Executed> {
+        let mut look = 1;
+        while executed.execution.summary.failed == 0 {
+            let mut has_next = false;
+            for selected in &mut selection.papers {
+                if let Some(runs) = executed.execution.tables.get(selected.paper.slug) {
+                    has_next |= selected.next_look(self.request, runs);
+                }
+            }
+            if !has_next {
+                break;
+            }
+
+            look += 1;
+            let notice = format!("look {look}: doubling the replicates of inconclusive claims");
+            executed = self.execute_more(selection, executed, &notice)?;
+        }
+        Ok(executed)
+    }
+
+    /// Runs a script's tuned settings on new seeds if its grid leaves a claim undecided and no cell has failed.
+    fn confirm_studies(&self, selection: &mut Selection, executed: Executed) -> Result<Executed> {
+        if executed.execution.summary.failed > 0 {
+            return Ok(executed);
+        }
+
+        let mut added_runs = 0;
+        for selected in &mut selection.papers {
+            if let Some(runs) = executed.execution.tables.get(selected.paper.slug) {
+                added_runs += selected.add_confirmations(self.project, self.request, runs);
+            }
+        }
+        if added_runs == 0 {
+            return Ok(executed);
+        }
+
+        selection.refill_cells(self.request);
+        let notice = format!("confirming the tuned settings with {added_runs} runs on new seeds");
+        self.execute_more(selection, executed, &notice)
+    }
+
+    /// Writes the results that ship with the selected races.
+    fn record_races(&self, selection: &Selection) -> Result<()> {
+        for selected in &selection.papers {
+            let paper = self.project.parsed_one(selected.paper.slug)?;
+            recorded::write(self.project, &self.engine, &paper, self.request.size)?;
+        }
+        Ok(())
+    }
+
+    /// Executes a selection that has grown.
+    fn execute_more(
+        &self,
+        selection: &mut Selection,
+        before: Executed,
+        notice: &str,
+    ) -> Result<Executed> {
+        let ran = before.execution.summary.ran;
+        // The next monitor takes over this one's status file.
+        drop(before);
+
+        self.project.notice(notice);
+        let cells = selection.take_cells();
+        let mut executed = self.execute(&self.plan(selection, cells)?, None)?;
+        count_as_run(&mut executed, ran);
+        Ok(executed)
+    }
+
+    fn prepare_to_write(&self) -> Result<()> {
+        if let (Some(installed), None) = (&self.project.installed, &self.project.config.store) {
+            installed.require_writable()?;
+        }
+        Ok(self.engine.store().prepare_to_write()?)
+    }
+
+    /// Checks that results and reports can be written, then executes the plan.
+    fn execute(&self, plan: &Plan<'_>, destination: Option<&Destination<'_>>) -> Result<Executed> {
+        let has_misses = plan.misses().next().is_some();
+        if has_misses {
+            self.prepare_to_write()?;
+        }
+        if let Some(destination) = destination {
+            destination.check_writable()?;
+            destination.warn_replaced();
+        }
+
+        let recorded = variant::record(self.project, &self.datasets, self.request);
+        // A run that only reads the store also works on a read-only one.
+        if has_misses {
+            recorded?;
+        }
+
+        let jobs = threads(self.request.jobs);
+        execute(self.project, &self.engine, plan, jobs, Purpose::Run, &[])
+    }
+}
+
+/// Converts the user's tables, and opens the store. Returns the folder of the datasets and the tables' descriptions too.
+fn open_engine(project: &Project, request: &RunRequest) -> Result<(Engine, PathBuf, Descriptions)> {
+    let store = project.store();
+    let (datasets, user_files) =
+        own_data::described(project, &store, request, |summary| project.warn(summary))?;
+    Ok((project.engine(&store, &datasets)?, datasets, user_files))
+}
+
+/// Lists each paper's changes for its page, and deselects the experiments that cannot use the user's table.
+fn describe_variants(
+    project: &Project,
+    request: &RunRequest,
+    selection: &mut Selection,
+    datasets: &Path,
+    user_files: &Descriptions,
+) -> Result<BTreeMap<&'static str, Variant>> {
+    let mut variants = BTreeMap::new();
+    if !request.is_variant() {
+        return Ok(variants);
+    }
+
+    for selected in &mut selection.papers {
+        if let Some(mut variant) = variant::page::describe(project, selected, request, user_files)?
+        {
+            variant.refused = variant::refusal::leave_out_refused(selected, request, datasets)?;
+            let model = project.model_of(&selected.manifest);
+            variant.sample = own_data::sample_note(&model, request.size, datasets)?;
+            variants.insert(selected.paper.slug, variant);
+        }
+    }
+    Ok(variants)
+}
+
+/// Counts the cells that this run computed earlier, although its last plan found them cached.
+fn count_as_run(executed: &mut Executed, earlier: usize) {
+    let summary = &mut executed.execution.summary;
+    let earlier = earlier.min(summary.cached);
+    summary.cached -= earlier;
+    summary.ran += earlier;
+}

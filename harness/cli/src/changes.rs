@@ -19,9 +19,10 @@ const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
 
 /// Describes the changed verdicts of each paper. Those on a user's data are no change, unless they fail the run.
 pub(crate) fn differences(project: &Project, outcome: &RunOutcome) -> Vec<String> {
-    let papers = outcome.papers.iter();
-    let papers = papers.filter(|paper| paper.replaced.is_empty() || outcome.request.fail_on_change);
-    papers
+    outcome
+        .papers
+        .iter()
+        .filter(|paper| paper.replaced.is_empty() || outcome.request.fail_on_change)
         .filter_map(|paper| difference(project, paper))
         .collect()
 }
@@ -32,133 +33,195 @@ fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
     for (claim, before, after) in paper.changed_verdicts() {
         groups.entry((before, after)).or_default().push(claim);
     }
-    let groups = groups
+    if groups.is_empty() {
+        return None;
+    }
+
+    let groups: Vec<String> = groups
         .iter()
-        .map(|((before, after), ids)| format!("{before} → {after}: {}", ids.join(", ")));
-    let changes = groups.collect::<Vec<_>>().join("; ");
-    let (slug, baseline) = (paper.paper.slug, baseline(project, paper));
-    (!changes.is_empty()).then(|| format!("{slug} differs from {baseline}: {changes}"))
+        .map(|((before, after), ids)| format!("{before} → {after}: {}", ids.join(", ")))
+        .collect();
+    Some(format!(
+        "{} differs from {}: {}",
+        paper.paper.slug,
+        baseline(project, paper),
+        groups.join("; ")
+    ))
 }
 
 /// Returns the lines that end a run. The last one says whether its results are identical, or what has changed.
 pub(crate) fn lines(project: &Project, outcome: &RunOutcome) -> Vec<String> {
-    let papers = &outcome.papers;
-    let paint = |text: String| output::paint(Colour::Yellow, &output::wrapped(&text));
     let mut lines: Vec<String> = differences(project, outcome)
-        .into_iter()
-        .map(paint)
-        .collect();
-    let compared = papers
         .iter()
-        .filter_map(|paper| Some((paper, paper.changes.as_ref()?)));
-    let compared: Vec<_> = compared.collect();
-    if compared.is_empty() {
+        .map(|text| highlight(text))
+        .collect();
+    let comparison = RunComparison::new(project, outcome);
+    if comparison.papers.is_empty() {
         return lines;
     }
-    let new = papers.iter().flat_map(|paper| match &paper.changes {
-        None => vec![paper.paper.slug.to_owned()],
-        Some(_) => (paper.claims.iter())
-            .filter(|finding| finding.verdict != Verdict::Untested)
-            .filter(|finding| !paper.committed.contains_key(&finding.claim))
-            .map(|finding| format!("{}/{}", paper.paper.slug, finding.claim))
-            .collect(),
-    });
-    let new = new.collect::<Vec<_>>().join(", ");
-    lines.extend(
-        (!new.is_empty()).then(|| output::wrapped(&format!("New, so not compared: {new}."))),
-    );
-    let (has_changed, text) = last_line(project, outcome, &compared);
-    lines.push(if has_changed {
-        paint(text)
-    } else {
-        output::wrapped(&text)
-    });
+
+    let new: Vec<String> = outcome.papers.iter().flat_map(new_names).collect();
+    if !new.is_empty() {
+        lines.push(output::wrapped(&format!(
+            "New, so not compared: {}.",
+            new.join(", ")
+        )));
+    }
+    lines.push(comparison.last_line(project));
     lines
 }
 
-/// Returns whether anything has changed, and a line that says what.
-fn last_line(
-    project: &Project,
-    outcome: &RunOutcome,
-    compared: &[(&PaperRun, &Changes)],
-) -> (bool, String) {
-    let sum =
-        |number: fn(&Changes) -> usize| compared.iter().map(|(_, it)| number(it)).sum::<usize>();
-    let (total, differing, unmatched) = (
-        sum(|it| it.compared),
-        sum(|it| it.differing),
-        sum(|it| it.unmatched),
-    );
-    let names = compared.iter().map(|(paper, _)| baseline(project, paper));
-    let names = Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" or ");
-    let is_script = |(paper, _): &(&PaperRun, _)| {
-        paper
-            .model()
-            .study()
-            .is_some_and(|study| !study.is_imported())
-    };
-    let (has_script, summary) = (compared.iter().any(is_script), &outcome.summary);
-    if has_script && summary.failed > 0 {
-        let runs = count(summary.failed, "run");
-        return (
-            true,
-            format!("Not compared with {names}, because {runs} failed."),
-        );
+fn highlight(text: &str) -> String {
+    output::paint(Colour::Yellow, &output::wrapped(text))
+}
+
+/// Names the paper if it has no baseline, and otherwise the tested claims that its baseline lacks.
+fn new_names(paper: &PaperRun) -> Vec<String> {
+    let slug = paper.paper.slug;
+    if paper.changes.is_none() {
+        return vec![slug.to_owned()];
     }
-    let verdicts: usize = compared
+
+    paper
+        .claims
         .iter()
-        .map(|(paper, _)| paper.changed_verdicts().len())
-        .sum();
-    let mut changed = compared.iter();
-    let changed =
-        changed.find(|(paper, it)| !it.is_empty() || !paper.changed_verdicts().is_empty());
-    let Some((paper, changes)) = changed else {
-        let cells = count(total, "cell");
-        return (
-            false,
-            match total {
-                0 => format!("Nothing was compared with {names}, because no cell has a result."),
-                _ if compared.iter().any(|(_, it)| it.is_within_tolerance) => {
-                    format!(
-                        "Equivalent results: {cells} agree with {names} within the tolerance of native arithmetic."
-                    )
-                }
-                _ if has_script && summary.cached > 0 => format!(
-                    "No change from {names}, with {} of {cells} read from the cache.",
-                    summary.cached
-                ),
-                _ => format!("Identical results: 0 of {cells} differ from {names}."),
-            },
-        );
-    };
-    if summary.skipped > 0 && differing == 0 && compared.iter().any(|(paper, _)| !paper.is_own) {
-        let (cells, skipped) = (count(total, "cell"), count(summary.skipped, "cell"));
-        return (
-            true,
+        .filter(|finding| finding.verdict != Verdict::Untested)
+        .filter(|finding| !paper.committed.contains_key(&finding.claim))
+        .map(|finding| format!("{slug}/{}", finding.claim))
+        .collect()
+}
+
+/// The papers of a run that have a baseline.
+struct RunComparison<'a> {
+    outcome: &'a RunOutcome,
+    papers: Vec<(&'a PaperRun, &'a Changes)>,
+    /// The name of their baselines, such as "the committed report".
+    baseline: String,
+}
+
+impl<'a> RunComparison<'a> {
+    fn new(project: &Project, outcome: &'a RunOutcome) -> Self {
+        let papers: Vec<_> = outcome
+            .papers
+            .iter()
+            .filter_map(|paper| Some((paper, paper.changes.as_ref()?)))
+            .collect();
+        let names: BTreeSet<&str> = papers
+            .iter()
+            .map(|(paper, _)| baseline(project, paper))
+            .collect();
+        Self {
+            outcome,
+            papers,
+            baseline: Vec::from_iter(names).join(" or "),
+        }
+    }
+
+    /// Adds up one count of cells over all papers.
+    fn total(&self, cells: fn(&Changes) -> usize) -> usize {
+        self.papers.iter().map(|(_, changes)| cells(changes)).sum()
+    }
+
+    fn has_script(&self) -> bool {
+        self.papers.iter().any(|(paper, _)| {
+            paper
+                .model()
+                .study()
+                .is_some_and(|study| !study.is_imported())
+        })
+    }
+
+    fn last_line(&self, project: &Project) -> String {
+        let failed = self.outcome.summary.failed;
+        if failed > 0 && self.has_script() {
+            return highlight(&format!(
+                "Not compared with {}, because {} failed.",
+                self.baseline,
+                count(failed, "run")
+            ));
+        }
+
+        let first_changed = self
+            .papers
+            .iter()
+            .find(|(paper, changes)| !changes.is_empty() || !paper.changed_verdicts().is_empty());
+        match first_changed {
+            None => output::wrapped(&self.describe_agreement()),
+            Some((paper, changes)) => {
+                highlight(&self.describe_changes(&self.compare_command(project, paper, changes)))
+            }
+        }
+    }
+
+    fn describe_agreement(&self) -> String {
+        let baseline = &self.baseline;
+        let compared = self.total(|changes| changes.compared);
+        let cells = count(compared, "cell");
+        let cached = self.outcome.summary.cached;
+
+        if compared == 0 {
+            format!("Nothing was compared with {baseline}, because no cell has a result.")
+        } else if self
+            .papers
+            .iter()
+            .any(|(_, changes)| changes.is_within_tolerance)
+        {
             format!(
-                "Incomplete results: 0 of {cells} differ from {names}, but the run skipped {skipped}."
-            ),
-        );
+                "Equivalent results: {cells} agree with {baseline} within the tolerance of native arithmetic."
+            )
+        } else if cached > 0 && self.has_script() {
+            format!("No change from {baseline}, with {cached} of {cells} read from the cache.")
+        } else {
+            format!("Identical results: 0 of {cells} differ from {baseline}.")
+        }
     }
-    let kind = match (verdicts, differing + unmatched) {
-        (0, 0) => "Changed measurements, same verdicts".to_owned(),
-        (0, _) if differing == 0 => "Changed grid, same verdicts".to_owned(),
-        (0, _) => "Changed numbers, same verdicts".to_owned(),
-        _ => format!("Changed verdicts ({verdicts})"),
-    };
-    let unmatched = (unmatched > 0).then(|| format!(", and {unmatched} were added or removed"));
-    let mut command = vec![changes.baseline.clone()];
-    // By default, `compare` reads all current reports.
-    if changes.baseline != "HEAD" || !paper.is_own {
-        let folder = paper.folder.parent().unwrap_or(&outcome.folder);
-        command.push(folder.display().to_string());
+
+    /// Says what has changed, and that `command` shows the details.
+    fn describe_changes(&self, command: &str) -> String {
+        let baseline = &self.baseline;
+        let cells = count(self.total(|changes| changes.compared), "cell");
+        let differing = self.total(|changes| changes.differing);
+
+        // A report with new gaps goes to `scratch`, and is then not the paper's own.
+        let skipped = self.outcome.summary.skipped;
+        if skipped > 0 && differing == 0 && self.papers.iter().any(|(paper, _)| !paper.is_own) {
+            return format!(
+                "Incomplete results: 0 of {cells} differ from {baseline}, but the run skipped {}.",
+                count(skipped, "cell")
+            );
+        }
+
+        let verdicts: usize = self
+            .papers
+            .iter()
+            .map(|(paper, _)| paper.changed_verdicts().len())
+            .sum();
+        let unmatched = self.total(|changes| changes.unmatched);
+        let kind = match (verdicts, differing, unmatched) {
+            (0, 0, 0) => "Changed measurements, same verdicts".to_owned(),
+            (0, 0, _) => "Changed grid, same verdicts".to_owned(),
+            (0, _, _) => "Changed numbers, same verdicts".to_owned(),
+            _ => format!("Changed verdicts ({verdicts})"),
+        };
+        let grid_note = match unmatched {
+            0 => String::new(),
+            _ => format!(", and {unmatched} were added or removed"),
+        };
+        format!(
+            "{kind}: {differing} of {cells} differ from {baseline}{grid_note}. `{command}` shows the changes."
+        )
     }
-    let command = shlex::try_join(command.iter().map(String::as_str)).unwrap_or_default();
-    let text = format!(
-        "{kind}: {differing} of {} differ from {names}{}. `{} compare {command}` shows the changes.",
-        count(total, "cell"),
-        unmatched.unwrap_or_default(),
-        project.call()
-    );
-    (true, text)
+
+    /// Returns the command that compares a paper's new report with its baseline.
+    fn compare_command(&self, project: &Project, paper: &PaperRun, changes: &Changes) -> String {
+        let mut arguments = vec![changes.baseline.clone()];
+        // By default, `compare` reads all current reports.
+        if changes.baseline != "HEAD" || !paper.is_own {
+            let folder = paper.folder.parent().unwrap_or(&self.outcome.folder);
+            arguments.push(folder.display().to_string());
+        }
+
+        let arguments = shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default();
+        format!("{} compare {arguments}", project.call())
+    }
 }

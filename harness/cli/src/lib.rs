@@ -77,11 +77,15 @@ pub fn main_anywhere(
     run(config, |_, _| Ok(()))
 }
 
-/// Parses the command line, calls `prepare`, and runs the command.
-fn run(config: Config, prepare: fn(&Session, Option<&Command>) -> Result<()>) -> ExitCode {
+/// A step before the command, with which the program of the core papers hands over to the whole one.
+type Prepare = fn(&Session, Option<&Command>) -> Result<()>;
+
+/// Parses the command line, runs the command, and returns its exit code.
+fn run(config: Config, prepare: Prepare) -> ExitCode {
     output::respect_unforced_colours();
     // All steps of one command see the same contents of a user's file.
     let _files = harness_core::user_file::FileScope::new(output::error_line).enter();
+
     let (command_line, shorthand_word) = shorthand::expand(std::env::args_os().collect());
     // Without the handler, an abort only lacks its message.
     drop(abort::report_aborts(&command_line));
@@ -90,30 +94,50 @@ fn run(config: Config, prepare: fn(&Session, Option<&Command>) -> Result<()>) ->
         Ok(arguments) => arguments,
         Err(error) => return ExitCode::from(output::usage(&args::suggest_size(error))),
     };
-    // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
-    let listening = match &arguments.command {
-        Some(Command::Data { .. }) => Ok(()),
-        _ => interrupt::listen(),
-    };
+
     let session = Session::new(arguments.common, config);
-    let prepared = listening.and_then(|()| prepare(&session, arguments.command.as_ref()));
-    let checked = prepared.and_then(|()| match &shorthand_word {
-        Some(word) => shorthand::check(&session, word),
-        None => Ok(()),
-    });
-    let error = match checked.and_then(|()| dispatch(&session, arguments.command)) {
-        Ok(Status::Success) => return ExitCode::SUCCESS,
-        Ok(Status::Difference) => return ExitCode::from(1),
-        Ok(Status::Interrupted) => return ExitCode::from(interrupt::exit_code()),
-        Err(error) => error,
+    let code = match run_command(
+        &session,
+        arguments.command,
+        shorthand_word.as_deref(),
+        prepare,
+    ) {
+        Ok(Status::Success) => 0,
+        Ok(Status::Difference) => 1,
+        Ok(Status::Interrupted) => interrupt::exit_code(),
+        Err(error) => print_error(&error),
     };
-    let (message, code) = match ErrorKind::of(&error) {
+    ExitCode::from(code)
+}
+
+/// Runs a command. `shorthand_word` is the paper that the user named without `run`.
+fn run_command(
+    session: &Session,
+    command: Option<Command>,
+    shorthand_word: Option<&str>,
+    prepare: Prepare,
+) -> Result<Status> {
+    // A download leaves nothing inconsistent, so Ctrl-C may end it at once.
+    if !matches!(command, Some(Command::Data { .. })) {
+        interrupt::listen()?;
+    }
+
+    prepare(session, command.as_ref())?;
+    if let Some(word) = shorthand_word {
+        shorthand::check(session, word)?;
+    }
+    dispatch(session, command)
+}
+
+/// Prints an error, and returns its exit code.
+fn print_error(error: &anyhow::Error) -> u8 {
+    let (message, code) = match ErrorKind::of(error) {
         ErrorKind::Interrupted => (error.to_string(), interrupt::exit_code()),
-        ErrorKind::Usage => (error_text(&error), 2),
-        _ => (error_text(&error), 1),
+        ErrorKind::Usage => (error_text(error), 2),
+        _ => (error_text(error), 1),
     };
     output::error_line(&message);
-    ExitCode::from(code)
+    code
 }
 
 fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {

@@ -39,10 +39,14 @@ fn sentence(row: &StatementRow) -> String {
 
 /// Returns the lines below a statement. A label without a value is left out.
 fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String> {
-    let (judged, mut lines) = (&row.judged, Vec::new());
+    let judged = &row.judged;
+    let mut lines = Vec::new();
     let mut add = |label: &str, value: &str| {
-        lines.extend((!value.is_empty()).then(|| format!("{label}: {value}")));
+        if !value.is_empty() {
+            lines.push(format!("{label}: {value}"));
+        }
     };
+
     add("Published", &judged.statement.published);
     match (judged.verdict, &judged.at_full_size) {
         (Verdict::Untested, _) if row.own.is_empty() => add("Reason", &row.measured),
@@ -50,6 +54,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         (_, Some(_)) => add("Measured", &row.own.join("; ")),
         (_, None) => add(&format!("Measured{}", row.qualifier), &row.measured),
     }
+
     if let Some(before) = committed {
         let label = if before.judged.verdict == judged.verdict {
             "In the committed report".to_owned()
@@ -58,6 +63,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         };
         add(&label, &before.own.join("; "));
     }
+
     if judged.at_full_size.is_some() {
         let mut quoted = vec![format!("{}{}", judged.result(), row.qualifier)];
         // A variant already has two sets of numbers to compare.
@@ -72,8 +78,10 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
 /// Returns what a paper says, one published number beside this run's, and the answer with the statements that failed
 /// or are inconclusive.
 pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
-    let (model, results) = (paper.model(), paper.results());
+    let model = paper.model();
+    let results = paper.results();
     let results = results.typed(&model);
+
     // The summaries of other papers include our reservations.
     let is_core = model.annotations().featured.is_some();
     let label = if is_core { "It claims" } else { "In short" };
@@ -85,16 +93,24 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
         }
         rows.push(("Published", statement.published.clone()));
         rows.push(("Measured", lead.own[0].clone()));
-        let mut committed = paper.reference.iter().flat_map(|it| &it.statements);
-        let same = committed.find(|it| it.judged.statement.says == statement.says);
-        rows.extend(same.and_then(|it| Some(("Committed", it.own.first()?.clone()))));
+
+        let committed = paper
+            .reference
+            .iter()
+            .flat_map(|reference| &reference.statements)
+            .find(|row| row.judged.statement.says == statement.says);
+        if let Some(phrase) = committed.and_then(|row| row.own.first()) {
+            rows.push(("Committed", phrase.clone()));
+        }
     }
+
     let conclusion = results.conclusion();
     let counts = conclusion.statement_counts();
     let counts = counts.unwrap_or_else(|| conclusion.main.to_string());
     rows.push(("Does it hold?", format!("{answer}. {counts}.")));
     rows.push(("", conclusion.scope));
     rows.extend(doubts(&results.statements()));
+
     let rows = rows.iter().filter(|(_, text)| !text.is_empty());
     let rows = rows.map(|(label, text)| vec![format!("  {label}"), output::one_line(text)]);
     let heading = format!("{}: {}", paper.paper.slug, citation(&paper.manifest));
@@ -122,6 +138,7 @@ fn doubts(statements: &[StatementRow]) -> Vec<(&'static str, String)> {
     if rows.is_empty() {
         return rows;
     }
+
     let held = with_verdict(Verdict::Reproduced).map(|row| ("Held", sentence(row)));
     held.chain(rows).collect()
 }

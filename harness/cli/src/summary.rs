@@ -1,16 +1,15 @@
 //! The summary that is printed after a run.
 
 use std::mem::take;
-
 use std::path::Path;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::{Claim, Counts, Finding, Kind, Verdict};
+use harness_core::claims::{Claim, Conclusion, Counts, Finding, Kind, Verdict};
 use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
-use harness_report::{SweepTable, citation};
+use harness_report::{SweepTable, TypedResults, citation};
 use serde_json::{Value, json};
 
 use crate::output;
@@ -29,15 +28,39 @@ const ON_YOUR_DATA: &str =
 /// A run with at most this many papers prints numbers and the path of the report for each.
 const FEW_PAPERS: usize = 5;
 
-fn as_json(paper: &PaperRun, reports: &Path) -> Value {
+fn run_as_json(outcome: &RunOutcome) -> Value {
+    let summary = &outcome.summary;
+    let cells = json!({
+        "cached": summary.cached, "ran": summary.ran,
+        "failed": summary.failed, "skipped": summary.skipped,
+    });
+    let papers: Vec<Value> = outcome
+        .papers
+        .iter()
+        .map(|paper| paper_as_json(paper, &outcome.folder))
+        .collect();
+
+    json!({
+        "schema": 1, "size": outcome.size.name(), "reports": outcome.folder.display().to_string(),
+        "cells": cells, "papers": papers,
+    })
+}
+
+fn paper_as_json(paper: &PaperRun, reports: &Path) -> Value {
     let claims = paper.claims.iter().map(|finding| {
+        let committed = if paper.has_commit {
+            paper.committed.get(&finding.claim)
+        } else {
+            None
+        };
         json!({
             "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
-            "committed": paper.committed.get(&finding.claim).filter(|_| paper.has_commit),
+            "committed": committed,
         })
     });
     let mut value =
         json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() });
+
     // An incomplete run is reported under `scratch`.
     if !paper.folder.starts_with(reports) {
         value["report"] = json!(paper.folder.display().to_string());
@@ -54,18 +77,10 @@ fn as_json(paper: &PaperRun, reports: &Path) -> Value {
 /// Formats the outcome of a run as text or JSON; empty in quiet mode.
 pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String> {
     let project = session.project()?;
-    let (size, folder, summary) = (outcome.size, &outcome.folder, &outcome.summary);
+    let size = outcome.size;
     let papers = outcome.papers.as_slice();
     if session.json {
-        let cells = json!({
-            "cached": summary.cached, "ran": summary.ran,
-            "failed": summary.failed, "skipped": summary.skipped,
-        });
-        let value = json!({
-            "schema": 1, "size": size.name(), "reports": folder.display().to_string(),
-            "cells": cells, "papers": papers.iter().map(|paper| as_json(paper, folder)).collect::<Vec<_>>(),
-        });
-        return Ok(serde_json::to_string_pretty(&value)?);
+        return Ok(serde_json::to_string_pretty(&run_as_json(outcome))?);
     }
     if session.quiet {
         return Ok(String::new());
@@ -74,6 +89,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     if size == Size::Smoke && !session.verbose && !has_own_results(outcome) {
         return Ok(output::wrapped(&smoke_line(outcome)));
     }
+
     let mut lines = match papers {
         [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
@@ -83,6 +99,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         },
         _ => many_papers(project, request, papers, session.verbose),
     };
+
     lines.extend(crate::suspect::warnings(papers));
     lines.extend(crate::shipped::notes(project, papers));
     if size == Size::Smoke {
@@ -91,47 +108,53 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
                 .to_owned(),
         );
     }
-    match papers {
-        [_, _, ..] if papers.len() <= FEW_PAPERS => {
-            lines.push(format!("Reports: {}", folder.display()));
-            let pages = by_rank(papers)
-                .into_iter()
-                .map(|paper| paper.folder.join("README.md"));
-            lines.extend(pages.map(|page| format!("  {}", page.display())));
-        }
-        [paper] => {
-            let runs = project.runs_table(request, paper.paper.slug);
-            lines.extend(runs.map(|file| format!("Every run: {}", file.display())));
-            lines.push(format!(
-                "Report: {}",
-                paper.folder.join("README.md").display()
-            ));
-            if paper.is_own && project.is_release() {
-                lines.push(format!(
-                    "`reproduce open {}` shows it in a browser.",
-                    paper.paper.slug
-                ));
-            }
-        }
-        _ => lines.push(format!("Reports: {}", folder.display())),
-    }
+    lines.extend(report_paths(project, outcome));
     lines.extend(crate::changes::lines(project, outcome));
     Ok(lines.join("\n"))
+}
+
+/// Says where the reports are.
+fn report_paths(project: &Project, outcome: &RunOutcome) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let [paper] = outcome.papers.as_slice() {
+        let slug = paper.paper.slug;
+        if let Some(file) = project.runs_table(&outcome.request, slug) {
+            lines.push(format!("Every run: {}", file.display()));
+        }
+        lines.push(format!(
+            "Report: {}",
+            paper.folder.join("README.md").display()
+        ));
+        if paper.is_own && project.is_release() {
+            lines.push(format!("`reproduce open {slug}` shows it in a browser."));
+        }
+        return lines;
+    }
+
+    lines.push(format!("Reports: {}", outcome.folder.display()));
+    if outcome.papers.len() <= FEW_PAPERS {
+        for paper in by_rank(&outcome.papers) {
+            lines.push(format!("  {}", paper.folder.join("README.md").display()));
+        }
+    }
+    lines
 }
 
 /// Returns whether the user asked for one claim, a sweep or an on-request experiment, or brought a script, a table or a method.
 fn has_own_results(outcome: &RunOutcome) -> bool {
     let request = &outcome.request;
-    let is_study = |paper: &PaperRun| paper.model().study().is_some();
-    let has_table = |paper: &PaperRun| {
-        let mut names = paper.tables.iter().map(|table| &table.experiment);
-        names.any(|name| request.is_sweep() || paper.manifest.is_on_request(name))
-    };
+    let is_study = matches!(&outcome.papers[..], [paper] if paper.model().study().is_some());
+    let has_requested_table = outcome.papers.iter().any(|paper| {
+        paper
+            .tables
+            .iter()
+            .any(|table| request.is_sweep() || paper.manifest.is_on_request(&table.experiment))
+    });
     request.claim.is_some()
-        || outcome.papers.iter().any(has_table)
+        || has_requested_table
         || !request.data.is_empty()
         || request.with.is_some()
-        || matches!(&outcome.papers[..], [paper] if is_study(paper))
+        || is_study
 }
 
 /// Returns the only line of a run at size smoke, whose verdicts mean nothing.
@@ -144,6 +167,7 @@ fn smoke_line(outcome: &RunOutcome) -> String {
         }
         _ => "For verdicts, use --size quick.".to_owned(),
     };
+
     match (summary.failed, outcome.is_success) {
         (0, true) => format!("Size smoke: {cells} ran without errors. {next}"),
         (0, false) => format!("Size smoke: {cells} ran, with the errors above."),
@@ -184,64 +208,97 @@ fn one_paper(
         lines.push(output::wrapped(&citation(&paper.manifest)) + "\n");
     }
     lines.extend(paper.answer.iter().map(|text| output::wrapped(text) + "\n"));
-    let (model, results) = (paper.model(), paper.results());
+
+    let model = paper.model();
+    let results = paper.results();
     let results = results.typed(&model);
     lines.extend(crate::study::lines(&results));
-    let mut statements = Vec::new();
     if has_answer(request) && !paper.claims.is_empty() {
-        let mut answer = format!("Does it hold? {}", results.answer());
-        let reference = paper.reference.as_ref();
-        answer.extend(reference.map(|it| format!(" The committed answer is: {}.", it.answer)));
-        lines.push(output::wrapped(&answer) + "\n");
-        let committed = reference.map_or(&[][..], |it| &it.statements);
-        statements = results.statements();
-        lines.extend((!statements.is_empty()).then(|| statements::table(&statements, committed)));
-        if let Some(full) = full_size_answer(project, paper) {
-            let text = format!("At size full, the answer is: {full}.");
-            lines.push(output::wrapped(&text) + "\n");
+        lines.extend(answer_lines(project, paper, &results));
+
+        // The statements replace the list of claims.
+        if !results.statements().is_empty() && !verbose && model.study().is_none() {
+            lines.extend(broken_claims(paper));
+            lines.extend(
+                results
+                    .discrepancies()
+                    .iter()
+                    .map(|text| output::wrapped(text)),
+            );
+            lines.extend(advice(project, request, paper, |claim| {
+                request.until_decided || leaves_statement_open(paper, claim)
+            }));
+            return lines;
         }
     }
-    if !statements.is_empty() && !verbose && model.study().is_none() {
-        lines.extend(broken_claims(paper));
-        let discrepancies = results.discrepancies();
-        lines.extend(discrepancies.iter().map(|text| output::wrapped(text)));
-        lines.extend(advice(project, request, paper, |claim| {
-            request.until_decided || leaves_statement_open(paper, claim)
-        }));
-        return lines;
+
+    lines.extend(claim_lines(project, request, paper, &results, verbose));
+    lines
+}
+
+/// Formats the answer to "Does it hold?", and the table of statements.
+fn answer_lines(project: &Project, paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String> {
+    let mut answer = format!("Does it hold? {}", results.answer());
+    if let Some(reference) = &paper.reference {
+        answer = format!("{answer} The committed answer is: {}.", reference.answer);
     }
+    let mut lines = vec![output::wrapped(&answer) + "\n"];
+
+    let statements = results.statements();
+    if !statements.is_empty() {
+        let committed = paper
+            .reference
+            .as_ref()
+            .map_or(&[][..], |reference| &reference.statements);
+        lines.push(statements::table(&statements, committed));
+    }
+    if let Some(full) = full_size_answer(project, paper) {
+        lines.push(output::wrapped(&format!("At size full, the answer is: {full}.")) + "\n");
+    }
+    lines
+}
+
+/// Formats the claims that deserve attention, the counts of all, and the notes on them.
+fn claim_lines(
+    project: &Project,
+    request: &RunRequest,
+    paper: &PaperRun,
+    results: &TypedResults<'_>,
+    verbose: bool,
+) -> Vec<String> {
+    // A sweep is no retest, so a claim that does not apply to it is only counted.
+    let hides_untested = request.is_sweep() && !paper.tables.is_empty() && !verbose;
+    let is_hidden = |verdict| hides_untested && verdict == Verdict::Untested;
+    if !paper.claims.is_empty() && paper.claims.iter().all(|claim| is_hidden(claim.verdict)) {
+        return vec![format!(
+            "No claim applies to these settings ({} untested).",
+            paper.claims.len()
+        )];
+    }
+
     let conclusion = paper.conclusion();
     let shows_all = verbose || paper.claims.len() <= FEW_CLAIMS;
+    let has_statements = has_answer(request) && !results.statements().is_empty();
     let deciding_kind = match conclusion.main.total() {
         0 => Kind::Secondary,
         _ => Kind::Headline,
     };
-    // A sweep is no retest, so a claim that does not apply to it is only counted.
-    let is_left_out = |verdict| {
-        verdict == Verdict::Untested && request.is_sweep() && !paper.tables.is_empty() && !verbose
-    };
-    if !paper.claims.is_empty() && paper.claims.iter().all(|it| is_left_out(it.verdict)) {
-        let count = paper.claims.len();
-        lines.push(format!(
-            "No claim applies to these settings ({count} untested)."
-        ));
-        return lines;
-    }
     let rows = rows(paper, |claim, finding| {
-        let verdict = finding.verdict;
-        if is_left_out(verdict) {
-            return false;
-        }
-        shows_all
-            || statements.is_empty()
-                && claim.kind == deciding_kind
-                && verdict != Verdict::Reproduced
-            || is_failed_self_test(claim, finding)
+        let explains_answer = !has_statements
+            && claim.kind == deciding_kind
+            && finding.verdict != Verdict::Reproduced;
+        !is_hidden(finding.verdict)
+            && (shows_all || explains_answer || is_failed_self_test(claim, finding))
     });
-    if !rows.is_empty() && !paper.replaced.is_empty() {
-        lines.push(output::wrapped(ON_YOUR_DATA));
+
+    let mut lines = Vec::new();
+    if !rows.is_empty() {
+        if !paper.replaced.is_empty() {
+            lines.push(output::wrapped(ON_YOUR_DATA));
+        }
+        lines.push(output::columns(&rows));
     }
-    lines.extend((!rows.is_empty()).then(|| output::columns(&rows)));
+
     lines.extend(totals(
         &conclusion.main,
         &conclusion.other,
@@ -253,7 +310,7 @@ fn one_paper(
             .iter()
             .map(|caveat| output::wrapped(caveat)),
     );
-    lines.extend(crate::study::notes(paper, &results));
+    lines.extend(crate::study::notes(paper, results));
     lines.extend(advice(project, request, paper, |_| true));
     lines
 }
@@ -272,11 +329,13 @@ fn broken_claims(paper: &PaperRun) -> Option<String> {
 
 /// Returns whether a claim belongs to a statement that this run left inconclusive.
 fn leaves_statement_open(paper: &PaperRun, claim: &Claim) -> bool {
-    let (model, statements) = (paper.model(), paper.conclusion().statements);
-    statements
+    let model = paper.model();
+    paper
+        .conclusion()
+        .statements
         .iter()
-        .filter(|it| it.verdict == Verdict::Inconclusive && it.at_full_size.is_none())
-        .flat_map(|it| &it.statement.claims)
+        .filter(|judged| judged.verdict == Verdict::Inconclusive && judged.at_full_size.is_none())
+        .flat_map(|judged| &judged.statement.claims)
         .any(|id| model.annotations().lineage(id).contains(&&*claim.id))
 }
 
@@ -287,20 +346,26 @@ fn advice(
     paper: &PaperRun,
     is_selected: impl Fn(&Claim) -> bool,
 ) -> Option<String> {
+    if request.size == Size::Smoke {
+        return None;
+    }
+
     let model = paper.model();
-    let claims = model.claims.iter();
-    let mut inconclusive: Vec<_> = claims
+    let mut inconclusive: Vec<_> = model
+        .claims
+        .iter()
         .filter(|claim| model.is_undecided(claim, &paper.claims) && is_selected(claim))
         .collect();
     inconclusive.sort_by_key(|claim| claim.kind != Kind::Headline);
     let ids: Vec<&str> = inconclusive.iter().map(|claim| claim.id.as_str()).collect();
-    let (first, others) = ids.split_first().filter(|_| request.size != Size::Smoke)?;
+    let (first, others) = ids.split_first()?;
     if request.until_decided {
         return Some(format!(
             "Still inconclusive after the last look: {}",
             ids.join(", ")
         ));
     }
+
     let others = match others {
         [] => String::new(),
         ids => format!(" (likewise {})", ids.join(", ")),
@@ -318,77 +383,129 @@ fn many_papers(
     papers: &[PaperRun],
     verbose: bool,
 ) -> Vec<String> {
+    let papers = by_rank(papers);
     let mut lines = Vec::new();
-    for paper in by_rank(papers) {
-        let answers = paper.answer.iter();
-        let slug = paper.paper.slug;
-        lines.extend(answers.map(|text| output::wrapped(&format!("{slug}: {text}")) + "\n"));
+    for paper in &papers {
+        for text in &paper.answer {
+            lines.push(output::wrapped(&format!("{}: {text}", paper.paper.slug)) + "\n");
+        }
         lines.extend(crate::sweep::lines(paper, verbose));
     }
+
+    let conclusions = conclusions(request, &papers);
     let has_statements = has_answer(request)
-        && papers
+        && conclusions
             .iter()
-            .any(|paper| !paper.conclusion().statements.is_empty());
-    let has_briefs = has_statements && papers.len() <= FEW_PAPERS;
-    let counted = if has_statements {
+            .any(|(_, conclusion)| !conclusion.statements.is_empty());
+    let has_paragraphs = has_statements && papers.len() <= FEW_PAPERS;
+    for (paper, conclusion) in &conclusions {
+        if verbose {
+            let claims = output::columns(&rows(paper, |_, _| true));
+            lines.push(format!("{}\n{claims}", paper.paper.slug));
+        }
+        if has_paragraphs {
+            lines.push(statements::brief(
+                paper,
+                &short_answer(project, paper, conclusion),
+            ));
+            if !verbose {
+                lines.extend(broken_claims(paper));
+            }
+        }
+    }
+    if has_paragraphs {
+        lines.push(output::wrapped(statements::LEGEND) + "\n");
+    } else if !conclusions.is_empty() {
+        lines.push(table_of_papers(
+            project,
+            request,
+            &conclusions,
+            has_statements,
+        ));
+    }
+
+    if request.data.is_empty() && (verbose || !has_statements) {
+        let mut main = Counts::default();
+        let mut other = Counts::default();
+        for (_, conclusion) in conclusions {
+            add(&mut main, conclusion.main);
+            add(&mut other, conclusion.other);
+        }
+        lines.extend(totals(&main, &other, other.to_string()));
+    }
+    lines
+}
+
+/// Pairs the papers with their conclusions. On a user's data, a paper without claims is left out.
+fn conclusions<'a>(
+    request: &RunRequest,
+    papers: &[&'a PaperRun],
+) -> Vec<(&'a PaperRun, Conclusion)> {
+    let mut conclusions: Vec<_> = papers
+        .iter()
+        .map(|paper| (*paper, paper.conclusion()))
+        .collect();
+    if !request.data.is_empty() {
+        // Few main claims read a dataset, so all claims are counted together.
+        for (_, conclusion) in &mut conclusions {
+            add(&mut conclusion.main, take(&mut conclusion.other));
+        }
+        conclusions.retain(|(_, conclusion)| conclusion.main.total() > 0);
+    }
+    conclusions
+}
+
+/// Returns a paper's answer in a few words, with the full size's or the committed one in parentheses.
+fn short_answer(project: &Project, paper: &PaperRun, conclusion: &Conclusion) -> String {
+    let mut answer = conclusion.headline();
+    if let Some(full) = full_size_answer(project, paper) {
+        answer = format!("{answer} (full: {full})");
+    }
+    if let Some(reference) = &paper.reference {
+        answer = format!("{answer} (committed: {})", reference.answer);
+    }
+    answer
+}
+
+/// Formats one row for each paper, with its answer and its counts of statements or claims.
+fn table_of_papers(
+    project: &Project,
+    request: &RunRequest,
+    conclusions: &[(&PaperRun, Conclusion)],
+    has_statements: bool,
+) -> String {
+    const ANSWER_COLUMN: usize = 1;
+    let counts_heading = if has_statements {
         "Evidence"
     } else if !request.data.is_empty() {
         "Claims on your data"
     } else {
         "Main claims"
     };
+
     let mut table = vec![
-        ["Paper", "Does it hold?", counted]
+        ["Paper", "Does it hold?", counts_heading]
             .map(str::to_owned)
             .to_vec(),
     ];
-    let (mut main, mut other) = (Counts::default(), Counts::default());
-    for paper in by_rank(papers) {
-        let (slug, mut conclusion) = (paper.paper.slug, paper.conclusion());
-        if !request.data.is_empty() {
-            // Few main claims read a dataset, so all claims are counted together.
-            add(&mut conclusion.main, take(&mut conclusion.other));
-            if conclusion.main.total() == 0 {
-                continue;
-            }
-        }
-        if verbose {
-            lines.push(format!(
-                "{slug}\n{}",
-                output::columns(&rows(paper, |_, _| true))
-            ));
-        }
-        let mut answer = conclusion.headline();
-        if let Some(full) = full_size_answer(project, paper) {
-            answer = format!("{answer} (full: {full})");
-        }
-        answer.extend(
-            paper
-                .reference
-                .iter()
-                .map(|it| format!(" (committed: {})", it.answer)),
-        );
-        if has_briefs {
-            lines.push(statements::brief(paper, &answer));
-            if !verbose {
-                lines.extend(broken_claims(paper));
-            }
-        } else {
-            let counts = conclusion.statement_counts().filter(|_| has_statements);
-            let counts = counts.unwrap_or_else(|| format_counts_with_ids(&conclusion.main));
-            table.push(vec![slug.to_owned(), answer, counts]);
-        }
-        add(&mut main, conclusion.main);
-        add(&mut other, conclusion.other);
+    for (paper, conclusion) in conclusions {
+        let counts = match conclusion.statement_counts() {
+            Some(counts) if has_statements => counts,
+            _ => format_counts_with_ids(&conclusion.main),
+        };
+        table.push(vec![
+            paper.paper.slug.to_owned(),
+            short_answer(project, paper, conclusion),
+            counts,
+        ]);
     }
+
     if !has_answer(request) {
-        table.iter_mut().for_each(|row| drop(row.remove(1)));
+        for row in &mut table {
+            row.remove(ANSWER_COLUMN);
+        }
     }
-    lines.extend((table.len() > 1).then(|| output::columns(&table)));
-    lines.extend(has_briefs.then(|| output::wrapped(statements::LEGEND) + "\n"));
-    let has_totals = request.data.is_empty() && (verbose || !has_statements);
-    lines.extend(totals(&main, &other, other.to_string()).filter(|_| has_totals));
-    lines
+    output::columns(&table)
 }
 
 fn add(total: &mut Counts, counts: Counts) {
@@ -410,10 +527,10 @@ fn totals(main: &Counts, other: &Counts, other_text: String) -> Option<String> {
         ("Main claims", main, main.to_string()),
         (other_name, other, other_text),
     ];
-    let groups = groups
-        .into_iter()
-        .filter(|(_, counts, _)| counts.total() > 0);
+
     let rows: Vec<_> = groups
+        .into_iter()
+        .filter(|(_, counts, _)| counts.total() > 0)
         .map(|(name, _, text)| vec![name.to_owned(), text])
         .collect();
     (!rows.is_empty()).then(|| output::columns(&rows).trim_end().to_owned())

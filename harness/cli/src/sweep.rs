@@ -18,10 +18,12 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
         let Some(spec) = paper.manifest.experiment(&table.experiment) else {
             continue;
         };
+
         let question = output::one_line(&spec.question);
         let title = format!("{}/{}: {question}", paper.paper.slug, spec.name);
         lines.push(output::wrapped(title.trim_end_matches([':', ' '])));
         let is_first = lines.len() == 1;
+
         // A demo's caption describes its problem. Other captions need their figure.
         if spec.name == Sweep::DEMO
             && let Some(figure) = spec.figures.first()
@@ -37,6 +39,7 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
             let changed = paper.changed.join("; ").replace('`', "");
             lines.push(output::wrapped(&format!("Changed: {changed}.")));
         }
+
         let (text, count) = fitted(table, verbose);
         let metrics = table.metrics[..count].iter().filter_map(|name| {
             let description = output::one_line(spec.descriptions.get(name)?);
@@ -56,8 +59,12 @@ pub(crate) fn split(tables: &[SweepTable], verbose: bool) -> (&[SweepTable], Opt
     if verbose || tables.len() <= MAX_TABLES {
         return (tables, None);
     }
+
     let (shown, others) = tables.split_at(MAX_TABLES);
-    let names: Vec<&str> = others.iter().map(|it| it.experiment.as_str()).collect();
+    let names: Vec<&str> = others
+        .iter()
+        .map(|table| table.experiment.as_str())
+        .collect();
     let text = format!("--verbose adds the tables of {}.", names.join(", "));
     (shown, Some(output::wrapped(&text) + "\n"))
 }
@@ -69,15 +76,18 @@ pub(crate) fn fitted(table: &SweepTable, verbose: bool) -> (String, usize) {
     let block = |metrics: &[String]| output::unbroken_columns(&table.texts(metrics));
     let fits = |text: &str| {
         text.lines()
-            .all(|it| console::measure_text_width(it) <= width)
+            .all(|line| console::measure_text_width(line) <= width)
     };
-    let (mut blocks, mut rest) = (Vec::new(), table.metrics.as_slice());
+
+    let mut blocks = Vec::new();
+    let mut rest = table.metrics.as_slice();
     while !rest.is_empty() && (verbose || blocks.len() < MAX_BLOCKS) {
         let count = (2..=rest.len()).rfind(|count| fits(&block(&rest[..*count])));
         let (first, others) = rest.split_at(count.unwrap_or(1));
         blocks.push(block(first));
         rest = others;
     }
+
     let mut note = table.note();
     if !rest.is_empty() {
         note = format!("{note} --verbose adds {}.", rest.join(", "));

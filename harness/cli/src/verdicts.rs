@@ -1,5 +1,7 @@
 //! Formats the verdicts of single claims.
 
+use std::mem::take;
+
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
 use harness_report::missing_number;
@@ -11,36 +13,40 @@ pub(crate) fn rows(
     paper: &PaperRun,
     is_shown: impl Fn(&Claim, &Finding) -> bool,
 ) -> Vec<Vec<String>> {
-    let claims = paper.claims.iter().filter_map(|finding| {
-        let claim = paper
+    let mut claims = Vec::new();
+    for finding in &paper.claims {
+        if let Some(claim) = paper
             .manifest
             .claims
             .iter()
-            .find(|claim| claim.id == finding.claim)?;
-        (is_shown(claim, finding) || !finding.note().is_empty()).then_some((claim, finding))
-    });
-    let mut claims: Vec<_> = claims.collect();
+            .find(|claim| claim.id == finding.claim)
+            && (is_shown(claim, finding) || !finding.note().is_empty())
+        {
+            claims.push((claim, finding));
+        }
+    }
     claims.sort_by_key(|(_, finding)| match finding.verdict {
         Verdict::NotReproduced => 0,
         Verdict::Inconclusive => 1,
         Verdict::Untested => 2,
         Verdict::Reproduced => 3,
     });
-    let (is_study, mut rows) = (paper.model().study().is_some(), Vec::new());
+
+    let is_study = paper.model().study().is_some();
+    let mut rows = Vec::new();
     for (claim, finding) in claims {
-        let mut start = vec![
-            format!("  {}", claim.id),
-            output::paint(colour(finding.verdict), finding.verdict.name()),
-        ];
         let sentences = describe(paper, claim, finding, !is_study);
         let lines = if is_study {
             crate::study::verdict_lines(&sentences)
         } else {
             vec![sentences.join(" ")]
         };
+
+        // Only a claim's first line has its id and verdict.
+        let mut id = format!("  {}", claim.id);
+        let mut verdict = output::paint(colour(finding.verdict), finding.verdict.name());
         for line in lines {
-            start.push(line);
-            rows.push(std::mem::replace(&mut start, vec![String::new(); 2]));
+            rows.push(vec![take(&mut id), take(&mut verdict), line]);
         }
     }
     rows
@@ -60,20 +66,15 @@ pub(crate) const fn colour(verdict: Verdict) -> Colour {
 /// reasons and notes after all verdicts instead.
 fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: bool) -> Vec<String> {
     let statement = output::one_line(&claim.says);
-    let Some(overall) = finding
-        .deciding(claim)
-        .filter(|_| finding.cause().is_empty())
-    else {
-        if !has_reasons {
-            return vec![statement, "The reason is below.".to_owned()];
+    let overall = match finding.deciding(claim) {
+        Some(part) if finding.cause().is_empty() => part,
+        _ if !has_reasons => return vec![statement, "The reason is below.".to_owned()],
+        _ if finding.verdict == Verdict::Inconclusive => {
+            return vec![statement, format!("Not decided: {}", finding.reason)];
         }
-        let state = if finding.verdict == Verdict::Inconclusive {
-            "Not decided"
-        } else {
-            "Untested"
-        };
-        return vec![statement, format!("{state}: {}", finding.reason)];
+        _ => return vec![statement, format!("Untested: {}", finding.reason)],
     };
+
     // With `--data`, only measurements of the user's data are shown.
     let mut on_user_data = finding.clone();
     on_user_data
@@ -82,15 +83,15 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     let Some(part) = on_user_data.deciding(claim) else {
         return vec![statement, "This claim does not use your data.".to_owned()];
     };
+
     let mut sentences = vec![statement, format!("Measured: {}.", measured(paper, part))];
     sentences.extend(committed(paper, claim, part));
     if part.state != PartState::Met {
         sentences.push(format!("Passes if {}.", criterion(part)));
     }
-    if let Some(reason) = missing_number(part).filter(|_| paper.manifest.worker.is_none()) {
-        sentences.push(reason);
-    }
-    if let Some(needed) = part.needed.filter(|_| paper.manifest.worker.is_some()) {
+    if paper.manifest.worker.is_none() {
+        sentences.extend(missing_number(part));
+    } else if let Some(needed) = part.needed {
         sentences.push(format!("About {needed} seeds would decide it."));
     }
     if part.state != overall.state {
@@ -105,20 +106,26 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
 /// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`.
 fn measured(paper: &PaperRun, part: &Part) -> String {
     // A test may start with the name of its dataset.
-    let mut names = paper.replaced.iter();
-    let test = names.find_map(|name| part.test.strip_prefix(&format!("{name}: ")));
-    let test = test.unwrap_or(&part.test);
+    let test = paper
+        .replaced
+        .iter()
+        .find_map(|name| part.test.strip_prefix(&format!("{name}: ")))
+        .unwrap_or(&part.test);
+
     let mut group = part.group.clone();
     // The value that selects a replaced dataset has the name of the user's file.
-    for (axis, value) in part.group.iter().filter(|_| !paper.replaced.is_empty()) {
-        if let Some(name) = value
-            .as_text()
-            .and_then(|word| paper.manifest.names.get(word))
-        {
-            group.set(axis, name.as_str());
+    if !paper.replaced.is_empty() {
+        for (axis, value) in part.group.iter() {
+            if let Some(name) = value
+                .as_text()
+                .and_then(|word| paper.manifest.names.get(word))
+            {
+                group.set(axis, name.as_str());
+            }
         }
     }
     let space = if part.group.is_empty() { "" } else { " " };
+
     let bounds = match part.estimand {
         Estimand::Share { at_least: p } | Estimand::ViolationsAtMost { p } => [p; 2],
         _ => [part.criterion.low, part.criterion.high],
@@ -130,9 +137,16 @@ fn measured(paper: &PaperRun, part: &Part) -> String {
 
 /// Returns the committed estimate of the same part, if it is another one.
 fn committed(paper: &PaperRun, claim: &Claim, part: &Part) -> Option<String> {
-    let mut findings = paper.reference.as_ref()?.claims.iter();
-    let mut parts = findings.find(|it| it.claim == claim.id)?.parts.iter();
-    let same = parts.find(|it| (&it.test, &it.group) == (&part.test, &part.group))?;
+    let finding = paper
+        .reference
+        .as_ref()?
+        .claims
+        .iter()
+        .find(|finding| finding.claim == claim.id)?;
+    let same = finding
+        .parts
+        .iter()
+        .find(|other| other.test == part.test && other.group == part.group)?;
     let estimate = output::estimate([same.estimate, same.low, same.high], output::number);
     (same.estimate.total_cmp(&part.estimate).is_ne()).then(|| format!("Committed: {estimate}."))
 }
@@ -149,6 +163,7 @@ fn criterion(part: &Part) -> String {
         }
         _ => {}
     }
+
     match (low.is_finite(), high.is_finite(), open) {
         (true, true, _) => format!("between {low} and {high}"),
         (true, false, true) => format!("above {low}"),

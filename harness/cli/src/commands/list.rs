@@ -2,9 +2,10 @@
 
 use anyhow::Result;
 use harness_core::claims::{Claim, Kind};
-use harness_core::manifest::ExperimentSpec;
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Size, grid};
 use harness_project::Project;
+use harness_project::outline::Outline;
 use harness_project::text::count;
 use serde_json::json;
 
@@ -19,11 +20,13 @@ const DEMO: &str = "demo";
 pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     let project = session.project()?;
     let named = project.expand_core(slugs)?;
-    let is_brief = slugs.is_empty() || slugs.len() == 1 && named != slugs;
+    let is_core_alone = slugs.len() == 1 && named != slugs;
+    let is_brief = slugs.is_empty() || is_core_alone;
     let mut papers = project.outlines(&named)?;
     let core = project.core_slugs();
     let races = project.races()?;
     papers.retain(|(slug, _)| !named.is_empty() || !races.contains(slug));
+
     if session.json {
         let papers = papers.iter().map(|(slug, outline)| {
             json!({
@@ -35,25 +38,7 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
         let papers: Vec<_> = papers.collect();
         output::json(&json!({ "schema": 1, "papers": papers }))?;
     } else if is_brief {
-        let rank = |slug: &str| core.iter().position(|other| *other == slug);
-        papers.sort_by_key(|(slug, _)| rank(slug).unwrap_or(core.len()));
-        let mut rows = vec![
-            ["paper", "does it hold?", "title"]
-                .map(str::to_owned)
-                .to_vec(),
-        ];
-        for (slug, outline) in papers {
-            let mark = if core.contains(&slug) { " *" } else { "" };
-            rows.push(vec![
-                format!("{slug}{mark}"),
-                project.written_answer(slug).unwrap_or_default(),
-                match outline.paper.year {
-                    Some(year) => format!("{} ({year})", outline.paper.title),
-                    None => outline.paper.title,
-                },
-            ]);
-        }
-        output::line(output::columns(&rows).trim_end())?;
+        output::line(table_of_papers(project, papers, &core).trim_end())?;
         let call = project.call();
         if !core.is_empty() {
             output::line(&format!("\n* Core paper; `{call} core` runs them all."))?;
@@ -71,79 +56,146 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
     Ok(Status::Success)
 }
 
+/// Formats one row for each paper, with the core papers first.
+fn table_of_papers(project: &Project, mut papers: Vec<(&str, Outline)>, core: &[&str]) -> String {
+    papers.sort_by_key(|(slug, _)| {
+        core.iter()
+            .position(|other| other == slug)
+            .unwrap_or(core.len())
+    });
+
+    let mut rows = vec![
+        ["paper", "does it hold?", "title"]
+            .map(str::to_owned)
+            .to_vec(),
+    ];
+    for (slug, outline) in papers {
+        let mark = if core.contains(&slug) { " *" } else { "" };
+        let title = match outline.paper.year {
+            Some(year) => format!("{} ({year})", outline.paper.title),
+            None => outline.paper.title,
+        };
+        rows.push(vec![
+            format!("{slug}{mark}"),
+            project.written_answer(slug).unwrap_or_default(),
+            title,
+        ]);
+    }
+    output::columns(&rows)
+}
+
 /// Prints a paper's experiments and claims. Without `shows_all`, those that its page does not show are only named.
 pub(crate) fn print_details(project: &Project, slug: &str, shows_all: bool) -> Result<()> {
     let manifest = &project.load_whole(slug)?.manifest;
-    let annotations = manifest.annotations();
     let title = format!("{slug}: {}\n", harness_report::citation(manifest));
     output::line(&output::wrapped(&title))?;
 
-    let deciding = annotations.deciding_claims();
-    let is_main = |claim: &&Claim| match annotations.statements.as_slice() {
-        [] => claim.kind == Kind::Headline,
-        _ => deciding.contains(claim.id.as_str()),
-    };
-    let (main, others): (Vec<_>, Vec<_>) = manifest.claims.iter().partition(is_main);
-    let shows_all = shows_all || main.is_empty();
-    let figures = manifest
-        .paper
-        .lead
+    let deciding = deciding_claims(manifest);
+    let shows_all = shows_all || deciding.is_empty();
+    let (specs, on_page) = rank_experiments(manifest, &deciding);
+    let (described, only_named) = specs.split_at(if shows_all { specs.len() } else { on_page });
+    let rows: Vec<_> = described
         .iter()
-        .chain(&annotations.explanation.figures);
-    let mut drawn = vec![DEMO];
-    drawn.extend(figures.map(|(name, _)| name.as_str()));
-    let tests = main.iter().flat_map(|claim| &claim.tests);
-    let read: Vec<&String> = tests.map(|test| &test.experiment).collect();
-    let mut specs: Vec<&ExperimentSpec> = manifest.experiments.iter().collect();
-    let rank = |spec: &ExperimentSpec| {
-        let rank = drawn.iter().position(|name| *name == spec.name);
-        rank.or(read.contains(&&spec.name).then_some(drawn.len()))
-    };
-    specs.sort_by_key(|spec| rank(spec).unwrap_or(usize::MAX));
-    let (first, rest) = specs.split_at(specs.partition_point(|it| shows_all || rank(it).is_some()));
+        .map(|spec| experiment_row(manifest, spec))
+        .collect();
+    output::line(&format!(
+        "experiments at size quick\n{}",
+        output::columns(&rows)
+    ))?;
 
-    let rows = first.iter().map(|spec| {
-        let points = grid::points(spec, Size::Quick).len();
-        let cells = match spec
-            .later
-            .values()
-            .max()
-            .filter(|from| **from > Size::Quick)
-        {
-            Some(from) => format!("size {}", from.word()),
-            None => format!("{points} points × {}", spec.replicates.at(Size::Quick)),
-        };
-        let note = manifest
-            .is_on_request(&spec.name)
-            .then_some(" Runs only when named.");
-        let question = output::one_line(&spec.question) + note.unwrap_or_default();
-        vec![format!("  {}", spec.name), cells, question]
-    });
-    let rows = output::columns(&rows.collect::<Vec<_>>());
-    output::line(&format!("experiments at size quick\n{rows}"))?;
     if shows_all {
-        let rows = manifest.claims.iter().map(|claim| {
-            let kind = claim.kind.name().to_owned();
-            vec![format!("  {}", claim.id), kind, claim.says.clone()]
-        });
-        output::line(&format!(
-            "claims\n{}",
-            output::columns(&rows.collect::<Vec<_>>())
-        ))?;
+        let rows: Vec<_> = manifest.claims.iter().map(claim_row).collect();
+        output::line(&format!("claims\n{}", output::columns(&rows)))?;
     } else {
-        let names: Vec<&str> = rest.iter().map(|spec| spec.name.as_str()).collect();
-        let more =
-            (!names.is_empty()).then(|| format!("Not behind the page: {}.\n", names.join(", ")));
+        let names: Vec<&str> = only_named.iter().map(|spec| spec.name.as_str()).collect();
+        let others = if names.is_empty() {
+            String::new()
+        } else {
+            format!("Not behind the page: {}.\n", names.join(", "))
+        };
         output::line(&output::wrapped(&format!(
-            "{}--verbose describes all {} and {}, of which {} decide the answer.\n",
-            more.unwrap_or_default(),
+            "{others}--verbose describes all {} and {}, of which {} decide the answer.\n",
             count(specs.len(), "experiment"),
-            count(main.len() + others.len(), "claim"),
-            main.len(),
+            count(manifest.claims.len(), "claim"),
+            deciding.len(),
         )))?;
     }
-    let (call, name) = (project.call(), &specs[0].name);
+
+    let call = project.call();
+    let name = &specs[0].name;
     output::line(&format!(
         "see its axes: {call} show {slug}/{name}\nchange one:   {call} run {slug}/{name} --set AXIS=V1,V2"
     ))
+}
+
+/// Returns the claims that decide a paper's answer: those of its statements, or else its main claims.
+fn deciding_claims(manifest: &Manifest) -> Vec<&Claim> {
+    let annotations = manifest.annotations();
+    let ids = annotations.deciding_claims();
+    manifest
+        .claims
+        .iter()
+        .filter(|claim| match annotations.statements.as_slice() {
+            [] => claim.kind == Kind::Headline,
+            _ => ids.contains(claim.id.as_str()),
+        })
+        .collect()
+}
+
+/// Sorts the experiments: the demo, those of the page's figures, those that deciding claims read, and the others.
+/// Also returns how many precede the others.
+fn rank_experiments<'a>(
+    manifest: &'a Manifest,
+    deciding: &[&Claim],
+) -> (Vec<&'a ExperimentSpec>, usize) {
+    let further_figures = manifest.annotations().explanation.figures;
+    let mut drawn = vec![DEMO];
+    drawn.extend(
+        manifest
+            .paper
+            .lead
+            .iter()
+            .chain(&further_figures)
+            .map(|(name, _)| name.as_str()),
+    );
+
+    let (mut specs, others): (Vec<_>, Vec<_>) = manifest.experiments.iter().partition(|spec| {
+        let mut tests = deciding.iter().flat_map(|claim| &claim.tests);
+        drawn.contains(&&*spec.name) || tests.any(|test| test.experiment == spec.name)
+    });
+    specs.sort_by_key(|spec| {
+        drawn
+            .iter()
+            .position(|name| *name == spec.name)
+            .unwrap_or(drawn.len())
+    });
+
+    let on_page = specs.len();
+    specs.extend(others);
+    (specs, on_page)
+}
+
+fn experiment_row(manifest: &Manifest, spec: &ExperimentSpec) -> Vec<String> {
+    let cells = match spec.later.values().max() {
+        Some(first_size) if *first_size > Size::Quick => format!("size {}", first_size.word()),
+        _ => format!(
+            "{} points × {}",
+            grid::points(spec, Size::Quick).len(),
+            spec.replicates.at(Size::Quick)
+        ),
+    };
+
+    let mut question = output::one_line(&spec.question);
+    if manifest.is_on_request(&spec.name) {
+        question.push_str(" Runs only when named.");
+    }
+    vec![format!("  {}", spec.name), cells, question]
+}
+
+fn claim_row(claim: &Claim) -> Vec<String> {
+    vec![
+        format!("  {}", claim.id),
+        claim.kind.name().to_owned(),
+        claim.says.clone(),
+    ]
 }

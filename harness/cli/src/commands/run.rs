@@ -30,18 +30,19 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     if let Some(cell) = &request.cell {
         return print_cells(session, cell, &project.run_cells(request)?);
     }
-    let style = format!(
-        "{:?}",
-        (
-            session.quiet,
-            session.verbose,
-            output::width(),
-            output::launcher()
-        )
+
+    // The output of an earlier run can be repeated only in the same style.
+    let style = (
+        session.quiet,
+        session.verbose,
+        output::width(),
+        output::launcher(),
     );
-    let last = (!session.json)
-        .then(|| project.last_run(request, &style))
-        .flatten();
+    let last = if session.json {
+        None
+    } else {
+        project.last_run(request, &format!("{style:?}"))
+    };
     if let Some(printed) = last.as_ref().and_then(LastRun::printed) {
         if !session.quiet {
             output::error_line("nothing has changed since the last run");
@@ -49,6 +50,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
         }
         return Ok(Status::Success);
     }
+
     let outcome = project.run(request)?;
     // The text summary includes these.
     if session.quiet || session.json {
@@ -56,6 +58,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
             output::error_line(&line);
         }
     }
+
     let printed = summary(session, &outcome)?;
     if !printed.is_empty() {
         output::line(&printed)?;
@@ -63,6 +66,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     if let Some(last) = last {
         outcome.remember(last, &printed);
     }
+
     let status = Status::success_if(outcome.is_success);
     // The process is about to exit, which frees the memory faster than dropping it.
     std::mem::forget(outcome);

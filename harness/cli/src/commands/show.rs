@@ -35,6 +35,7 @@ pub(crate) fn show(
     };
     let manifest = &loaded.manifest;
     let slug = &manifest.paper.slug;
+
     let Some(name) = parts.next() else {
         return if list_cells {
             let all = grid::cells(manifest, size);
@@ -45,18 +46,20 @@ pub(crate) fn show(
             print_details(project, slug, session.verbose).map(|()| Status::Success)
         };
     };
+
     let experiment = experiment(manifest, name)?;
     let prefix = parts.next();
     if prefix.is_none() && !list_cells {
         return show_experiment(session, &loaded, experiment, size);
     }
+
     let all = grid::cells(manifest, size);
-    let in_experiment = all.iter().filter(|cell| cell.experiment == name);
     let prefix = prefix.unwrap_or_default();
-    let found: Vec<&Cell> = in_experiment
-        .filter(|cell| cell.id().to_string().starts_with(prefix))
+    let matching: Vec<&Cell> = all
+        .iter()
+        .filter(|cell| cell.experiment == name && cell.id().to_string().starts_with(prefix))
         .collect();
-    match found.as_slice() {
+    match matching.as_slice() {
         [] => usage_error(format!(
             "no cell of {slug}/{name} at size {word} starts with `{prefix}`; `reproduce show \
              {slug}/{name} --cells --size {word}` lists them",
@@ -68,109 +71,153 @@ pub(crate) fn show(
     }
 }
 
+/// One axis of an experiment, as text.
+struct AxisSummary<'a> {
+    name: &'a str,
+    description: String,
+    values: Vec<String>,
+    /// The values that the experiment's code accepts; empty for a worker.
+    allowed: String,
+}
+
 /// Prints an experiment's axes, metrics, figures and claims.
 fn show_experiment(
     session: &Session,
-    loaded: &LoadedPaper,
+    paper: &LoadedPaper,
     spec: &ExperimentSpec,
     size: Size,
 ) -> Result<Status> {
-    let manifest = &loaded.manifest;
-    let (slug, name) = (&manifest.paper.slug, &spec.name);
+    let manifest = &paper.manifest;
+    let slug = &manifest.paper.slug;
+    let name = &spec.name;
     let points = grid::points(spec, size);
-    let runner = loaded.paper.runner(&spec.runs);
-    let axes: Vec<(&str, Vec<String>, String)> = spec
-        .axis_names()
-        .into_iter()
-        .map(|axis| {
-            let values: Vec<String> = spec
-                .axis_values(axis, size)
-                .into_iter()
-                .map(|value| value.to_string())
-                .collect();
-            let allowed = runner
-                .zip(points.first())
-                .map(|(runner, point)| allowed_on(runner, spec, point, axis));
-            (axis, values, allowed.unwrap_or_default())
-        })
-        .collect();
+    let replicates = *spec.replicates.at(size);
+    let axes = summarise_axes(paper, spec, size, points.first());
     let claims = manifest
         .claims
         .iter()
         .filter(|claim| claim.tests.iter().any(|test| test.experiment == *name));
-    let replicates = *spec.replicates.at(size);
+
     if session.json {
-        let axes = axes.iter().map(|(axis, values, allowed)| {
-            // `of_cases`: whether the values come from `cases` instead of the product grid.
-            let is_case_axis = !spec.axes.contains_key(*axis);
-            json!({ "axis": axis, "values": values, "allowed": allowed, "of_cases": is_case_axis, "description": describe_axis(manifest, name, axis) })
-        });
-        let cases = spec.cases.iter().map(Axes::to_string);
-        let value = json!({
+        let axes: Vec<_> = axes.iter().map(|axis| axis_as_json(spec, axis)).collect();
+        let cases: Vec<_> = spec.cases.iter().map(Axes::to_string).collect();
+        output::json(&json!({
             "schema": 1, "experiment": name, "size": size.name(), "replicates": replicates,
-            "points": points.len(), "axes": axes.collect::<Vec<_>>(),
-            "cases": cases.collect::<Vec<_>>(), "metrics": spec.descriptions,
+            "points": points.len(), "axes": axes, "cases": cases, "metrics": spec.descriptions,
             "figures": spec.figures.iter().map(|figure| &figure.id).collect::<Vec<_>>(),
             "claims": claims.map(|claim| &claim.id).collect::<Vec<_>>(),
-        });
-        output::json(&value)?;
+        }))?;
         return Ok(Status::Success);
     }
-    let title = format!("{slug}/{name}: {}\n", spec.question);
-    output::line(&output::wrapped(&title))?;
-    let mut rows = Vec::new();
-    for (axis, values, allowed) in &axes {
-        let display_name = |value: &String| {
-            let own = manifest.names.get(&format!("{name}.{value}"));
-            own.or_else(|| manifest.names.get(value))
-        };
-        let with_display_name = |value: &String| match display_name(value) {
-            Some(name) if name != value => format!("{value} ({name})"),
-            _ => value.clone(),
-        };
-        let values: Vec<String> = values.iter().map(with_display_name).collect();
-        let lines = [
-            ("", describe_axis(manifest, name, axis)),
-            ("values: ", values.join(", ")),
-            ("allowed: ", allowed.clone()),
-        ];
-        let mut label = format!("  {axis}");
-        for (prefix, text) in lines.into_iter().filter(|(_, text)| !text.is_empty()) {
-            rows.push(vec![std::mem::take(&mut label), format!("{prefix}{text}")]);
-        }
-    }
-    output::line(&format!("axes\n{}", output::columns(&rows)))?;
-    let section = |title: &str, rows: Vec<Vec<String>>| {
-        if rows.is_empty() {
-            return Ok(());
-        }
-        output::line(&format!("{title}\n{}", output::columns(&rows)))
-    };
-    let cases = spec.cases.iter().map(|case| vec![format!("  {case}")]);
-    section(
-        "cases (each combined with all values of the other axes)",
-        cases.collect(),
-    )?;
-    let row = |name: &str, text: &str| vec![format!("  {name}"), text.to_owned()];
-    let metrics = spec.descriptions.iter().map(|(name, text)| row(name, text));
-    section("metrics", metrics.collect())?;
-    let figures = spec
-        .figures
+
+    output::line(&output::wrapped(&format!(
+        "{slug}/{name}: {}\n",
+        spec.question
+    )))?;
+    let rows: Vec<_> = axes
         .iter()
-        .map(|figure| row(&figure.id, &figure.title));
-    section("figures", figures.collect())?;
-    section(
-        "claims",
-        claims.map(|claim| row(&claim.id, &claim.says)).collect(),
+        .flat_map(|axis| axis_rows(manifest, name, axis))
+        .collect();
+    output::line(&format!("axes\n{}", output::columns(&rows)))?;
+
+    let row = |name: &str, text: &str| vec![format!("  {name}"), text.to_owned()];
+    print_section(
+        "cases (each combined with all values of the other axes)",
+        spec.cases.iter().map(|case| vec![format!("  {case}")]),
     )?;
+    print_section(
+        "metrics",
+        spec.descriptions.iter().map(|(name, text)| row(name, text)),
+    )?;
+    print_section(
+        "figures",
+        spec.figures
+            .iter()
+            .map(|figure| row(&figure.id, &figure.title)),
+    )?;
+    print_section("claims", claims.map(|claim| row(&claim.id, &claim.says)))?;
+
     output::line(&format!(
-        "{} points × {replicates} replicates at size {word}\n\
+        "{} points × {replicates} replicates at size {}\n\
          change it: {} run {slug}/{name} --set AXIS=V1,V2 --name NAME",
         points.len(),
+        size.word(),
         session.project()?.call(),
-        word = size.word()
     ))?;
     Ok(Status::Success)
+}
+
+/// Describes each axis. The allowed values are probed with the other axes at `point`.
+fn summarise_axes<'a>(
+    paper: &LoadedPaper,
+    spec: &'a ExperimentSpec,
+    size: Size,
+    point: Option<&Axes>,
+) -> Vec<AxisSummary<'a>> {
+    let runner = paper.paper.runner(&spec.runs);
+    spec.axis_names()
+        .into_iter()
+        .map(|name| AxisSummary {
+            name,
+            description: describe_axis(&paper.manifest, &spec.name, name),
+            values: spec
+                .axis_values(name, size)
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+            allowed: match (runner, point) {
+                (Some(runner), Some(point)) => allowed_on(runner, spec, point, name),
+                _ => String::new(),
+            },
+        })
+        .collect()
+}
+
+fn axis_as_json(spec: &ExperimentSpec, axis: &AxisSummary<'_>) -> serde_json::Value {
+    // The values of such an axis come from `cases` instead of the product grid.
+    let is_case_axis = !spec.axes.contains_key(axis.name);
+    json!({
+        "axis": axis.name, "values": axis.values, "allowed": axis.allowed,
+        "of_cases": is_case_axis, "description": axis.description,
+    })
+}
+
+/// Returns the rows of an axis, of which only the first has its name.
+fn axis_rows(manifest: &Manifest, experiment: &str, axis: &AxisSummary<'_>) -> Vec<Vec<String>> {
+    let values: Vec<String> = axis
+        .values
+        .iter()
+        .map(|value| with_display_name(manifest, experiment, value))
+        .collect();
+    let lines = [
+        ("", &axis.description),
+        ("values: ", &values.join(", ")),
+        ("allowed: ", &axis.allowed),
+    ];
+
+    let mut label = format!("  {}", axis.name);
+    let mut rows = Vec::new();
+    for (prefix, text) in lines.into_iter().filter(|(_, text)| !text.is_empty()) {
+        rows.push(vec![std::mem::take(&mut label), format!("{prefix}{text}")]);
+    }
+    rows
+}
+
+fn with_display_name(manifest: &Manifest, experiment: &str, value: &str) -> String {
+    let in_experiment = manifest.names.get(&format!("{experiment}.{value}"));
+    match in_experiment.or_else(|| manifest.names.get(value)) {
+        Some(name) if name != value => format!("{value} ({name})"),
+        _ => value.to_owned(),
+    }
+}
+
+/// Prints a table below its title, unless it is empty.
+fn print_section(title: &str, rows: impl Iterator<Item = Vec<String>>) -> Result<()> {
+    let rows: Vec<_> = rows.collect();
+    if rows.is_empty() {
+        return Ok(());
+    }
+    output::line(&format!("{title}\n{}", output::columns(&rows)))
 }
 
 /// Returns an axis's description or else its display name, with its unit; empty if it has none.
@@ -194,6 +241,7 @@ fn show_cells(session: &Session, cells: &[&Cell], size: Size) -> Result<Status> 
         output::json(&value)?;
         return Ok(Status::Success);
     }
+
     let rows: Vec<Vec<String>> = cells
         .iter()
         .map(|cell| {
@@ -226,6 +274,7 @@ fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Res
     };
     let command = rerun_command(project, &loaded.manifest.paper.slug, cell, size);
     let table = stored(project, &work, &command)?;
+
     output::line(&format!("{cell}\n"))?;
     for run in table.runs() {
         for (metric, curve) in &run.records.curves {
@@ -266,6 +315,7 @@ fn show_cell(
         .keys()
         .filter_map(|label| Some((label.as_str(), streams.path(label)?)))
         .collect();
+
     if session.json {
         let mut value = identity(cell);
         value["streams"] = paths
@@ -277,6 +327,7 @@ fn show_cell(
         output::json(&value)?;
         return Ok(Status::Success);
     }
+
     output::line(&format!("{cell}\nidentity  {}\n\nparameters", cell.id()))?;
     let rows: Vec<Vec<String>> = cell
         .axes
@@ -284,6 +335,7 @@ fn show_cell(
         .map(|(name, value)| vec![format!("  {name}"), value.to_string()])
         .collect();
     output::line(&output::columns(&rows))?;
+
     output::line(&format!("random streams of root seed {ROOT_SEED}"))?;
     let rows: Vec<Vec<String>> = paths
         .into_iter()

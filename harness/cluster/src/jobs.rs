@@ -56,6 +56,7 @@ impl JobSettings<'_> {
             .into_iter()
             .chain(cpus)
             .chain(self.options.iter().cloned());
+
         let local = if self.local_store {
             " --local-store"
         } else {
@@ -67,6 +68,7 @@ impl JobSettings<'_> {
             |count| count.to_string(),
         );
         let shard = format!(" --shard \"$SLURM_ARRAY_TASK_ID/{shards}\" --jobs {jobs}{local}");
+
         self.job("%a", options, "work", &shard)
     }
 
@@ -100,9 +102,11 @@ impl JobSettings<'_> {
         let defaults = [log, "--open-mode=append".to_owned()].into_iter();
         // Last, so that it overrides a name in the user's options.
         let name = format!("--job-name={}", job_name(self.plan));
-        let quote_path = |path: &Path| quoted(&path.display().to_string());
-        let root = self.root.as_ref();
-        let root = root.map_or_else(String::new, |root| format!(" --root {}", quote_path(root)));
+
+        let root = match &self.root {
+            Some(root) => format!(" --root {}", quote_path(root)),
+            None => String::new(),
+        };
         let script = format!(
             "#!/bin/sh\nexec {} {subcommand}{root} --store {} --plan {}{rest}\n",
             quote_path(&self.program),
@@ -124,6 +128,10 @@ impl JobSettings<'_> {
         }
         format!("{}.{number}.log", path.replace('%', "%%"))
     }
+}
+
+fn quote_path(path: &Path) -> String {
+    quoted(&path.display().to_string())
 }
 
 /// Returns the name of a plan's jobs, by which `status` finds them.

@@ -32,6 +32,7 @@ impl<'a> Merger<'a> {
             }
             None => project.datasets(),
         };
+
         Ok(Self {
             project,
             engine: project.engine(&store, datasets)?,
@@ -42,21 +43,24 @@ impl<'a> Merger<'a> {
 
     /// Imports the results of another store. The observer is warned of any that are left out.
     pub fn import(&self, other: &Path) -> Result<Merged> {
-        let (name, observer) = (other.display(), self.project.observer());
+        let name = other.display();
+        let observer = self.project.observer();
         if !Store::is_in(other) {
             return usage_error(format!("{name} is not a result cache"));
         }
+
         let merged = self.engine.merge(other, self.allow_mixed)?;
         for damage in &merged.damages {
             observer.warning(&damage.to_string());
         }
+
         let from_other_builds = &merged.foreign;
-        let (imported, already_cached) = (merged.taken, merged.known);
-        let is_empty =
-            from_other_builds.is_empty() && imported + already_cached + merged.snapshots == 0;
+        let usable = merged.taken + merged.known + merged.snapshots;
+        let is_empty = usable == 0 && from_other_builds.is_empty();
         if is_empty && !merged.damages.is_empty() {
             return usage_error(format!("{name} holds no readable results"));
         }
+
         for ((origin, component), count) in from_other_builds {
             let this_origin = self.project.origin();
             observer.warning(&format!(
@@ -80,6 +84,7 @@ impl<'a> Merger<'a> {
         };
         check_complete(self.project, &self.engine, &submitted)?;
         drop(self.engine);
+
         let mut request = submitted.request.clone();
         // The nodes have just computed these results, and this machine may round differently.
         request.trust_cache = true;
@@ -100,22 +105,27 @@ fn check_complete(project: &Project, engine: &Engine, submitted: &SubmittedPlan)
     }
     let adopt = true;
     engine.on_other_processors(&mut plan, adopt);
+
     let missing: BTreeSet<String> = plan.misses().map(|job| id_prefix(&job.cell)).collect();
-    let (mut cells, mut shards) = (0, Vec::new());
+    let mut missing_cells = 0;
+    let mut unfinished_shards = Vec::new();
     for (number, line) in (1..).zip(&submitted.shards) {
         let uncached = line
             .split(' ')
             .filter(|cell| missing.contains(*cell))
             .count();
         if uncached > 0 && !submitted.has_ended(number) {
-            cells += uncached;
-            shards.push(number.to_string());
+            missing_cells += uncached;
+            unfinished_shards.push(number.to_string());
         }
     }
-    if cells > 0 {
-        let shards = shards.join(", ");
-        bail!("{cells} cells are missing from shards {shards}; submit again to run only these");
+    if missing_cells > 0 {
+        let shards = unfinished_shards.join(", ");
+        bail!(
+            "{missing_cells} cells are missing from shards {shards}; submit again to run only these"
+        );
     }
+
     // This is no error, because a node may have other variables than this machine.
     let checks_hits = !submitted.request.allow_mixed;
     let mut outdated = plan.look_up_saved_runs(checks_hits);

@@ -10,41 +10,56 @@ pub(super) fn take_option(
     letter: char,
     name: &str,
 ) -> (Vec<String>, Option<String>) {
-    let (mut rest, mut value) = (Vec::new(), None);
+    let mut rest = Vec::new();
+    let mut value = None;
     let mut words = words.iter();
     while let Some(word) = words.next() {
-        let (flags, inline_value) = if let Some(long) = word.strip_prefix("--") {
-            let (long, inline_value) = long
-                .split_once('=')
-                .map_or((long, None), |(long, inline_value)| {
-                    (long, Some(inline_value))
-                });
-            // A single letter is ambiguous.
-            let is_match = long.len() > 1 && name.starts_with(long);
-            ("", is_match.then_some(inline_value))
-        } else {
-            let letters = word.strip_prefix('-').unwrap_or_default();
-            let after = letters.trim_start_matches(|letter| FLAGS.contains(letter));
-            let inline_value = after.strip_prefix(letter);
-            let inline_value = inline_value.map(|inline_value| {
-                Some(inline_value).filter(|inline_value| !inline_value.is_empty())
-            });
-            (&letters[..letters.len() - after.len()], inline_value)
+        let Some(option) = match_option(word, letter, name) else {
+            rest.push(word.clone());
+            continue;
         };
-        match inline_value {
-            None => rest.push(word.clone()),
-            Some(inline_value) => {
-                value = inline_value.map_or_else(
-                    || words.next().cloned(),
-                    |inline_value| Some(inline_value.to_owned()),
-                );
-                if !flags.is_empty() {
-                    rest.push(format!("-{flags}"));
-                }
-            }
+
+        value = match option.inline_value {
+            Some(text) => Some(text.to_owned()),
+            None => words.next().cloned(),
+        };
+        if !option.flags.is_empty() {
+            rest.push(format!("-{}", option.flags));
         }
     }
     (rest, value)
+}
+
+/// What shares a word with an option, as in `-Ha1-4`.
+struct OptionWord<'a> {
+    /// The flags before the option's letter, such as `H`.
+    flags: &'a str,
+    /// The value, such as `1-4`; `None` if it is the next word.
+    inline_value: Option<&'a str>,
+}
+
+/// Splits a word if it holds the option with this letter or long name.
+fn match_option<'a>(word: &'a str, letter: char, name: &str) -> Option<OptionWord<'a>> {
+    if let Some(long) = word.strip_prefix("--") {
+        let (prefix, inline_value) = match long.split_once('=') {
+            Some((prefix, value)) => (prefix, Some(value)),
+            None => (long, None),
+        };
+        // A single letter is ambiguous.
+        let is_match = prefix.len() > 1 && name.starts_with(prefix);
+        return is_match.then_some(OptionWord {
+            flags: "",
+            inline_value,
+        });
+    }
+
+    let letters = word.strip_prefix('-')?;
+    let after_flags = letters.trim_start_matches(|flag| FLAGS.contains(flag));
+    let value = after_flags.strip_prefix(letter)?;
+    Some(OptionWord {
+        flags: &letters[..letters.len() - after_flags.len()],
+        inline_value: (!value.is_empty()).then_some(value),
+    })
 }
 
 #[cfg(test)]

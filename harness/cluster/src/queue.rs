@@ -1,7 +1,6 @@
 //! Queries Slurm for the jobs that were submitted from a store.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use harness_project::layout::{SHARDS, pending_plans};
 
 use super::jobs::job_name;
-use super::shards::cluster;
+use super::shards::{DIGEST_LENGTH, cluster};
 use super::slurm::Cluster;
 
 /// A task's job name, id, state, elapsed time, and its nodes or the reason it is pending.
@@ -25,7 +24,8 @@ pub fn queue(store: &Path) -> Result<Vec<Task>> {
     let names = names(store);
     // Without Slurm there are no tasks.
     let mut tasks = squeue(&names)?.unwrap_or_default();
-    let ended = [
+
+    let arguments = [
         "--noheader",
         "--parsable2",
         "--allocations",
@@ -33,7 +33,7 @@ pub fn queue(store: &Path) -> Result<Vec<Task>> {
         "--format=JobName,JobID,State,Elapsed,NodeList",
     ];
     // Many clusters have no accounting.
-    let mut ended = query_jobs("sacct", &ended, &names)
+    let mut ended = query_jobs("sacct", &arguments, &names)
         .ok()
         .flatten()
         .unwrap_or_default();
@@ -56,12 +56,14 @@ pub fn clean_shards(store: &Path) -> Result<usize> {
         bail!("{}: {reason}", not_removed());
     };
     let queued: BTreeSet<&String> = queued.iter().map(|[name, ..]| name).collect();
+
     let mut removed = 0;
     for path in files(store) {
         // `DIGEST.plan`, `DIGEST.cluster`, `DIGEST.3.ended`, `DIGEST.3.log`
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let digest = name.split('.').next().unwrap_or_default();
-        let is_ours = digest.len() == 12 && digest.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_ours =
+            digest.len() == DIGEST_LENGTH && digest.bytes().all(|byte| byte.is_ascii_hexdigit());
         if is_ours && !queued.contains(&job_name(digest.as_ref())) {
             fs::remove_file(&path).with_context(|| path.display().to_string())?;
             removed += 1;
@@ -84,6 +86,7 @@ fn names(store: &Path) -> JobNames {
             .or_default()
             .push(job_name(&plan));
     }
+
     // The current cluster can be queried without its name, which needs no accounting database.
     if names.keys().any(Option::is_some)
         && let Some(current) = Cluster::query(None)
@@ -106,13 +109,16 @@ fn query_jobs(program: &str, arguments: &[&str], names: &JobNames) -> Result<Opt
     for (cluster, names) in names {
         let mut command = Command::new(program);
         // Variables such as `SQUEUE_STATES=RUNNING` would hide pending jobs.
-        let is_filter = |name: &OsString| name.to_string_lossy().starts_with("SQUEUE_");
-        for (name, _) in env::vars_os().filter(|(name, _)| is_filter(name)) {
-            command.env_remove(name);
+        for (variable, _) in env::vars_os() {
+            if variable.to_string_lossy().starts_with("SQUEUE_") {
+                command.env_remove(variable);
+            }
         }
         command.args(arguments);
         command.args(cluster.iter().map(|name| format!("--clusters={name}")));
-        let output = match command.arg(format!("--name={}", names.join(","))).output() {
+        command.arg(format!("--name={}", names.join(",")));
+
+        let output = match command.output() {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             output => output.context(program.to_owned())?,
         };
@@ -120,11 +126,16 @@ fn query_jobs(program: &str, arguments: &[&str], names: &JobNames) -> Result<Opt
             let stderr = String::from_utf8_lossy(&output.stderr);
             bail!("{program} failed: {}", stderr.trim());
         }
+
         let text = String::from_utf8_lossy(&output.stdout);
-        let fields = |line: &str| -> Vec<String> { line.split('|').map(str::to_owned).collect() };
-        let rows = text.lines().filter_map(|line| fields(line).try_into().ok());
+        let rows = text.lines().filter_map(parse_task);
         // A site's banner may contain bars too.
         tasks.extend(rows.filter(|[name, ..]: &Task| names.contains(name)));
     }
     Ok(Some(tasks))
+}
+
+fn parse_task(line: &str) -> Option<Task> {
+    let fields: Vec<String> = line.split('|').map(str::to_owned).collect();
+    fields.try_into().ok()
 }

@@ -19,6 +19,8 @@ use serde_json::{Value, json};
 
 /// The extension of the file that names the cluster.
 const CLUSTER: &str = "cluster";
+/// The number of hexadecimal digits in the name of a plan.
+pub(super) const DIGEST_LENGTH: usize = 12;
 
 /// Records which cluster has a plan's jobs.
 pub(super) fn record_cluster(plan: &Path, name: &str) -> Result<()> {
@@ -89,11 +91,13 @@ pub(super) fn write<'a>(
     if request.fail_on_change {
         words.push("--fail-on-change".to_owned());
     }
+
     let header = json!({ "schema": 2, "papers": papers, "arguments": words });
     let lines = shards.iter().map(|cells| cells.join(" "));
     let lines: Vec<String> = std::iter::once(header.to_string()).chain(lines).collect();
     let text = lines.join("\n");
-    let digest = &blake3::hash(text.as_bytes()).to_hex()[..12];
+
+    let digest = &blake3::hash(text.as_bytes()).to_hex()[..DIGEST_LENGTH];
     let path = store.join(SHARDS).join(format!("{digest}.plan"));
     write_atomically(&path, text.as_bytes())?;
     SubmittedPlan::clear_markers(&path, shards.len());
@@ -103,6 +107,21 @@ pub(super) fn write<'a>(
 /// Returns a paper's toolchain and source digest.
 fn build_identity(project: &Project, slug: &str) -> [String; 2] {
     [project.toolchain(slug), project.source_digest(slug)]
+}
+
+/// Says how this program's [`build_identity`] differs from the one that a plan records, if it does.
+fn build_difference(project: &Project, slug: &str, recorded: &Value) -> Option<String> {
+    let [toolchain, sources] = build_identity(project, slug);
+    if recorded[0] != toolchain {
+        let before = recorded[0].as_str().unwrap_or_default();
+        Some(format!(
+            "was made with {before}, but this program uses {toolchain}"
+        ))
+    } else if recorded[1] != sources {
+        Some(format!("was made from other sources of `{slug}`"))
+    } else {
+        None
+    }
 }
 
 impl SubmittedPlan {
@@ -116,6 +135,7 @@ impl SubmittedPlan {
             _ => fs::read_to_string(path),
         };
         let text = text.or_else(|error| usage_error(format!("{name}: {error}")))?;
+
         let mut lines = text.lines();
         let header: Value =
             serde_json::from_str(lines.next().unwrap_or_default()).unwrap_or_default();
@@ -124,21 +144,18 @@ impl SubmittedPlan {
         else {
             return usage_error(format!("{name} is not a plan written by `submit`"));
         };
-        for (slug, recorded) in papers.iter().filter(|_| !allow_mixed) {
-            let [toolchain, sources] = build_identity(project, slug);
-            let difference = if recorded[0] != toolchain {
-                let before = recorded[0].as_str().unwrap_or_default();
-                format!("was made with {before}, but this program uses {toolchain}")
-            } else if recorded[1] != sources {
-                format!("was made from other sources of `{slug}`")
-            } else {
-                continue;
-            };
+
+        if !allow_mixed
+            && let Some(difference) = papers
+                .iter()
+                .find_map(|(slug, recorded)| build_difference(project, slug, recorded))
+        {
             return usage_error(format!(
                 "{name} {difference}; use the program that submitted it, submit again, or \
                  `merge --allow-mixed`"
             ));
         }
+
         let words = words.iter().filter_map(Value::as_str).map(str::to_owned);
         Ok(Self {
             path: path.to_owned(),

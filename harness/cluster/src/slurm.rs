@@ -22,16 +22,19 @@ impl Cluster {
         command.args(name.map(|name| format!("--clusters={name}")));
         let output = command.args(["show", "config"]).output().ok()?;
         let text = String::from_utf8_lossy(&output.stdout);
-        let value = |wanted: &str| {
-            let mut pairs = text.lines().filter_map(|line| line.split_once('='));
-            let (_, value) = pairs.find(|(key, _)| key.trim() == wanted)?;
-            Some(value.trim().to_owned())
-        };
+
         Some(Self {
-            name: value("ClusterName")?,
-            array_size: value("MaxArraySize").and_then(|size| size.parse().ok()),
+            name: setting(&text, "ClusterName")?.to_owned(),
+            array_size: setting(&text, "MaxArraySize").and_then(|size| size.parse().ok()),
         })
     }
+}
+
+/// Returns a value from the `NAME = VALUE` lines of a configuration.
+fn setting<'a>(config: &'a str, name: &str) -> Option<&'a str> {
+    let mut pairs = config.lines().filter_map(|line| line.split_once('='));
+    let (_, value) = pairs.find(|(key, _)| key.trim() == name)?;
+    Some(value.trim())
 }
 
 /// A job that `sbatch` accepted.
@@ -51,6 +54,7 @@ pub(super) fn sbatch(job: &Job, extra_options: &[String]) -> Result<AcceptedJob>
         .args(&job.options)
         .args(extra_options);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
+
     let mut child = match command.spawn() {
         Err(error) if error.kind() == ErrorKind::NotFound => {
             return usage_error(
@@ -64,6 +68,7 @@ pub(super) fn sbatch(job: &Job, extra_options: &[String]) -> Result<AcceptedJob>
         drop(input.write_all(job.script.as_bytes()));
     }
     let output = child.wait_with_output().context("sbatch")?;
+
     let text = String::from_utf8_lossy(&output.stdout);
     // A site's wrapper may print other lines before and after the job's number.
     let mut lines = text.lines().rev().filter(|line| !line.trim().is_empty());

@@ -80,6 +80,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
             "--until-decided cannot be submitted: each look depends on the last; use `run`",
         );
     }
+
     let program = program_file()?;
     let mut run = request.run.resolved()?;
     let store = absolute(project.store())?;
@@ -92,6 +93,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
             "this build caches no results, so they cannot be gathered from several machines",
         );
     }
+
     let mut selection = select(project, &run)?;
     let checks_hits = !run.allow_mixed && !run.trust_cache;
     if !request.dry_run {
@@ -103,6 +105,7 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
             project.observer().warning(&warning);
         }
     }
+
     let cells = selection.take_cells();
     let mut plan = planned(project, &engine, &selection, cells, &run)?;
     if request.dry_run {
@@ -112,14 +115,16 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     if shards.is_empty() {
         return Ok(Submission::Cached);
     }
+
     let cluster = if request.dry_run {
         None
     } else {
-        cluster(&request.options, shards.len())?
+        check_cluster(&request.options, shards.len())?
     };
     variant::record(project, &datasets, &run)?;
     let papers = selection.papers.iter().map(|selected| selected.paper.slug);
     let file = shards::write(project, &store, &run, papers, &shards)?;
+
     let jobs = JobSettings {
         program,
         // Without a project, each task unpacks the release and reports in the submitting folder.
@@ -138,26 +143,35 @@ pub fn submit(project: &Project, request: &SubmitRequest) -> Result<Submission> 
     if request.dry_run {
         return Ok(Submission::Script(jobs.shell_script()));
     }
+    queue_jobs(&jobs, cluster.as_deref(), plan.misses().count())
+}
+
+/// Submits the array job that runs `cells` cells, and then the reporting job that waits for it.
+fn queue_jobs(jobs: &JobSettings<'_>, cluster: Option<&str>, cells: usize) -> Result<Submission> {
     let array = sbatch(&jobs.array(), &[])?;
-    let (array, remote_cluster) = (array.number, array.cluster);
-    let cluster_option = remote_cluster
-        .as_ref()
-        .map(|name| format!("--clusters={name}"));
-    if let Some(name) = remote_cluster.as_ref().or(cluster.as_ref()) {
-        shards::record_cluster(&file, name)?;
+    if let Some(name) = array.cluster.as_deref().or(cluster) {
+        shards::record_cluster(jobs.plan, name)?;
     }
-    let dependency = format!("--dependency=afterany:{array}");
-    let dependency: Vec<String> = cluster_option.into_iter().chain([dependency]).collect();
-    let merge = sbatch(&jobs.merge(), &dependency)
-        .with_context(|| format!("job {array} was submitted, but the reporting job was not"))?
-        .number;
+
+    let mut options = Vec::new();
+    if let Some(name) = &array.cluster {
+        options.push(format!("--clusters={name}"));
+    }
+    options.push(format!("--dependency=afterany:{}", array.number));
+    let merge = sbatch(&jobs.merge(), &options).with_context(|| {
+        format!(
+            "job {} was submitted, but the reporting job was not",
+            array.number
+        )
+    })?;
+
     Ok(Submission::Queued {
-        array,
-        merge,
-        cluster: remote_cluster,
-        plan: file,
-        cells: plan.misses().count(),
-        shards: shards.len(),
+        array: array.number,
+        merge: merge.number,
+        cluster: array.cluster,
+        plan: jobs.plan.to_owned(),
+        cells,
+        shards: jobs.shards,
     })
 }
 
@@ -172,25 +186,28 @@ fn balanced_shards(plan: &Plan<'_>, count: usize) -> Vec<Vec<String>> {
     let min_duration = Duration::from_nanos(1);
     let duration = |job: &Job| job.estimate.unwrap_or(average).max(min_duration);
     misses.sort_by_key(|job| Reverse(duration(job)));
+
     let mut shards = vec![Vec::new(); count.min(misses.len())];
     let empty = (0..shards.len()).map(|shard| Reverse((Duration::ZERO, shard)));
     let mut loads: BinaryHeap<_> = empty.collect();
     for job in misses {
         if let Some(mut lightest) = loads.peek_mut() {
-            lightest.0.0 += duration(job);
-            shards[lightest.0.1].push(shards::id_prefix(&job.cell));
+            let Reverse((load, shard)) = &mut *lightest;
+            *load += duration(job);
+            shards[*shard].push(shards::id_prefix(&job.cell));
         }
     }
     shards
 }
 
 /// Returns the target cluster's name, if known. Fails if it does not allow an array this large.
-fn cluster(options: &[String], shards: usize) -> Result<Option<String>> {
+fn check_cluster(options: &[String], shards: usize) -> Result<Option<String>> {
     let (_, name) = take_option(options, 'M', "clusters");
     let name = name.or_else(|| env::var_os("SBATCH_CLUSTERS")?.into_string().ok());
     let Some(cluster) = Cluster::query(name.as_deref()) else {
         return Ok(None);
     };
+
     let (_, user_array) = take_option(options, 'a', "array");
     match cluster.array_size {
         Some(size) if user_array.is_none() && shards >= size => usage_error(format!(

@@ -23,6 +23,7 @@ pub fn run_shard(
     let allow_mixed = false;
     let submitted = SubmittedPlan::read(project, plan, allow_mixed)?;
     let listed = submitted.cells(shard)?;
+
     let store = project.store();
     let mut engine = project.engine(
         &store,
@@ -32,6 +33,7 @@ pub fn run_shard(
         // Write to the temporary folder, and copy to the cache at the end.
         engine.keep_apart();
     }
+
     let mut selection = select(project, &submitted.request)?;
     let mut cells = selection.take_cells();
     for cells in &mut cells {
@@ -40,6 +42,7 @@ pub fn run_shard(
     if cells.iter().map(Vec::len).sum::<usize>() != listed.len() {
         return usage_error("a manifest has changed since this was submitted; submit again");
     }
+
     let _entries = load_entries(&submitted.request)?;
     let plan = engine.plan(work(&selection, cells))?;
     if plan.misses().next().is_some() {

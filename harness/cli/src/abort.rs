@@ -13,18 +13,21 @@ use signal_hook::low_level::{exit, pipe};
 
 /// Installs the handler. The message names the data files in the command line.
 pub(crate) fn report_aborts(command_line: &[std::ffi::OsString]) -> io::Result<()> {
-    let is_data = |word: &str| word.starts_with("--data=") || word.contains("file:");
-    let pairs = command_line.windows(2);
-    let pairs = pairs.filter(|pair| pair[0] == "--data" || is_data(&pair[1].to_string_lossy()));
-    let data = pairs.map(|pair| format!(" with `{}`", pair[1].display()));
+    let data = command_line.windows(2).filter_map(|pair| {
+        let word = pair[1].to_string_lossy();
+        let is_data = pair[0] == "--data" || word.starts_with("--data=") || word.contains("file:");
+        is_data.then(|| format!(" with `{word}`"))
+    });
     let message = format!(
         "error: the program was aborted{}, most likely for lack of memory; finished cells are cached, so \
          run it again with more memory, fewer `--jobs` or less data\n",
         data.collect::<String>()
     );
+
     // The aborting thread may hold the lock of `io::stderr`.
     let mut stderr = File::from(io::stderr().as_fd().try_clone_to_owned()?);
-    let ((mut woken, wake), (unread, mut full)) = (io::pipe()?, io::pipe()?);
+    let (mut woken, wake) = io::pipe()?;
+    let (unread, mut full) = io::pipe()?;
     std::thread::Builder::new()
         .stack_size(1 << 16)
         .spawn(move || {
@@ -34,6 +37,7 @@ pub(crate) fn report_aborts(command_line: &[std::ffi::OsString]) -> io::Result<(
                 exit(1);
             }
         })?;
+
     pipe::register(SIGABRT, wake)?;
     // Registering makes the pipe non-blocking, so that it can be filled.
     pipe::register(SIGABRT, full.try_clone()?)?;

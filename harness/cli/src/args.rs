@@ -57,22 +57,25 @@ pub(crate) fn command() -> clap::Command {
     if env::var_os("CARGO").is_some() {
         return command;
     }
+
     let call = crate::output::launcher().unwrap_or_else(|| "reproduce".to_owned());
-    let omit_cargo = |command: clap::Command| match command.get_after_help() {
-        Some(help) => {
-            let help = help.to_string().replace("cargo reproduce", &call);
-            command.after_help(help)
-        }
-        None => command,
-    };
     // The help of `completions` defines an alias for `cargo reproduce`, which must stay intact.
-    omit_cargo(command).mut_subcommands(|subcommand| {
+    with_call(command, &call).mut_subcommands(|subcommand| {
         if subcommand.get_name() == "completions" {
             subcommand
         } else {
-            omit_cargo(subcommand)
+            with_call(subcommand, &call)
         }
     })
+}
+
+/// Replaces `cargo reproduce` with `call` in a command's examples.
+fn with_call(command: clap::Command, call: &str) -> clap::Command {
+    let Some(help) = command.get_after_help() else {
+        return command;
+    };
+    let help = help.to_string().replace("cargo reproduce", call);
+    command.after_help(help)
 }
 
 /// Suggests `--size full` for `--full`, and likewise for the other sizes.

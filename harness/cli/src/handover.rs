@@ -16,6 +16,7 @@ pub(crate) fn hand_over_if_incomplete(session: &Session, command: Option<&Comman
     if is_complete(session.project()?, command) {
         return Ok(());
     }
+
     let arguments = env::args_os().skip(1);
     if output::launcher().is_none() {
         let words: Vec<_> = arguments.map(|word| word.display().to_string()).collect();
@@ -24,6 +25,7 @@ pub(crate) fn hand_over_if_incomplete(session: &Session, command: Option<&Comman
             shlex::try_join(words.iter().map(String::as_str))?
         ));
     }
+
     let mut launcher = process::Command::new("bash");
     launcher.args(["reproduce/launch", "--all-papers"]);
     Err(launcher.args(arguments).exec()).context("cannot start reproduce/launch")
@@ -31,11 +33,14 @@ pub(crate) fn hand_over_if_incomplete(session: &Session, command: Option<&Comman
 
 /// Returns whether a command needs neither another paper nor the files that the whole program embeds.
 fn is_complete(project: &Project, command: Option<&Command>) -> bool {
-    let mut papers = project.papers().iter();
-    let is_study = papers.all(|paper| manifest::study(paper.manifest).is_some());
+    let is_study = project
+        .papers()
+        .iter()
+        .all(|paper| manifest::study(paper.manifest).is_some());
     let has = |name: &String| name != "all" && !project.needs_uncompiled(name);
     // An empty list selects every paper.
     let has_all = |names: &[String]| !names.is_empty() && names.iter().all(has);
+
     match command {
         Some(Command::New(new)) => new.command.is_some() || new.results.is_some(),
         Some(Command::Completions { .. } | Command::Submit(_)) => false,

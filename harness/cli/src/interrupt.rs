@@ -12,6 +12,8 @@ use anyhow::Result;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGXFSZ};
 use signal_hook::iterator::Signals;
 
+const REMOVAL_ATTEMPTS: usize = 100;
+
 static STOP: AtomicBool = AtomicBool::new(false);
 /// The first signal received; 0 for none.
 static SIGNAL: AtomicI32 = AtomicI32::new(0);
@@ -105,12 +107,17 @@ fn handle(signal: i32) {
         );
         return;
     }
+
     let scratch = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
     for folder in scratch.iter() {
         // Retry, since a running cell can add a file during the removal. The next command removes any leftovers.
-        let try_remove = |_| std::fs::remove_dir_all(folder).is_ok() || !folder.exists();
-        let _ = (0..100).any(try_remove);
+        for _ in 0..REMOVAL_ATTEMPTS {
+            if std::fs::remove_dir_all(folder).is_ok() || !folder.exists() {
+                break;
+            }
+        }
     }
+
     #[expect(clippy::exit, reason = "whatever was finished is on disk")]
     std::process::exit(exit_code().into());
 }

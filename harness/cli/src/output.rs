@@ -10,6 +10,9 @@ use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::MultiProgress;
 use serde_json::Value;
 
+/// The number of spaces between two columns.
+const GAP: usize = 2;
+
 /// The progress bars on the terminal, if any are drawn.
 static BARS: Mutex<Option<MultiProgress>> = Mutex::new(None);
 
@@ -115,8 +118,10 @@ pub(crate) fn width() -> Option<usize> {
 }
 
 fn width_of(term: &Term) -> Option<usize> {
-    let size = term.is_term().then(|| term.size_checked()).flatten();
-    size.map(|(_, columns)| usize::from(columns))
+    if !term.is_term() {
+        return None;
+    }
+    term.size_checked().map(|(_, columns)| usize::from(columns))
 }
 
 /// Wraps text at spaces, repeating its indentation on every line.
@@ -124,12 +129,14 @@ fn wrap(text: &str, max_width: usize) -> Vec<String> {
     let words = text.trim_start_matches(' ');
     let indent = &text[..text.len() - words.len()];
     let mut lines: Vec<String> = Vec::new();
+
     // An interval such as `[0.1, 0.2]` is one word.
     let mut previous = ' ';
     let is_break = |c: char| {
         let before = std::mem::replace(&mut previous, c);
         c == ' ' && !(before == ',' && words.ends_with(']') && words.matches(' ').count() <= 2)
     };
+
     for word in words.split(is_break) {
         match lines.last_mut() {
             Some(line) if measure_text_width(line) + 1 + measure_text_width(word) <= max_width => {
@@ -190,8 +197,30 @@ pub(crate) fn unbroken_columns(rows: &[Vec<String>]) -> String {
 
 /// Like [`columns`], for a given width.
 fn layout(rows: &[Vec<String>], width: usize) -> String {
-    /// Spaces between two columns.
-    const GAP: usize = 2;
+    let widths = column_widths(rows, width);
+
+    let mut text = String::new();
+    for row in rows {
+        let entries: Vec<Vec<String>> = row
+            .iter()
+            .zip(&widths)
+            .map(|(entry, width)| wrap(entry, *width))
+            .collect();
+        let height = entries.iter().map(Vec::len).max().unwrap_or(1);
+        for line in 0..height {
+            let parts = entries.iter().zip(&widths).map(|(entry, width)| {
+                let part = entry.get(line).map_or("", String::as_str);
+                pad_str(part, width + GAP, Alignment::Left, None)
+            });
+            text.push_str(parts.collect::<String>().trim_end());
+            text.push('\n');
+        }
+    }
+    text
+}
+
+/// Returns the width of each column. The widest ones shrink until the table fits, as far as their words allow.
+fn column_widths(rows: &[Vec<String>], width: usize) -> Vec<usize> {
     // Each column's current and minimum width.
     let mut columns: Vec<(usize, usize)> = Vec::new();
     for row in rows {
@@ -201,8 +230,11 @@ fn layout(rows: &[Vec<String>], width: usize) -> String {
             *minimum = min_width(text).max(*minimum);
         }
     }
+
     let total: usize = columns.iter().map(|(current, _)| current + GAP).sum();
-    for _ in width.saturating_add(GAP)..total {
+    // No gap follows the last column.
+    let excess = total.saturating_sub(GAP).saturating_sub(width);
+    for _ in 0..excess {
         let shrinkable = columns
             .iter_mut()
             .filter(|(current, minimum)| current > minimum);
@@ -211,20 +243,7 @@ fn layout(rows: &[Vec<String>], width: usize) -> String {
         };
         *current -= 1;
     }
-    let mut text = String::new();
-    for row in rows {
-        let wrap = |(text, (current, _)): (&String, &(usize, usize))| wrap(text, *current);
-        let entries: Vec<_> = row.iter().zip(&columns).map(wrap).collect();
-        for line in 0..entries.iter().map(Vec::len).max().unwrap_or(1) {
-            let parts = entries.iter().zip(&columns).map(|(entry, (current, _))| {
-                let part = entry.get(line).map_or("", String::as_str);
-                pad_str(part, current + GAP, Alignment::Left, None)
-            });
-            text.push_str(parts.collect::<String>().trim_end());
-            text.push('\n');
-        }
-    }
-    text
+    columns.into_iter().map(|(current, _)| current).collect()
 }
 
 /// Formats a number with four significant digits.
@@ -245,14 +264,16 @@ pub(crate) fn estimate([value, low, high]: [f64; 3], number: impl Fn(f64) -> Str
 pub(crate) fn number_distinct_from(value: f64, bounds: [f64; 2]) -> String {
     let is_distinct = |text: &String| {
         let shown: f64 = text.parse().unwrap_or(value);
-        let is_same = |bound: &f64| shown.partial_cmp(bound) == value.partial_cmp(bound);
-        bounds.iter().all(is_same)
+        bounds
+            .iter()
+            .all(|bound| shown.partial_cmp(bound) == value.partial_cmp(bound))
     };
+
     // Seventeen digits are exact.
-    let mut texts = (4..17)
+    (4..17)
         .map(|digits| with_digits(value, digits))
-        .filter(is_distinct);
-    texts.next().unwrap_or_else(|| with_digits(value, 17))
+        .find(is_distinct)
+        .unwrap_or_else(|| with_digits(value, 17))
 }
 
 fn with_digits(value: f64, digits: i32) -> String {

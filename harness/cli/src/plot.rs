@@ -17,16 +17,22 @@ pub(crate) fn plot(metric: &str, curve: &Curve) -> String {
     let (Some(first), Some(last)) = (steps.first(), steps.last()) else {
         return format!("{metric}: no finite value\n");
     };
-    let (from, to) = (number(values[0]), number(values[values.len() - 1]));
+
+    let from = number(values[0]);
+    let to = number(values[values.len() - 1]);
     let mut text = format!("{metric}: {from} at step {first}, {to} at step {last}\n");
-    let (positions, heights) = (scaled(&steps), scaled(&values));
-    let bars = (0..WIDTH).map(|column| {
-        let position = column as f64 / (WIDTH - 1) as f64;
-        let before = positions.partition_point(|other| *other <= position);
-        let height = heights[before.saturating_sub(1)];
-        1 + (height * (8 * HEIGHT - 1) as f64) as usize
-    });
-    let bars: Vec<usize> = bars.collect();
+
+    let positions = scaled(&steps);
+    let heights = scaled(&values);
+    let bars: Vec<usize> = (0..WIDTH)
+        .map(|column| {
+            let position = column as f64 / (WIDTH - 1) as f64;
+            let before = positions.partition_point(|other| *other <= position);
+            let height = heights[before.saturating_sub(1)];
+            1 + (height * (8 * HEIGHT - 1) as f64) as usize
+        })
+        .collect();
+
     for row in (0..HEIGHT).rev() {
         let line = bars
             .iter()
@@ -49,6 +55,7 @@ fn scaled(values: &[f64]) -> Vec<f64> {
             value
         }
     };
+
     let span = position(max) - position(min);
     let scaled = values.iter().map(|value| {
         let fraction = (position(*value) - position(min)) / span;

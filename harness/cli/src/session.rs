@@ -48,13 +48,16 @@ impl Session {
         if let Some(project) = self.project.get() {
             return Ok(project);
         }
+
         let project = match &self.root {
             Some(root) => Project::open(root, self.config.clone())?,
             None => Project::discover(self.config.clone())?,
         };
         if project.is_release() {
             output::set_call("reproduce");
-        } else if let Some(call) = output::launcher().filter(|_| !self.json) {
+        } else if !self.json
+            && let Some(call) = output::launcher()
+        {
             output::set_call(&call);
         }
         Ok(self.project.get_or_init(|| project))

@@ -8,11 +8,11 @@ use crate::output;
 
 /// Names the stale full-size reports, and the commands that compute the quoted results.
 pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
-    let own = papers
+    let (outdated, current): (Vec<_>, Vec<_>) = papers
         .iter()
-        .filter(|it| it.is_own && it.size == Size::Quick);
-    let (outdated, current): (Vec<_>, Vec<_>) =
-        own.partition(|it| project.is_full_size_outdated(it.paper.slug));
+        .filter(|run| run.is_own && run.size == Size::Quick)
+        .partition(|run| project.is_full_size_outdated(run.paper.slug));
+
     let outdated = outdated.iter().map(|paper| {
         let slug = paper.paper.slug;
         format!(
@@ -20,21 +20,22 @@ pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
             project.refresh_command(slug)
         )
     });
-    let lines = outdated.chain(computing_the_rest(project, current));
+    let lines = outdated.chain(full_size_advice(project, current));
     let text: String = lines.map(|line| output::wrapped(&line) + "\n").collect();
     (!text.is_empty()).then_some(text)
 }
 
 /// Says which commands compute the quoted results of these papers, and how long they take.
-fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<String> {
+fn full_size_advice(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<String> {
     let is_quoting = |paper: &&PaperRun| paper.conclusion().quotes_full_size();
     if !papers.iter().any(is_quoting) {
         return Vec::new();
     }
+
     // `core` needs no build of the other papers.
     let core = project.core_slugs();
     let is_core =
-        core.len() == papers.len() && papers.iter().all(|it| core.contains(&it.paper.slug));
+        core.len() == papers.len() && papers.iter().all(|run| core.contains(&run.paper.slug));
     papers.retain(|paper| is_core || is_quoting(paper));
     let slugs: Vec<&str> = papers.iter().map(|paper| paper.paper.slug).collect();
     let target = if is_core && slugs.len() > 1 {
@@ -42,16 +43,21 @@ fn computing_the_rest(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<Stri
     } else {
         slugs.join(" ")
     };
+
     let manifests: Vec<_> = papers.iter().map(|paper| &paper.manifest).collect();
     let (time, absent) = project.full_size_cost(&manifests);
-    let (call, absent) = (project.call(), Vec::from_iter(absent).join(" "));
+    let call = project.call();
+    let absent = Vec::from_iter(absent).join(" ");
     let mut lines = vec![format!(
         "This was the quick size. Results whose tests need more runs or an optional dataset are quoted from the \
          full-size report. To compute them yourself, in about {}:",
         approximate_time(time)
     )];
-    lines.extend((!absent.is_empty()).then(|| format!("  {call} data fetch {absent}")));
+    if !absent.is_empty() {
+        lines.push(format!("  {call} data fetch {absent}"));
+    }
     lines.push(format!("  {call} run {target} --size full"));
+
     let mut changes = papers.iter().filter_map(|paper| paper.changes.as_ref());
     if changes.any(|changes| changes.differing > 0) {
         lines.push(

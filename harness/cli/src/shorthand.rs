@@ -56,6 +56,7 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     if papers.contains(&slug) {
         return Ok(());
     }
+
     let commands: Vec<String> = commands().collect();
     let known: Vec<&str> = papers
         .into_iter()

@@ -19,7 +19,9 @@ impl StatusFile {
     /// Creates the file; returns `None` if the store is not writable.
     pub(crate) fn create(store: &Path) -> Option<Self> {
         fs::create_dir_all(store).ok()?;
+        // Listing the runs removes the files of dead processes.
         active_runs(store);
+
         let path = store.join(format!("status-{}.json", std::process::id()));
         let file = File::create(&path).ok()?;
         file.try_lock().ok()?;
@@ -39,6 +41,7 @@ impl StatusFile {
             return;
         }
         *written = Some(now());
+
         let text = json!({ "schema": 1, "papers": rows() }).to_string();
         // A failed write only leaves the status out of date.
         let rewound = file.seek(SeekFrom::Start(0));
@@ -55,17 +58,18 @@ impl Drop for StatusFile {
 
 /// Returns the id and status of each live process, and removes the files of dead ones.
 pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
-    let mut found = Vec::new();
+    let mut runs = Vec::new();
     for entry in fs::read_dir(store).into_iter().flatten().flatten() {
         let name = entry.file_name();
         let process = name
             .to_str()
             .and_then(|name| name.strip_prefix("status-"))
-            .and_then(|name| name.strip_suffix(".json"));
-        let is_number = |name: &&str| name.bytes().all(|byte| byte.is_ascii_digit());
-        let Some(process) = process.filter(is_number) else {
+            .and_then(|name| name.strip_suffix(".json"))
+            .filter(|id| id.bytes().all(|byte| byte.is_ascii_digit()));
+        let Some(process) = process else {
             continue;
         };
+
         let text = fs::read_to_string(entry.path()).unwrap_or_default();
         match File::open(entry.path()).map(|file| file.try_lock()) {
             // Remove only files that look like ours.
@@ -74,13 +78,14 @@ pub(crate) fn active_runs(store: &Path) -> Vec<(String, Value)> {
             }
             Ok(Err(TryLockError::WouldBlock)) => {
                 let value = serde_json::from_str(&text).unwrap_or_default();
-                found.push((process.to_owned(), value));
+                runs.push((process.to_owned(), value));
             }
             Ok(Ok(()) | Err(TryLockError::Error(_))) | Err(_) => {}
         }
     }
-    found.sort_by(|a, b| a.0.cmp(&b.0));
-    found
+
+    runs.sort_by(|a, b| a.0.cmp(&b.0));
+    runs
 }
 
 #[expect(clippy::disallowed_methods, reason = "only used to display progress")]

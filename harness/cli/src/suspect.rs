@@ -15,18 +15,23 @@ pub(crate) fn warnings(papers: &[PaperRun]) -> Vec<String> {
     // A smoke test is too short to leave chance level.
     for paper in papers.iter().filter(|paper| paper.size != Size::Smoke) {
         let suspects = find_suspects(&paper.model(), paper.size, &paper.report);
-        let suspects = suspects.iter().filter(|suspect| suspect.expected.is_none());
-        for (claims, runs) in output::grouped(suspects.map(|it| (&*it.claim, it.summary()))) {
+        let unexpected = suspects
+            .iter()
+            .filter(|suspect| suspect.expected.is_none())
+            .map(|suspect| (&*suspect.claim, suspect.summary()));
+        for (claims, runs) in output::grouped(unexpected) {
             let verb = if claims.len() > 1 {
                 "include"
             } else {
                 "includes"
             };
-            let (slug, claims) = (paper.paper.slug, claims.join(", "));
+            let slug = paper.paper.slug;
+            let claims = claims.join(", ");
             let text = format!("warning: {slug} {claims} {verb} failed runs in {runs}");
             lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
         }
     }
+
     if !lines.is_empty() {
         lines.push(output::wrapped(ADVICE));
     }

@@ -22,16 +22,18 @@ fn fit_line(line: &str, width: usize) -> String {
     if measure_text_width(line) <= width || is_excerpt {
         return line.to_owned();
     }
+
     // Two spaces separate a term from its description.
-    let (term, description) = match words.rfind("  ").filter(|_| indent > 0) {
-        Some(gap) => line.split_at(indent + gap + 2),
+    let (term, description) = match words.rfind("  ") {
+        Some(gap) if indent > 0 => line.split_at(indent + gap + 2),
         None if indent > 0 && is_command(words) => return line.to_owned(),
-        None => line.split_at(indent),
+        _ => line.split_at(indent),
     };
     let column = measure_text_width(term);
     if column + MIN_COLUMNS <= width || column == indent {
         return format!("{term}{}", fill(description, column, width));
     }
+
     let column = indent + 4;
     let description = fill(description, column, width);
     format!("{}\n{:column$}{description}", term.trim_end(), "")
@@ -43,7 +45,8 @@ fn is_command(text: &str) -> bool {
 
 /// Fills lines that start at a column. The first is not indented.
 fn fill(text: &str, column: usize, width: usize) -> String {
-    let (mut filled, mut used) = (String::new(), column);
+    let mut filled = String::new();
+    let mut used = column;
     for (index, word) in words(text).iter().enumerate() {
         let length = measure_text_width(word);
         if index > 0 && used + 1 + length > width {
@@ -63,9 +66,14 @@ fn fill(text: &str, column: usize, width: usize) -> String {
 /// Splits a text at its spaces. Code in backticks is one word, and so is a command that follows a colon.
 fn words(text: &str) -> Vec<&str> {
     let has_code = text.matches('`').count().is_multiple_of(2);
-    let (mut words, mut start, mut is_code) = (Vec::new(), 0, false);
+
+    let mut words = Vec::new();
+    let mut start = 0;
+    let mut is_code = false;
     for (index, character) in text.char_indices() {
-        is_code ^= character == '`' && has_code;
+        if character == '`' && has_code {
+            is_code = !is_code;
+        }
         if character == ' ' && !is_code {
             words.push(&text[start..index]);
             start = index + 1;

@@ -25,10 +25,9 @@ const GROUPS: [(&str, &[&str]); 5] = [
 pub(super) fn with_grouped_help(command: Command) -> Command {
     let names = GROUPS.iter().flat_map(|(_, names)| *names);
     let width = names.map(|name| name.len()).max().unwrap_or_default();
-    let (header, literal) = (
-        command.get_styles().get_header(),
-        command.get_styles().get_literal(),
-    );
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
+
     let mut template = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     // Writing to a string cannot fail.
     for (heading, names) in GROUPS {

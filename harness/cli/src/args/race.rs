@@ -84,16 +84,12 @@ impl EntryArguments {
         mut run: RunRequest,
         is_paper: impl Fn(&str) -> bool,
     ) -> RaceRequest {
-        let is_file = |target: &String| {
-            let path = Path::new(target);
-            !is_paper(target)
-                && (path.is_file()
-                    || path.extension().is_some()
-                    || target.starts_with(['.', '/'])
-                    || target.contains(':'))
-        };
-        let (files, papers): (Vec<_>, _) = run.papers.into_iter().partition(is_file);
+        let (files, papers): (Vec<_>, _) = run
+            .papers
+            .into_iter()
+            .partition(|target| !is_paper(target) && looks_like_entry(target));
         run.papers = papers;
+
         let mut request = RaceRequest::default();
         request.run = run;
         request.entries = files.into_iter().map(PathBuf::from).collect();
@@ -122,10 +118,20 @@ impl RaceArguments {
         run.out = self.out;
         run.jobs = self.jobs;
         run.replicates = self.replicates;
+
         let mut request = self.entries.request(run, is_paper);
         request.minutes = self.minutes;
         request
     }
+}
+
+/// Returns whether a target is a file, or is written like a path or like `MODULE:CLASS`.
+fn looks_like_entry(target: &str) -> bool {
+    let path = Path::new(target);
+    path.is_file()
+        || path.extension().is_some()
+        || target.starts_with(['.', '/'])
+        || target.contains(':')
 }
 
 fn positive(text: &str) -> Result<f64, &'static str> {

@@ -30,17 +30,10 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     let project = session.project()?;
     // An unpacked release is read-only.
     project.require_own("bench")?;
-    let root = project.root();
-    let target = || {
-        root.join(
-            arguments
-                .target
-                .clone()
-                .unwrap_or_else(|| target_folder(root)),
-        )
-    };
+
     if arguments.instructions {
-        return check_instructions(session, project, &target(), arguments.accept);
+        let target = target_folder(project.root(), arguments);
+        return check_instructions(session, project, &target, arguments.accept);
     }
     if arguments.seconds {
         return seconds(session, project);
@@ -50,13 +43,25 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         performance_page(project, check_only)?;
         return Ok(Status::Success);
     }
+    record_timings(session, project, arguments)
+}
+
+/// Compares criterion's timings with the history, and adds them to it unless this is a dry run.
+fn record_timings(
+    session: &Session,
+    project: &Project,
+    arguments: &BenchArguments,
+) -> Result<Status> {
     let current_run = describe_current_run(project, arguments.save.as_deref())?;
-    let home = env::var_os("CRITERION_HOME").filter(|_| arguments.target.is_none());
-    let home = home.map_or_else(|| target().join("criterion"), |home| root.join(home));
+    let home = match env::var_os("CRITERION_HOME") {
+        Some(home) if arguments.target.is_none() => project.root().join(home),
+        _ => target_folder(project.root(), arguments).join("criterion"),
+    };
     let timings = timings(project, &home, &current_run)?;
     let folder = project.performance_folder();
     let mut history = History::read(&folder)?;
     let comparison = Comparison::new(&history, &timings, arguments.compare.as_deref())?;
+
     if !arguments.dry_run {
         for (point, estimates) in &timings.points {
             history.add(point, estimates);
@@ -66,6 +71,7 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
         let check_only = false;
         performance_page(project, check_only)?;
     }
+
     warn_of_old_timings(&timings, &current_run);
     if session.json {
         output::line(&comparison.json().to_string())?;
@@ -76,20 +82,26 @@ pub(crate) fn bench(session: &Session, arguments: &BenchArguments) -> Result<Sta
     Ok(Status::Success)
 }
 
-/// Returns the target folder as criterion finds it.
-fn target_folder(root: &Path) -> PathBuf {
-    let from_cargo = || {
-        let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        cargo.args(["metadata", "--no-deps", "--format-version=1"]);
-        let output = cargo
-            .arg("--manifest-path=Cargo.toml")
-            .current_dir(root)
-            .output();
-        let metadata: serde_json::Value = serde_json::from_slice(&output.ok()?.stdout).ok()?;
-        Some(metadata["target_directory"].as_str()?.into())
-    };
-    let target = env::var_os("CARGO_TARGET_DIR").or_else(from_cargo);
-    target.map_or_else(|| "target".into(), PathBuf::from)
+/// Returns the folder of `--target`, or else the target folder as criterion finds it.
+fn target_folder(root: &Path, arguments: &BenchArguments) -> PathBuf {
+    let target = arguments
+        .target
+        .clone()
+        .or_else(|| env::var_os("CARGO_TARGET_DIR").map(PathBuf::from))
+        .or_else(|| target_from_metadata(root))
+        .unwrap_or_else(|| "target".into());
+    root.join(target)
+}
+
+fn target_from_metadata(root: &Path) -> Option<PathBuf> {
+    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        .args(["metadata", "--no-deps", "--format-version=1"])
+        .arg("--manifest-path=Cargo.toml")
+        .current_dir(root)
+        .output()
+        .ok()?;
+    let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).ok()?;
+    Some(metadata["target_directory"].as_str()?.into())
 }
 
 /// Names the timings that do not describe the working tree on this machine.
@@ -107,6 +119,7 @@ fn warn_of_old_timings(timings: &Timings, current_run: &Point) {
             names.join(", ")
         ));
     }
+
     if !timings.ignored.is_empty() {
         output::error_line(&format!(
             "warning: ignored timings that are older than the sources or the last run: {}",
@@ -122,10 +135,14 @@ fn check_instructions(
     target: &Path,
     accept: bool,
 ) -> Result<Status> {
-    let profiles = Some(target.join("callgrind")).filter(|folder| folder.is_dir());
-    let counts = instructions::read_counts(&profiles.unwrap_or_else(|| target.join("gungraun")))?;
+    let mut profiles = target.join("callgrind");
+    if !profiles.is_dir() {
+        profiles = target.join("gungraun");
+    }
+    let counts = instructions::read_counts(&profiles)?;
     let folder = project.performance_folder();
     let limits = instructions::read_limits(&folder)?;
+
     if accept {
         // Keep the limits of the crates that were not measured.
         let mut new_limits = instructions::of_other_crates(&limits, &counts);
@@ -133,6 +150,7 @@ fn check_instructions(
         let Point { date, revision, .. } = describe_current_run(project, None)?;
         let mut trend = Trend::read(&folder)?;
         trend.add(&Origin { date, revision }, &new_limits);
+
         let bytes = instructions::limits_csv(&new_limits)?;
         write_atomically(&folder.join(LIMITS_FILE), &bytes)?;
         write_atomically(&folder.join(TREND_FILE), &trend.to_csv()?)?;
@@ -143,6 +161,7 @@ fn check_instructions(
         }
         return Ok(Status::Success);
     }
+
     let breaches = instructions::breaches(&limits, &counts);
     for breach in &breaches {
         output::error_line(breach);
@@ -153,6 +172,7 @@ fn check_instructions(
         );
         return Ok(Status::Difference);
     }
+
     if !session.quiet {
         output::line(&format!(
             "{} benchmarks within {:.0} % of their instruction limits",

@@ -15,9 +15,12 @@ use crate::session::Session;
 
 /// Validates the named papers and files for `run --with`, or all papers.
 pub(crate) fn check(session: &Session, arguments: &CheckArguments) -> Result<Status> {
-    let names = arguments.papers.iter().cloned();
-    let is_file = |name: &String| Path::new(name).extension() == Some("toml".as_ref());
-    let (files, papers): (Vec<String>, Vec<String>) = names.partition(is_file);
+    let (files, papers): (Vec<String>, Vec<String>) = arguments
+        .papers
+        .iter()
+        .cloned()
+        .partition(|name| Path::new(name).extension() == Some("toml".as_ref()));
+
     if !files.is_empty() {
         check_files(session, &files)?;
         if papers.is_empty() {
@@ -32,34 +35,40 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
     if arguments.fix {
         project.refresh(slugs)?;
     }
+
     let mut checked = if arguments.strict {
         project.check_strictly(slugs)?
     } else {
         project.check(slugs)?
     };
-    for loaded in project.load(slugs)? {
+    for paper in project.load(slugs)? {
         checked
             .warnings
-            .extend(template_documents(project, loaded.paper.slug));
+            .extend(template_documents(project, paper.paper.slug));
     }
-    let (papers, claims, cells) = (checked.papers, checked.claims, checked.cells);
     for message in checked.warnings.iter().chain(&checked.problems) {
         output::error_line(message);
     }
+
     let value = json!({
-        "schema": 1, "papers": papers, "claims": claims, "cells": cells,
+        "schema": 1, "papers": checked.papers, "claims": checked.claims, "cells": checked.cells,
         "problems": checked.problems, "warnings": checked.warnings,
         "without_stability": checked.without_stability,
     });
-    let counts = [(papers, "paper"), (claims, "claim"), (cells, "cell")]
-        .map(|(number, noun)| count(number, noun));
+
+    let counts = [
+        count(checked.papers, "paper"),
+        count(checked.claims, "claim"),
+        count(checked.cells, "cell"),
+    ];
     let mut summary = count(checked.problems.len(), "problem");
     if !checked.warnings.is_empty() {
         summary = format!("{summary}, {}", count(checked.warnings.len(), "warning"));
     }
     let mut text = format!("{} at size quick: {summary}", counts.join(", "));
     if !checked.without_stability.is_empty() {
-        let (program, papers) = (project.call(), checked.without_stability.join(" "));
+        let program = project.call();
+        let papers = checked.without_stability.join(" ");
         text =
             format!("verdicts not tested with other seeds: `{program} stability {papers}`\n{text}");
     }
@@ -69,7 +78,8 @@ fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments)
 
 fn check_files(session: &Session, paths: &[String]) -> Result<()> {
     let project = session.project()?;
-    let (mut files, mut lines) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut lines = Vec::new();
     for path in paths {
         let checked = project.check_extension(path)?;
         let Extends {
@@ -81,6 +91,7 @@ fn check_files(session: &Session, paths: &[String]) -> Result<()> {
             "file": path, "paper": paper, "experiments": experiments, "claims": claims,
             "cells": checked.cells,
         }));
+
         let [experiments, claims] = [experiments, claims].map(|names| match names.len() {
             0 => "none".to_owned(),
             _ => Vec::from_iter(names).join(", "),

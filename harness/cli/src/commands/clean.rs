@@ -19,12 +19,15 @@ pub(crate) fn clean(session: &Session, stale: bool) -> Result<Status> {
         in_use,
         foreign: owned_by_others,
     } = cleanup.store;
-    let (shards, runs) = (cleanup.shards, cleanup.script_runs);
+    let shards = cleanup.shards;
+    let runs = cleanup.script_runs;
+
     // `in_use` and `foreign` count segments (files of results); `shards` counts cluster job files.
     let value = json!({
         "schema": 1, "kept": kept, "removed": removed, "snapshots": checkpoints, "bytes": bytes,
         "in_use": in_use, "foreign": owned_by_others, "shards": shards, "script_runs": runs,
     });
+
     let removed = match (runs, checkpoints) {
         (0, _) => format!("{removed} results and {checkpoints} checkpoints"),
         (_, 0) => {
@@ -44,14 +47,18 @@ pub(crate) fn clean(session: &Session, stale: bool) -> Result<Status> {
             folder.display()
         ));
     }
-    lines.extend((shards > 0).then(|| format!("{shards} files of submitted runs removed")));
+    if shards > 0 {
+        lines.push(format!("{shards} files of submitted runs removed"));
+    }
     for (count, reason) in [
         (in_use, "are in use by another process"),
         (owned_by_others, "belong to another user or program"),
     ] {
-        let line = || format!("{count} segments {reason} and were left alone");
-        lines.extend((count > 0).then(line));
+        if count > 0 {
+            lines.push(format!("{count} segments {reason} and were left alone"));
+        }
     }
+
     session.print_result(&value, &lines.join("\n"))?;
     Ok(Status::Success)
 }

@@ -16,19 +16,25 @@ pub(crate) fn submit(session: &Session, arguments: SubmitArguments) -> Result<St
     let Scheduler::Slurm = arguments.scheduler;
     let dry_run = arguments.run.plan;
     let project = session.project()?;
+
     let race = arguments
         .entries
         .request(arguments.run.into(), |name| project.has_paper(name));
-    let is_whole = race.baselines.is_empty() && !race.skips_speedups;
-    let run = if race.entries.is_empty() && race.problem.is_none() && is_whole {
+    let is_plain_run = race.entries.is_empty()
+        && race.problem.is_none()
+        && race.baselines.is_empty()
+        && !race.skips_speedups;
+    let run = if is_plain_run {
         race.run
     } else {
         project.prepare_race(&race)?.run
     };
+
     let mut request = SubmitRequest::new(run, arguments.shards);
     request.local_store = arguments.local_store;
     request.options = arguments.options;
     request.dry_run = dry_run;
+
     let text = match harness_cluster::submit(project, &request)? {
         Submission::Cached => "every cell is cached; use `run` to write the reports".to_owned(),
         Submission::Script(script) => script.trim_end().to_owned(),
@@ -74,7 +80,9 @@ pub(crate) fn work(session: &Session, arguments: &WorkArguments) -> Result<Statu
 pub(crate) fn merge(session: &Session, arguments: &MergeArguments) -> Result<Status> {
     let plan = arguments.plan.as_deref();
     let merger = Merger::open(session.project()?, plan, arguments.allow_mixed)?;
-    let (mut is_complete, mut stores) = (true, Vec::new());
+
+    let mut is_complete = true;
+    let mut stores = Vec::new();
     for other in &arguments.stores {
         let Merged {
             taken: imported,
@@ -93,6 +101,7 @@ pub(crate) fn merge(session: &Session, arguments: &MergeArguments) -> Result<Sta
         stores.push(json!({ "store": name, "taken": imported }));
         is_complete &= from_other_builds.is_empty();
     }
+
     if let Some(status) = merger.finish(|request| run_request(session, request))? {
         return Ok(status);
     }

@@ -34,14 +34,15 @@ pub(crate) fn compare(
             }
         }
     }
-    let passes = |comparison: &Comparison| {
+
+    let is_success = comparisons.iter().all(|comparison| {
         if fail_on_regression {
             comparison.regressions.is_success()
         } else {
             comparison.changed_verdicts() == 0
         }
-    };
-    Ok(Status::success_if(comparisons.iter().all(passes)))
+    });
+    Ok(Status::success_if(is_success))
 }
 
 /// Says what got worse, or that nothing did.
@@ -54,23 +55,25 @@ fn regressions_text(regressions: &Regressions, markdown: bool) -> String {
         return "\nNothing was compared: the reports share no score and no tested claim."
             .to_owned();
     }
-    let item = |text: &String| {
-        if markdown {
-            format!("\n- {}", escape_outside_code(text))
-        } else {
-            format!("\n  {text}")
-        }
-    };
+
     let lists = [
         ("\nRegressions:", &regressions.found),
         ("\nCould not be checked:", &regressions.undecided),
     ];
-    let lists = lists.into_iter().filter(|(_, texts)| !texts.is_empty());
-    lists
-        .flat_map(|(heading, texts)| {
-            std::iter::once(heading.to_owned()).chain(texts.iter().map(item))
-        })
-        .collect()
+    let mut text = String::new();
+    for (heading, sentences) in lists {
+        if !sentences.is_empty() {
+            text += heading;
+        }
+        for sentence in sentences {
+            if markdown {
+                text.extend(["\n- ", &escape_outside_code(sentence)]);
+            } else {
+                text.extend(["\n  ", sentence]);
+            }
+        }
+    }
+    text
 }
 
 fn as_json(comparison: &Comparison) -> Value {
@@ -91,14 +94,16 @@ fn as_json(comparison: &Comparison) -> Value {
         "was": was, "is": is, "reports": reports, "regressions": found, "compared": compared,
         "undecided": undecided, "inputs": comparison.inputs,
     });
+
     for table in tables {
         let names = table.columns();
-        let object = |row: Vec<Value>| -> Map<String, Value> {
-            let names = names.iter().map(|name| (*name).to_owned());
-            names.zip(row).collect()
-        };
-        value[table.title] = table.rows().into_iter().map(object).collect();
+        let objects = table.rows().into_iter().map(|row| {
+            let keys = names.iter().map(|name| (*name).to_owned());
+            keys.zip(row).collect::<Map<String, Value>>()
+        });
+        value[table.title] = objects.collect();
     }
+
     let results = comparison.sweeps.iter().flat_map(|(paper, tables)| {
         tables
             .iter()
@@ -109,11 +114,12 @@ fn as_json(comparison: &Comparison) -> Value {
             })
     });
     value["Results"] = results.collect();
-    let estimates = comparison.estimates.iter().map(|it| {
-        let ([was, was_low, was_high], [is, low, high]) =
-            (it.was.map(json_number), it.is.map(json_number));
+
+    let estimates = comparison.estimates.iter().map(|estimate| {
+        let [was, was_low, was_high] = estimate.was.map(json_number);
+        let [is, low, high] = estimate.is.map(json_number);
         json!({
-            "claim": format!("{} {}", it.paper, it.claim), "part": it.part,
+            "claim": format!("{} {}", estimate.paper, estimate.claim), "part": estimate.part,
             "was": was, "was interval": [was_low, was_high], "is": is, "is interval": [low, high],
         })
     });
@@ -145,27 +151,50 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
         tables,
         ..
     } = comparison;
-    let paragraph = |text: &str| {
-        if markdown {
-            format!("{text}\n")
-        } else {
-            output::wrapped(text) + "\n"
-        }
-    };
     let mut text = format!(
         "{}{was} → {is}: verdicts changed: {}; reports compared: {reports}\n\n",
         if markdown { "### " } else { "" },
         comparison.changed_verdicts()
     );
     if !comparison.inputs.is_empty() {
-        let line = format!("Inputs that differ: {}.", comparison.inputs.join("; "));
-        text += &paragraph(&if markdown {
-            escape_outside_code(&line)
-        } else {
-            line
-        });
+        let mut line = format!("Inputs that differ: {}.", comparison.inputs.join("; "));
+        if markdown {
+            line = escape_outside_code(&line);
+        }
+        text += &paragraph(&line, markdown);
         text.push('\n');
     }
+
+    text += &sweeps_text(comparison, markdown, verbose);
+    text += &differences_text(comparison, markdown, verbose);
+
+    let has_sweep = comparison
+        .sweeps
+        .iter()
+        .any(|(_, sweeps)| !sweeps.is_empty());
+    if has_sweep && tables.iter().all(|table| table.rows().is_empty()) {
+        text += &paragraph("Every cell has identical results.", markdown);
+    }
+    for (side, names) in [(was, &comparison.only_was), (is, &comparison.only_is)] {
+        if !names.is_empty() {
+            text += &paragraph(&format!("only in {side}: {}", names.join(", ")), markdown);
+        }
+    }
+    text
+}
+
+/// Ends a text with a line break, and wraps it for the terminal.
+fn paragraph(text: &str, markdown: bool) -> String {
+    if markdown {
+        format!("{text}\n")
+    } else {
+        output::wrapped(text) + "\n"
+    }
+}
+
+/// Formats the table of each swept experiment, with the rows of both runs.
+fn sweeps_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
+    let mut text = String::new();
     for (paper, tables) in &comparison.sweeps {
         let (shown, others) = sweep::split(tables, verbose || markdown);
         for table in shown {
@@ -179,25 +208,33 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
         }
         text.extend(others.map(|line| line + "\n"));
     }
-    let style = |is_main: bool| match (markdown, is_main) {
-        (false, _) => Style::Terminal,
-        (true, true) => Style::Markdown,
-        (true, false) => Style::Folded,
+    text
+}
+
+/// Formats the tables of differences. Markdown folds all but the first, which lists the changed verdicts.
+fn differences_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
+    let (main_style, detail_style) = if markdown {
+        (Style::Markdown, Style::Folded)
+    } else {
+        (Style::Terminal, Style::Terminal)
     };
-    for (index, table) in tables.iter().enumerate() {
+
+    let mut text = String::new();
+    for (index, table) in comparison.tables.iter().enumerate() {
         let mut title = table.title;
         if title == MEANS {
             let rows = estimate_rows(comparison);
             text += &section(
                 "Estimates that changed most in each claim",
                 rows,
-                style(false),
+                detail_style,
             );
             if !verbose {
                 continue;
             }
             title = "Means over the shared replicates that changed most";
         }
+
         let mut rows: Vec<Vec<String>> =
             vec![table.columns().into_iter().map(str::to_owned).collect()];
         rows.extend(
@@ -206,16 +243,8 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
                 .iter()
                 .map(|row| row.iter().map(field).collect()),
         );
-        text += &section(title, rows, style(index == 0));
-    }
-    let has_sweep = comparison.sweeps.iter().any(|(_, it)| !it.is_empty());
-    if has_sweep && tables.iter().all(|table| table.rows().is_empty()) {
-        text += &paragraph("Every cell has identical results.");
-    }
-    for (side, names) in [(was, &comparison.only_was), (is, &comparison.only_is)] {
-        if !names.is_empty() {
-            text += &paragraph(&format!("only in {side}: {}", names.join(", ")));
-        }
+        let style = if index == 0 { main_style } else { detail_style };
+        text += &section(title, rows, style);
     }
     text
 }
@@ -223,13 +252,14 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
 /// Returns the header and the rows of the estimates that changed, as the two reports state them.
 fn estimate_rows(comparison: &Comparison) -> Vec<Vec<String>> {
     let mut rows = vec![["claim", "part", "was", "is"].map(str::to_owned).to_vec()];
-    for it in &comparison.estimates {
+    for estimate in &comparison.estimates {
         let claim = match comparison.reports {
-            1 => it.claim.clone(),
-            _ => format!("{} {}", it.paper, it.claim),
+            1 => estimate.claim.clone(),
+            _ => format!("{} {}", estimate.paper, estimate.claim),
         };
-        let [was, is] = [it.was, it.is].map(|it| output::estimate(it, output::number));
-        rows.push(vec![claim, it.part.clone(), was, is]);
+        let was = output::estimate(estimate.was, output::number);
+        let is = output::estimate(estimate.is, output::number);
+        rows.push(vec![claim, estimate.part.clone(), was, is]);
     }
     rows
 }
@@ -245,8 +275,11 @@ enum Style {
 
 /// Formats a table with its title; empty if it has only a header.
 fn section(title: &str, mut rows: Vec<Vec<String>>, style: Style) -> String {
+    if rows.len() < 2 {
+        return String::new();
+    }
+
     let (open, close, end) = match style {
-        _ if rows.len() < 2 => return String::new(),
         Style::Terminal => {
             rows.iter_mut().for_each(|row| row[0].insert_str(0, "  "));
             return format!("{title}\n{}\n", output::columns(&rows));
@@ -254,6 +287,7 @@ fn section(title: &str, mut rows: Vec<Vec<String>>, style: Style) -> String {
         Style::Markdown => ("**", "**\n\n", "\n"),
         Style::Folded => ("<details><summary>", "</summary>\n\n", "\n</details>\n\n"),
     };
+
     let mut text = [open, title, close].concat();
     for (index, row) in rows.iter().enumerate() {
         let fields = row

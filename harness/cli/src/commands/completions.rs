@@ -24,7 +24,8 @@ pub(crate) fn completions(session: &Session, shell: clap_complete::Shell) -> Res
 /// Adds the names of papers, experiments, axes and sizes as possible values.
 fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
     let papers = compiled.iter().map(|paper| paper.slug);
-    let (mut targets, mut axes) = (Vec::new(), BTreeSet::new());
+    let mut targets = Vec::new();
+    let mut axes = BTreeSet::new();
     for paper in compiled {
         let manifest = harness_core::manifest::read(paper);
         for experiment in manifest.iter().flat_map(|manifest| &manifest.experiments) {
@@ -37,12 +38,14 @@ fn with_names(command: clap::Command, compiled: &[&Paper]) -> clap::Command {
             );
         }
     }
+
     // Leaking is fine: the process exits after printing the script.
     let leak = |name: String| -> &'static str { name.leak() };
     let axes = PossibleValuesParser::new(axes.into_iter().map(leak));
     let targets = PossibleValuesParser::new(papers.clone().chain(targets.into_iter().map(leak)));
     let papers = PossibleValuesParser::new(papers);
     let sizes = PossibleValuesParser::new(Size::ALL.map(Size::word));
+
     command.mut_subcommands(|command| {
         let takes_experiments = ["run", "show", "explain", "submit"].contains(&command.get_name());
         command.mut_args(|argument| match argument.get_id().as_str() {

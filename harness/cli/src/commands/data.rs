@@ -42,7 +42,9 @@ fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
             .map(str::to_owned)
             .to_vec(),
     ];
-    let (mut listed, mut remarks) = (Vec::new(), Vec::new());
+    let mut listed = Vec::new();
+    let mut remarks = Vec::new();
+
     for name in datasets.names() {
         let meta = match datasets.meta(&name) {
             Ok(meta) => meta,
@@ -55,10 +57,11 @@ fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
                 continue;
             }
         };
-        let loaded = datasets
+
+        let dataset = datasets
             .check_size(&name)
             .and_then(|()| datasets.load(&name));
-        let (state, remark) = match loaded {
+        let (state, remark) = match dataset {
             Ok(_) => ("here", None),
             Err(absent @ DatasetError::Absent { .. }) => ("absent", Some(absent.to_string())),
             Err(damaged) => {
@@ -66,15 +69,22 @@ fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
                 ("damaged", Some(damaged.to_string()))
             }
         };
+
         listed.push(json!({
             "name": name, "state": state, "optional": meta.optional, "rows": meta.rows(),
             "columns": meta.columns(), "title": meta.title, "licence": meta.licence,
             "remark": remark,
         }));
-        let (count, columns) = (meta.rows().to_string(), meta.columns().to_string());
-        rows.push(vec![name, state.to_owned(), count, columns, meta.title]);
+        rows.push(vec![
+            name,
+            state.to_owned(),
+            meta.rows().to_string(),
+            meta.columns().to_string(),
+            meta.title,
+        ]);
         remarks.extend(remark);
     }
+
     if session.json {
         print_json(session, &listed)?;
     } else {
@@ -119,6 +129,7 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
     for name in names {
         metas.push(dataset_meta(datasets, name)?);
     }
+
     let mut states = Vec::new();
     for meta in &metas {
         let name = &meta.name;
@@ -129,11 +140,9 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
             states.push(report_state(session, &dataset, "already here")?);
             continue;
         }
-        if let (Some(origin), false) = (&meta.fetch, session.quiet) {
-            let (megabytes, source) = (origin.bytes as f64 / 1e6, &meta.source);
-            output::error_line(&format!("fetching {name} ({megabytes:.1} MB): {source}"));
-        } else if datasets.is_idx(name) && !session.quiet {
-            output::error_line(&format!("fetching {name}: {}", meta.source));
+
+        if !session.quiet {
+            announce_fetch(datasets, meta);
         }
         match datasets.fetch(name, &Clients::default()) {
             Ok(dataset) => states.push(report_state(session, &dataset, "fetched")?),
@@ -148,13 +157,29 @@ fn fetch(session: &Session, datasets: &Datasets, names: &[String]) -> Result<Sta
             }
         }
     }
+
     print_json(session, &states)?;
     Ok(status)
 }
 
+fn announce_fetch(datasets: &Datasets, meta: &Meta) {
+    let Meta { name, source, .. } = meta;
+    if let Some(origin) = &meta.fetch {
+        let megabytes = origin.bytes as f64 / 1e6;
+        output::error_line(&format!("fetching {name} ({megabytes:.1} MB): {source}"));
+    } else if datasets.is_idx(name) {
+        output::error_line(&format!("fetching {name}: {source}"));
+    }
+}
+
 /// Prints a dataset's new state, and returns it as JSON.
 fn report_state(session: &Session, dataset: &Dataset, state: &str) -> Result<Value> {
-    let (name, rows, columns) = (&dataset.name, dataset.rows, dataset.columns);
+    let Dataset {
+        name,
+        rows,
+        columns,
+        ..
+    } = dataset;
     if !session.quiet && !session.json {
         output::line(&format!("{name}: {state}, {rows} rows, {columns} columns"))?;
     }

@@ -6,7 +6,7 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_engine::Reason;
 use harness_project::{Miss, RunRequest};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::exit::Status;
 use crate::output;
@@ -26,16 +26,15 @@ pub(crate) fn explain(
     request.size = size;
     let (total, misses) = session.project()?.explain(&request)?;
     let hits = total - misses.len();
-    let line = |miss: &Miss| format!("{}: {}", miss.explanation.cell, reason(miss));
+
     if session.json {
-        let entry = |miss: &Miss| json!({ "identity": miss.explanation.cell.id().to_string(), "explanation": line(miss) });
-        let misses: Vec<_> = misses.iter().map(entry).collect();
+        let misses: Vec<_> = misses.iter().map(as_json).collect();
         output::json(&json!({ "schema": 1, "cells": total, "stored": hits, "misses": misses }))?;
     } else if !session.quiet {
         if list_cells {
-            misses
-                .iter()
-                .try_for_each(|miss| output::line(&line(miss)))?;
+            for miss in &misses {
+                output::line(&as_text(miss))?;
+            }
         } else if !misses.is_empty() {
             output::line(&summary(&misses))?;
         }
@@ -45,6 +44,14 @@ pub(crate) fn explain(
         ))?;
     }
     Ok(Status::Success)
+}
+
+fn as_json(miss: &Miss) -> Value {
+    json!({ "identity": miss.explanation.cell.id().to_string(), "explanation": as_text(miss) })
+}
+
+fn as_text(miss: &Miss) -> String {
+    format!("{}: {}", miss.explanation.cell, reason(miss))
 }
 
 fn reason(miss: &Miss) -> String {
@@ -57,8 +64,8 @@ fn summary(misses: &[Miss]) -> String {
     let mut counts: BTreeMap<(String, String), usize> = BTreeMap::new();
     for miss in misses {
         let cell = &miss.explanation.cell;
-        let reason = if let (None, Reason::New { .. }) = (&miss.outdated, &miss.explanation.reason)
-        {
+        let is_new = matches!(miss.explanation.reason, Reason::New { .. });
+        let reason = if is_new && miss.outdated.is_none() {
             "axis values differ from the cached ones (see `--cells`)".to_owned()
         } else {
             reason(miss)
@@ -66,7 +73,10 @@ fn summary(misses: &[Miss]) -> String {
         let target = format!("{}/{}", cell.paper, cell.experiment);
         *counts.entry((target, reason)).or_default() += 1;
     }
-    let counts = counts.into_iter();
-    let rows = counts.map(|((target, reason), count)| vec![target, count.to_string(), reason]);
-    output::columns(&rows.collect::<Vec<_>>())
+
+    let rows: Vec<_> = counts
+        .into_iter()
+        .map(|((target, reason), count)| vec![target, count.to_string(), reason])
+        .collect();
+    output::columns(&rows)
 }

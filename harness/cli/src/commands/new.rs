@@ -5,7 +5,7 @@ mod names;
 mod python;
 mod workspace;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest;
@@ -14,7 +14,7 @@ use serde_json::json;
 
 use self::files::{Changes, read};
 use self::names::{check_name, check_slug};
-use self::workspace::{HarnessSource, compile_incrementally, workspace};
+use self::workspace::{HarnessSource, compile_incrementally, create_workspace};
 use crate::args::NewArguments;
 use crate::exit::Status;
 use crate::session::Session;
@@ -52,38 +52,42 @@ const DRAFT: [(&str, &str); 3] = [
 
 const LINTS: &str = "[lints]\nworkspace = true\n\n";
 
+/// The files of the program in which a paper is registered.
+const PROGRAM_MANIFEST: &str = "reproduce/Cargo.toml";
+const PROGRAM_MAIN: &str = "reproduce/src/main.rs";
+
 /// Creates a paper in the current project, or in the workspace given by `--outside`.
 pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status> {
     if let Some(race) = &arguments.race {
         return crate::race::new::new(session, &arguments.slug, race);
     }
-    let (slug, outside) = (arguments.slug.as_str(), arguments.outside.as_deref());
+
+    let slug = arguments.slug.as_str();
     let manifest_text = manifest_text(arguments)?;
     check_slug(slug)?;
     let links = arxiv(arguments)?
         .map(|number| format!("\npaper.links = {{ arxiv = \"{number}\" }}"))
         .unwrap_or_default();
+
     if arguments.python {
         return python::new(session, slug, arguments.title.as_deref(), &links);
     }
     if arguments.command.is_some() || arguments.results.is_some() {
         return crate::study::new::new(session, arguments, &links);
     }
+    new_rust_paper(session, arguments, &manifest_text)
+}
+
+/// Writes a paper's crate and registers it with the program.
+fn new_rust_paper(
+    session: &Session,
+    arguments: &NewArguments,
+    manifest_text: &str,
+) -> Result<Status> {
+    let slug = arguments.slug.as_str();
     let mut changes = Changes::default();
-    let root = if let Some(folder) = outside {
-        if !folder.join("reproduce/src/main.rs").is_file() {
-            let sources = HarnessSource::find(&session.config, arguments.repository.as_deref())?;
-            check_name(&sources.folder, slug)?;
-            workspace(&mut changes, folder, &sources)?;
-        }
-        folder.to_owned()
-    } else {
-        let project = session.project()?;
-        project.require_own("new")?;
-        project.root().to_owned()
-    };
-    let [cargo_file, main_file] = ["reproduce/Cargo.toml", "reproduce/src/main.rs"];
-    if !root.join(main_file).is_file() {
+    let root = prepare_workspace(session, arguments, &mut changes)?;
+    if !root.join(PROGRAM_MAIN).is_file() {
         return usage_error(format!(
             "{} has no Rust program to register a paper in; create one with \
              --outside DIR, or use --python",
@@ -95,58 +99,73 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments) -> Result<Status>
         return usage_error(format!("{} already exists", folder.display()));
     }
     check_name(&root, slug)?;
+
     let has_lints = read(&root.join("Cargo.toml"))?.contains("[workspace.lints");
-    changes.write(&folder.join("paper.toml"), &manifest_text)?;
-    let crate_name = slug.replace('-', "_");
-    let (files, package, contents) = if arguments.draft {
-        (
-            &DRAFT[..],
-            "example-draft",
-            "a draft with an experiment, a figure and a benchmark",
-        )
+    changes.write(&folder.join("paper.toml"), manifest_text)?;
+    let (files, package) = if arguments.draft {
+        (&DRAFT[..], "example-draft")
     } else {
-        (
-            &EXAMPLE[..],
-            "example-paper",
-            "an example with its algorithm, test, benchmark, claims and page",
-        )
+        (&EXAMPLE[..], "example-paper")
     };
-    for (name, text) in files {
-        let text = text
-            .replace("my-paper", "example-slug")
-            .replace(package, "example-slug");
-        let text = text.replace(&package.replace('-', "_"), &crate_name);
-        let mut text = text.replace("example-slug", slug);
+    for (name, template) in files {
+        let mut text = rename_package(template, package, slug);
         if !has_lints {
             text = text.replace(LINTS, "");
         }
         changes.write(&folder.join(name), &text)?;
     }
-    register(
-        &mut changes,
-        &root.join(cargo_file),
-        "[dependencies]",
-        ".path = \"../papers/",
-        &format!("{slug}.path = \"../papers/{slug}\""),
-    )?;
-    register(
-        &mut changes,
-        &root.join(main_file),
-        "const PAPERS",
-        "::PAPER,",
-        &format!("    &{crate_name}::PAPER,"),
-    )?;
+
+    register(&mut changes, &root, slug)?;
     compile_incrementally(&mut changes, &root, slug)?;
     changes.keep();
+
     let value = json!({ "schema": 1, "root": root, "paper": slug, "folder": folder });
-    let change_directory =
-        outside.map_or_else(String::new, |folder| format!("cd {}\n", folder.display()));
+    let contents = if arguments.draft {
+        "a draft with an experiment, a figure and a benchmark"
+    } else {
+        "an example with its algorithm, test, benchmark, claims and page"
+    };
+    let change_directory = match &arguments.outside {
+        Some(outside) => format!("cd {}\n", outside.display()),
+        None => String::new(),
+    };
     let message = format!(
         "wrote {}: {contents}\n{change_directory}cargo reproduce run {slug}",
         folder.display()
     );
     session.print_result(&value, &message)?;
     Ok(Status::Success)
+}
+
+/// Returns the root of the paper's workspace. That of `--outside` is created if necessary.
+fn prepare_workspace(
+    session: &Session,
+    arguments: &NewArguments,
+    changes: &mut Changes,
+) -> Result<PathBuf> {
+    let Some(folder) = &arguments.outside else {
+        let project = session.project()?;
+        project.require_own("new")?;
+        return Ok(project.root().to_owned());
+    };
+
+    if !folder.join(PROGRAM_MAIN).is_file() {
+        let sources = HarnessSource::find(&session.config, arguments.repository.as_deref())?;
+        check_name(&sources.folder, &arguments.slug)?;
+        create_workspace(changes, folder, &sources)?;
+    }
+    Ok(folder.clone())
+}
+
+/// Replaces the names of a template's paper, package and crate.
+fn rename_package(template: &str, package: &str, slug: &str) -> String {
+    // The slug goes in last, because it may contain one of the template's names.
+    const PLACEHOLDER: &str = "example-slug";
+    template
+        .replace("my-paper", PLACEHOLDER)
+        .replace(package, PLACEHOLDER)
+        .replace(&package.replace('-', "_"), &slug.replace('-', "_"))
+        .replace(PLACEHOLDER, slug)
 }
 
 /// Returns a warning for each document of a paper that still has the template's text, whatever its title.
@@ -176,6 +195,7 @@ fn manifest_text(arguments: &NewArguments) -> Result<String> {
         (MANIFEST, "\"Acceleration by averaging\"")
     };
     let mut text = template.replacen("\"papers/my-paper/", &folder, 1);
+
     if let Some(title) = &arguments.title {
         // A JSON string is also a valid TOML string.
         let title = json!(title).to_string();
@@ -185,14 +205,33 @@ fn manifest_text(arguments: &NewArguments) -> Result<String> {
         let links = format!("\nlinks = {{ arxiv = \"{number}\" }}\nbasis = ");
         text = text.replacen("\nbasis = ", &links, 1);
     }
+
     match manifest::parse("paper.toml", &text) {
         Ok(_) => Ok(text),
         Err(problems) => usage_error(problems.to_string()),
     }
 }
 
-/// Inserts a line into the alphabetical list that follows `opening`.
-fn register(
+/// Adds a paper to the program's dependencies and to its list of papers.
+fn register(changes: &mut Changes, root: &Path, slug: &str) -> Result<()> {
+    insert_sorted(
+        changes,
+        &root.join(PROGRAM_MANIFEST),
+        "[dependencies]",
+        ".path = \"../papers/",
+        &format!("{slug}.path = \"../papers/{slug}\""),
+    )?;
+    insert_sorted(
+        changes,
+        &root.join(PROGRAM_MAIN),
+        "const PAPERS",
+        "::PAPER,",
+        &format!("    &{}::PAPER,", slug.replace('-', "_")),
+    )
+}
+
+/// Inserts a line into the alphabetical list that follows `opening`. The lines of papers contain `pattern`.
+fn insert_sorted(
     changes: &mut Changes,
     path: &Path,
     opening: &str,
@@ -204,27 +243,33 @@ fn register(
     let Some(start) = lines.iter().position(|line| line.starts_with(opening)) else {
         return usage_error(format!("{}: `{opening}` not found", path.display()));
     };
-    let slug = |line: &str| {
-        let name = line
-            .trim_start_matches([' ', '&'])
-            .split(['.', ':'])
-            .next()
-            .unwrap_or_default();
-        name.replace('_', "-")
-    };
+
     let mut position = start + 1;
     for (index, other) in lines.iter().enumerate().skip(position) {
         if other.starts_with(['[', ']']) {
             break;
         }
-        if !other.contains(pattern) && !other.is_empty()
-            || other.contains(pattern) && slug(other) < slug(line)
-        {
+        let comes_before = if other.contains(pattern) {
+            registered_slug(other) < registered_slug(line)
+        } else {
+            !other.is_empty()
+        };
+        if comes_before {
             position = index + 1;
         }
     }
+
     lines.insert(position, line);
     changes.write(path, &(lines.join("\n") + "\n"))
+}
+
+/// Returns the slug in a line such as `my-paper.path = …` or `&my_paper::PAPER,`.
+fn registered_slug(line: &str) -> String {
+    line.trim_start_matches([' ', '&'])
+        .split(['.', ':'])
+        .next()
+        .unwrap_or_default()
+        .replace('_', "-")
 }
 
 /// Returns the identifier given with `--arxiv`.
@@ -232,6 +277,7 @@ fn arxiv(arguments: &NewArguments) -> Result<Option<&str>> {
     let Some(given) = &arguments.arxiv else {
         return Ok(None);
     };
+
     let number = given.rsplit("/abs/").next().unwrap_or_default();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "./-".contains(c);
     let is_number = number.contains(['.', '/']) && number.chars().all(is_allowed);

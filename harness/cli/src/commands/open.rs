@@ -14,9 +14,11 @@ use crate::session::Session;
 pub(crate) fn open(session: &Session, target: Option<&str>) -> Result<Status> {
     let page = session.project()?.site_page(target)?;
     session.project()?.warn_if_earlier(target);
+
     // Printed first, because a terminal browser keeps running.
     let value = json!({ "schema": 1, "page": page });
     session.print_result(&value, &format!("opening {}", page.display()))?;
+
     let default_browser = if cfg!(target_os = "macos") {
         "open"
     } else {

@@ -28,28 +28,9 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         output::json(&json!({ "schema": 1, "cells": cells }))?;
         return Ok(Status::Success);
     }
-    let mut papers = plan.cells.iter().map(|(cell, _)| &cell.paper);
-    let first = papers.next();
-    let is_detailed = session.verbose || papers.all(|paper| Some(paper) == first);
-    let unit = if is_detailed { "experiment" } else { "paper" };
-    let mut rows = vec![
-        [unit, "cells", "cached", "to run"]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
-    let mut counts: BTreeMap<(&str, Option<&str>), (usize, usize)> = BTreeMap::new();
-    for (cell, is_stored) in &plan.cells {
-        let experiment = is_detailed.then_some(cell.experiment.as_str());
-        let count = counts.entry((&cell.paper, experiment)).or_default();
-        count.0 += 1;
-        count.1 += usize::from(*is_stored);
-    }
-    for ((paper, experiment), (total, hits)) in counts {
-        let numbers = [total, hits, total - hits].map(|count| count.to_string());
-        let name = experiment.map_or(paper.to_owned(), |name| format!("{paper}/{name}"));
-        rows.push([vec![name], numbers.to_vec()].concat());
-    }
-    output::line(output::columns(&rows).trim_end())?;
+
+    output::line(output::columns(&count_rows(plan, session.verbose)).trim_end())?;
+
     let misses = plan
         .cells
         .iter()
@@ -59,4 +40,36 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
     let text = plan_text(total, misses, &plan.reasons, plan.estimate, plan.jobs);
     output::line(&output::wrapped(&text))?;
     Ok(Status::Success)
+}
+
+/// Returns the header and the rows of the table of cell counts.
+fn count_rows(plan: &RunPlan, verbose: bool) -> Vec<Vec<String>> {
+    let mut papers = plan.cells.iter().map(|(cell, _)| &cell.paper);
+    let first = papers.next();
+    let is_detailed = verbose || papers.all(|paper| Some(paper) == first);
+
+    let mut counts: BTreeMap<(&str, Option<&str>), (usize, usize)> = BTreeMap::new();
+    for (cell, is_stored) in &plan.cells {
+        let experiment = is_detailed.then_some(cell.experiment.as_str());
+        let (total, hits) = counts.entry((&cell.paper, experiment)).or_default();
+        *total += 1;
+        *hits += usize::from(*is_stored);
+    }
+
+    let unit = if is_detailed { "experiment" } else { "paper" };
+    let mut rows = vec![
+        [unit, "cells", "cached", "to run"]
+            .map(str::to_owned)
+            .to_vec(),
+    ];
+    for ((paper, experiment), (total, hits)) in counts {
+        let name = experiment.map_or(paper.to_owned(), |name| format!("{paper}/{name}"));
+        rows.push(vec![
+            name,
+            total.to_string(),
+            hits.to_string(),
+            (total - hits).to_string(),
+        ]);
+    }
+    rows
 }

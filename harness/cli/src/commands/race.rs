@@ -22,21 +22,26 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     if request.run.papers.is_empty() && request.entries.is_empty() && request.problem.is_none() {
         return list(session, project);
     }
+
     let race = project.prepare_race(&request)?;
     if only_plan {
         return print_plan(session, &project.plan(&race.run)?);
     }
+
     let outcome = project.run(&race.run)?;
     let paper = &outcome.papers[0];
     let results = paper.results();
     let Some(board) = Leaderboard::new(&results) else {
         bail!("there is no leaderboard, because some cells were skipped or failed; see above");
     };
-    let slug = paper.paper.slug;
-    let name = race.run.name.as_deref();
+
     let mut lines = vec![leaderboard_text(&results, &board)];
     // These qualify the answer, and have scrolled away since the start.
-    let warnings = race.run.entries.iter().flat_map(|it| &it.warnings);
+    let warnings = race
+        .run
+        .entries
+        .iter()
+        .flat_map(|entries| &entries.warnings);
     lines.extend(warnings.map(|warning| output::wrapped(warning)));
     if paper.size == Size::Smoke {
         lines.push(
@@ -45,6 +50,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
     } else if board.can_decide {
         lines.push("Add --until-decided to this command to run more replicates.".to_owned());
     }
+
     if let Some(leader) = board.standings.first()
         && let Some(code) = project.training_code(paper, &leader.id)
     {
@@ -53,6 +59,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
             board.name(&leader.id)
         ));
     }
+
     for entry in race
         .entries
         .iter()
@@ -69,16 +76,27 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
         .iter()
         .filter_map(|entry| entry.numerical_error());
     lines.extend(exceptions.map(|message| format!("First numerical exception: {message}")));
-    let report_name = name.or(paper.is_own.then_some(slug));
-    lines.push(match report_name.filter(|_| race.run.out.is_none()) {
-        Some(name) => format!("Report: {} open {name}", project.call()),
-        None => format!("Report: {}", paper.folder.join("README.md").display()),
-    });
-    let value = session
-        .json
-        .then(|| document(project, &race.run, paper, &board));
-    session.print_result(&value.transpose()?.unwrap_or_default(), &lines.join("\n"))?;
+    lines.push(report_line(project, &race.run, paper));
+
+    let value = if session.json {
+        document(project, &race.run, paper, &board)?
+    } else {
+        Value::Null
+    };
+    session.print_result(&value, &lines.join("\n"))?;
     Ok(Status::success_if(outcome.is_success))
+}
+
+/// Names the command that opens the report, or else its path.
+fn report_line(project: &Project, request: &RunRequest, paper: &PaperRun) -> String {
+    let name = request
+        .name
+        .as_deref()
+        .or(paper.is_own.then_some(paper.paper.slug));
+    match name {
+        Some(name) if request.out.is_none() => format!("Report: {} open {name}", project.call()),
+        _ => format!("Report: {}", paper.folder.join("README.md").display()),
+    }
 }
 
 /// Returns the output of `--json`.
@@ -90,10 +108,15 @@ fn document(
 ) -> Result<Value> {
     let times = &project.step_times(request, paper)?;
     let results = paper.results();
-    let warnings = board.standings.iter().flat_map(|row| board.warnings(row));
     let name = request.name.as_deref().unwrap_or(paper.paper.slug);
-    let earlier = request.entries.iter().flat_map(|it| it.warnings.clone());
-    let warnings: Vec<String> = earlier.chain(warnings).chain(board.caveats()).collect();
+    let warnings: Vec<String> = request
+        .entries
+        .iter()
+        .flat_map(|entries| entries.warnings.clone())
+        .chain(board.standings.iter().flat_map(|row| board.warnings(row)))
+        .chain(board.caveats())
+        .collect();
+
     let rows = board.standings.iter().map(|standing| {
         let mut row = json!(standing);
         if let Some(time) = times.get(&standing.id) {
@@ -107,6 +130,7 @@ fn document(
         }
         row
     });
+
     let reference = board.reference();
     let reference = reference.map(|(id, factors)| json!({ "method": id, "factors": factors }));
     Ok(json!({
@@ -126,15 +150,14 @@ fn time_speedup(board: &Leaderboard<'_>, times: &StepTimes, row: &Standing) -> O
 }
 
 fn list(session: &Session, project: &Project) -> Result<Status> {
-    let (mut rows, mut races) = (
-        vec![vec!["race".to_owned(), "question".to_owned()]],
-        Vec::new(),
-    );
+    let mut rows = vec![vec!["race".to_owned(), "question".to_owned()]];
+    let mut races = Vec::new();
     for race in project.races()? {
         let question = project.load_one(race)?.manifest.paper.says;
         races.push(json!({ "race": race, "question": question }));
         rows.push(vec![race.to_owned(), question]);
     }
+
     let program = project.call();
     let steps = [
         (format!("{program} race RACE"), "run the baselines"),
@@ -148,6 +171,7 @@ fn list(session: &Session, project: &Project) -> Result<Status> {
         ),
     ];
     let steps = steps.map(|(command, effect)| vec![command, effect.to_owned()]);
+
     let text = format!(
         "{}\n{}",
         output::columns(&rows),

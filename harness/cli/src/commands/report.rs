@@ -21,6 +21,7 @@ pub(crate) fn report(
         .iter()
         .map(|path| path.display().to_string())
         .collect();
+
     if session.json {
         output::json(&json!({ "schema": 1, "changed": changed }))?;
     }
@@ -31,6 +32,7 @@ pub(crate) fn report(
             output::line(&format!("wrote {path}"))?;
         }
     }
+
     if check && !changed.is_empty() {
         output::error_line(&format!("`{} report` regenerates them", project.call()));
         return Ok(Status::Difference);

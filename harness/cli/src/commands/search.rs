@@ -18,6 +18,7 @@ pub(crate) fn search(session: &Session, words: &[String]) -> Result<Status> {
     let project = session.project()?;
     let papers = project.load(&[])?;
     let manifests: Vec<&Manifest> = papers.iter().map(|paper| &paper.manifest).collect();
+
     let query = words.join(" ");
     let hits = harness_report::search(&manifests, &query);
     let program = project.call();
@@ -26,6 +27,7 @@ pub(crate) fn search(session: &Session, words: &[String]) -> Result<Status> {
     } else {
         Vec::new()
     };
+
     let text = match hits.first() {
         None if !partial.is_empty() => {
             let rows = partial.iter().flat_map(|(hit, words)| {
@@ -55,10 +57,11 @@ pub(crate) fn search(session: &Session, words: &[String]) -> Result<Status> {
             )
         }
     };
-    let found: Vec<Value> = hits.iter().map(as_json).collect();
+
+    let complete: Vec<Value> = hits.iter().map(as_json).collect();
     let partial: Vec<Value> = partial.iter().map(|(hit, _)| as_json(hit)).collect();
     session.print_result(
-        &json!({ "schema": 1, "query": query, "papers": found, "partial": partial }),
+        &json!({ "schema": 1, "query": query, "papers": complete, "partial": partial }),
         &text,
     )?;
     Ok(Status::success_if(!hits.is_empty()))
@@ -70,15 +73,16 @@ fn partial_matches<'a>(
     manifests: &[&'a Manifest],
     query: &'a str,
 ) -> Vec<(SearchHit<'a>, Vec<&'a str>)> {
-    let mut found: Vec<(f64, SearchHit<'a>, Vec<&str>)> = Vec::new();
+    let mut scored: Vec<(f64, SearchHit<'a>, Vec<&str>)> = Vec::new();
     for word in query.split([' ', '-']) {
         let hits = harness_report::search(manifests, word);
         let rarity = libm::log((manifests.len() + 1) as f64 / hits.len() as f64);
         for hit in hits {
             let slug = &hit.manifest.paper.slug;
             let title = hit.manifest.paper.title.to_lowercase();
-            let weight = rarity * f64::from(1 + u8::from(title.contains(&word.to_lowercase())));
-            match found
+            let is_in_title = title.contains(&word.to_lowercase());
+            let weight = if is_in_title { rarity * 2.0 } else { rarity };
+            match scored
                 .iter_mut()
                 .find(|(_, other, _)| other.manifest.paper.slug == *slug)
             {
@@ -86,13 +90,17 @@ fn partial_matches<'a>(
                     *score += weight;
                     words.push(word);
                 }
-                None => found.push((weight, hit, vec![word])),
+                None => scored.push((weight, hit, vec![word])),
             }
         }
     }
-    found.sort_by(|a, b| b.0.total_cmp(&a.0));
-    let best = found.into_iter().take(MAX_PARTIAL);
-    best.map(|(_, hit, words)| (hit, words)).collect()
+
+    scored.sort_by(|a, b| b.0.total_cmp(&a.0));
+    scored
+        .into_iter()
+        .take(MAX_PARTIAL)
+        .map(|(_, hit, words)| (hit, words))
+        .collect()
 }
 
 fn rows(hit: &SearchHit<'_>, verbose: bool) -> Vec<Vec<String>> {
@@ -102,6 +110,7 @@ fn rows(hit: &SearchHit<'_>, verbose: bool) -> Vec<Vec<String>> {
     if !intro.is_empty() {
         rows.push(vec![String::new(), output::one_line(&intro)]);
     }
+
     if verbose {
         let claims = hit.claims.iter();
         rows.extend(
@@ -119,8 +128,9 @@ fn rows(hit: &SearchHit<'_>, verbose: bool) -> Vec<Vec<String>> {
 
 fn as_json(hit: &SearchHit<'_>) -> Value {
     let paper = &hit.manifest.paper;
-    let claims = hit.claims.iter();
-    let claims: Vec<Value> = claims
+    let claims: Vec<Value> = hit
+        .claims
+        .iter()
         .map(|claim| json!({ "id": claim.id, "says": claim.says }))
         .collect();
     json!({ "slug": paper.slug, "title": paper.title, "claims": claims })

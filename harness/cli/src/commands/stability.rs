@@ -11,34 +11,48 @@ use crate::session::Session;
 
 /// Runs the other seeds and prints the claims whose verdicts they change.
 pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Result<Status> {
-    let (size, folder) = match arguments.size {
-        _ if arguments.confirm => (Size::Paper, "confirmation"),
-        size => (size, size.name()),
+    let size = if arguments.confirm {
+        Size::Paper
+    } else {
+        arguments.size
     };
     let mut request = StabilityRequest::new(arguments.seeds, size);
     request.papers = arguments.papers;
     request.jobs = arguments.jobs;
-    let (mut fragile, mut lines) = (Vec::new(), Vec::new());
+
     let project = session.project()?;
     let entries = if arguments.confirm {
         project.confirm(&request)?
     } else {
         project.stability(&request)?
     };
-    for entry in entries {
-        let (slug, claim, seeds) = (entry.paper, entry.claim, entry.flipped);
-        let verdict = entry.verdict.name();
-        lines.push(format!(
-            "{slug}: {claim} is {verdict}; other seeds give {}",
-            entry.verdicts
-        ));
-        fragile
-            .push(json!({ "paper": slug, "claim": claim, "verdict": verdict, "flipped": seeds }));
-    }
+
     if session.json {
+        let fragile: Vec<_> = entries
+            .iter()
+            .map(|entry| {
+                json!({
+                    "paper": entry.paper, "claim": entry.claim,
+                    "verdict": entry.verdict.name(), "flipped": entry.flipped,
+                })
+            })
+            .collect();
         output::line(&json!({ "schema": 1, "size": size.name(), "fragile": fragile }).to_string())?;
     } else if !session.quiet {
-        lines.iter().try_for_each(|line| output::line(line))?;
+        for entry in &entries {
+            output::line(&format!(
+                "{}: {} is {}; other seeds give {}",
+                entry.paper,
+                entry.claim,
+                entry.verdict.name(),
+                entry.verdicts
+            ))?;
+        }
+        let folder = if arguments.confirm {
+            "confirmation"
+        } else {
+            size.name()
+        };
         output::line(&format!("written: reports/stability/{folder}"))?;
     }
     Ok(Status::Success)

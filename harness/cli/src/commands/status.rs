@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_cluster::queue;
+use harness_cluster::{Task, queue};
 use harness_project::error_text;
 use serde_json::{Value, json};
 
@@ -29,28 +29,24 @@ pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
             Vec::new()
         })
     };
+
     let stop = StopGuard::new();
     let mut printed = 0;
     loop {
         let runs = active_runs(&store);
         let text = if session.json {
-            let runs = runs
-                .iter()
-                .map(|(process, run)| json!({ "process": process, "papers": run["papers"] }));
-            let tasks = tasks.iter().map(|[name, task, state, time, nodes]| {
-                json!({ "name": name, "task": task, "state": state, "time": time, "place": nodes })
-            });
-            let (runs, tasks): (Vec<_>, Vec<_>) = (runs.collect(), tasks.collect());
-            json!({ "schema": 1, "runs": runs, "tasks": tasks }).to_string()
+            as_json(&runs, &tasks).to_string()
         } else {
             as_text(&runs, &tasks)
         };
+
         let terminal = console::Term::stdout();
         if terminal.is_term() && !console::is_dumb() {
             terminal.clear_last_lines(printed)?;
         }
         output::line(&text)?;
         printed = text.lines().count();
+
         if !watch || runs.is_empty() {
             break;
         }
@@ -63,7 +59,21 @@ pub(crate) fn status(session: &Session, watch: bool) -> Result<Status> {
     Ok(Status::Success)
 }
 
-fn as_text(runs: &[(String, Value)], tasks: &[[String; 5]]) -> String {
+fn as_json(runs: &[(String, Value)], tasks: &[Task]) -> Value {
+    let runs: Value = runs
+        .iter()
+        .map(|(process, run)| json!({ "process": process, "papers": run["papers"] }))
+        .collect();
+    let tasks: Value = tasks
+        .iter()
+        .map(|[name, task, state, time, nodes]| {
+            json!({ "name": name, "task": task, "state": state, "time": time, "place": nodes })
+        })
+        .collect();
+    json!({ "schema": 1, "runs": runs, "tasks": tasks })
+}
+
+fn as_text(runs: &[(String, Value)], tasks: &[Task]) -> String {
     let rows = runs.iter().flat_map(|(process, run)| {
         let papers = run["papers"].as_array().into_iter().flatten();
         papers.map(move |row| {
@@ -77,6 +87,7 @@ fn as_text(runs: &[(String, Value)], tasks: &[[String; 5]]) -> String {
     });
     let tasks = tasks.iter().map(|task| task[1..].to_vec());
     let rows: Vec<Vec<String>> = rows.chain(tasks).collect();
+
     match output::columns(&rows).trim_end() {
         "" => "no run is using this cache".to_owned(),
         text => text.to_owned(),

@@ -18,8 +18,10 @@ pub(crate) fn update(session: &Session, arguments: UpdateArguments) -> Result<St
     if arguments.plan {
         return print_plan(session, &project.plan_update(&request)?);
     }
+
     let updated = project.update(&request)?;
-    let (read, kept) = (updated.read, updated.kept);
+    let read = updated.read;
+    let kept = updated.kept;
     let value = json!({ "schema": 1, "read": read, "kept": kept, "problems": updated.problems });
     let mut text = format!(
         "{read} cells read, {kept} kept from the committed report\nDoes it hold? {}",

@@ -19,7 +19,9 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
     request.stamp = arguments.stamp;
     request.jobs = arguments.jobs;
     let result = session.project()?.verify(&request)?;
-    let (cells, files) = (result.cells, result.files);
+    let cells = result.cells;
+    let files = result.files;
+
     if !session.json {
         for line in &result.not_compared {
             output::line(&format!("not compared: {line}"))?;
@@ -27,10 +29,13 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
         for line in &result.differences {
             output::error_line(&format!("differs: {line}"));
         }
-        for line in result.notes.iter().filter(|_| !session.quiet) {
-            output::line(line)?;
+        if !session.quiet {
+            for line in &result.notes {
+                output::line(line)?;
+            }
         }
     }
+
     let value = json!({
         "schema": 1, "size": request.size.name(), "cells": cells, "files": files,
         "not_compared": result.not_compared, "differences": result.differences, "notes": result.notes,
@@ -55,6 +60,7 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
         };
     }
     session.print_result(&value, &output::wrapped(&text))?;
+
     if cells == 0 {
         output::error_line("nothing was compared");
     }

@@ -1,22 +1,26 @@
 //! A race's leaderboard in the terminal.
 
 use harness_report::Results;
-use harness_report::race::{Leaderboard, ProblemStanding, Standing};
+use harness_report::race::{Leaderboard, Standing};
 
 use crate::output;
 
 /// Formats the standings, the comparisons, the entries' warnings, the caveats and the answers.
 pub(crate) fn leaderboard_text(results: &Results<'_>, board: &Leaderboard<'_>) -> String {
-    let (slug, size) = (&results.manifest.paper.slug, results.size.word());
-    let (terms, replicates) = (&board.terms, board.replicates);
-    let name = |row: &Standing| row.method.clone() + board.handicap_mark(&row.id);
-    let mut columns = vec![column(board, "method", name)];
+    let slug = &results.manifest.paper.slug;
+    let size = results.size.word();
+    let terms = &board.terms;
+    let replicates = board.replicates;
+
+    let mut columns = vec![column(board, "method", |row| {
+        row.method.clone() + board.handicap_mark(&row.id)
+    })];
     let heading = if board.has_loss() {
-        columns.extend(
-            board
-                .metric()
-                .map(|name| column(board, name, |row| row.metric_text().unwrap_or_default())),
-        );
+        if let Some(metric) = board.metric() {
+            columns.push(column(board, metric, |row| {
+                row.metric_text().unwrap_or_default()
+            }));
+        }
         columns.extend(losses(board));
         columns.extend(relations(board));
         format!("{terms}, {replicates} replicates")
@@ -30,23 +34,29 @@ pub(crate) fn leaderboard_text(results: &Results<'_>, board: &Leaderboard<'_>) -
         };
         format!("{terms}\n{state} after {replicates} replicates.")
     };
-    let row = |index: usize| columns.iter().map(|cells| cells[index].clone()).collect();
-    let rows: Vec<Vec<String>> = (0..=board.standings.len()).map(row).collect();
-    let entries = board
-        .standings
-        .iter()
-        .filter(|standing| standing.is_entry || board.is_workload());
-    let notes = entries
-        .flat_map(|standing| board.warnings(standing))
-        .chain(board.handicap_note().map(str::to_owned))
-        .chain(board.caveats())
-        .chain(board.short_answers());
-    let notes: Vec<String> = notes.map(|note| output::wrapped(&note)).collect();
+
+    let rows: Vec<Vec<String>> = (0..=board.standings.len())
+        .map(|index| columns.iter().map(|cells| cells[index].clone()).collect())
+        .collect();
     format!(
         "{slug}, {size}: {heading}\n\n{}\n{}",
         output::columns(&rows),
-        notes.join("\n"),
+        notes(board).join("\n")
     )
+}
+
+/// Returns the paragraphs below the table.
+fn notes(board: &Leaderboard<'_>) -> Vec<String> {
+    board
+        .standings
+        .iter()
+        .filter(|standing| standing.is_entry || board.is_workload())
+        .flat_map(|standing| board.warnings(standing))
+        .chain(board.handicap_note().map(str::to_owned))
+        .chain(board.caveats())
+        .chain(board.short_answers())
+        .map(|note| output::wrapped(&note))
+        .collect()
 }
 
 /// Returns a heading followed by a cell for each method.
@@ -65,10 +75,14 @@ fn ratios(board: &Leaderboard<'_>) -> Vec<Vec<String>> {
         let name = &judged.method;
         let heading = format!("{name}'s error relative to this method");
         column(board, &heading, |row| {
-            let comparison = board.comparison(name, &row.method);
-            comparison.map_or_else(String::new, |it| {
-                format!("{:<21} {}", it.ratio_text(), it.verdict_text(name))
-            })
+            let Some(comparison) = board.comparison(name, &row.method) else {
+                return String::new();
+            };
+            format!(
+                "{:<21} {}",
+                comparison.ratio_text(),
+                comparison.verdict_text(name)
+            )
         })
     });
     ratios.collect()
@@ -78,27 +92,37 @@ fn ratios(board: &Leaderboard<'_>) -> Vec<Vec<String>> {
 fn losses(board: &Leaderboard<'_>) -> Vec<Vec<String>> {
     let reference = board.reference().map(|(id, _)| board.name(id));
     let problems = board.standings.first().map_or(&[][..], |row| &row.problems);
-    let loss = |(index, ProblemStanding { problem, .. }): (usize, &ProblemStanding)| {
-        if problems.len() == 1 {
-            return column(board, "validation loss", |row| row.problems[0].loss_text());
+
+    let mut columns = Vec::new();
+    if problems.len() == 1 {
+        columns.push(column(board, "validation loss", |row| {
+            row.problems[0].loss_text()
+        }));
+    } else {
+        let addition = if reference.is_some() {
+            " (speed-up)"
+        } else {
+            ""
+        };
+        for (index, standing) in problems.iter().enumerate() {
+            let heading = format!("{} loss{addition}", standing.problem);
+            columns.push(column(board, &heading, |row| {
+                let row = &row.problems[index];
+                match &row.speedup {
+                    Some(speedup) => format!("{} ({})", row.loss_text(), speedup.short_text()),
+                    None => row.loss_text(),
+                }
+            }));
         }
-        let addition = reference.map_or("", |_| " (speed-up)");
-        column(board, &format!("{problem} loss{addition}"), |row| {
-            let row = &row.problems[index];
-            match &row.speedup {
-                Some(speedup) => format!("{} ({})", row.loss_text(), speedup.short_text()),
-                None => row.loss_text(),
-            }
-        })
-    };
-    let overall = reference.map(|name| {
-        column(board, &format!("speed-up over {name}"), |row| {
+    }
+
+    if let Some(name) = reference {
+        columns.push(column(board, &format!("speed-up over {name}"), |row| {
             let speedup = row.speedup.as_ref();
             speedup.map_or_else(String::new, |speedup| speedup.text.clone())
-        })
-    });
-    let losses = problems.iter().enumerate().map(loss);
-    losses.chain(overall).collect()
+        }));
+    }
+    columns
 }
 
 /// Returns, for each method under test, a column that says how each row compares with it.

@@ -13,20 +13,24 @@ use crate::session::Session;
 
 pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
     // The compiled manifests, since the current folder may hold a project without races.
-    let races = session.config.papers.iter();
-    let races: Vec<_> = races
+    let races: Vec<_> = session
+        .config
+        .papers
+        .iter()
         .filter(|paper| declares_race(paper.manifest))
         .collect();
     let Some(paper) = races.iter().find(|paper| paper.slug == race) else {
         let known: Vec<&str> = races.iter().map(|paper| paper.slug).collect();
         return usage_error(unknown("race", race, &known));
     };
+
     let template = read(paper)?.race().unwrap_or_default().template;
     if template.is_empty() {
         return usage_error(format!(
             "the `{race}` race has no `template` in its [race] table"
         ));
     }
+
     let file = PathBuf::from(format!("{}.py", name.trim_end_matches(".py")));
     if file.symlink_metadata().is_ok() {
         return usage_error(format!("{} already exists", file.display()));
@@ -34,6 +38,7 @@ pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
     let mut changes = Changes::default();
     changes.write(&file, &template)?;
     changes.keep();
+
     let text = format!(
         "wrote {0}; edit it, then run\nreproduce race {0}",
         file.display()

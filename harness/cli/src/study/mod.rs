@@ -19,6 +19,7 @@ pub(crate) fn lines(results: &TypedResults<'_>) -> Vec<String> {
     let Some((summary, study)) = StudySummary::of(results).zip(results.manifest.study()) else {
         return Vec::new();
     };
+
     let mut lines = Vec::new();
     if let Some((caption, rows)) = summary.ranking(MAX_SETTINGS) {
         lines.extend([output::wrapped(&caption), output::columns(&rows)]);
@@ -32,6 +33,7 @@ pub(crate) fn lines(results: &TypedResults<'_>) -> Vec<String> {
         });
         lines.push(output::columns(&summary.table(MAX_SETTINGS, 1)));
     }
+
     if results.manifest.claims.is_empty() {
         lines.push(
             "No claim is stated yet. Add a [[claim]] to paper.toml to get a verdict.".to_owned(),
@@ -58,30 +60,44 @@ pub(crate) fn notes(paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String>
     let Some(summary) = StudySummary::of(results) else {
         return Vec::new();
     };
-    let causes = paper.claims.iter().map(|finding| {
-        let state = match finding.verdict {
-            Verdict::Untested => "untested",
-            _ => "not decided",
-        };
-        (&*finding.claim, (state, finding.cause().to_owned()))
-    });
+
+    let causes = paper
+        .claims
+        .iter()
+        .map(|finding| {
+            let state = match finding.verdict {
+                Verdict::Untested => "untested",
+                _ => "not decided",
+            };
+            (&*finding.claim, (state, finding.cause().to_owned()))
+        })
+        .filter(|(_, (_, cause))| !cause.is_empty());
     let mut notes = Vec::new();
-    for (ids, (state, cause)) in output::grouped(causes.filter(|cause| !cause.1.1.is_empty())) {
+    for (ids, (state, cause)) in output::grouped(causes) {
         let verb = if ids.len() > 1 { "are" } else { "is" };
-        let (ids, cause) = (ids.join(", "), cause.trim_end_matches('.'));
+        let ids = ids.join(", ");
+        let cause = cause.trim_end_matches('.');
         notes.push(format!("Why {ids} {verb} {state}: {cause}."));
     }
-    let own = paper.claims.iter().map(|it| (&*it.claim, it.note()));
-    for (ids, note) in output::grouped(own.filter(|note| !note.1.is_empty())) {
+
+    let claim_notes = paper
+        .claims
+        .iter()
+        .map(|finding| (&*finding.claim, finding.note()))
+        .filter(|(_, note)| !note.is_empty());
+    for (ids, note) in output::grouped(claim_notes) {
         notes.push(format!("Note on {}: {note}.", ids.join(", ")));
     }
     notes.extend(summary.comparisons(results));
     notes.extend(summary.notes().into_iter().map(shortened));
+
     let mut lines: Vec<String> = notes
         .iter()
         .map(|note| format!("\n{}", output::wrapped(note)))
         .collect();
-    lines.extend((!lines.is_empty()).then(String::new));
+    if !lines.is_empty() {
+        lines.push(String::new());
+    }
     lines
 }
 

@@ -36,20 +36,23 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     if folder.exists() {
         return usage_error(format!("{slug} already exists"));
     }
+
     let results = arguments.results.as_deref();
     let Draft {
         keys,
         claim,
         message,
     } = match &arguments.command {
-        Some(command) => script(command, results)?,
-        None => table(results.unwrap_or_default())?,
+        Some(command) => draft_from_script(command, results)?,
+        None => draft_from_table(results.unwrap_or_default())?,
     };
+
     // A script's seeds and saved runs go by this name, which is otherwise the folder's.
-    let name = arguments
-        .command
-        .as_ref()
-        .map_or_else(String::new, |_| format!("\npaper.slug = {}", json!(slug)));
+    let name = if arguments.command.is_some() {
+        format!("\npaper.slug = {}", json!(slug))
+    } else {
+        String::new()
+    };
     // A JSON string is also a TOML string.
     let text = format!(
         "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}{name}\n\n[study]\n{}\n\n\
@@ -58,12 +61,14 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
         keys.join("\n"),
         json!(claim),
     );
+
     let mut changes = Changes::default();
     changes.write(&folder.join("paper.toml"), &text)?;
     changes.write(&folder.join(".gitignore"), "/runs\n/scratch\n")?;
     changes.write(&folder.join(".gitattributes"), ATTRIBUTES)?;
     changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     changes.keep();
+
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
     // A launcher always starts the program in the clone's root.
     let next = output::launcher().map_or_else(
@@ -77,7 +82,7 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     Ok(Status::Success)
 }
 
-fn script(command: &str, results: Option<&str>) -> Result<Draft> {
+fn draft_from_script(command: &str, results: Option<&str>) -> Result<Draft> {
     let words =
         Study::split(command).or_else(|problem| usage_error(format!("--command: {problem}")))?;
     let mut axes = Study::placeholders(&words);
@@ -89,23 +94,15 @@ fn script(command: &str, results: Option<&str>) -> Result<Draft> {
         );
     }
     axes.retain(|name| name != "seed" && name != "out");
+
     let mut keys = vec![format!("command = {}", json!(command))];
-    let is_script = |word: &&String| {
-        !word.contains(['{', '='])
-            && Path::new(word)
-                .extension()
-                .is_some_and(|end| end == "py" || end == "sh")
-    };
-    match words
-        .iter()
-        .find(is_script)
-        .filter(|script| !Path::new(script).exists())
-    {
-        Some(script) => notes.push(format!(
+    match words.iter().find(|word| is_script(word)) {
+        Some(script) if !Path::new(script).exists() => notes.push(format!(
             "{script} is not here; put it beside paper.toml, or give its `folder` there."
         )),
-        None => keys.push("folder = \"..\"".to_owned()),
+        _ => keys.push("folder = \"..\"".to_owned()),
     }
+
     if !axes.is_empty() {
         let empty: Vec<String> = axes
             .iter()
@@ -126,6 +123,7 @@ fn script(command: &str, results: Option<&str>) -> Result<Draft> {
         },
         |file| format!("results = {}", json!(file)),
     ));
+
     notes.push(format!(
         "Fill in {}`metrics`",
         if axes.is_empty() { "" } else { "`axes` and " }
@@ -141,7 +139,15 @@ fn script(command: &str, results: Option<&str>) -> Result<Draft> {
     })
 }
 
-fn table(file: &str) -> Result<Draft> {
+/// Returns whether a word of a command names a Python or shell script.
+fn is_script(word: &str) -> bool {
+    !word.contains(['{', '='])
+        && Path::new(word)
+            .extension()
+            .is_some_and(|end| end == "py" || end == "sh")
+}
+
+fn draft_from_table(file: &str) -> Result<Draft> {
     let proposal = Proposal::read(Path::new(file))
         .or_else(|problem| usage_error(format!("{file}: {problem}")))?;
     let compared = proposal
@@ -154,7 +160,19 @@ fn table(file: &str) -> Result<Draft> {
             .join(" beats "),
         None => format!("{} reaches NUMBER", quoted(&proposal.metrics[0].0)),
     };
+
     let mut lines = vec![output::columns(&choices(&proposal)).trim_end().to_owned()];
+    lines.extend(note_lines(&proposal));
+    lines.push("Check these choices".to_owned());
+    Ok(Draft {
+        keys: table_keys(file, &proposal),
+        claim,
+        message: lines.join("\n"),
+    })
+}
+
+/// Formats the notes and doubts about a table. Of many of one kind, only the first is shown.
+fn note_lines(proposal: &Proposal) -> Vec<String> {
     // Notes of one kind begin alike, and doubts of one kind end alike.
     let notes = proposal
         .notes
@@ -164,6 +182,8 @@ fn table(file: &str) -> Result<Draft> {
         .unconfirmed
         .iter()
         .map(|doubt| (&**doubt, doubt.rsplit(' ').take(2).collect::<Vec<_>>()));
+
+    let mut lines = Vec::new();
     for (groups, label, place) in [
         (output::grouped(notes), "", "the report"),
         (output::grouped(doubts), "Unconfirmed: ", "paper.toml"),
@@ -174,49 +194,43 @@ fn table(file: &str) -> Result<Draft> {
             } else {
                 MAX_ALIKE
             };
-            let line =
-                |text: &&str| output::wrapped(&format!("{label}{}", shortened((*text).to_owned())));
-            lines.extend(texts.iter().take(shown).map(line));
-            lines.extend(
-                (texts.len() > shown)
-                    .then(|| format!("{} more such notes are in {place}.", texts.len() - shown)),
-            );
+            for &text in texts.iter().take(shown) {
+                let note = shortened(text.to_owned());
+                lines.push(output::wrapped(&format!("{label}{note}")));
+            }
+            if texts.len() > shown {
+                lines.push(format!(
+                    "{} more such notes are in {place}.",
+                    texts.len() - shown
+                ));
+            }
         }
     }
-    lines.push("Check these choices".to_owned());
-    Ok(Draft {
-        keys: table_keys(file, &proposal),
-        claim,
-        message: lines.join("\n"),
-    })
+    lines
 }
 
 /// Returns the lines of `[study]`.
 fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
-    let array = |names: Vec<&String>| {
-        let names: Vec<String> = names.iter().map(|name| json!(name).to_string()).collect();
-        format!("[{}]", names.join(", "))
-    };
-    let line =
-        |key: &str, value: &Option<String>| Some(format!("{key} = {}", json!(value.as_ref()?)));
     let mut keys = vec![format!("results = {}", json!(Path::new("..").join(file)))];
-    keys.extend(line("columns", &proposal.columns));
-    keys.extend(
-        (!proposal.ignore.is_empty())
-            .then(|| format!("ignore = {}", array(proposal.ignore.iter().collect()))),
-    );
-    keys.push(format!(
-        "axes = {}",
-        array(proposal.axes.iter().map(|axis| &axis.0).collect())
-    ));
+    if let Some(columns) = &proposal.columns {
+        keys.push(format!("columns = {}", json!(columns)));
+    }
+    if !proposal.ignore.is_empty() {
+        keys.push(format!("ignore = {}", string_array(proposal.ignore.iter())));
+    }
+    let axes = proposal.axes.iter().map(|(name, _)| name);
+    keys.push(format!("axes = {}", string_array(axes)));
     for (key, column) in [
         ("tasks", &proposal.tasks),
         ("folds", &proposal.folds),
         ("seed", &proposal.seed),
         ("step", &proposal.step),
     ] {
-        keys.extend(line(key, column));
+        if let Some(column) = column {
+            keys.push(format!("{key} = {}", json!(column)));
+        }
     }
+
     let directions = proposal
         .metrics
         .iter()
@@ -226,15 +240,15 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
         directions.collect::<Vec<_>>().join(", ")
     ));
     keys.extend(task_keys(proposal));
-    keys.extend(
-        proposal
-            .validation
-            .iter()
-            .map(|(metric, has_curves)| match json!(metric) {
-                metric if *has_curves => format!("at = {{ best = {metric} }}"),
-                metric => format!("tune-on = {metric}"),
-            }),
-    );
+    if let Some((metric, has_curves)) = &proposal.validation {
+        let metric = json!(metric);
+        keys.push(if *has_curves {
+            format!("at = {{ best = {metric} }}")
+        } else {
+            format!("tune-on = {metric}")
+        });
+    }
+
     if !proposal.unconfirmed.is_empty() {
         keys.push(
             "unconfirmed = [  # Correct the keys in brackets if needed, then delete this list."
@@ -253,22 +267,19 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
 
 /// Returns the lines that say how tasks are compared.
 fn task_keys(proposal: &Proposal) -> Vec<String> {
-    let reversed = proposal.reversed.iter().map(|(metric, tasks)| {
-        let tasks: Vec<String> = tasks
-            .iter()
-            .map(|task| json!(task.to_string()).to_string())
-            .collect();
-        format!(
-            "reversed.{} = [{}]  # the tasks with the opposite direction",
+    let mut keys = Vec::new();
+    for (metric, tasks) in &proposal.reversed {
+        keys.push(format!(
+            "reversed.{} = {}  # the tasks with the opposite direction",
             key(metric),
-            tasks.join(", ")
-        )
-    });
-    let scale = proposal.tasks.as_ref().map(|_| {
+            string_array(tasks.iter())
+        ));
+    }
+    if proposal.tasks.is_some() {
         let (scale, meaning) = differences(proposal);
-        format!("differences = \"{scale}\"  # {meaning}")
-    });
-    reversed.chain(scale).collect()
+        keys.push(format!("differences = \"{scale}\"  # {meaning}"));
+    }
+    keys
 }
 
 const fn differences(proposal: &Proposal) -> (&'static str, &'static str) {
@@ -299,6 +310,7 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
             });
         }
     }
+
     rows.extend(proposal.folds.iter().map(|folds| row("folds", folds)));
     rows.push(row("seed", proposal.seed.as_deref().unwrap_or("none")));
     rows.push(row(
@@ -308,6 +320,7 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
             .as_deref()
             .unwrap_or("none, so each row is a run"),
     ));
+
     for (name, higher) in &proposal.metrics {
         let doubt = if higher.is_none() { " (assumed)" } else { "" };
         rows.push(row(
@@ -318,22 +331,22 @@ fn choices(proposal: &Proposal) -> Vec<Vec<String>> {
     for (metric, tasks) in &proposal.reversed {
         rows.push(row("reversed", &format!("{metric} on {}", listed(tasks))));
     }
-    let (scale, meaning) = differences(proposal);
-    rows.extend(
-        proposal
-            .tasks
-            .as_ref()
-            .map(|_| row("differences", &format!("{scale}: {meaning}"))),
-    );
-    rows.extend(proposal.validation.iter().map(|(metric, has_curves)| {
+
+    if proposal.tasks.is_some() {
+        let (scale, meaning) = differences(proposal);
+        rows.push(row("differences", &format!("{scale}: {meaning}")));
+    }
+    if let Some((metric, has_curves)) = &proposal.validation {
         let what = if *has_curves {
             "steps and settings"
         } else {
             "settings"
         };
-        row("scoring", &format!("{what} are chosen on {metric}"))
-    }));
-    rows.extend((!proposal.unused.is_empty()).then(|| row("unused", &listed(&proposal.unused))));
+        rows.push(row("scoring", &format!("{what} are chosen on {metric}")));
+    }
+    if !proposal.unused.is_empty() {
+        rows.push(row("unused", &listed(&proposal.unused)));
+    }
     rows
 }
 
@@ -347,6 +360,14 @@ fn better(higher: Option<bool>) -> &'static str {
 
 fn listed(items: &[impl ToString]) -> String {
     diagnostics::listed(items.iter().map(ToString::to_string), MAX_LISTED, ", ")
+}
+
+/// Formats a TOML array of strings.
+fn string_array(items: impl Iterator<Item = impl ToString>) -> String {
+    let strings: Vec<String> = items
+        .map(|item| json!(item.to_string()).to_string())
+        .collect();
+    format!("[{}]", strings.join(", "))
 }
 
 /// Formats a TOML key.

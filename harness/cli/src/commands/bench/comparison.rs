@@ -33,6 +33,7 @@ impl Comparison {
         let Some((newest, _)) = timings.points.last() else {
             return Ok(Self::default());
         };
+
         let names = history.points(&newest.cpu);
         let baseline = match requested {
             Some(name) if names.contains(&name) => Some(name),
@@ -45,6 +46,7 @@ impl Comparison {
             Some(name) => return usage_error(unknown("baseline", name, &names)),
             None => history.last_saved(&newest.cpu, &newest.name),
         };
+
         let mut comparison = Self {
             point: newest.name.clone(),
             baseline: baseline.map(str::to_owned),
@@ -101,6 +103,7 @@ impl Comparison {
                 self.point
             ));
         };
+
         let percent = |fraction: f64| format!("{:+.1} %", 100.0 * fraction);
         let mut baselines = vec![baseline.as_str()];
         let mut rows = Vec::new();
@@ -113,6 +116,7 @@ impl Comparison {
                 rows.push(vec![bench.clone(), percent(change.value), interval]);
             }
         }
+
         output::line(&format!(
             "{} against {}: {} benchmarks, {} differ by more than {:.0} %",
             self.point,
@@ -127,6 +131,7 @@ impl Comparison {
                 "The runs are unpaired, so this may be noise; `just bench-compare REV` tests for a regression.",
             )?;
         }
+
         for (label, names) in [
             ("new, without a baseline", &self.new),
             (

@@ -32,10 +32,13 @@ impl Changes {
         if let Ok(previous) = fs::read(path) {
             self.replaced.push((path.to_owned(), previous));
         }
-        let ancestors = path.ancestors();
-        let new = ancestors.take_while(|path| path.symlink_metadata().is_err());
-        let new: Vec<PathBuf> = new.map(Path::to_owned).collect();
-        self.created.extend(new.into_iter().rev());
+
+        let missing: Vec<PathBuf> = path
+            .ancestors()
+            .take_while(|path| path.symlink_metadata().is_err())
+            .map(Path::to_owned)
+            .collect();
+        self.created.extend(missing.into_iter().rev());
         write_atomically(path, content.as_ref())?;
         Ok(())
     }

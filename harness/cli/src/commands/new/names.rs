@@ -46,6 +46,7 @@ pub(super) fn check_slug(slug: &str) -> Result<()> {
              starting with a letter"
         ));
     }
+
     let reason = if KEYWORDS.contains(&slug) {
         "it is a Rust keyword"
     } else if CRATES.contains(&slug) {

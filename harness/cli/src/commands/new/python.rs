@@ -33,12 +33,14 @@ pub(super) fn new(
     if folder.exists() {
         return usage_error(format!("{slug} already exists"));
     }
+
     let mut text = read(&examples.join(MANIFEST))?.replacen("../../", "", 1);
     text = text.replacen(TITLE, &format!("{TITLE}{links}"), 1);
     if let Some(title) = title {
         // A JSON string is also a TOML string.
         text = text.replacen(TITLE, &json!(title).to_string(), 1);
     }
+
     let mut changes = Changes::default();
     changes.write(&folder.join("paper.toml"), &text)?;
     for (example, name) in FILES {
@@ -51,6 +53,7 @@ pub(super) fn new(
     changes.write(&folder.join(".gitattributes"), ATTRIBUTES)?;
     changes.write(&folder.join("manifest.schema.json"), &manifest::schema())?;
     changes.keep();
+
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
     let message = format!(
         "wrote {slug}; edit its paper.toml and experiment.py, and run it with\n\

@@ -67,9 +67,13 @@ impl HarnessSource {
         let release = config.release;
         // Cargo eventually deletes the checkouts that it makes for `cargo install`.
         let is_kept = release.is_none() || !build_folder.join(".cargo-ok").exists();
-        if let (None, true, Ok(folder)) = (url, is_kept, build_folder.canonicalize()) {
+        if url.is_none()
+            && is_kept
+            && let Ok(folder) = build_folder.canonicalize()
+        {
             return Ok(Self { folder, git: None });
         }
+
         let (Some(release), Some(installation)) =
             (release, Installation::open(config, Path::new(""))?)
         else {
@@ -81,6 +85,7 @@ impl HarnessSource {
         if url.is_empty() {
             return usage_error("repository URL is unknown; pass `--repository URL`");
         }
+
         let revision = match release.revision {
             "" => String::new(),
             revision => format!(", rev = \"{revision}\""),
@@ -93,7 +98,7 @@ impl HarnessSource {
 }
 
 /// Creates a workspace with the repository's packages, compiler and profile, so that build products are shared.
-pub(super) fn workspace(
+pub(super) fn create_workspace(
     changes: &mut Changes,
     folder: &Path,
     sources: &HarnessSource,
@@ -101,6 +106,7 @@ pub(super) fn workspace(
     if fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()) {
         return usage_error(format!("--outside {}: not empty", folder.display()));
     }
+
     let shared = match sources.git {
         Some(_) => String::new(),
         None => BUILD_FOLDER.replace("SOURCES", &sources.folder.display().to_string()),
@@ -134,6 +140,7 @@ pub(super) fn workspace(
             include_str!("../../../written/program/main.rs").to_owned(),
         ),
     ];
+
     for (name, text) in files {
         changes.write(&folder.join(name), &text)?;
     }
@@ -158,12 +165,14 @@ pub(super) fn compile_incrementally(changes: &mut Changes, root: &Path, slug: &s
     else {
         return Ok(());
     };
+
     let has_entry = lines[table..]
         .iter()
         .any(|line| line.split([' ', '.', '=']).next() == Some(slug));
     if has_entry || text.contains(&format!("[profile.release.package.{slug}]")) {
         return Ok(());
     }
+
     let entry = format!("{slug}{INCREMENTAL}");
     lines.insert(table + 1, &entry);
     changes.write(&path, &(lines.join("\n") + "\n"))
@@ -174,11 +183,14 @@ fn copy_datasets(changes: &mut Changes, from: &Path, to: &Path) -> Result<()> {
     let datasets = Datasets::new(from);
     let mut files = vec![PathBuf::from("LICENSE-scikit-learn")];
     for name in datasets.names() {
-        let (meta, folder) = (datasets.meta(&name)?, Path::new(&name));
-        let shipped = meta.files.iter().filter(|_| !meta.optional);
-        files.extend(shipped.map(|file| folder.join(&file.path)));
+        let meta = datasets.meta(&name)?;
+        let folder = Path::new(&name);
+        if !meta.optional {
+            files.extend(meta.files.iter().map(|file| folder.join(&file.path)));
+        }
         files.push(folder.join("meta.toml"));
     }
+
     for file in files {
         changes.write(&to.join(&file), &fs::read(from.join(&file))?)?;
     }

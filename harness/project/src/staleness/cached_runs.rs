@@ -123,8 +123,9 @@ pub(super) fn of_cells(
 
     // A later run with other inputs has replaced the cached results.
     let tracked = tracked_inputs(project, &work);
-    let mut changes =
-        Vec::from_iter(differing_values(&inputs.tracked, &tracked).map(changed_input));
+    let mut changes: Vec<Change> = differing_values(&inputs.tracked, &tracked)
+        .map(changed_input)
+        .collect();
     if changes.is_empty() {
         changes.push(Change::Results(run.cell.experiment.to_string()));
     }

@@ -8,7 +8,9 @@ use super::record::{FOLDER_DIGEST, FileDigests, Record};
 
 /// Returns the sorted changes from one record to another. A part that `current` leaves out is not compared.
 pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
-    let mut changes = Vec::from_iter(differing(&recorded.cells, &current.cells).map(Change::Grid));
+    let mut changes: Vec<Change> = differing(&recorded.cells, &current.cells)
+        .map(Change::Grid)
+        .collect();
 
     match (&recorded.definition, &current.definition) {
         (Some(before), Some(now)) => changes.extend(definition_changes(before, now)),
@@ -27,7 +29,9 @@ pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
 }
 
 fn definition_changes(before: &Definition, now: &Definition) -> Vec<Change> {
-    let mut changes = Vec::from_iter(differing(&before.keys, &now.keys).map(Change::Key));
+    let mut changes: Vec<Change> = differing(&before.keys, &now.keys)
+        .map(Change::Key)
+        .collect();
 
     for (name, new) in &now.experiments {
         // A new experiment shows in the cells.
@@ -64,7 +68,7 @@ fn file_changes(before: &FileDigests, now: &FileDigests) -> impl Iterator<Item =
 /// Compares the sources and the results of cheap cells.
 fn code_changes(recorded: &Record, current: &Record) -> Vec<Change> {
     let drift = current.results.drift_from(&recorded.results);
-    let mut changes = Vec::from_iter(drift.changed.into_iter().map(Change::Results));
+    let mut changes: Vec<Change> = drift.changed.into_iter().map(Change::Results).collect();
 
     let records_sources = !recorded.sources.is_empty();
     let is_stamped = !recorded.sources.is_disjoint(&current.sources);

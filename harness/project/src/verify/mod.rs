@@ -162,7 +162,7 @@ fn papers_with_reports(
         .parsed(&request.papers)?
         .into_iter()
         .partition(|paper| committed_folder(project, request.size, paper.slug()).is_dir());
-    let left_out: Vec<&str> = others.iter().map(|paper| paper.slug()).collect();
+    let left_out: Vec<&str> = others.iter().map(ParsedPaper::slug).collect();
     if !request.papers.is_empty() && !left_out.is_empty() {
         return usage_error(format!(
             "no report of size {word} for {}",

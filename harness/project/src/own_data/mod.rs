@@ -52,7 +52,7 @@ const MAX_LABELS: usize = 6;
 
 /// Returns the datasets folder for a run, after converting any `--data` files into it.
 pub fn datasets(project: &Project, store: &Path, arguments: &RunRequest) -> Result<PathBuf> {
-    Ok(described(project, store, arguments, |summary| project.warn(summary))?.0)
+    Ok(prepare_datasets(project, store, arguments, |summary| project.warn(summary))?.0)
 }
 
 /// Like [`datasets`], but passes the summary of each file to `report`.
@@ -62,14 +62,14 @@ pub(crate) fn converted(
     arguments: &RunRequest,
     report: impl Fn(&str),
 ) -> Result<PathBuf> {
-    Ok(described(project, store, arguments, report)?.0)
+    Ok(prepare_datasets(project, store, arguments, report)?.0)
 }
 
 /// The name and the summary of the file that replaces each dataset.
 pub(crate) type Descriptions = BTreeMap<String, (String, String)>;
 
 /// Like [`converted`], but also describes the files.
-pub(crate) fn described(
+pub(crate) fn prepare_datasets(
     project: &Project,
     store: &Path,
     arguments: &RunRequest,

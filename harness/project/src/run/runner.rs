@@ -336,7 +336,7 @@ impl<'a> RequestRunner<'a> {
 fn open_engine(project: &Project, request: &RunRequest) -> Result<(Engine, PathBuf, Descriptions)> {
     let store = project.store();
     let (datasets, user_files) =
-        own_data::described(project, &store, request, |summary| project.warn(summary))?;
+        own_data::prepare_datasets(project, &store, request, |summary| project.warn(summary))?;
     Ok((project.engine(&store, &datasets)?, datasets, user_files))
 }
 

@@ -232,7 +232,8 @@ impl ReportWriter<'_> {
         write_parquet(&folder, self.runs)?;
         write_runs(
             self.destination.project,
-            (self.selected, self.root_seed),
+            self.selected,
+            self.root_seed,
             self.runs,
             &folder,
         )

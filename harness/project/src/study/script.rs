@@ -27,7 +27,8 @@ impl Project {
 /// Writes the table into a folder that exists, if the paper is a study of a script.
 pub(crate) fn write_runs(
     project: &Project,
-    (selected, root_seed): (&Selected, u64),
+    selected: &Selected,
+    root_seed: u64,
     table: &RunTable,
     folder: &Path,
 ) -> Result<(), ReportError> {

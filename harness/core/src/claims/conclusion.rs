@@ -303,8 +303,7 @@ impl Conclusion {
                     sentences.insert(0, "The central statement held.".to_owned());
                 }
                 Verdict::NotReproduced if one.is_retest_open => sentences.push(format!(
-                    "“{says}” counts as failed only because the newer test that replaces the failed one is \
-                     inconclusive."
+                    "Failed, and a second test was inconclusive: “{says}”."
                 )),
                 Verdict::NotReproduced => sentences.push(format!("Failed: “{says}”.")),
                 _ => {}

@@ -232,7 +232,7 @@ fn qualifier(judged: &JudgedStatement) -> String {
         text = format!("{text} ({runs})");
     }
     if judged.is_retest_open {
-        text.push_str(", only because the newer test that replaces the failed one is inconclusive");
+        text.push_str("; a second test was inconclusive");
     }
     text
 }

@@ -71,8 +71,8 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
             "true").or("the first tested one with `published`"),
         optional("claims", OneOrMore(&Line), "The claims that decide it, of any kind.", "[\"C1\", \"C2\"]"),
         optional("untested", Text, "Why it has no claims.", "\"needs a GPU\""),
-        optional("setting", Words(&["authors", "ours"]), "`authors`: their experiment, or an instance of their \
-             theorem; `ours`: a stand-in problem, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
+        optional("setting", Words(&["authors", "ours"]), "`authors`: their own experiment or \
+            construction; `ours`: a problem that we chose, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
         optional("published", Line, "The authors' number or rate.", "\"97.8 %\""),
         optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces, each omitted at sizes that \
              lack one of its numbers.", "\"{C2.accuracy:%}\""),

@@ -6,4 +6,5 @@ pub(crate) mod journal;
 pub(crate) mod reaching;
 pub(crate) mod smoothing;
 pub(crate) mod trial;
+mod tuned_descent;
 pub(crate) mod your_table;

@@ -6,10 +6,10 @@ use harness_cell::ranges::BoundedInt;
 use harness_cell::{
     AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared,
 };
-use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::fast::fused::{Descent, PrimalDual, decreasing};
+use crate::experiments::tuned_descent::{chebyshev_grid, fewest_iterations, plain_grid};
+use crate::fast::fused::PrimalDual;
 use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
 use crate::problems::hard_path::HardPath;
@@ -118,16 +118,6 @@ pub(crate) fn outer_iterations(
     }
     Ok(f64::INFINITY)
 }
-
-/// The step-size schedules over which descent with Chebyshev gossip is tuned.
-const TUNED: [StepSizes; 4] = [
-    decreasing(1.0),
-    decreasing(0.3),
-    StepSizes::Constant(0.1),
-    StepSizes::Constant(0.03),
-];
-/// The step-size schedules over which plain descent is tuned.
-const TUNED_PLAIN: [StepSizes; 3] = [decreasing(1.0), decreasing(0.3), decreasing(0.1)];
 
 /// The delays τ for which times are recorded.
 const DELAYS: [(&str, f64); 8] = [
@@ -303,40 +293,24 @@ impl Reach {
         cell: &CellContext<'_>,
     ) -> Result<Vec<Cost>, CellError> {
         let gossip = self.method.gossip(graph);
-        let (locals, sizes, limit): (&[u64], &[StepSizes], f64) = match self.method {
-            Method::ChebyshevDescent => {
-                let limit = 8.0 * problem.least_subgradients() as f64;
-                (&[1, 4, 16], &TUNED, limit)
-            }
-            _ => (&[1], &TUNED_PLAIN, 100.0 / graph.gap),
+        // With one local step, Chebyshev gossip needs D to 2D iterations, and plain gossip a multiple of 1/γ.
+        let d = problem.least_subgradients() as f64;
+        let (grid, mut limit) = match self.method {
+            Method::ChebyshevDescent => (chebyshev_grid(), 8.0 * d),
+            _ => (plain_grid(), 100.0 / graph.gap),
         };
 
         let mut costs = Vec::new();
-        for &local in locals {
-            let factor = 1.0 / (local as f64).sqrt();
-            let mut methods: Vec<_> = sizes
-                .iter()
-                .map(|sizes| Descent::new(problem, &gossip, local, factor, *sizes))
-                .collect();
-
-            // Run all schedules in lockstep, so that the first to converge ends the search.
-            let mut iterations = f64::INFINITY;
-            for iteration in 1..=(limit / local as f64).ceil() as u64 {
-                cell.check_stop()?;
-                methods.iter_mut().for_each(Descent::step);
-                if methods
-                    .iter()
-                    .any(|method| method.is_within(problem.accuracy()))
-                {
-                    iterations = iteration as f64;
-                    break;
-                }
-            }
+        for (local_steps, schedules) in grid {
+            let iterations =
+                fewest_iterations(problem, &gossip, local_steps, &schedules, limit, cell)?;
             costs.push(Cost {
                 iterations,
                 rounds_per_iteration: gossip.rounds as f64,
-                local_steps: local as f64,
+                local_steps: local_steps as f64,
             });
+            // More local steps can lower a cost only if they save iterations.
+            limit = limit.min(iterations);
         }
         Ok(costs)
     }

@@ -255,9 +255,14 @@ impl<'a, P: LocalFunctions> Descent<'a, P> {
 
     /// Runs one iteration: a product with Q, then ℓ subgradient steps at every node.
     pub fn step(&mut self) {
+        self.step_with(self.step_sizes.at(self.iterates.count));
+    }
+
+    /// Like [`step`](Self::step), with this value in place of the next one of `step_sizes`.
+    pub(crate) fn step_with(&mut self, step_size: f64) {
         self.averaging
             .apply(&self.iterates.last, &mut self.averaged);
-        let size = self.unit * self.step_sizes.at(self.iterates.count);
+        let size = self.unit * step_size;
         vectorised_call(
             #[inline(always)]
             || self.local_steps(size),

@@ -201,3 +201,59 @@ impl Gain {
         }
     }
 }
+
+/// A small problem's best setting is far from the edges of the search, so these tests check them directly.
+#[cfg(test)]
+mod tests {
+    use harness_cell::Axes;
+    use harness_testkit::conformance::dataset;
+    use harness_testkit::near;
+    use rand::SeedableRng;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+    use crate::problems::hinge::{Split, Table};
+
+    fn best_variants() -> [Gain; 2] {
+        let axes = Axes::new()
+            .with("options", "best")
+            .with("trials", 60)
+            .with("delay", 5)
+            .with("descent-steps", 9);
+        ["primal-dual", "subgradient-descent"].map(|method| {
+            axes.clone()
+                .with("method", method)
+                .fill()
+                .expect("valid axes")
+        })
+    }
+
+    #[test]
+    fn both_methods_have_the_documented_limits() {
+        for gain in best_variants() {
+            let nearest = |value| gain.restrict(Point::from_array([value; 5])).to_array();
+            near(&nearest(99.0), &[99.0, 0.0, 8.0, 99.0, log2(1024.0)], 0.0);
+            near(&nearest(-99.0), &[-99.0, -99.0, 0.0, 0.1, 0.0], 0.0);
+        }
+    }
+
+    #[test]
+    fn both_methods_start_from_the_documented_grid() {
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        let data = dataset("breast-cancer");
+        let problem = Hinge::new(Table::BreastCancer, &data, 3, Split::Random, rng);
+        let totals = [4.0, f64::sqrt(320.0), 80.0].map(|step| step / problem.local_lipschitz());
+
+        for gain in best_variants() {
+            let grid = gain.grid(&problem);
+            assert_eq!(grid.len(), 18);
+            for (index, point) in grid.into_iter().enumerate() {
+                let total = totals[index / 6];
+                let local = [1.0, 16.0][index / 3 % 2];
+                let beta = [0.5, 0.875, 0.968_75][index % 3];
+                let expected = [log2(total), log2(1.0 - beta), 2.0, 0.98, log2(local)];
+                near(&point.to_array(), &expected, 1e-12);
+            }
+        }
+    }
+}

@@ -2,6 +2,7 @@
 
 mod compat;
 mod demo;
+mod measurements;
 mod method;
 mod oracles;
 mod own_tables;

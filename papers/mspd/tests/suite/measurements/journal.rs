@@ -1,0 +1,147 @@
+//! The errors after the printed schedule, and before the lower bounds.
+//!
+//! Rounding decides the ties of these functions, so MSPD's iterates come from the optimised form.
+//! `plain.rs` tests that form.
+
+use mspd::gossip::Gossip;
+use mspd::hard_path::HardPath;
+use mspd::methods::PrimalDual;
+use mspd::problems::LocalFunctions;
+use mspd::worst_case::WorstCase;
+
+use super::naive::{Trajectory, root_gap};
+use super::{assert_scalars, maximum, minimum, run, stream};
+use crate::method::path;
+
+/// Checks a cell and its two controls against Algorithm 3 and Theorem 18, for R = 1.
+fn assert_printed_schedule(cell: &str, f: &impl LocalFunctions, epsilon: f64) {
+    let gossip = Gossip::plain(&path(f.nodes()));
+    let mixing_time = 1.0 / root_gap(f.nodes());
+    let l = f.local_lipschitz();
+    for (control, divisor) in [("", 1.0), ("shorten=3", 3.0), ("at-rest=true", 1.0)] {
+        let outer = (2.0 * l * mixing_time / epsilon / divisor).ceil();
+        let inner = (2.0 * l / mixing_time / epsilon / divisor).ceil();
+
+        let mut method = PrimalDual::new(f, &gossip, inner as u64);
+        let mut x = Trajectory::new(f);
+        let mut ratios = Vec::new();
+        for t in 1..=outer as u32 {
+            if control != "at-rest=true" {
+                method.step();
+            }
+            x.push(method.iterates.last.clone());
+            let bound = l * mixing_time / f64::from(t) + l / (inner * mixing_time);
+            ratios.push(x.error_of_mean() / bound);
+        }
+
+        let expected = [
+            ("iterations", outer),
+            ("inner", inner),
+            ("mean-over-accuracy", x.error_of_mean() / epsilon),
+            (
+                "worst-over-accuracy",
+                maximum(&x.errors_of_averages()) / epsilon,
+            ),
+            ("error-over-bound", maximum(&ratios)),
+        ];
+        assert_scalars(&run(&format!("{cell} {control}")), &expected);
+    }
+}
+
+#[test]
+fn the_printed_schedule_on_the_worst_case() {
+    // Both have ⌊(n + 1)/3⌋ = 3 nodes at each end.
+    for nodes in [8, 10] {
+        let f = WorstCase::new(nodes, 3, 20, 1.5);
+        let cell = format!("worst-case nodes={nodes} horizon=20 delay=1.5");
+        assert_printed_schedule(&cell, &f, f.floor() / 2.0);
+    }
+}
+
+#[test]
+fn the_printed_schedule_on_our_hard_function() {
+    let f = HardPath::random(6, 2, false, &mut stream("weights"));
+    assert_printed_schedule(
+        "journal-schedule graph=path nodes=6 pairs=2",
+        &f,
+        f.accuracy(),
+    );
+}
+
+const DELAY: f64 = 1.5;
+
+/// Returns the iterations of MSPD with M ≥ γT that fit in the time, and the lowest error after each.
+fn mspd_errors(f: &WorstCase, time: f64) -> (f64, Vec<f64>) {
+    let graph = path(f.nodes());
+    let mut inner = 1.0;
+    while inner < graph.gap * time / (inner + DELAY) {
+        inner += 1.0;
+    }
+    let count = (time / (inner + DELAY)).floor();
+
+    let gossip = Gossip::plain(&graph);
+    let mut method = PrimalDual::new(f, &gossip, inner as u64);
+    let mut x = Trajectory::new(f);
+    let mut errors = Vec::new();
+    for _ in 0..count as u32 {
+        method.step();
+        x.push(method.iterates.last.clone());
+        errors.push(x.lowest_error());
+    }
+    (count, errors)
+}
+
+/// Returns the same for subgradient descent, with the errors of all five step sizes.
+fn descent_errors(f: &WorstCase, time: f64) -> (f64, Vec<f64>) {
+    let q = Gossip::plain(&path(f.nodes())).averaging();
+    let count = (time / (1.0 + DELAY)).floor();
+    let mut errors = Vec::new();
+    for first in [0.01, 0.03, 0.1, 0.3, 1.0] {
+        let mut x = Trajectory::new(f);
+        for t in 1..=count as u32 {
+            x.descent(
+                &q,
+                1.0 / f.local_lipschitz() * (first / f64::from(t).sqrt()),
+                1,
+            );
+            errors.push(x.lowest_error());
+        }
+    }
+    (count, errors)
+}
+
+#[test]
+fn the_lowest_error_of_any_node_is_compared_with_the_lower_bounds() {
+    for (t, control, time) in [
+        (2.0, "", 2.0),
+        (23.0, "", 23.0),
+        (94.0, "", 94.0),
+        (23.0, "overrun=40", 920.0),
+    ] {
+        // A path of 8 nodes has the diameter 7.
+        for (theorem, group, network_term) in [
+            ("centralised", 1, 1.0 + t / (2.0 * 7.0 * DELAY)),
+            ("decentralised", 3, 1.0 + 2.0 * t * root_gap(8) / DELAY),
+        ] {
+            let bound = f64::sqrt(1.0 / (network_term * network_term) + 1.0 / (1.0 + t)) / 36.0;
+            let f = WorstCase::new(8, group, t as u64, DELAY);
+            let initial_error = f.average(&vec![0.0; f.dimension()]) - f.optimum();
+
+            for (method, (count, errors)) in [
+                ("journal", mspd_errors(&f, time)),
+                ("descent", descent_errors(&f, time)),
+            ] {
+                let lowest = minimum(&errors).min(initial_error);
+                let run = run(&format!(
+                    "lower-bounds theorem={theorem} method={method} nodes=8 horizon={t} delay={DELAY} {control}"
+                ));
+                let expected = [
+                    ("iterations", count),
+                    ("lowest-over-bound", lowest / bound),
+                    ("lowest-over-floor", lowest / f.floor()),
+                ];
+                assert_scalars(&run, &expected);
+            }
+        }
+    }
+}

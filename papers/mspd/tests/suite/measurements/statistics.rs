@@ -1,0 +1,164 @@
+//! The custom statistics, on synthetic runs that do not follow their models exactly.
+
+use harness_cell::Axes;
+use harness_testkit::near;
+use libm::{exp, log};
+
+use super::maximum;
+use crate::statistic;
+
+#[test]
+fn each_exponent_is_the_least_squares_slope_of_its_own_metrics() {
+    for (name, x, y) in [
+        ("rounds-in-inverse-accuracy", "inverse-accuracy", "rounds"),
+        (
+            "subgradients-in-inverse-accuracy",
+            "inverse-accuracy",
+            "time-0",
+        ),
+        (
+            "floor-factor-in-inverse-accuracy",
+            "inverse-accuracy",
+            "time-over-floor",
+        ),
+        ("inner-in-inverse-accuracy", "inverse-accuracy", "inner"),
+        ("rounds-in-gap", "gap", "rounds"),
+    ] {
+        let slope = |last: f64| {
+            let logarithms = [(1.0, 9.0), (2.0, 4.0), (4.0, 5.0), (5.0, last)];
+            statistic(
+                name,
+                &logarithms.map(|(u, v)| (Axes::new(), vec![(x, exp(u)), (y, exp(v))])),
+            )
+        };
+        // The centred abscissae are −2, −1, 1 and 2.
+        near(&[slope(2.0)], &[(-18.0 - 4.0 + 5.0 + 4.0) / 10.0], 1e-12);
+        assert!(
+            slope(f64::INFINITY).is_nan(),
+            "a run that missed its target must not be dropped"
+        );
+    }
+}
+
+#[test]
+fn the_time_of_smoothing_has_its_largest_exponent_over_three_delays() {
+    // Each run has d, 1/ε, rounds and samples. The largest slopes are at Δτ = 0, 10 and 100, in this order.
+    for pair in [
+        [[20.0, 6.0, 30.0, 4.0], [90.0, 14.0, 70.0, 50.0]],
+        [[20.0, 6.0, 30.0, 300.0], [90.0, 14.0, 70.0, 600.0]],
+        [[20.0, 6.0, 30.0, 7.0], [90.0, 14.0, 70.0, 9.0]],
+    ] {
+        let growth = [0.0, 10.0, 100.0].map(|delay| {
+            let [first, second] = pair.map(|[_, inverse, rounds, samples]| {
+                (rounds * samples + 2.0 * rounds * delay)
+                    / (inverse * inverse / 4.0 + inverse * delay)
+            });
+            log(second / first)
+        });
+        let runs = pair.map(|[d, inverse, rounds, samples]| {
+            let scalars = vec![
+                ("rounds", rounds),
+                ("rounds-per-dimension", rounds / d),
+                ("inverse-accuracy", inverse),
+                ("samples", samples),
+            ];
+            (Axes::new(), scalars)
+        });
+        for (name, range) in [
+            ("time-in-dimension", 90.0 / 20.0),
+            ("time-in-inverse-accuracy", 14.0 / 6.0),
+        ] {
+            near(
+                &[statistic(name, &runs)],
+                &[maximum(&growth) / log(range)],
+                1e-12,
+            );
+        }
+    }
+}
+
+/// Minimises Σ (A a + B b − 1)² over A, B ≥ 0 by coordinate descent, and returns the worst factor.
+fn worst_factor(terms: &[[f64; 2]]) -> f64 {
+    let mut fit = [0.0; 2];
+    for (i, other) in [(0, 1), (1, 0)].repeat(5000) {
+        let product: f64 = terms
+            .iter()
+            .map(|t| t[i] * (1.0 - fit[other] * t[other]))
+            .sum();
+        let square: f64 = terms.iter().map(|t| t[i] * t[i]).sum();
+        fit[i] = (product / square).max(0.0);
+    }
+    let misses: Vec<f64> = terms
+        .iter()
+        .map(|[a, b]| log(fit[0] * a + fit[1] * b).abs())
+        .collect();
+    exp(maximum(&misses))
+}
+
+#[test]
+fn the_model_factor_is_the_worst_miss_of_a_non_negative_fit() {
+    let times: [fn(f64, f64) -> f64; 3] = [
+        |x, delay| x * x * (2.0 + delay),
+        |x, delay| x * (40.0 + 30.0 * delay.sqrt()),
+        // An unconstrained fit would have B < 0.
+        |x, delay| x * x * (900.0 - delay),
+    ];
+    for time in times {
+        let mut runs = Vec::new();
+        let mut terms = Vec::new();
+        for (x, root_gap) in [(30.0, 0.2), (50.0, 0.1), (80.0, 0.3)] {
+            let mut scalars = vec![("inverse-accuracy", x), ("gap", root_gap * root_gap)];
+            for name in [
+                "time-0", "time-3", "time-10", "time-30", "time-100", "time-300",
+            ] {
+                let delay: f64 = name["time-".len()..].parse().expect("a number");
+                scalars.push((name, time(x, delay)));
+                terms.push([x * x, x * delay / root_gap].map(|term| term / time(x, delay)));
+            }
+            runs.push((Axes::new(), scalars));
+        }
+        near(
+            &[statistic("model-factor", &runs)],
+            &[worst_factor(&terms)],
+            1e-9,
+        );
+    }
+}
+
+#[test]
+fn the_slowdown_is_compared_between_the_extreme_accuracies() {
+    let mut runs = Vec::new();
+    for (pairs, path, complete) in [
+        (3, 70.0, 10.0),
+        (5, 90.0, 30.0),
+        (2, 20.0, 4.0),
+        (4, 8.0, 4.0),
+    ] {
+        for (graph, time) in [("path", path), ("complete", complete)] {
+            runs.push((
+                Axes::new().with("pairs", pairs).with("graph", graph),
+                vec![("time-10", time)],
+            ));
+        }
+    }
+    near(&[statistic("price-fall", &runs)], &[3.0 / 5.0], 1e-12);
+}
+
+#[test]
+fn the_network_factor_is_that_of_the_worst_other_graph() {
+    for (star, expected) in [(0.6, 1.5), (0.3, 0.75), (f64::NAN, f64::NAN)] {
+        let runs = [
+            ("path", 0.1),
+            ("complete", 0.4),
+            ("star", star),
+            ("grid", 0.2),
+        ]
+        .map(|(graph, error)| {
+            (
+                Axes::new().with("graph", graph),
+                vec![("worst-error", error)],
+            )
+        });
+        near(&[statistic("network-factor", &runs)], &[expected], 1e-12);
+    }
+}

@@ -3,6 +3,7 @@
 mod demo;
 mod descent;
 mod geometry;
+mod measurements;
 mod method;
 mod plain;
 mod reference;

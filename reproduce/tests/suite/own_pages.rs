@@ -219,6 +219,48 @@ fn dense_sgd_reads_as_many_rows_as_top_k() {
 }
 
 #[test]
+fn compare_shows_both_answers_and_leaves_the_grid_to_verbose() {
+    let world = World::new();
+    let answers = [("first", 1), ("second", 2)].map(|(name, seed)| {
+        write_csv(&world, "mine.csv", &rows(seed, 60, 2, 0.25));
+        let command = ["run", "mspd/your-table", "--size", "smoke", "--json"];
+        let options = ["--data", "mine.csv", "--name", name];
+        let document = json(&world.succeed(&[&command[..], &options[..]].concat()));
+        let answer = document["papers"][0]["answer"][0].as_str();
+        (name, words(answer.expect("an answer")))
+    });
+    assert_ne!(answers[0].1, answers[1].1);
+
+    let compare =
+        |options: &[&str]| world.succeed(&[&["compare", "first", "second"][..], options].concat());
+    let brief = words(&compare(&[]));
+    let verbose = words(&compare(&["--verbose"]));
+    let markdown = compare(&["--markdown"]);
+    let document = json(&compare(&["--json"]));
+    for (index, (name, answer)) in answers.iter().enumerate() {
+        let row = format!("{name} {answer}");
+        assert!(brief.contains(&row), "{brief}");
+        assert!(verbose.contains(&row), "{verbose}");
+        assert!(markdown.contains(&format!("| {name} | Is ")), "{markdown}");
+        let listed = &document["comparisons"][0]["Answers"][index];
+        assert_eq!(listed["answer"].as_str(), Some(answer.as_str()));
+    }
+    assert!(!brief.contains("primal-dual"), "{brief}");
+    assert!(!markdown.contains("primal-dual"), "{markdown}");
+    assert!(verbose.contains("primal-dual"), "{verbose}");
+
+    // Without both answers, only the grid compares the runs.
+    let page = "scratch/smoke/variant-first/mspd/README.md";
+    fs::remove_file(world.path().join(page)).expect("removed");
+    let printed = words(&compare(&[]));
+    assert!(
+        printed.contains("first This report has no answer."),
+        "{printed}"
+    );
+    assert!(printed.contains("primal-dual"), "{printed}");
+}
+
+#[test]
 fn the_minimum_of_mspd_is_the_unconstrained_one() {
     let world = World::new();
     // The classes are separable, but only by weights far outside the ball of radius 5.

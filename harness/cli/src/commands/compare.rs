@@ -124,7 +124,20 @@ fn as_json(comparison: &Comparison) -> Value {
         })
     });
     value["Estimates"] = estimates.collect();
+    value["Answers"] = answers_json(comparison).into();
     value
+}
+
+fn answers_json(comparison: &Comparison) -> Vec<Value> {
+    let mut rows = Vec::new();
+    for (paper, [before, now]) in &comparison.answers {
+        for (run, answers) in [(&comparison.was, before), (&comparison.is, now)] {
+            for answer in answers {
+                rows.push(json!({ "paper": paper, "run": run, "answer": answer }));
+            }
+        }
+    }
+    rows
 }
 
 /// Formats a field of a table.
@@ -142,7 +155,7 @@ fn field(value: &Value) -> String {
     }
 }
 
-/// Formats a comparison: the results of sweeps, the changed verdicts and estimates, and then the details.
+/// Formats a comparison: the answers, the results of sweeps, the changed verdicts and estimates, and then the details.
 fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
     let Comparison {
         was,
@@ -165,6 +178,7 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
         text.push('\n');
     }
 
+    text += &answers_text(comparison, markdown);
     text += &sweeps_text(comparison, markdown, verbose);
     text += &differences_text(comparison, markdown, verbose);
 
@@ -192,10 +206,46 @@ fn paragraph(text: &str, markdown: bool) -> String {
     }
 }
 
+/// Formats both runs' answers about the user's table.
+fn answers_text(comparison: &Comparison, markdown: bool) -> String {
+    let mut text = String::new();
+    for (paper, [before, now]) in &comparison.answers {
+        let mut rows = vec![vec!["run".to_owned(), "answer".to_owned()]];
+        for (run, answers) in [(&comparison.was, before), (&comparison.is, now)] {
+            if answers.is_empty() {
+                rows.push(vec![run.clone(), "This report has no answer.".to_owned()]);
+            }
+            for answer in answers {
+                rows.push(vec![run.clone(), answer.clone()]);
+            }
+        }
+
+        let style = if markdown {
+            Style::Markdown
+        } else {
+            Style::Terminal
+        };
+        text += &section(&format!("{paper} on your table"), rows, style);
+    }
+    text
+}
+
 /// Formats the table of each swept experiment, with the rows of both runs.
 fn sweeps_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
     let mut text = String::new();
     for (paper, tables) in &comparison.sweeps {
+        // As in `run`, answers replace the tables, which hold the whole tuning grid.
+        let has_both_answers = comparison
+            .answers
+            .get(paper)
+            .is_some_and(|[before, now]| !before.is_empty() && !now.is_empty());
+        if has_both_answers && !verbose && !tables.is_empty() {
+            let hint = format!("--verbose adds the results of {paper} at every setting.");
+            text += &paragraph(&hint, markdown);
+            text.push('\n');
+            continue;
+        }
+
         let (shown, others) = sweep::split(tables, verbose || markdown);
         for table in shown {
             let title = format!("{paper}/{}", table.experiment);

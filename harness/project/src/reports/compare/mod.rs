@@ -1,10 +1,11 @@
 //! Compares sets of reports.
 
+mod answers;
 mod estimates;
 mod regressions;
 mod side;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use harness_core::Size;
@@ -36,6 +37,9 @@ pub struct Comparison {
     pub only_is: Vec<String>,
     /// What got worse.
     pub regressions: Regressions,
+    /// The answers about the user's table in the baseline and in the other set, for each paper that has any.
+    #[doc(hidden)]
+    pub answers: BTreeMap<String, [Vec<String>; 2]>,
     /// The table of each swept experiment with the rows of both sets, by paper.
     #[doc(hidden)]
     pub sweeps: Vec<(String, Vec<SweepTable>)>,
@@ -81,12 +85,21 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         Some((pair.paper.clone(), SweepTable::of_pair([was, is])))
     });
 
+    let mut answers = BTreeMap::new();
+    for (pair, [was, is]) in pairs.iter().zip(&keys) {
+        let both = [one.answers[was].clone(), other.answers[is].clone()];
+        if both.iter().any(|paragraphs| !paragraphs.is_empty()) {
+            answers.insert(pair.paper.clone(), both);
+        }
+    }
+
     let only_was = one.papers_missing_from(other);
     Comparison {
         was: one.label.clone(),
         is: other.label.clone(),
         reports: pairs.len(),
         tables: differences(&pairs),
+        answers,
         sweeps: sweeps.collect(),
         estimates: estimates.collect(),
         inputs: changed_inputs(one, other, &keys),

@@ -8,6 +8,7 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_report::{Compared, Report};
 
+use super::answers;
 use crate::error::usage_error;
 use crate::project::Project;
 use crate::project::git;
@@ -29,6 +30,8 @@ pub(super) struct ReportSet {
     pub(super) reports: BTreeMap<Key, Compared>,
     /// The `claims.json` of each report.
     pub(super) claims: BTreeMap<Key, serde_json::Value>,
+    /// Each report's answers about the user's table.
+    pub(super) answers: BTreeMap<Key, Vec<String>>,
     /// The inputs of each report, where they are known.
     pub(super) inputs: BTreeMap<Key, Inputs>,
     /// The record of each report that is no variant.
@@ -53,6 +56,7 @@ impl ReportSet {
             label: name.to_owned(),
             reports: BTreeMap::new(),
             claims: BTreeMap::new(),
+            answers: BTreeMap::new(),
             inputs: BTreeMap::new(),
             records: BTreeMap::new(),
         };
@@ -124,6 +128,7 @@ impl ReportSet {
         }
 
         self.reports.insert(key.clone(), report);
+        self.answers.insert(key.clone(), answers::read(folder));
         self.claims.insert(key, claims);
     }
 

@@ -79,17 +79,21 @@ impl Observer for TerminalObserver {
             purpose,
             ..
         } = *batch;
+
+        let is_quiet = self.quiet || (self.json && !is_progress_requested());
         let mode = match purpose {
             Purpose::Shard if !self.quiet => ProgressMode::Lines,
             Purpose::Shard | Purpose::Read | Purpose::Smoke => ProgressMode::Silent,
-            _ => ProgressMode::choose(self.quiet || self.json && !is_progress_requested()),
+            _ => ProgressMode::choose(is_quiet),
         };
+
         // This installs the stop guard before anything is printed, so an early Ctrl-C still reports progress.
         let mut display = ProgressDisplay::new(mode);
         let misses = plan.misses().count();
-        if purpose == Purpose::Shard || purpose == Purpose::Run && misses > 0 {
+        if purpose == Purpose::Shard || (purpose == Purpose::Run && misses > 0) {
             display.status_file = StatusFile::create(batch.store);
         }
+
         if matches!(purpose, Purpose::Run | Purpose::Shard | Purpose::Verify) {
             display.print(&plan_text(
                 plan.jobs().len(),
@@ -105,22 +109,31 @@ impl Observer for TerminalObserver {
                 display.print(RUN_LESS);
             }
         }
-        batch.notes.iter().for_each(|note| display.print(note));
+        for note in batch.notes {
+            display.print(note);
+        }
+
         if purpose != Purpose::Stability {
-            let mut papers: BTreeMap<&str, (usize, Option<Duration>)> = BTreeMap::new();
-            for job in plan.misses() {
-                let paper = papers.entry(&job.cell.paper);
-                let paper = paper.or_insert((0, Some(Duration::ZERO)));
-                paper.0 += 1;
-                // A single cell without an estimate may take as long as all the others.
-                paper.1 = paper.1.zip(job.estimate).map(|(sum, next)| sum + next);
-            }
-            for (slug, (cells, expected)) in papers {
+            for (slug, (cells, expected)) in pending_by_paper(batch) {
                 display.start(slug, cells, expected, jobs);
             }
         }
         Box::new(display)
     }
+}
+
+/// Returns the number of cells that each paper has to run, and their expected CPU time.
+fn pending_by_paper<'a>(batch: &'a Batch<'_, '_>) -> BTreeMap<&'a str, (usize, Option<Duration>)> {
+    let mut papers = BTreeMap::new();
+    for job in batch.plan.misses() {
+        let (cells, expected) = papers
+            .entry(job.cell.paper.as_str())
+            .or_insert((0, Some(Duration::ZERO)));
+        *cells += 1;
+        // A single cell without an estimate may take as long as all the others.
+        *expected = expected.zip(job.estimate).map(|(sum, next)| sum + next);
+    }
+    papers
 }
 
 /// Shows the progress and the failures of one batch.
@@ -178,6 +191,7 @@ fn remaining(papers: &BTreeMap<String, PaperProgress>) -> Option<Duration> {
         };
         return Some((expected.saturating_sub(so_far) / threads).mul_f64(slowdown));
     }
+
     let elapsed = papers().map(|paper| paper.started.elapsed()).max()?;
     let total: usize = papers()
         .map(|paper| paper.total.saturating_sub(paper.skipped))
@@ -234,6 +248,7 @@ impl ProgressDisplay {
             threads: u32::try_from(threads.max(1)).unwrap_or(u32::MAX),
             started: now(),
         };
+
         if let Ok(mut papers) = self.papers.lock() {
             papers.insert(slug.to_owned(), progress);
             let remaining = remaining(&papers);
@@ -261,6 +276,7 @@ impl ProgressDisplay {
                 paper.cpu_time += finished.duration;
             }
         }
+
         self.write_status(&papers);
         let remaining = remaining(&papers);
         let Some(paper) = papers.get_mut(slug) else {
@@ -291,14 +307,16 @@ impl ProgressDisplay {
             return;
         }
         *last_printed = now();
-        let name = papers.keys().next().filter(|_| papers.len() == 1);
-        let left = remaining.filter(|_| done < total);
-        let left = left.map(|time| format!(", about {} left", approximate_time(time)));
-        self.print(&format!(
-            "{}: {done}/{total} cells{}",
-            name.map_or("total", String::as_str),
-            left.unwrap_or_default()
-        ));
+
+        let name = match papers.keys().next() {
+            Some(slug) if papers.len() == 1 => slug.as_str(),
+            _ => "total",
+        };
+        let time_left = match remaining {
+            Some(time) if done < total => format!(", about {} left", approximate_time(time)),
+            _ => String::new(),
+        };
+        self.print(&format!("{name}: {done}/{total} cells{time_left}"));
     }
 
     /// Updates the status file unless it is recent.
@@ -406,12 +424,14 @@ pub(crate) fn plan_text(
     } else {
         ""
     };
+
     let time = match (misses, unknown) {
         (0, _) => String::new(),
         (_, 0) => format!(", about {wall} on {threads}{qualifier}"),
         (_, n) if n == misses || estimate.cpu.is_zero() => ", no time estimate yet".to_owned(),
         (_, n) => format!(", at least {wall} on {threads} ({n} never timed){qualifier}"),
     };
+
     let cells = count(total, "cell");
     let mut lines = vec![format!(
         "{cells}: {} cached, {misses} to run{time}",

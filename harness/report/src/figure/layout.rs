@@ -261,7 +261,7 @@ impl PanelAxes<'_> {
 
 impl Plot {
     /// Returns whether the figure shows a plane, whose angles must be kept.
-    fn has_equal_scales(&self) -> bool {
+    pub(super) fn has_equal_scales(&self) -> bool {
         let is_linear = !self.x_log && !self.y_log;
         is_linear
             && self.panels.len() == 1

@@ -139,6 +139,8 @@ impl<'a> FactsBuilder<'a> {
         Ok(builder)
     }
 
+    /// Computes separate digests of a paper's own crate, its local dependencies and its external
+    /// ones.
     fn paper(&mut self, paper: &'a Package) -> Result<PaperSources, BuildError> {
         let dependencies = self.transitive_dependencies(paper)?;
 

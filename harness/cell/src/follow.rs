@@ -110,6 +110,8 @@ struct StepLoop<'w, 'a, S> {
 }
 
 impl<S> StepLoop<'_, '_, S> {
+    /// Advances to each remaining checkpoint and records its metrics, unless a step ends the run.
+    /// At a checkpoint, `save` follows the recording, so that a resumed run can skip it.
     fn run<R: AfterStep, M: AsRef<[(&'static str, f64)]>>(
         &mut self,
         mut step: impl FnMut(&mut Self) -> R,

@@ -3,8 +3,8 @@
 /// Short options without a value, which can be combined in one word.
 const FLAGS: &str = "HOQVWhksuv";
 
-/// Removes an option and returns the remaining words and its last value. For `--array`, it accepts `-a
-/// 1-4`, `-a1-4`, `-Ha1-4`, `--array=1-4`, `--array 1-4` and prefixes such as `--arr=1-4`.
+/// Removes an option and returns the remaining words and its last value. For `--array`, it accepts
+/// `-a 1-4`, `-a1-4`, `-Ha1-4`, `--array=1-4`, `--array 1-4` and prefixes such as `--arr=1-4`.
 pub(super) fn take_option(
     words: &[String],
     letter: char,

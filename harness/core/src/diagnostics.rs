@@ -183,6 +183,8 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
+    /// Converts a problem's byte span into a line, a column and an excerpt of its first line. Lines
+    /// and columns start at 1, and columns count characters.
     fn new(file: &str, text: &str, problem: Problem) -> Self {
         let start = text.floor_char_boundary(problem.span.start);
         let end = text.floor_char_boundary(problem.span.end.max(start));

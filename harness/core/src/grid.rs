@@ -40,6 +40,7 @@ pub(crate) fn has(point: &Axes, values: &Axes) -> bool {
 }
 
 /// Returns all cells of a paper at one size, sorted, including those that only a control reads.
+/// An experiment whose dataset needs a larger size has no cells.
 pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     let mut all = BTreeSet::new();
     for experiment in &manifest.experiments {
@@ -71,6 +72,7 @@ pub fn count_points(experiment: &ExperimentSpec, size: Size) -> u64 {
 }
 
 /// Counts the cells of the experiments' grids without building them. Controls are not included.
+/// For imported results, returns the number of imported runs.
 pub fn count(manifest: &Manifest, size: Size) -> u64 {
     if let Some(runs) = Replicates::new(manifest).imported() {
         return runs;

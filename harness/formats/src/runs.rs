@@ -152,6 +152,7 @@ fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>
     table(columns)
 }
 
+/// Returns one row per recorded number. A scalar has no step.
 fn values(runs: &[Run]) -> DataFrame {
     let mut cells: Vec<String> = Vec::new();
     let mut experiments: Vec<&str> = Vec::new();

@@ -115,6 +115,7 @@ pub fn render_folder(
     render_pages(input, &Trend::read(folder)?, &summary, core, &histories)
 }
 
+/// Renders the pages and charts. The machine's limits all come from one processor.
 fn render_pages(
     input: &Input<'_>,
     trend: &Trend,

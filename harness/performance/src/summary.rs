@@ -133,6 +133,7 @@ fn form_ratio(history: &PaperHistory<'_>) -> Option<Vec<f64>> {
 }
 
 impl<'a> PaperRow<'a> {
+    /// Summarises a paper's timings on `cpu`, ignoring those from other processors.
     fn new(
         input: &Input<'a>,
         peers: &[Compared<'a>],

@@ -76,6 +76,8 @@ pub struct Flips {
 }
 
 impl Flips {
+    /// Counts the seeds whose verdict differs from the committed one, and finds the part that most
+    /// often changes between met and not met under those seeds.
     fn new(committed: &Finding, per_seed: &[&Finding], size: Size) -> Self {
         let others: Vec<_> = per_seed
             .iter()

@@ -105,8 +105,9 @@ fn labels(table: &[Event<'_>]) -> Vec<String> {
         }
     }
 
-    let is_sign = names.first().is_some_and(String::is_empty);
-    let unlabelled = 1 + usize::from(is_sign);
+    // The column that names the row needs no label. An untitled column of symbols may precede it.
+    let starts_untitled = names.first().is_some_and(String::is_empty);
+    let unlabelled = 1 + usize::from(starts_untitled);
     names.iter_mut().take(unlabelled).for_each(String::clear);
     names
 }

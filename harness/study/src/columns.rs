@@ -341,6 +341,8 @@ impl Columns {
         &mut self.all[index]
     }
 
+    /// Parses JSON or delimited text. Only the wanted columns are filled, except in an exported
+    /// chart, which is read whole and unpivoted.
     fn text(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
         let text = kit_files::text::decode(bytes, &Options::default())?.text;
         if json::is_json(&text) {

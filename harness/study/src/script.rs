@@ -164,6 +164,8 @@ fn version_digest(
 }
 
 impl Script {
+    /// Lists the script's folder, without the study's own files, and computes the digests that
+    /// identify the script's version.
     pub(super) fn open(
         slug: &'static str,
         home: &Path,

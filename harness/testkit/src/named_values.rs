@@ -63,6 +63,8 @@ pub fn named_values_run(papers: &[&Paper], declared: &[Identical]) {
     assert!(compared > 0, "no axis has two named values");
 }
 
+/// Compares the results of each pair of named values of an axis. A pair is a fault if its
+/// results are identical at both the smoke and the quick size and it is not `declared`.
 fn check_paper(paper: &Paper, declared: &[Identical]) -> Findings {
     let manifest = valid_manifest(paper);
     let [smoke, quick] = [Size::Smoke, Size::Quick].map(|size| points(paper, &manifest, size));

@@ -109,22 +109,23 @@ impl Experiment for PaperRegression {
         let initial_loss = problem.gradient(&point, &order, &mut gradient);
         let initial_norm = dot(&gradient, &gradient).sqrt();
 
+        // `self.start` is the initial accumulator b₀, whereas `problem.start` is the point x₀.
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         for step in 0..*self.steps {
             cell.check_stop()?;
             if batch < order.len() {
                 select_front(&mut rng, &mut order, batch);
             }
-            let square = vectorised_call(
+            let squared_norm = vectorised_call(
                 #[inline(always)]
                 || {
                     problem.gradient(&point, &order[..batch], &mut gradient);
-                    let square = dot(&gradient, &gradient);
-                    descent.step(&mut point, &gradient, square);
-                    square
+                    let squared_norm = dot(&gradient, &gradient);
+                    descent.step(&mut point, &gradient, squared_norm);
+                    squared_norm
                 },
             );
-            if square.is_nan() || square >= DIVERGED {
+            if squared_norm.is_nan() || squared_norm >= DIVERGED {
                 return Ok(Outcome::Diverged { step });
             }
         }

@@ -32,7 +32,7 @@ impl Asng {
     pub fn new(categories: &[usize], seed: u64) -> Self {
         let widest = categories.iter().copied().max().unwrap_or_default();
         assert!(
-            widest > 0 && categories.iter().all(|count| *count >= 2),
+            !categories.is_empty() && categories.iter().all(|count| *count >= 2),
             "expected at least one variable, each with at least two categories"
         );
 
@@ -69,7 +69,8 @@ impl Asng {
             .collect()
     }
 
-    /// Returns one variable's entries of a feature matrix. They occupy the last rows of its column.
+    /// Returns one variable's entries of `features`, a row-major matrix with one column per variable.
+    /// They occupy the last rows of its column.
     fn column(&self, features: &[f64], variable: usize) -> impl Iterator<Item = f64> {
         let variables = self.categories.len();
         let unused_rows = features.len() / variables - self.categories[variable];

@@ -149,6 +149,8 @@ pub(crate) struct Baseline {
 }
 
 impl Baselines {
+    /// Draws a problem, tunes plain gradient descent on it, and measures over how many decades of
+    /// learning rates it needs at most `FACTOR` times the tuned number of steps.
     fn draw(&self, rng: &mut impl Rng) -> Baseline {
         let dimension = self.dimension.size();
         let condition = *self.condition;
@@ -228,6 +230,8 @@ struct Window {
 }
 
 impl FastRateWindows {
+    /// Measures the width, in decades, of the set of learning rates that reach the tolerance within
+    /// `FACTOR` times the baseline's steps.
     fn window(&self, baseline: &Baseline) -> Window {
         let problem = &baseline.problem;
         let omega = problem.omega(*self.start_scale);

@@ -122,6 +122,8 @@ struct Federation<'a> {
 }
 
 impl<'a> Federation<'a> {
+    /// Partitions the images into equal consecutive blocks, one per client, and drops the
+    /// remainder.
     fn new(problem: &'a Problem, clients: usize, channel: Channel, rng: ChaCha8Rng) -> Self {
         let Problem {
             network,

@@ -80,6 +80,8 @@ impl Experiment for QuadratureError {
 }
 
 impl QuadratureError {
+    /// Records the distance between the estimated density and the exact density of the same probe.
+    /// The Chebyshev method scores the better of its plain and damped estimates.
     fn record_errors(&self, cell: &CellContext<'_>, spectrum: &Spectrum) -> CellResult {
         let width = spectrum.authors_width();
         let grid = Grid::around(spectrum.extreme_eigenvalues(), width);

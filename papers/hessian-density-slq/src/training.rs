@@ -51,7 +51,7 @@ impl Inputs {
 /// Returns the width h for which two hidden layers and d inputs give n = h² + (d + 12)h + 10
 /// parameters, if there is one.
 pub fn hidden_width(inputs: usize, parameters: usize) -> Option<usize> {
-    let count = |hidden: usize| hidden * hidden + (inputs + 12) * hidden + CLASSES;
+    let count = |hidden: usize| hidden * hidden + (inputs + CLASSES + 2) * hidden + CLASSES;
     (1..=parameters)
         .find(|hidden| count(*hidden) >= parameters)
         .filter(|hidden| count(*hidden) == parameters)

@@ -168,6 +168,8 @@ impl Experiment for MnistNetwork {
 }
 
 impl MnistNetwork {
+    /// Records the greedy estimate at the chosen rank and at half of it, the estimate without a
+    /// search, and the largest residual of the layers' truncated decompositions.
     fn record_bounds(
         &self,
         cell: &CellContext<'_>,

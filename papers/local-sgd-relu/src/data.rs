@@ -20,7 +20,7 @@ pub struct Points<T> {
 }
 
 impl<T: Real> Points<T> {
-    /// Draws uniform points. The first half is labelled 1 and the second half −1.
+    /// Draws `count` uniform points. The first half is labelled 1 and the second half −1.
     pub fn shards(count: usize, dimension: usize, rng: &mut impl Rng) -> Self {
         let mut inputs = normal_vector(rng, 1.0, count * dimension);
         unit_rows(&mut inputs, dimension);
@@ -28,7 +28,7 @@ impl<T: Real> Points<T> {
         Self::new(dimension, &inputs, (0..count).map(label))
     }
 
-    /// Draws pairs of points with opposite labels, `angle` apart around uniform centres. If
+    /// Draws `count` pairs of points with opposite labels, `angle` apart around uniform centres. If
     /// `together` is true, each pair is adjacent; otherwise all points labelled 1 come first.
     pub fn pairs(
         count: usize,
@@ -83,12 +83,12 @@ fn draw_pair(dimension: usize, angle: f64, rng: &mut impl Rng) -> [(f64, Vec<f64
     })
 }
 
-/// Partitions the examples into equal consecutive blocks, one per client.
+/// Partitions the examples into equal consecutive blocks, one per client, and drops the remainder.
 pub fn deal<T: Real>(all: Examples<'_, T>, clients: usize) -> Vec<Examples<'_, T>> {
-    let rows = all.rows() / clients;
+    let per_client = all.rows() / clients;
     (0..clients)
         .map(|client| {
-            let rows = client * rows..(client + 1) * rows;
+            let rows = client * per_client..(client + 1) * per_client;
             Examples {
                 width: all.width,
                 inputs: &all.inputs[rows.start * all.width..rows.end * all.width],

@@ -206,6 +206,8 @@ fn load_group<T: Real>(
 }
 
 impl<T: Real> TrainingState<T> {
+    /// Packs the inputs and weights into blocks of `8 * GROUPS` coordinates, and computes the
+    /// initial residuals.
     fn new(descent: Descent, samples: &Samples, start: &[Weights], a: &[f64]) -> Self {
         let (n, d) = (samples.targets.len(), samples.dimension());
         let blocks = d.div_ceil(8 * GROUPS);

@@ -30,6 +30,8 @@ struct TightestBound {
 }
 
 impl TightestBound {
+    /// Measures the constants of the bound error ≤ C · (1 − c/√κ)ᵗ along one run: the smallest C ≥
+    /// 1 for c = `RATE_CONSTANT`, and the largest c for C = `BOUND_CONSTANT`.
     fn run(
         cell: &CellContext<'_>,
         initial: &InitialisedNetwork,

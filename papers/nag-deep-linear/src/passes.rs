@@ -118,6 +118,8 @@ fn backward_all<const N: usize>(
     }
 }
 
+/// Backpropagates `N` examples through a layer, one row of weights at a time. Both `upstream`
+/// and the result, `next`, hold one row per example.
 #[inline(always)]
 fn backward_rows<const N: usize>(
     method: Method,

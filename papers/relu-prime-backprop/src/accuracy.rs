@@ -133,6 +133,8 @@ impl TrainingSetup {
         }
     }
 
+    /// Trains on `images[0]` in the given arithmetic and tests on `images[1]`. Returns `None` if a
+    /// final parameter is not finite.
     fn train_in<A: Arithmetic>(
         self,
         arithmetic: A,

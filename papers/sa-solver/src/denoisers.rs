@@ -246,6 +246,8 @@ impl Gaussians {
         self.variant_variances(SolverVariant::Plain, sampler, grid, steps)
     }
 
+    /// Returns `[sampled variance, target variance]` for each coordinate. The output is linear in
+    /// the initial point and the noise, so its variance is the sum of the squared coefficients.
     fn variant_variances(
         &self,
         mode: SolverVariant,

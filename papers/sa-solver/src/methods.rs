@@ -92,6 +92,8 @@ impl Sampler {
         self.sample_variant(SolverVariant::Plain, grid, steps, denoiser, fill_normal, x);
     }
 
+    /// Runs the chosen solver on `x` in place. Heun's method evaluates the denoiser twice per step,
+    /// so it takes half as many steps, rounded up.
     pub(crate) fn sample_variant(
         &self,
         mode: SolverVariant,

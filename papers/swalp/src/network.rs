@@ -214,6 +214,8 @@ impl Shared for TrainedNetwork {
 }
 
 impl TrainedNetwork {
+    /// Trains a network and returns `[test error in percent, test loss]`, first for the averaged
+    /// weights and then for the last iterate.
     fn scores<T: Number>(&self, setup: &Setup<'_, '_>) -> Result<[[f64; 2]; 2], CellError> {
         let mut initial_rng = setup.stream("instance")?;
         let images = digits(setup.dataset("digits")?, TRAINING_ROWS, &mut initial_rng);

@@ -41,6 +41,8 @@ impl Words {
         &self.buffer[self.taken - count..self.taken]
     }
 
+    /// Replaces the buffer's contents with at least `count` words from `LANES` interleaved
+    /// xoshiro128+ generators, which advance `PART` at a time.
     #[inline(never)]
     fn refill(&mut self, count: usize) {
         self.taken = 0;

@@ -91,6 +91,8 @@ impl Experiment for NetworkTraining {
 }
 
 impl NetworkTraining {
+    /// Trains one network per problem with a linearly decaying learning rate. Records the geometric
+    /// means of the loss and test error, and the arithmetic mean of the horizon.
     fn train<T: Real>(&self, cell: &CellContext<'_>) -> CellResult {
         let epochs = cell.last_step();
         let problems = *self.problems as f64;

@@ -159,6 +159,8 @@ impl LearningRateSweep {
         Ok(Instance { data, start, order })
     }
 
+    /// Measures the mean test accuracy of the same networks at successively doubled learning rates.
+    /// The first entry, at rate 0, is that of the untrained networks.
     fn run<const CLASSES: usize>(&self, setup: &Setup<'_, '_>) -> Result<SweepResults, CellError> {
         let width = self.width();
         let batch = self.batch();

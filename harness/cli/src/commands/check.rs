@@ -30,6 +30,7 @@ pub(crate) fn check(session: &Session, arguments: &CheckArguments) -> Result<Sta
     check_papers(session, &papers, arguments)
 }
 
+/// Checks the papers and prints a summary. Only problems affect the status; warnings do not.
 fn check_papers(session: &Session, slugs: &[String], arguments: &CheckArguments) -> Result<Status> {
     let project = session.project()?;
     if arguments.fix {

@@ -35,6 +35,8 @@ pub(crate) fn data(session: &Session, command: &DataCommand) -> Result<Status> {
     }
 }
 
+/// Prints the state of each dataset. A damaged one gives `Status::Difference`; an absent one
+/// does not.
 fn list(session: &Session, datasets: &Datasets) -> Result<Status> {
     let mut status = Status::Success;
     let mut rows = vec![

@@ -297,6 +297,7 @@ fn rerun_command(project: &Project, slug: &str, cell: &Cell, size: Size) -> Stri
     )
 }
 
+/// Prints a cell's parameters, its random streams and the command that reruns it.
 fn show_cell(
     session: &Session,
     manifest: &Manifest,

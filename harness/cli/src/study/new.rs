@@ -82,6 +82,8 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     Ok(Status::Success)
 }
 
+/// Drafts a study's manifest from its command. Every placeholder other than `{seed}` and
+/// `{out}` becomes an axis.
 fn draft_from_script(command: &str, results: Option<&str>) -> Result<Draft> {
     let words =
         Study::split(command).or_else(|problem| usage_error(format!("--command: {problem}")))?;

@@ -113,6 +113,8 @@ impl Part {
         }
     }
 
+    /// Judges the mean by its confidence intervals. A `None` counts as the worst value for the
+    /// criterion.
     fn mean(self, numbers: &[Option<f64>], levels: Levels) -> Self {
         let criterion = &self.criterion;
         let [worst, _] = worst_values(criterion);

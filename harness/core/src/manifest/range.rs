@@ -40,6 +40,8 @@ pub(super) fn values(node: Node<'_>) -> Option<Vec<Value>> {
     Some(values)
 }
 
+/// Expands a `log` range into the rounded values low · 10^(i · step), where `per-decade` or
+/// `points` sets the step. Reports an invalid range and returns `None`.
 fn logarithmic(table: &Table<'_>, limits: Node<'_>) -> Option<Vec<f64>> {
     let (low, high) = read_interval(limits)?;
     if low <= 0.0 {

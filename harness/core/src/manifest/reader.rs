@@ -231,7 +231,8 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Returns the one key of `keys` that is present, and reports none or several.
+    /// Returns the one key of `keys` that a test gives, and reports none or several. `what` names the
+    /// kind of key, and `several` is the note that is shown if there is more than one.
     pub(super) fn one_of(&self, keys: &[&str], what: &str, several: &str) -> Option<Node<'a>> {
         let given: Vec<Node<'a>> = keys.iter().filter_map(|key| self.get(key)).collect();
         let [first, rest @ ..] = given.as_slice() else {

@@ -259,6 +259,7 @@ fn window(table: &Table<'_>) -> Option<(f64, f64)> {
     Some((low, high))
 }
 
+/// Reads a slope over the axis that `over` names or, without that key, over the steps of a run.
 fn slope(table: &Table<'_>) -> Statistic {
     let x_log = scale(table, "x-scale");
     let y_log = scale(table, "y-scale");

@@ -177,6 +177,8 @@ impl<'a> RefreshPlan<'a> {
     }
 }
 
+/// Chooses how much to rerun after `changes`. Rerunning only some experiments needs a committed
+/// report, and is not possible for a race or a study.
 fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> Result<Rerun> {
     let slug = paper.slug();
     if changes

@@ -173,6 +173,8 @@ impl Options {
             || !preparation.classes.is_empty()
     }
 
+    /// Applies one `option=value`. The options `categorical`, `class` and `without` accumulate
+    /// their values when they are repeated.
     fn set(&mut self, option: &str, value: &str) -> Result<(), String> {
         let invalid = |allowed: &str| format!("`{option}={value}`: expected {allowed}");
         let boolean = || match value {

@@ -119,6 +119,7 @@ struct Array<'a> {
 }
 
 impl<'a> Array<'a> {
+    /// Parses a `.npy` file. The first dimension gives the rows, and the others are flattened.
     fn parse(bytes: &'a [u8]) -> Result<Self, String> {
         let damaged = || format!("is damaged; {REMEDY}");
         let (header, data) = split_header(bytes).ok_or_else(damaged)?;

@@ -68,6 +68,8 @@ pub(super) fn record_inputs(
     Ok(())
 }
 
+/// Collects what a run depends on: its options, code, toolchain, files and manifest. Edited
+/// files are recorded only for a variant.
 fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<Inputs> {
     let slug = work.paper.slug;
     // These two are no options that a user types, and they hold local paths.

@@ -17,7 +17,8 @@ pub(crate) fn replace_value(manifest: &mut Manifest, size: Size, axis: &str, tex
     value
 }
 
-/// Makes the script receive a value as it was `typed`, unless that is how reports show a value of the manifest.
+/// Records that the script must receive `value` as it was `typed`. If the text could have been
+/// pasted from a report, the manifest's spelling is kept, so that the existing runs are found.
 fn record_spelling(study: &mut Study, axis: &str, value: &Value, typed: &str) {
     let Some(field) = study.axes.iter_mut().find(|field| field.name == axis) else {
         return;
@@ -40,7 +41,7 @@ fn record_spelling(study: &mut Study, axis: &str, value: &Value, typed: &str) {
     }
 }
 
-/// Parses a value of `--case`. One that other cases have too keeps their spelling.
+/// Parses a value of `--case`. If the manifest already has the value, its spelling is kept.
 pub(crate) fn add_value(manifest: &mut Manifest, size: Size, axis: &str, text: &str) -> Value {
     let known = known_values(manifest, size, axis);
     match parse(&known, text) {

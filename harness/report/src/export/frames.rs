@@ -33,6 +33,7 @@ impl Results<'_> {
         frames
     }
 
+    /// Returns one row per point of each figure, with its series and panel decoded into axes.
     fn figures_frame(&self) -> DataFrame {
         let mut points = Vec::new();
         let mut positions = Vec::new();

@@ -105,6 +105,8 @@ impl Scale {
         ticks
     }
 
+    /// Returns ticks at the powers of ten, and at their multiples if there are few decades. A
+    /// narrow range with fewer than two powers gets linear ticks.
     fn log_ticks(&self, max_labels: usize) -> Vec<Tick> {
         let (low, high) = self.range;
         let first = libm::floor(low) as i32;

@@ -385,6 +385,7 @@ pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
     describe_decision(&Model::new(manifest), claim, finding)
 }
 
+/// Explains a verdict by its deciding measurement and criterion.
 fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
     let part = match finding.deciding(claim) {

@@ -116,6 +116,8 @@ struct Draft {
 }
 
 impl Draft {
+    /// Plots the best `MAX_SERIES` methods. Returns `None` if the race's experiment is missing or a
+    /// series belongs to none of those methods.
     fn draw(mut self, board: &Leaderboard<'_>) -> Option<RaceFigure> {
         let shown = &board.standings[..board.standings.len().min(MAX_SERIES)];
         if shown.len() < board.standings.len() {
@@ -185,6 +187,8 @@ fn series(method: &str) -> String {
     encode(&Axes::new().with("method", method))
 }
 
+/// Drafts the curves for one budget: the validation loss if it was recorded, and otherwise the
+/// relative error on logarithmic axes.
 fn convergence(board: &Leaderboard<'_>, budget: u64, rows: &[FigureRow]) -> Draft {
     let unit = unit(&board.manifest);
     let has_loss = rows.iter().any(|row| row.metric == LOSS);

@@ -89,6 +89,8 @@ impl<'a> Leaderboard<'a> {
         Self::with_model(results.manifest.for_copy(results.manifest), results)
     }
 
+    /// Ranks and compares the methods. Returns `None` if the manifest is not a race, or if the
+    /// results of its cells are incomplete. Controls are ignored.
     fn with_model(manifest: Model<'a>, results: &Results<'_>) -> Option<Self> {
         let race = manifest.race()?.clone();
         let report = &results.report;

@@ -75,6 +75,8 @@ impl Grid {
         (grid.tasks.len() > 1).then_some(grid)
     }
 
+    /// Sorts the methods by mean rank. Only those with results on more than half of the tasks are
+    /// ranked, on the tasks that they share. With fewer than two of either, nothing is ranked.
     fn rank(&mut self) {
         let directions: BTreeMap<&Value, bool> = self
             .tasks

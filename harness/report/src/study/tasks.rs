@@ -199,6 +199,7 @@ impl Tasks {
         Exhibit::new("iqm", caption, Content::Sketch(chart.sketch()))
     }
 
+    /// Plots the performance profiles, or returns `None` if the report has none.
     fn profiles(&self, study: &Study, results: &TypedResults<'_>) -> Option<Exhibit> {
         let manifest = results.manifest;
         let rows = results.report.figures.get(PROFILES)?;

@@ -52,6 +52,8 @@ impl SweepTable {
             .collect()
     }
 
+    /// Joins the reports' rows for one experiment and keeps the axes that vary. Returns `None` if
+    /// there is no report, or if one has none of the `metrics`.
     pub(super) fn new(
         experiment: &str,
         sides: &[(&str, &Report)],

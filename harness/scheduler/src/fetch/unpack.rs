@@ -72,6 +72,7 @@ fn unpack_tar(meta: &Meta, packed: &[u8], limit: u64) -> Result<Files> {
     Ok(files)
 }
 
+/// Unpacks an archive in memory. `limit` bounds the total size of the unpacked files in bytes.
 fn unpack_zip(meta: &Meta, packed: &[u8], limit: u64) -> Result<Files> {
     let zip = ZipArchive::from_slice(packed)?;
 

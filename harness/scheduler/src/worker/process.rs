@@ -50,6 +50,8 @@ pub(super) struct Process {
 }
 
 impl Process {
+    /// Starts the command with two threads: one exchanges requests and answers, and the other
+    /// collects standard error.
     pub(super) fn start(command: &[String], folder: &Path) -> Result<Self, RequestError> {
         let failed = |error: io::Error| RequestError::Fatal(cannot_start(command, folder, &error));
         let mut prepared = prepared(command, folder);

@@ -78,6 +78,7 @@ impl Normalisation {
     }
 
     /// Turns the gradient of the outputs into that of u, and writes the gradient of the gains.
+    /// `sums` holds the column sums of `dy`, which are the gradient of the biases.
     fn backward(&self, gains: &[f32], sums: &[f32], gain_gradient: &mut [f32], dy: &mut [f32]) {
         let units = gains.len();
         let rows = (dy.len() / units) as f32;
@@ -121,7 +122,8 @@ impl Layer {
     pub(super) fn new([inputs, units]: [usize; 2], is_hidden: bool, rng: &mut impl Rng) -> Self {
         let limit = 1.0 / (inputs as f64).sqrt();
         // A hidden layer draws only its weights. Its biases start at 0 and its gains at 1.
-        let random_count = (inputs + usize::from(!is_hidden)) * units;
+        let random_biases = if is_hidden { 0 } else { units };
+        let random_count = inputs * units + random_biases;
         let draws = (0..random_count).map(|_| uniform(rng, -limit, limit) as f32);
         let mut parameters: Vec<f32> = draws.collect();
         if is_hidden {

@@ -67,6 +67,8 @@ impl<'a> Contrast<'a> {
         self.settings[index].label()
     }
 
+    /// Judges the difference between the best settings of the two sides. An undecided result gives
+    /// the obstacle to a decision or, if there is none, estimates the runs needed.
     pub(super) fn judge(&self) -> Comparison {
         let Question {
             empty,

@@ -91,12 +91,13 @@ pub(super) fn step(subject: Subject<'_>, select: &Selection, step: u64, location
     }
 }
 
-/// Reports a window in which some selected cell records fewer than `needed` steps at or after `min`.
+/// Reports a window in which some selected cell records fewer than `needed` steps at or after
+/// `first_step`. The ends of `window` are fractions of a run's last step.
 pub(super) fn window(
     subject: Subject<'_>,
     select: &Selection,
     window: (f64, f64),
-    min: u64,
+    first_step: u64,
     needed: usize,
     location: Node<'_>,
 ) {
@@ -108,7 +109,7 @@ pub(super) fn window(
     for (size, last_steps) in last_steps(subject, schedule, select) {
         let has_too_few = last_steps
             .into_iter()
-            .filter_map(|last| count_in_window(schedule, last, window, min))
+            .filter_map(|last| count_in_window(schedule, last, window, first_step))
             .any(|count| count < needed);
         if has_too_few {
             sizes.push(size);

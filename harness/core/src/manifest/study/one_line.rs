@@ -29,6 +29,7 @@ pub(in crate::manifest) fn test(
     let mut candidates = experiments
         .iter()
         .filter(|draft| named.as_ref().is_none_or(|name| *name == draft.spec.name));
+    // Exactly one experiment must match.
     let (Some(experiment), None) = (candidates.next(), candidates.next()) else {
         let names: Vec<&str> = experiments
             .iter()

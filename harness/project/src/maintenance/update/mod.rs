@@ -137,6 +137,8 @@ struct Update {
 }
 
 impl Update {
+    /// Plans which committed results to reuse. An experiment is stale if its setup changed or the
+    /// request names it; a changed key makes all experiments stale.
     fn new(project: &Project, request: &UpdateRequest) -> Result<Self> {
         project.require_own("update")?;
         let paper = project.parsed_one(&request.paper)?;

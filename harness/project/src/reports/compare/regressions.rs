@@ -57,6 +57,8 @@ impl Regressions {
         }
     }
 
+    /// Records a regression for each method whose score fell or whose runs are missing. A change of
+    /// scoring rules, or too few replicates, is recorded as undecided.
     fn add_scores(&mut self, race: &str, scores: &ScoreChanges) {
         self.compared += scores.changes.len();
         if scores.has_other_rules {

@@ -131,6 +131,8 @@ pub(super) fn of_run(run: &Run) -> Numbers {
     numbers
 }
 
+/// Collects the numbers of a report's measurements, figures and tables, each keyed by a
+/// description of where it appears.
 fn of_report(report: &Report) -> Numbers {
     let mut numbers = Numbers::new();
     for row in &report.measurements {

@@ -95,6 +95,8 @@ impl LinePlot {
         });
     }
 
+    /// Returns one figure per `PANELS_PER_FLOAT` panels. Its curves are thinned to share about
+    /// `POINTS_PER_FLOAT` points.
     pub(super) fn source(&self, label: &str) -> String {
         let plot = &self.plot;
         let x_ranges = horizontal(plot).per_panel;

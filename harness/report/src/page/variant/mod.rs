@@ -289,6 +289,7 @@ impl<'a> Page<'a> {
         }
     }
 
+    /// Returns the values that the page's template reads. Untested claims are listed separately.
     fn view(&self, origin: &Origin) -> Value {
         let Self {
             results, variant, ..

@@ -82,6 +82,8 @@ impl Wording<'_> {
             .collect()
     }
 
+    /// Describes the result of a group's first method, followed by the best baseline, the other
+    /// methods and any doubts.
     fn sentences(&self, group: &Group<'_>) -> Vec<String> {
         let Comparison { own, along, .. } = self.comparison;
         let method = &group.methods[0];

@@ -299,6 +299,8 @@ impl<'a> Sides<'a> {
             .min_by_key(|task| task.is_by_design)
     }
 
+    /// Raises a concern if the compared runs end at different steps. A difference that is by
+    /// design, or only in the number of printed values, gets at most a note.
     fn check_lengths(&self, result: &mut Comparison) {
         let Some(task) = self.uneven_task() else {
             return;

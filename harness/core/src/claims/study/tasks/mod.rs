@@ -71,6 +71,8 @@ fn compare_with_worst(
     })
 }
 
+/// Judges the tasks' pairs of scores on `scale`. If they have no ratios, a relative test cannot
+/// be judged, and a test on both scales uses only absolute differences.
 fn judge(
     question: &Question<'_>,
     pairs: &[[&Score; 2]],

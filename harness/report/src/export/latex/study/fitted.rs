@@ -28,6 +28,8 @@ pub(super) struct Fitted<'a> {
 }
 
 impl Fitted<'_> {
+    /// Returns the table's source, split into floats by columns and then into at most
+    /// `ROWS_PER_FLOAT` rows. Each float repeats the header.
     pub(super) fn source(&self, text: &str, label: &str) -> String {
         let widths: Vec<f64> = (0..self.rows[0].len())
             .map(|column| self.width(column))

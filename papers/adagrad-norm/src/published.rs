@@ -109,7 +109,7 @@ impl Experiment for PaperRegression {
         let initial_loss = problem.gradient(&point, &order, &mut gradient);
         let initial_norm = dot(&gradient, &gradient).sqrt();
 
-        // `self.start` is the initial accumulator b₀, whereas `problem.start` is the point x₀.
+        // `self.start` is b₀, whereas `problem.start` is the initial point x₀.
         let mut descent = Descent::new(self.method, *self.step_size, *self.start);
         for step in 0..*self.steps {
             cell.check_stop()?;

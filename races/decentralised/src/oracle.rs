@@ -94,6 +94,8 @@ impl<'a, 'b> MeteredOracle<'a, 'b> {
         Ok(worst_error(self.instance, answer))
     }
 
+    /// Adds the time of a query at `x` to the clock. Stops the run if it has been cancelled, if it
+    /// exceeds its budget, or if `x` is not finite.
     fn charge(&mut self, time: u64, x: &[f64]) -> Result<(), Stop> {
         (self.check_stop)()?;
         self.time_spent += time;

@@ -19,6 +19,9 @@ use crate::workloads::{Model, Problem, ProblemId, ProblemSetup, Split, Training}
 /// The value of [`names::RULES`] on the leaderboard. Raise it with any change that alters an unchanged entry's score.
 const RULES: f64 = 2.0;
 
+/// The factor by which the search moves a learning rate that comes from a smaller model.
+const TRANSFERRED_RATE_FACTOR: f64 = 2.0;
+
 /// One method on one problem and budget.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -35,7 +38,7 @@ pub(crate) struct RaceCell {
     trials: BoundedInt<1, 1000>,
     #[serde(default)]
     tuning: Tuning,
-    /// The scored runs of a replicate; 1 by default, and on a user's problem.
+    /// The number of scored runs per replicate, 1 by default. A user's problem always has one.
     runs: Option<BoundedInt<1, 1000>>,
     #[serde(default)]
     initialisation: Initialisation,
@@ -118,6 +121,7 @@ impl RaceCell {
     ) -> CellResult {
         let id = method.map_or(names::RECIPE, Method::id);
         let shared = cell.shared::<TuningSetup>()?;
+        // The margin is measured from a trivial predictor's loss, which is unknown for this model.
         cell.scalar("margin", f64::NAN)?;
         WorkloadContest::new(contest, workload, id, self.steps()).run(
             cell,
@@ -172,11 +176,15 @@ impl RaceCell {
 impl Experiment for RaceCell {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let problem = cell.shared::<ProblemSetup>()?;
+        // AdamW is the first baseline.
         let adamw = Method::Baseline(&Optimiser::ALL[0]);
-        let workload = problem.pytorch_model();
+        let pytorch_model = problem.pytorch_model();
+        let has_recipe = pytorch_model.is_some_and(|model| model.traits().has_recipe);
+
+        // `None` stands for the PyTorch model's own recipe, which has nothing to tune.
         let method = match &self.method {
             Competitor::Method(method) => Some(method),
-            _ if workload.is_some_and(|workload| workload.traits().has_recipe) => None,
+            Competitor::Reference | Competitor::Recipe if has_recipe => None,
             Competitor::Reference => Some(&adamw),
             Competitor::Recipe => return Err(no_recipe()),
         };
@@ -194,15 +202,17 @@ impl Experiment for RaceCell {
             parameters,
             range_test: problem.range_test(self.budget.get()),
         };
-        if let Some(workload) = workload {
-            return self.run_on_model(cell, contest, workload, method);
+        if let Some(model) = pytorch_model {
+            return self.run_on_model(cell, contest, model, method);
         }
 
+        // Only a PyTorch model has a recipe, so there is a method from here on.
         let method = method.ok_or_else(no_recipe)?;
         let mut search = Search::NARROWING;
+        // A user's entry may declare more hyperparameters than the trials can vary.
         search.records_untried = matches!(method, Method::Entry(_));
         if transferred.is_some() {
-            search.narrowing = Some(2.0);
+            search.narrowing = Some(TRANSFERRED_RATE_FACTOR);
         }
 
         let is_tuned_once = self.tuning == Tuning::Once || matches!(*problem, Problem::Own(_));
@@ -215,17 +225,19 @@ impl Experiment for RaceCell {
         if matches!(*problem, Problem::BuiltIn(_)) {
             search.further_runs = self.runs.map_or(0, |runs| runs.size() - 1);
             if self.initialisation == Initialisation::Tuned {
+                // `RULES` describes the leaderboard's setting, which uses the tuned scales.
                 cell.scalar(names::RULES, RULES)?;
             }
         }
 
         let mut total_loss = 0.0;
         let outcome = contest.run_with(cell, search, |settings, attempt| {
-            // A range test is shorter in proportion.
+            // Apply `factor` to every run, including the short runs of the range test, which finds
+            // the step size's order of magnitude.
             attempt.budget = (attempt.budget * self.steps()).div_ceil(contest.budget);
             let result = self.train(cell, &problem, method, settings, attempt);
             if attempt.is_final() {
-                // A run without progress scores 0, as if it had stayed at its start.
+                // A run that fails, or ends above its initial loss, counts with its initial loss.
                 let initial = attempt.initial_error();
                 total_loss += result.as_ref().map_or(initial, |loss| loss.min(initial));
             }

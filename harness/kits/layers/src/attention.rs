@@ -60,6 +60,8 @@ impl Attention {
         let dscores = &mut *self.dscores;
         shape.check(&[q, k, v, dy, dq, dk, dv]);
 
+        // With scores S = Q Kᵀ and weights P: dP = dY Vᵀ, dV = Pᵀ dY, dQ = dS K and dK = dSᵀ Q.
+        // `dscores` holds dP until `softmax_backward` turns it into dS.
         for (head, weights) in self.weights.chunks(dscores.len()).enumerate() {
             let at = head * shape.head_width;
             dispatch!(|cpu| shape.scores(cpu, &dy[at..], &v[at..], dscores));
@@ -96,6 +98,7 @@ impl Shape {
     #[inline(always)]
     fn scores<C: Cpu>(self, cpu: C, a: &[Lanes], b: &[Lanes], out: &mut [Lanes]) {
         for first in (0..self.context).step_by(TILE) {
+            // A tile that passes the end of the context repeats the last row.
             let mut rows = [a; TILE];
             for (i, row) in (first..).zip(&mut rows) {
                 *row = &a[i.min(self.context - 1) * self.width..][..self.head_width];
@@ -138,7 +141,7 @@ impl Shape {
         }
     }
 
-    /// Turns the gradient of the weights into that of the scores.
+    /// Turns the gradient g of each row of weights p into that of its scores, scale · p ⊙ (g − p · g).
     #[inline(always)]
     fn softmax_backward<C: Cpu>(self, cpu: C, weights: &[Lanes], gradient: &mut [Lanes]) {
         let scale = cpu.splat(self.scale());

@@ -14,6 +14,7 @@ pub struct Convolution {
     window: Window,
     inputs: usize,
     outputs: usize,
+    /// The input pixel under each kernel entry (tap) of each window, or `None` in the zero padding.
     sources: Vec<Option<usize>>,
     patches: Buffer,
 }

@@ -25,6 +25,7 @@ pub fn loss_and_gradient(logits: &mut [Lanes], labels: &[u8], scale: f32) -> f64
             *value = (cpu.load(value) * factor).lanes();
         }
 
+        // For logits z, the loss is ln Σ exp(z − max z) + max z − the correct class's logit.
         let (maximum, sum) = (maximum.lanes(), sum.lanes());
         let mut losses = [0.0; LANES];
         for (lane, loss) in losses.iter_mut().enumerate() {

@@ -29,6 +29,7 @@ pub struct Buffer {
 impl Buffer {
     /// Creates `length` zeros.
     pub fn new(length: usize) -> Self {
+        // The spare element lets the contents start at the next multiple of 64 bytes.
         let values = vec![0.0; (length + 1) * LANES];
         let start = values.as_ptr().addr().wrapping_neg() % size_of::<Lanes>() / size_of::<f32>();
         Self {

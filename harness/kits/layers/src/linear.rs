@@ -10,6 +10,8 @@ use crate::tiles::{DEPTH, Panel, add_columns, add_rows, for_each_tile};
 use crate::vector::{Cpu, Vector, dispatch};
 
 /// Calls [`apply`] or its AVX-512 form. As a macro, it keeps `$finish` a constant inside the dispatched code.
+///
+/// The first flag uses the transpose of the weights. The second adds to `$y` instead of overwriting it.
 macro_rules! product {
     (<$transposed:literal, $adds:literal> $weights:ident, $shape:expr, $x:ident, $finish:expr, $y:ident) => {
         #[cfg(target_arch = "x86_64")]
@@ -91,6 +93,7 @@ fn outputs(weights: &[f32], inputs: usize, x: &[Lanes], y: &[Lanes]) -> usize {
 enum Finish<'a> {
     Identity,
     Relu,
+    /// The backward pass of a ReLU: keeps the sum where this output is positive, and stores 0 elsewhere.
     WherePositive(&'a [Lanes]),
 }
 
@@ -106,6 +109,8 @@ impl Finish<'_> {
     }
 }
 
+/// Sets y ← finish(W x) for each row, or y ← finish(y + W x) with `ADD`. `TRANSPOSED` uses the
+/// transpose of W. A row of `x` has `from` entries, and a row of `y` has `to`.
 #[inline(always)]
 fn apply<C: Cpu, const TRANSPOSED: bool, const ADD: bool>(
     cpu: C,
@@ -138,6 +143,8 @@ fn apply<C: Cpu, const TRANSPOSED: bool, const ADD: bool>(
     }
 }
 
+/// Adds dy xᵀ to `gradient` for every row and example.
+///
 /// Transposes `x` so that the lanes run over inputs, which avoids sums across lanes.
 #[inline(always)]
 fn add_outer_products<C: Cpu>(

@@ -38,6 +38,7 @@ impl Pooling {
                 for (offsets, y) in self.offsets.iter().zip(y.chunks_mut(self.channels)) {
                     for (channel, y) in y.iter_mut().enumerate() {
                         let mut maximum = cpu.splat(f32::NEG_INFINITY);
+                        // The running maximum can lose a NaN, but this sum of positive parts keeps it.
                         let mut magnitude = cpu.splat(0.0);
                         for offset in offsets {
                             let x = cpu.load(&x[offset + channel]);

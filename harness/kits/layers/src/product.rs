@@ -50,6 +50,7 @@ impl<'a> Matrix<'a> {
             return;
         }
 
+        // Each column of the block is contiguous. Transpose whole squares of 16 × 16 entries at once.
         let line = |lane: usize| &self.entries[(column + lane) * self.rows + row..];
         let (squares, rest) = out.as_chunks_mut::<LANES>();
         for (index, square) in squares.iter_mut().enumerate() {
@@ -63,10 +64,11 @@ impl<'a> Matrix<'a> {
             cpu.transpose(source, square);
         }
 
-        for (k, out) in (squares.len() * LANES..).zip(rest) {
-            *out = ZERO;
-            for (lane, out) in out[..width].iter_mut().enumerate() {
-                *out = line(lane)[k];
+        // Copy the rows below the last whole square entry by entry.
+        for (k, lanes) in (squares.len() * LANES..).zip(rest) {
+            *lanes = ZERO;
+            for (lane, entry) in lanes[..width].iter_mut().enumerate() {
+                *entry = line(lane)[k];
             }
         }
     }
@@ -89,6 +91,11 @@ pub fn blend_product(keep: f32, scale: f32, left: Matrix<'_>, right: Matrix<'_>,
     dispatch!(|cpu| blend(cpu, keep, scale, left, right, out));
 }
 
+/// Computes out ← keep · out + scale · left · right in blocks.
+///
+/// The two outer loops copy up to `DEPTH` rows and `LANES` columns of `right` into a panel that stays
+/// in the cache. The inner loop multiplies a few rows of `left` at a time by that panel, and holds
+/// their sums in registers.
 #[inline(always)]
 fn blend<C: Cpu>(
     cpu: C,
@@ -99,34 +106,38 @@ fn blend<C: Cpu>(
     out: &mut [f32],
 ) {
     let (inner, columns) = (left.columns, right.columns);
-    let mut panel = Panel::new();
+    let mut buffer = Panel::new();
 
     // An empty sum still scales `out`.
-    for start in (0..inner.max(1)).step_by(DEPTH) {
-        let keep = if start == 0 { keep } else { 1.0 };
-        let panel = &mut panel.0[..DEPTH.min(inner - start)];
+    for inner_start in (0..inner.max(1)).step_by(DEPTH) {
+        // Later blocks add to the result of the first.
+        let out_weight = if inner_start == 0 { keep } else { 1.0 };
+        let panel = &mut buffer.0[..DEPTH.min(inner - inner_start)];
         for column in (0..columns).step_by(LANES) {
             let width = LANES.min(columns - column);
-            right.pack(cpu, start, column, panel);
+            right.pack(cpu, inner_start, column, panel);
 
+            // The macro compiles this body for each height of a tile, with `ROWS` as a constant.
             for_each_tile!(left.rows, |row, ROWS| {
                 let mut sums = [cpu.splat(0.0); ROWS];
                 if left.transposed {
-                    let entries = &left.entries[start * left.rows..];
+                    // Entry (i, k) is at k · left.rows + i.
+                    let entries = &left.entries[inner_start * left.rows..];
                     add_columns(cpu, entries, left.rows, row, panel, &mut sums);
                 } else {
-                    let entries = &left.entries[row * inner + start..];
+                    // Entry (i, k) is at i · inner + k.
+                    let entries = &left.entries[row * inner + inner_start..];
                     add_rows(cpu, entries, inner, panel, &mut sums);
                 }
 
                 for (index, sum) in sums.into_iter().enumerate() {
-                    let out = &mut out[(row + index) * columns + column..][..width];
-                    let kept = if keep == 0.0 {
+                    let target = &mut out[(row + index) * columns + column..][..width];
+                    let kept = if out_weight == 0.0 {
                         cpu.splat(0.0)
                     } else {
-                        cpu.splat(keep) * cpu.load_prefix(out)
+                        cpu.splat(out_weight) * cpu.load_prefix(target)
                     };
-                    sum.fma(cpu.splat(scale), kept).store_prefix(out);
+                    sum.fma(cpu.splat(scale), kept).store_prefix(target);
                 }
             });
         }

@@ -44,6 +44,8 @@ fn inverse_rms<C: Cpu>(cpu: C, x: &[Lanes]) -> Vector<C> {
     cpu.splat(1.0) / (mean + cpu.splat(EPSILON)).sqrt()
 }
 
+/// With s = `inverse_rms(x)` and u = gains ⊙ dy, adds s (u − s² mean(u ⊙ x) x) to `dx`, and s x ⊙ dy
+/// to `dgains`.
 #[inline(always)]
 fn add_row_backward<C: Cpu>(
     cpu: C,

@@ -41,6 +41,7 @@ impl Rotary {
         self.rotate(first, -1.0, gradient);
     }
 
+    /// Rotates rows whose positions start at `first`. A `sign` of −1 gives the inverse rotation.
     fn rotate(&self, first: usize, sign: f32, x: &mut [Lanes]) {
         assert!(x.len().is_multiple_of(self.width), "incomplete row");
         let pairs = x.as_chunks_mut::<2>().0;

@@ -14,12 +14,14 @@ pub(crate) fn exp<C: Cpu>(cpu: C, x: Vector<C>) -> Vector<C> {
     const SHIFT: f32 = 12_582_912.0 + 127.0;
     const LN_2_REST: f32 = (std::f64::consts::LN_2 - std::f32::consts::LN_2 as f64) as f32;
 
+    // Write x = n ln 2 + r, so that eˣ = 2ⁿ eʳ. For accuracy, ln 2 is subtracted in two parts.
     let bounded = cpu.splat(CUTOFF).max(x);
     let shifted = bounded.fma(cpu.splat(std::f32::consts::LOG2_E), cpu.splat(SHIFT));
     let n = shifted - cpu.splat(SHIFT);
     let r = n.fma(cpu.splat(-std::f32::consts::LN_2), bounded);
     let r = n.fma(cpu.splat(-LN_2_REST), r);
 
+    // The Taylor series of eʳ to degree 7, by Horner's rule.
     let mut series = cpu.splat(1.0 / 5040.0);
     for factorial in [720.0, 120.0, 24.0, 6.0, 2.0, 1.0, 1.0] {
         series = series.fma(r, cpu.splat(1.0 / factorial));

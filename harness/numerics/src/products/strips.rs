@@ -12,7 +12,7 @@ use std::array::from_fn;
 /// Consecutive rows of the left factor.
 pub(super) trait Strip<T>: Copy {
     /// For each k in order, calls `visit` with column k of `ROWS` rows, starting at row `FIRST`, and
-    /// with row k of `right`.
+    /// with row k of `right`, which is row-major and has `columns` columns.
     fn zip<const FIRST: usize, const ROWS: usize>(
         self,
         right: &[T],
@@ -66,6 +66,7 @@ impl<T: Copy> Strip<T> for ColumnMajor<'_, T> {
             && let Some((line, later_rows)) = right.split_at_checked(columns)
         {
             (self.entries, right) = (later_columns, later_rows);
+            // The strip starts at `self.row` of the matrix, and the tile at `FIRST` of the strip.
             let left = &left[self.row..][FIRST..][..ROWS];
             let left = from_fn(
                 #[inline(always)]

@@ -42,6 +42,7 @@ fn regular_cos(x: f64) -> f64 {
     const ROUNDER: f64 = 6_755_399_441_055_744.0;
     /// The leading 33 bits of π/2, and the remainder.
     const HALF_PI: [f64; 2] = [1.570_796_326_734_125_6, 6.077_100_506_506_192e-11];
+    /// The coefficients of y⁴, y⁶, …, y¹⁴ in the polynomial for cos y.
     const C: [f64; 6] = [
         0.041_666_666_666_666_6,
         -0.001_388_888_888_887_411,
@@ -50,6 +51,7 @@ fn regular_cos(x: f64) -> f64 {
         2.087_572_321_298_175e-9,
         -1.135_964_755_778_819_5e-11,
     ];
+    /// The coefficients of y³, y⁵, …, y¹³ in the polynomial for sin y.
     const S: [f64; 6] = [
         -0.166_666_666_666_666_32,
         0.008_333_333_333_322_49,

@@ -153,6 +153,7 @@ impl<P: LocalFunctions> Steps for FusedSteps<'_, P> {
             return;
         }
 
+        // The problem has declined to fuse the steps, so take them one at a time.
         let length = INTERLEAVED * self.subgradient.len();
         let groups = x.chunks_mut(length).zip(anchors.chunks(length));
         for (group, (rows, anchors)) in groups.enumerate() {

@@ -112,8 +112,8 @@ impl Gossip {
     /// Returns a I + b G.
     fn affine(mut self, a: f64, b: f64) -> Self {
         for (index, entry) in self.matrix.iter_mut().enumerate() {
-            let one = f64::from(u8::from(index % (self.nodes + 1) == 0));
-            *entry = a * one + b * *entry;
+            let is_diagonal = index % (self.nodes + 1) == 0;
+            *entry = a * f64::from(u8::from(is_diagonal)) + b * *entry;
         }
         self
     }

@@ -71,7 +71,7 @@ impl TiledRow {
         }
     }
 
-    /// Copies in a row and its anchor.
+    /// Copies in a row and its anchor, and locates the first maximum of y.
     #[inline(always)]
     pub(crate) fn load(&mut self, row: &[f64], anchor: &[f64]) {
         let x = &mut self.x.as_flattened_mut()[self.offset..];
@@ -109,7 +109,7 @@ impl TiledRow {
 
     /// Lowers the target of y's first maximum for the next [`update`](Self::update).
     #[inline(always)]
-    pub(crate) fn lower_maximum(&mut self, amount: f64) {
+    pub(crate) fn subtract_at_maximum(&mut self, amount: f64) {
         let target = &mut self.tiles[self.argmax / TILE].target[self.argmax % TILE];
         self.displaced = *target;
         *target -= amount;

@@ -20,7 +20,7 @@ const MIN_TILED_STEPS: u64 = 4;
 /// `f_i = α w_i C_i(x) + β v_i max_j y_j` with α = β = √½ and c = 1/√(3(4k + 3)). With j = 1…k,
 /// `C_i` is `3c Σ_j |x_{2j} − x_{2j+1}|` on the first third of the nodes,
 /// `3c (Σ_j |x_{2j−1} − x_{2j}| − x_1)` on the last third, and 0 in between. The weights w and v
-/// are normalised so that f̄ does not depend on them.
+/// are normalised so that the objective, the mean of the `f_i`, does not depend on them.
 ///
 /// A subgradient reveals one coordinate of y. On a path, each new coordinate of x needs a message
 /// between the outer thirds. Every method whose iterates lie in the span of its subgradients
@@ -93,6 +93,12 @@ impl HardPath {
         0.4 / (2.0 * self.least_subgradients() as f64).sqrt()
     }
 
+    /// Returns 2k + 1, the number of coordinates of x.
+    #[inline(always)]
+    const fn chain_length(&self) -> usize {
+        2 * self.pairs + 1
+    }
+
     /// Writes the subgradient of the term `C_i` at x to `out`.
     #[inline(always)]
     fn chain_subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
@@ -108,15 +114,23 @@ impl HardPath {
             out[0] = factor * sign;
             out[1] = -factor * sign;
         }
-        if first == 0 {
+        if self.has_linear_term(node) {
             out[0] -= factor;
         }
     }
 
-    /// Returns the zero-based coordinate at which a node's coordinate pairs start.
+    /// Returns the zero-based coordinate at which a node's coordinate pairs start: 1 on the first
+    /// third of the nodes, and 0 elsewhere.
     #[inline(always)]
     fn first_pair(&self, node: usize) -> usize {
         usize::from(node < self.nodes() / 3)
+    }
+
+    /// Returns whether `C_i` has the term `−x_1`. The middle third is treated like the last, with a
+    /// weight of 0.
+    #[inline(always)]
+    fn has_linear_term(&self, node: usize) -> bool {
+        self.first_pair(node) == 0
     }
 }
 
@@ -136,7 +150,7 @@ impl LocalFunctions for HardPath {
     }
 
     fn dimension(&self) -> usize {
-        let chain_length = 2 * self.pairs + 1;
+        let chain_length = self.chain_length();
         if self.max_weights.is_empty() {
             chain_length
         } else {
@@ -145,10 +159,14 @@ impl LocalFunctions for HardPath {
     }
 
     #[inline(always)]
-    fn value(&self, node: usize, x: &[f64]) -> f64 {
-        let (x, y) = x.split_at(2 * self.pairs + 1);
+    fn value(&self, node: usize, theta: &[f64]) -> f64 {
+        let (x, y) = theta.split_at(self.chain_length());
         let first = self.first_pair(node);
-        let mut sum = if first == 0 { -x[0] } else { 0.0 };
+        let mut sum = if self.has_linear_term(node) {
+            -x[0]
+        } else {
+            0.0
+        };
         for pair in x[first..].chunks_exact(2) {
             sum += (pair[0] - pair[1]).abs();
         }
@@ -157,8 +175,8 @@ impl LocalFunctions for HardPath {
     }
 
     #[inline(always)]
-    fn subgradient(&self, node: usize, x: &[f64], out: &mut [f64]) {
-        let (x, y) = x.split_at(2 * self.pairs + 1);
+    fn subgradient(&self, node: usize, theta: &[f64], out: &mut [f64]) {
+        let (x, y) = theta.split_at(self.chain_length());
         let (x_out, y_out) = out.split_at_mut(x.len());
         self.chain_subgradient(node, x, x_out);
         y_out.fill(0.0);
@@ -167,64 +185,80 @@ impl LocalFunctions for HardPath {
         }
     }
 
-    /// Uses the sparsity of the subgradient: only one of its y coordinates is non-zero.
+    /// Sets θ ← old · θ + new · (anchor − `step_size` · g), where g is a subgradient of `f_i` at θ.
+    /// Only one of the y coordinates of g is non-zero.
     #[inline(always)]
     fn approach(
         &self,
         node: usize,
-        x: &mut [f64],
+        theta: &mut [f64],
         anchor: &[f64],
         [old, new]: [f64; 2],
         step_size: f64,
         work: &mut [f64],
     ) {
-        let chain_length = 2 * self.pairs + 1;
-        let step = |x: f64, c: f64, g: f64| old * x + new * (c - step_size * g);
-        let (x, y) = x.split_at_mut(chain_length);
-        let (c, anchor) = anchor.split_at(chain_length);
+        let chain_length = self.chain_length();
+        let blend = |x: f64, anchor: f64, g: f64| old * x + new * (anchor - step_size * g);
+        let (x, y) = theta.split_at_mut(chain_length);
+        let (x_anchor, y_anchor) = anchor.split_at(chain_length);
 
         self.chain_subgradient(node, x, &mut work[..chain_length]);
-        for ((x, c), g) in x.iter_mut().zip(c).zip(work) {
-            *x = step(*x, *c, *g);
+        for ((x, anchor), g) in x.iter_mut().zip(x_anchor).zip(work) {
+            *x = blend(*x, *anchor, *g);
         }
 
         let Some(weight) = self.max_weights.get(node) else {
             return;
         };
         let index = first_maximum(y).0;
-        let updated = step(y[index], anchor[index], *weight);
-        for (y, c) in y.iter_mut().zip(anchor) {
-            *y = old * *y + new * c;
+        let updated = blend(y[index], y_anchor[index], *weight);
+        for (y, anchor) in y.iter_mut().zip(y_anchor) {
+            *y = old * *y + new * anchor;
         }
         y[index] = updated;
     }
 
+    /// Takes MSPD's inner steps on every node. `thetas` and `anchors` have one row per node.
+    ///
+    /// The steps minimise `f_i(θ) + ‖θ − anchor‖² / (2 step_size)` approximately. Step m sets
+    /// θ ← old · θ + new · (anchor − `step_size` · g) and projects θ onto the feasible ball, where g
+    /// is a subgradient of `f_i` at θ, and old and new are `inner_weights(m)`.
+    ///
+    /// Returns `false`, and changes nothing, if there is no y or too few steps for tiles to pay off.
     #[inline(always)]
-    fn fused_inner_steps(&self, x: &mut [f64], anchors: &[f64], inner: u64, step: f64) -> bool {
-        if self.max_weights.len() < self.nodes() || inner < MIN_TILED_STEPS {
+    fn fused_inner_steps(
+        &self,
+        thetas: &mut [f64],
+        anchors: &[f64],
+        inner_steps: u64,
+        step_size: f64,
+    ) -> bool {
+        let has_max_terms = self.max_weights.len() >= self.nodes();
+        if !has_max_terms || inner_steps < MIN_TILED_STEPS {
             return false;
         }
 
         let dimension = self.dimension();
-        let row = TiledRow::new(2 * self.pairs + 1, self.least_subgradients());
+        let row = TiledRow::new(self.chain_length(), self.least_subgradients());
         let mut rows = vec![row; INTERLEAVED];
         for first in (0..self.nodes()).step_by(INTERLEAVED) {
             let rows = &mut rows[..INTERLEAVED.min(self.nodes() - first)];
             for (node, row) in (first..).zip(&mut *rows) {
                 let range = node * dimension..(node + 1) * dimension;
-                row.load(&x[range.clone()], &anchors[range]);
+                row.load(&thetas[range.clone()], &anchors[range]);
             }
 
             // Each stage runs on all rows before the next, so that their latencies overlap.
-            for m in 0..inner {
+            // A step needs the index of y's maximum, from `load` or from the previous step.
+            for m in 0..inner_steps {
                 let weights = inner_weights(m as f64);
                 for (node, row) in (first..).zip(&mut *rows) {
                     let (x, subgradient) = row.x_and_subgradient();
                     self.chain_subgradient(node, x, subgradient);
-                    row.lower_maximum(step * self.max_weights[node]);
+                    row.subtract_at_maximum(step_size * self.max_weights[node]);
                 }
                 for row in &mut *rows {
-                    row.update(weights, step);
+                    row.update(weights, step_size);
                 }
                 for row in &mut *rows {
                     row.project(self.radius());
@@ -235,34 +269,34 @@ impl LocalFunctions for HardPath {
             }
 
             for (node, row) in (first..).zip(&*rows) {
-                row.store(&mut x[node * dimension..][..dimension]);
+                row.store(&mut thetas[node * dimension..][..dimension]);
             }
         }
         true
     }
 
-    /// Updates only the one y coordinate whose subgradient is non-zero.
+    /// Sets θ ← θ − `step_size` · g for a subgradient g, which changes only one coordinate of y.
     #[inline(always)]
-    fn descend(&self, node: usize, x: &mut [f64], size: f64, work: &mut [f64]) {
-        let (x, y) = x.split_at_mut(2 * self.pairs + 1);
+    fn descend(&self, node: usize, theta: &mut [f64], step_size: f64, work: &mut [f64]) {
+        let (x, y) = theta.split_at_mut(self.chain_length());
         self.chain_subgradient(node, x, &mut work[..x.len()]);
-        axpy(-size, work, x);
+        axpy(-step_size, work, x);
         if let Some(weight) = self.max_weights.get(node) {
-            y[first_maximum(y).0] -= size * weight;
+            y[first_maximum(y).0] -= step_size * weight;
         }
     }
 
     fn lipschitz(&self, node: usize) -> f64 {
         // The pairs give 2k entries ±1. The term −x₁ turns one of them into −2, which adds 3.
-        let squared_norm = 2 * self.pairs + 3 * (1 - self.first_pair(node));
+        let squared_norm = 2 * self.pairs + if self.has_linear_term(node) { 3 } else { 0 };
         let chain = self.chain[node] * (squared_norm as f64).sqrt();
         libm::hypot(chain, self.max_weights.get(node).copied().unwrap_or(0.0))
     }
 
-    fn average(&self, x: &[f64]) -> f64 {
-        let (x, y) = x.split_at(2 * self.pairs + 1);
-        let steps: f64 = x.windows(2).map(|pair| (pair[0] - pair[1]).abs()).sum();
-        let chain = chain_constant(self.pairs) * (steps - x[0]);
+    fn average(&self, theta: &[f64]) -> f64 {
+        let (x, y) = theta.split_at(self.chain_length());
+        let variation: f64 = x.windows(2).map(|pair| (pair[0] - pair[1]).abs()).sum();
+        let chain = chain_constant(self.pairs) * (variation - x[0]);
         if self.max_weights.is_empty() {
             return chain;
         }

@@ -273,6 +273,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
         let depth = network.depth();
         let block = Network::<T, D>::BLOCK;
 
+        // The forward pass sets h ← h + δ s and keeps each layer's s.
         self.h = *x;
         for (layer, s) in self.branches[..depth].iter_mut().enumerate() {
             branch::<A, T, D, 16>(network.block(layer), &self.h, &mut self.u, s);
@@ -288,6 +289,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             return loss;
         }
 
+        // The gradient of the mean squared error with respect to the output.
         let factor = T::from_f64(2.0 / count);
         let pairs = self.h.as_flattened().iter().zip(y.as_flattened());
         for (g, (h, y)) in self.g.as_flattened_mut().iter_mut().zip(pairs) {
@@ -297,6 +299,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             adam.begin();
         }
 
+        // The backward pass sets g ← g + u Aᵀ for each layer, before that layer's A is updated.
         let scales_offset = network.weights.len();
         let mut shared_gradient = T::ZERO;
         for layer in (0..depth).rev() {
@@ -309,6 +312,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             self.outer_product(layer % GROUP * block);
             add_product::<T, D, 16, false>(network.block(layer), &self.u, &mut self.g);
 
+            // The lowest layer of a group completes the group's gradient.
             if layer.is_multiple_of(GROUP) {
                 let size = GROUP.min(depth - layer) * block;
                 let weights = &mut network.weights[layer * block..][..size];
@@ -378,6 +382,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             }
         }
 
+        // The gradient of A is hᵀ u, computed in tiles of `TILE` rows and `LANES` columns.
         for chunk in 0..P / LANES {
             for group in 0..D / TILE {
                 let first = group * TILE;
@@ -404,6 +409,7 @@ impl<T: Real, const D: usize, const P: usize> Passes<T, D, P> {
             }
         }
 
+        // Drop the padding. A block holds the D rows of A and then b.
         let gradient = &mut self.gradient[offset..].as_chunks_mut::<D>().0[..=D];
         for i in 0..D {
             gradient[i].copy_from_slice(&self.matrix_gradient[i][..D]);

@@ -17,6 +17,7 @@ use crate::problems::separator::Rows;
 /// Runs one epoch on one dataset, visiting the rows in `order`.
 pub fn epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], weights: &mut [f64]) {
     let values = &rows.values[..];
+    // With a batch size of 1, speculation takes the steps that it can and returns the remaining rows.
     let (order, increments) = match batch {
         1 => (
             speculation::take_steps(values, loss, step, order, weights),

@@ -103,6 +103,7 @@ impl<const D: usize> Block<D> {
         step: f64,
         start: [f64; D],
     ) -> Option<[f64; D]> {
+        // The first guess is each row's margin at the starting weights.
         for (products, row) in self.products.iter_mut().zip(&self.rows) {
             multiply(row, &start, products);
         }

@@ -178,6 +178,7 @@ impl FusedClassifier {
     fn cross_entropy(&mut self) -> f64 {
         let mut total = 0.0;
         for (rows, labels) in self.logits.chunks_mut(LANES).zip(self.labels.chunks(LANES)) {
+            // The loss needs the examples in the lanes, so transpose before it and back afterwards.
             let mut columns = [ZERO; CLASSES];
             for (lane, row) in (0..LANES).zip(&*rows) {
                 for (column, logit) in columns.iter_mut().zip(row) {
@@ -201,6 +202,7 @@ impl FusedClassifier {
         let logits = &*self.logits;
         let count = self.labels.len();
 
+        // With hidden activations H and the logits' gradient E, the second layer's gradient is Hᵀ E.
         let add = |sum: Lanes, row: &Lanes| std::array::from_fn(|class| sum[class] + row[class]);
         gradient.biases = logits.iter().fold(ZERO, add);
         for (units, out) in units.chunks(count).zip(gradient.second.chunks_mut(LANES)) {
@@ -212,6 +214,7 @@ impl FusedClassifier {
             self.errors.extend(logits.iter().map(|row| row[class]));
         }
 
+        // The first layer's gradient is Xᵀ U, where U is E W₂ᵀ at the active units and 0 elsewhere.
         upstream.reuse(units.len());
         linear::relu_backward(&self.errors, count, units, &self.transposed, upstream);
         linear::backward(&self.batch, self.width, upstream, &mut gradient.first);
@@ -258,7 +261,7 @@ impl Gradients for FusedClassifier {
     }
 }
 
-/// Rounds up to [`LANES`] values. A copy of constant length lets the loop vectorise.
+/// Converts at most [`LANES`] values to `f32`. A copy of constant length lets the loop vectorise.
 #[inline(always)]
 fn round_into(values: &[f64], lanes: &mut Lanes) {
     let round = |(lane, value): (&mut f32, &f64)| *lane = *value as f32;

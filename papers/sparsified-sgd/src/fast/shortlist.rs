@@ -75,6 +75,7 @@ impl Shortlist {
 
     /// Adds `factor` · `x` to `values`, and lists the largest entries of the sum.
     pub(crate) fn add_dense(&mut self, factor: f64, x: &[f64], values: &mut [f64]) {
+        // The capacity decays slowly here, and grows in `take_largest` when the list runs out.
         self.capacity = (self.capacity - self.capacity.div_ceil(128)).max(2 * self.kept);
         self.selector
             .add_and_select(factor, x, values, self.capacity, &mut self.indices);
@@ -156,6 +157,7 @@ impl Shortlist {
             self.ranks.select_nth_unstable(surplus - 1);
         }
         selected.clear();
+        // The low bits of a rank are the complement of its index.
         selected.extend(self.ranks.drain(surplus..).map(|rank| !(rank as u32)));
     }
 }

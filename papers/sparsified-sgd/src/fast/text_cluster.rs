@@ -1,7 +1,7 @@
 //! A [`Cluster`] for documents, whose steps avoid most passes over the parameters.
 //!
 //! A document has few terms, so a node's residual changes everywhere only when it is the node's turn to
-//! add the regulariser. The parameters have the same bits as with [`Cluster::step`].
+//! add the regulariser. The parameters are exactly those that [`Cluster::step`] computes.
 
 use std::mem::swap;
 
@@ -20,7 +20,8 @@ pub(crate) struct TextCluster<'a> {
     cluster: Cluster,
     model: &'a SparseLogistic,
     kept: usize,
-    /// One list per node for top-k, and none for other methods.
+    /// One list per node for top-k with short rows and messages. Otherwise there are none, and every
+    /// method except dense SGD takes the general cluster's step.
     shortlists: Vec<Shortlist>,
     /// Dense SGD's gradient, or the compressor input without error feedback. It is zero between steps.
     buffer: Vec<f64>,
@@ -85,6 +86,7 @@ impl<'a> TextCluster<'a> {
             return self.cluster.apply_messages();
         }
 
+        // Sampling runs one step ahead, so the first step samples twice.
         if self.next_rows.is_empty() {
             self.sample_ahead();
         }
@@ -104,6 +106,7 @@ impl<'a> TextCluster<'a> {
         self.cluster.steps += 1;
     }
 
+    /// Makes `next_rows` the current rows, and samples and prefetches those of the following step.
     fn sample_ahead(&mut self) {
         swap(&mut self.rows, &mut self.next_rows);
         self.next_rows.clear();
@@ -122,13 +125,14 @@ impl<'a> TextCluster<'a> {
         self.model
             .add_gradient(parameters, &self.rows, step_size, gradient);
 
+        // The strength of the regulariser equals the weight of one row in the loss.
         let decay = step_size * self.model.row_weight();
         let updated =
             move |parameter: f64, gradient: f64| parameter - (gradient + decay * parameter);
         for row in &self.rows {
-            let columns = self.model.features.row(*row as usize).0.iter();
+            let (columns, _) = self.model.features.row(*row as usize);
             let entry = |i: &u32| (*i, updated(parameters[*i as usize], gradient[*i as usize]));
-            self.entries.extend(columns.map(entry));
+            self.entries.extend(columns.iter().map(entry));
         }
 
         vectorised_call(
@@ -145,12 +149,21 @@ impl<'a> TextCluster<'a> {
         }
     }
 
+    /// Adds `step_size` times each node's gradient to its compressor input, moves the input's k largest
+    /// entries into a message, and subtracts the mean message from the parameters.
+    ///
+    /// With error feedback, the input is the node's residual, which carries over to the next step.
+    /// Without it, the input is the shared buffer, which each node resets to zero.
+    ///
+    /// A shortlist holds exactly those entries of the input that reach its threshold, so it must be
+    /// told of every change to the input.
     fn top_k_step(&mut self, step_size: f64) {
-        let count = self.rows.len();
+        let node_count = self.rows.len();
         let parameters = &mut self.cluster.parameters[..];
         let has_feedback = self.cluster.method.corrects_errors();
-        let turn = (self.cluster.steps % count as u64) as usize;
-        let decay = step_size * count as f64 * self.model.row_weight();
+        let turn = (self.cluster.steps % node_count as u64) as usize;
+        let regularisation = self.model.row_weight();
+        let decay = step_size * node_count as f64 * regularisation;
 
         let nodes = self.cluster.nodes.iter_mut().zip(&mut self.shortlists);
         for (node_index, ((node, shortlist), row)) in nodes.zip(&self.rows).enumerate() {
@@ -185,7 +198,8 @@ impl<'a> TextCluster<'a> {
             for &index in &self.selected {
                 let value = input[index as usize];
                 self.entries.push((index, value));
-                // The difference is NaN, not 0, once the run has diverged.
+                // Subtracting leaves NaN, not 0, in a diverged run, as the general cluster does. The
+                // entry returns to the list only if it still reaches the threshold.
                 input[index as usize] -= value;
                 shortlist.insert(index, input[index as usize]);
             }
@@ -196,7 +210,7 @@ impl<'a> TextCluster<'a> {
             }
         }
 
-        let weight = 1.0 / count as f64;
+        let weight = 1.0 / node_count as f64;
         for &(index, value) in &self.entries {
             parameters[index as usize] += -weight * value;
         }

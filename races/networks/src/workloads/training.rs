@@ -7,6 +7,9 @@ use kit_race::seeded;
 
 use super::{Network, Scales, Split, scale_of};
 
+/// The random stream from which the initial parameters are drawn.
+const INITIALISATION_STREAM: u64 = 0;
+
 /// One training run.
 pub(crate) struct Training<'a> {
     network: Box<dyn Network + 'a>,
@@ -14,6 +17,7 @@ pub(crate) struct Training<'a> {
     shapes: Vec<Vec<usize>>,
     start: Vec<f64>,
     parameters: Vec<f32>,
+    /// The buffer to which the network writes each gradient.
     gradient: Vec<f32>,
 }
 
@@ -24,7 +28,7 @@ impl<'a> Training<'a> {
         seed: u64,
         split: Split,
     ) -> Self {
-        let mut parameters = network.initial(&mut seeded(seed, 0));
+        let mut parameters = network.initial(&mut seeded(seed, INITIALISATION_STREAM));
         for tensor in network.tensors() {
             let scale = scale_of(scales, &tensor.name) as f32;
             parameters[tensor.range.clone()]
@@ -64,6 +68,7 @@ impl Objective for Training<'_> {
                 Kind::Matrix => LayerKind::Matrix,
                 Kind::Head => LayerKind::Head,
                 Kind::Gain => LayerKind::Gain,
+                // `Kind` is non-exhaustive, and `Bias` is its only other variant.
                 _ => LayerKind::Bias,
             };
             (tensor.name.clone(), kind, tensor.shape.clone())

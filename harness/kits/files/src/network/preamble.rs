@@ -33,7 +33,7 @@ const NODE_COLUMNS: [[&str; 2]; 16] = [
     ["initnode", "termnode"],
     ["startnode", "endnode"],
 ];
-/// Part of the remark that names the node columns.
+/// Part of the remark that names the node columns. The parent module finds that remark by this text.
 pub(super) const HEADER: &str = "is a header; the nodes are";
 
 /// Removes titles and the header, and moves the node columns to the front. Returns whether the header
@@ -44,13 +44,16 @@ pub(super) fn skip_preamble(
     options: &NetworkOptions,
     remarks: &mut Vec<String>,
 ) -> bool {
-    let (titles, named_columns) = find_start(lines, options);
+    let (title_count, named_columns) = find_start(lines, options);
     for row in rows.sample() {
-        if lines[..titles].iter().any(|line| line.number == row.line) {
+        if lines[..title_count]
+            .iter()
+            .any(|line| line.number == row.line)
+        {
             remarks.extend(title_remark(&row));
         }
     }
-    lines.drain(..titles);
+    lines.drain(..title_count);
 
     skip_header(lines, named_columns, options, remarks)
 }
@@ -93,8 +96,8 @@ fn node_columns(line: &Line) -> Option<[usize; 2]> {
     Some([a.min(b), a.max(b)])
 }
 
-/// Returns whether a line is no edge: its names never recur, or it starts with a new word where all
-/// edges have integers.
+/// Returns whether a line is not an edge: it does not start with an integer, and its first two cells
+/// occur nowhere below. If the nodes are integers, only the first cell is checked.
 fn is_text(lines: &[Line], index: usize, has_integers: bool) -> bool {
     let columns: &[usize] = if has_integers { &[0] } else { &[0, 1] };
     integer(&lines[index].cells[0]).is_none() && never_recur(lines, index, columns)
@@ -113,6 +116,9 @@ fn never_recur(lines: &[Line], index: usize, columns: &[usize]) -> bool {
 }
 
 /// Removes the first line if it is a header, and returns whether it identified the node columns.
+///
+/// An index is a first column that identifies the edges. The line `1,a,b` starts with one under each
+/// of the headers `edge,from,to`, `,from,to` and `from,to`. The last header omits the index.
 fn skip_header(
     lines: &mut Vec<Line>,
     named_columns: Option<[usize; 2]>,
@@ -122,21 +128,22 @@ fn skip_header(
     let [first, rest @ ..] = lines.as_slice() else {
         return false;
     };
-    let has_index = first.cells.len() > 2
+    let looks_indexed = first.cells.len() > 2
         && (first.cells[0].is_empty()
             || is_index_name(&first.cells[0])
             || edge_numbers::are_named(first, rest));
     let has_header = options.header.unwrap_or_else(|| {
         named_columns.is_some()
-            || has_index
-            || is_header(first, rest)
+            || looks_indexed
+            || has_words_above_numbers(first, rest)
             || edge_numbers::have_header(first, rest)
     });
     if !has_header {
         return false;
     }
 
-    let has_index = options.row_numbers.unwrap_or(has_index) && first.cells.len() > 2;
+    // The user's option overrides the guess.
+    let has_index = options.row_numbers.unwrap_or(looks_indexed) && first.cells.len() > 2;
     let mut columns = named_columns.unwrap_or(if has_index { [1, 2] } else { [0, 1] });
     let [a, b] = columns.map(|column| excerpt(first.cells.get(column).map_or("", String::as_str)));
     remarks.push(format!("line {} {HEADER} `{a}` and `{b}`", first.number));
@@ -149,27 +156,32 @@ fn skip_header(
     if omits_index {
         columns = columns.map(|column| column + 1);
     }
-    let starts_with_id =
-        has_index || omits_index || ["id", "index"].contains(&&*first.cells[0].to_lowercase());
+    let first_name = first.cells[0].to_lowercase();
+    let starts_with_index =
+        has_index || omits_index || matches!(first_name.as_str(), "id" | "index");
 
     lines.remove(0);
     for line in lines {
-        move_nodes_to_front(&mut line.cells, columns, starts_with_id);
+        move_nodes_to_front(&mut line.cells, columns, starts_with_index);
     }
-    named_columns.is_some() || columns[0] > 0
+
+    let nodes_follow_index = columns[0] > 0;
+    named_columns.is_some() || nodes_follow_index
 }
 
-/// Moves the cells of the node columns to the front, where they replace the edge's identifier.
-fn move_nodes_to_front(cells: &mut Vec<String>, columns: [usize; 2], starts_with_id: bool) {
+/// Moves the cells of the node columns to the front, and drops the index unless it is one of them.
+fn move_nodes_to_front(cells: &mut Vec<String>, columns: [usize; 2], starts_with_index: bool) {
     cells.resize(cells.len().max(columns[1] + 1), String::new());
     let second = cells.remove(columns[1]);
     let first = cells.remove(columns[0]);
-    let replaced = usize::from(starts_with_id && columns[0] > 0);
-    cells.splice(..replaced, [first, second]);
+    if starts_with_index && columns[0] > 0 {
+        cells.remove(0);
+    }
+    cells.splice(..0, [first, second]);
 }
 
-/// Returns whether a line with unusual names is a header: it has new words above numbers.
-fn is_header(first: &Line, rest: &[Line]) -> bool {
+/// Returns whether a line names no node of the other lines, and has words above columns of numbers.
+fn has_words_above_numbers(first: &Line, rest: &[Line]) -> bool {
     if rest.is_empty() || first.cells.len() < 2 {
         return false;
     }

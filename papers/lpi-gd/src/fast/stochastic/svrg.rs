@@ -53,6 +53,7 @@ pub struct Svrg {
     progress: Progress,
     theta: Vec<f64>,
     snapshot: Vec<f64>,
+    /// The full gradient at the snapshot.
     gradient: Vec<f64>,
 }
 
@@ -114,6 +115,8 @@ impl Svrg {
         (self.progress.calls, self.theta.clone())
     }
 
+    /// Sets θ ← θ − η (∇f(θ) − ∇f(snapshot) + full gradient), where f is the regularised logistic loss
+    /// of one row. The label cancels in the difference.
     #[inline(always)]
     fn step(&mut self, row: &[f64]) {
         let here = sigmoid(dot(row, &self.theta));

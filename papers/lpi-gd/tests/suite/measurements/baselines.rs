@@ -90,6 +90,13 @@ fn sgd_arrives_when_its_best_schedule_does_or_spends_its_budget() {
     }
 }
 
+#[test]
+fn sgd_has_a_budget_of_100_000_calls_by_default() {
+    Problem::plane()
+        .race("sgd", 1e-12, "")
+        .assert("spent", 100_000.0);
+}
+
 /// Returns the calls and the gaps of one SVRG run, after every n/50 steps and at the end of each
 /// epoch, until it reaches `target` or exceeds `max_calls`.
 fn svrg(

@@ -218,7 +218,7 @@ fn coresets_and_random_subsets_get_the_standard_grid() {
 fn both_methods_get_their_coarsest_sufficient_grid_and_mean_labels() {
     let problem = Problem::photograph();
     let data = &problem.data;
-    let exhaustive = Vec::from_iter(1..100);
+    let exhaustive: Vec<usize> = (1..100).collect();
     let tuned = (1..=14)
         .chain([16, 18, 20, 22, 25, 28, 32, 36, 41, 46, 52, 59, 67, 76, 86])
         .collect();

@@ -8,19 +8,17 @@ use super::cells::{Cells, stream};
 use super::naive_sgd::top_k;
 use super::vector::{add, gaussian, max, scale};
 
-const DIMENSION: usize = 12;
-
 /// Returns ‖v‖/‖x₀‖ after each step of top-k with error feedback, until it exceeds 10⁴.
 ///
 /// Unstable runs amplify rounding errors, so the products have the experiment's order.
-fn descend(k: usize, alpha: f64, clipping: Option<f64>, steps: usize) -> Vec<f64> {
+fn descend(n: usize, k: usize, alpha: f64, clipping: Option<f64>, steps: usize) -> Vec<f64> {
     let rng = &mut stream("start", "");
-    let draws = [(); DIMENSION].map(|()| uniform(rng, 0.3, 1.0));
+    let draws: Vec<f64> = (0..n).map(|_| uniform(rng, 0.3, 1.0)).collect();
     let curvatures = scale(1.0 / max(&draws), &draws);
-    let mut v = gaussian(DIMENSION, rng);
+    let mut v = gaussian(n, rng);
     let initial_norm = norm(&v);
 
-    let mut residual = vec![0.0; DIMENSION];
+    let mut residual = vec![0.0; n];
     let mut ratios = Vec::new();
     while ratios.len() < steps && norm(&v) < 1e4 * initial_norm {
         let gradient = |factor: f64| -> Vec<f64> {
@@ -53,12 +51,12 @@ fn limits_and_step_counts_come_from_searches_over_step_sizes() {
         ("topk-ef", 4, 3),
         ("topk-ef", 6, 2),
         ("topk-ef", 12, 1),
-        ("dense", 4, DIMENSION),
+        ("dense", 4, 12),
     ] {
         let budget = 400 * sparsity;
         let alpha = |multiple: f64| multiple / sparsity as f64;
         let steps_needed = |alpha| {
-            let ratios = descend(k, alpha, None, budget);
+            let ratios = descend(12, k, alpha, None, budget);
             ratios
                 .iter()
                 .position(|ratio| *ratio <= 1e-3)
@@ -73,8 +71,15 @@ fn limits_and_step_counts_come_from_searches_over_step_sizes() {
             .min()
             .expect("a run converges");
 
-        // With 8.01, dense descent diverges too slowly for the ordinary budget.
-        for (reaching, growing) in [(0.9, 9.0), (9.0, 8.01), (0.02, 0.03), (0.07, 0.9)] {
+        // With 8.01, dense descent diverges too slowly for the ordinary budget. With 8.0023,
+        // it grows too slowly to count as diverged at all.
+        for (reaching, growing) in [
+            (0.9, 9.0),
+            (9.0, 8.01),
+            (0.5, 8.0023),
+            (0.02, 0.03),
+            (0.07, 0.9),
+        ] {
             let axes = format!(
                 "dimension=12 sparsity={sparsity} method={method} reaching={reaching} \
                  growing={growing} clipping=0.07"
@@ -87,10 +92,24 @@ fn limits_and_step_counts_come_from_searches_over_step_sizes() {
                 f64::from(steps_needed(alpha(reaching)).is_some()),
             );
 
-            let unclipped = descend(k, alpha(growing), None, 10 * budget);
-            let clipped = descend(k, alpha(growing), Some(0.07), budget);
+            let unclipped = descend(12, k, alpha(growing), None, 10 * budget);
+            let clipped = descend(12, k, alpha(growing), Some(0.07), budget);
             metrics.assert("grown", f64::from(max(&unclipped) >= 1e4));
             metrics.assert("clipped-norm", max(&clipped[budget / 2..]));
         }
     }
+}
+
+#[test]
+fn the_search_includes_the_small_step_sizes_that_a_low_density_needs() {
+    let counts = (-14..=1).filter_map(|power| {
+        let ratios = descend(100, 1, pow(2.0, f64::from(power) / 2.0), None, 3000);
+        ratios.iter().position(|ratio| *ratio <= 1e-3)
+    });
+    let fewest = 1 + counts.min().expect("a run converges");
+
+    let axes = "dimension=100 sparsity=100 method=topk-ef reaching=0.9 growing=20 clipping=0.07";
+    Cells::default()
+        .run("exact", axes, &[])
+        .assert("fewest-steps", fewest as f64);
 }

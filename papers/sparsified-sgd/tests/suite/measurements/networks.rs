@@ -285,7 +285,7 @@ fn assert_crossing(metrics: &Metrics, history: &[Epoch], checkpoints: &[u64], ta
 fn tuned_methods_count_bits_until_a_multiple_of_the_loss_of_untuned_dense_sgd() {
     let cells = digit_cells();
     let dense_loss = train(DENSE)[25].loss;
-    let every_epoch = Vec::from_iter(0..=25);
+    let every_epoch: Vec<u64> = (0..=25).collect();
     let tenths = [0, 3, 5, 8, 10, 13, 15, 18, 20, 23, 25];
 
     for (options, method, multiple) in [

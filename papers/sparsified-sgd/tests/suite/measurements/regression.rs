@@ -53,7 +53,8 @@ impl Ridge {
     }
 
     fn full_gradient(&self, x: &[f64]) -> Vec<f64> {
-        self.gradient(x, &Vec::from_iter(0..self.b.len() as u32))
+        let rows: Vec<u32> = (0..self.b.len() as u32).collect();
+        self.gradient(x, &rows)
     }
 
     fn minimiser(&self) -> Vec<f64> {

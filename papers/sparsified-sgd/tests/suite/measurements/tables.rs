@@ -4,7 +4,7 @@ use harness_numerics::random::uniform_below;
 
 use super::cells::{Cells, first_rows, stream};
 use super::logistic::{Logistic, draw_label, sign};
-use super::naive_sgd::Sgd;
+use super::naive_sgd::{Compressor, Sgd};
 use super::vector::{add, deviation, dot, gaussian, mean, normalise};
 
 /// Standardises the 30 features, appends `intercept`, and scales the rows to unit length.
@@ -120,4 +120,31 @@ fn all_methods_get_the_same_bits_and_rows() {
         metrics.assert("rows-read", 108.0);
         metrics.assert("excess-loss", problem.value(&sgd.v) - minimum);
     }
+}
+
+/// QSGD's messages vary in length. The first is estimated from a vector of ones.
+#[test]
+fn qsgd_spreads_its_rows_by_the_mean_length_of_its_messages() {
+    let table = first_rows("breast-cancer", 100);
+    let problem = cancer_problem(&table, &[1.0]);
+    let mut sgd = problem.sgd(&problem.origin(), &problem.random_shards(), "qsgd-1", 3);
+    let (_, mut length) = Compressor::new("qsgd-1", 3, 31, "probe").compress(&[1.0; 31]);
+
+    let mut rows_left = 20 * 54;
+    while sgd.bits_up < 5952.0 && rows_left > 0 {
+        let bits_left = 5952.0 - sgd.bits_up;
+        sgd.batch = (rows_left / (bits_left / length).ceil() as usize).max(1);
+        let alpha = 3.0 * f64::min(bits_left / 5952.0, rows_left as f64 / 1080.0);
+        sgd.step(alpha, &mut |v, rows| problem.gradient(v, rows));
+        rows_left -= sgd.batch;
+        length = sgd.bits_up / sgd.steps as f64;
+    }
+
+    let axes = "method=qsgd-1 percent=10 step-size=3 budget=6 batch=20";
+    let metrics = Cells::with_dataset("breast-cancer", &table).run("equal-bits", axes, &[]);
+    metrics.assert("rounds", sgd.steps as f64);
+    metrics.assert(
+        "excess-loss",
+        problem.value(&sgd.v) - problem.value(&problem.minimiser()),
+    );
 }

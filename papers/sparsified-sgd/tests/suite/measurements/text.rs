@@ -218,6 +218,16 @@ fn the_density_on_the_rcv1_sample_refers_to_the_whole_vocabulary() {
 }
 
 #[test]
+fn every_fifth_document_of_the_news_corpus_is_held_out() {
+    // The corpus is recognised by its number of word counts. These fill 427 documents.
+    let counts: Vec<_> = (0..426_166)
+        .map(|i| vec![f64::from(i / 1000), f64::from(i % 1000), 2.0, 0.0])
+        .collect();
+    let entries_per_row = (426_166.0 - 85_000.0) / (427.0 - 85.0);
+    run_on_dataset("bbc-news", &counts, 1.0).assert("row-bits", entries_per_row * (32.0 + 10.0));
+}
+
+#[test]
 fn residuals_are_measured_from_either_start() {
     let problem = generate_corpus(30);
     for (option, start) in [("", problem.minimiser()), ("start=zero", problem.origin())] {

@@ -7,6 +7,7 @@ use harness_core::axes::Axes;
 use harness_core::claims::{Measured, Measurement};
 use harness_core::run::Outcome;
 use harness_core::value::Value;
+use harness_formats::axes_text::encode_value;
 use harness_report::{CellRow, FigureKind, FigureRow, Files, Report, Summary, TableRow, TableRows};
 use harness_testkit::proptest::prelude::*;
 use harness_testkit::tempfile::tempdir;
@@ -105,7 +106,8 @@ fn cell() -> impl Strategy<Value = CellRow> {
 
 fn figure_row() -> impl Strategy<Value = FigureRow> {
     let kind = prop_oneof![Just(FigureKind::Measured), Just(FigureKind::Overlay)];
-    (word(), word(), kind, word(), number(), summary()).prop_map(
+    let panel = value().prop_map(|value| encode_value(&value));
+    (panel, word(), kind, word(), number(), summary()).prop_map(
         |(panel, series, kind, metric, x, y)| FigureRow {
             panel,
             series,

@@ -9,8 +9,10 @@ use crate::drawing::assert_legible;
 use crate::synthetic::{SIZE, runs};
 
 /// Returns the SVG and the LaTeX source of the figure of a sweep over these batches.
-fn figure(batches: &str) -> [String; 2] {
-    let text = include_str!("fixtures/descent.toml").replace("1, 2, 4, 8, 16", batches);
+fn figure(batches: &str, scale: &str) -> [String; 2] {
+    let text = include_str!("fixtures/descent.toml")
+        .replace("1, 2, 4, 8, 16", batches)
+        .replace("y-scale", &format!("x-scale = \"{scale}\", y-scale"));
     let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
     let table = RunTable::new(runs(&manifest));
     let mut results = Results::of_runs(&manifest, &[], SIZE, &table, &Context::default());
@@ -27,7 +29,7 @@ fn figure(batches: &str) -> [String; 2] {
 
 #[test]
 fn zero_and_several_decades_each_get_a_label() {
-    let [svg, latex] = figure("0, 1, 10, 100, 1000");
+    let [svg, latex] = figure("0, 1, 10, 100, 1000", "linear");
     assert_legible(&svg);
     for label in ["0", "1", "10", "100", "1000", "batch B (not to scale)"] {
         assert!(svg.contains(&format!("\"middle\">{label}</text>")), "{svg}");
@@ -41,8 +43,12 @@ fn zero_and_several_decades_each_get_a_label() {
 #[test]
 fn values_that_a_true_scale_separates_keep_it() {
     let fine_grid: Vec<String> = (0..60).map(|batch| batch.to_string()).collect();
-    for batches in ["0, 1, 2, 4, 8", "1, 10, 100, 1000", &fine_grid.join(", ")] {
-        let [svg, _] = figure(batches);
+    for (batches, scale) in [
+        ("0, 1, 2, 4, 8", "linear"),
+        ("1, 10, 100, 1000", "log"),
+        (&fine_grid.join(", "), "linear"),
+    ] {
+        let [svg, _] = figure(batches, scale);
         assert!(svg.contains(">batch B</text>"), "{svg}");
     }
 }

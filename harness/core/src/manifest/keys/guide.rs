@@ -54,7 +54,8 @@ const NUMBERS: &str = "
 `answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, and in a featured paper's `gain`, the number is followed by its \
-confidence interval. A figure's `caption` may contain references too, and is printed unchanged if one is unknown.
+confidence interval. A tested statement also names the criterion of each mean or median that it quotes from its own claims, \
+as in “(passes if at most 2.3)”. A figure's `caption` may contain references too, and is printed unchanged if one is unknown.
 
 | in the text | what it is | on the page |
 |---|---|---|

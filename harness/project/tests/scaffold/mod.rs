@@ -65,7 +65,7 @@ fn the_example_passes_and_every_omission_is_named() {
     );
 
     let statement = "[[statement]]\nsays = \"Averaging gives a far lower loss\"\nclaims = \"C3\"";
-    let words = "word ".repeat(901);
+    let words = "word ".repeat(1001);
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
         (own("SHEET.md"), None, "", "SHEET.md is missing"),
@@ -97,7 +97,7 @@ fn the_example_passes_and_every_omission_is_named() {
         ),
         (own("paper.toml"), Some(statement), "", "three to five"),
         (LIST.to_owned(), None, "", "is not registered"),
-        (page.to_owned(), None, words.as_str(), "901 words"),
+        (page.to_owned(), None, words.as_str(), "1001 words"),
     ] {
         let path = folder.path().join(&file);
         let before = fs::read_to_string(&path).expect("a file");

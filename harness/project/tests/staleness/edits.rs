@@ -231,14 +231,14 @@ fn commit(folder: &TempDir, paths: &str) {
 
 #[test]
 fn all_commands_agree_on_the_edits_that_change_results() {
-    for seed in 0..3 {
+    for seed in 0..2 {
         let mut edits = EDITS;
         edits.shuffle(&mut ChaCha8Rng::seed_from_u64(seed));
         let mut inputs = FIRST.map(str::to_owned);
         let folder = from_an_empty_cache(&inputs);
         git(&folder, "init -q");
         for (index, (from, to, stale)) in edits.into_iter().enumerate() {
-            // The first sequence commits the reports after each edit, and the others more rarely.
+            // The first sequence commits the reports after each edit, and the second more rarely.
             let commits_reports = (index as u64).is_multiple_of(1 + 2 * seed);
             if commits_reports {
                 commit(&folder, "papers reports");

@@ -67,6 +67,30 @@ fn the_worked_example_of_the_methodology_quotes_the_committed_report() {
     assert!(page.contains(row.expect("the example has a row")));
 }
 
+#[test]
+fn every_page_offers_a_valid_sweep_that_needs_no_download() {
+    let world = World::new();
+    let mut sweeps = 0;
+    for slug in slugs() {
+        let path = repository().join(format!("reports/paper/{slug}/README.md"));
+        // A new paper may have no full-size report yet.
+        let Ok(page) = fs::read_to_string(path) else {
+            continue;
+        };
+        let commands = page
+            .lines()
+            .filter_map(|line| line.strip_prefix("just reproduce "));
+        for sweep in commands.filter(|command| command.contains(" --set ")) {
+            let mut words: Vec<&str> = sweep.split_whitespace().collect();
+            words.push("--plan");
+            let warnings = world.fail(0, &words);
+            assert!(!warnings.contains("data fetch"), "{sweep}: {warnings}");
+            sweeps += 1;
+        }
+    }
+    assert!(sweeps >= 30, "only {sweeps} sweeps were found");
+}
+
 /// Placeholders for the reader's own names. Commands that contain one are only parsed.
 const MADE_UP: [&str; 4] = ["my-paper", "mine.toml", "mine.csv", "3f2a91c0d4e5"];
 

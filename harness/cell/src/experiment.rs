@@ -20,7 +20,7 @@ pub type CellResult = Result<Outcome, CellError>;
 
 /// An experiment at one grid point. The struct's fields are the axes declared in the manifest.
 ///
-/// The axis that only sets the last recorded step needs no field.
+/// The schedule axis, which only sets the last recorded step, needs no field.
 pub trait Experiment: DeserializeOwned {
     /// Rejects invalid combinations of axis values. The range of a single value is enforced by its
     /// field's type (see [`crate::ranges`]).

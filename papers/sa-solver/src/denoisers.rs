@@ -1,4 +1,5 @@
 //! Denoisers x̂(x, λ) = E[data | α·data + σ·noise = x], exact and perturbed.
+//! Here λ = ln(α/σ).
 
 use std::f64::consts::{FRAC_1_PI, PI, SQRT_2};
 
@@ -51,14 +52,14 @@ impl Denoiser for Mixture {
         let (signal, noise) = (signal(lambda), noise(lambda));
         let mut posteriors = [Posterior::default(); Self::MOST];
         for (posterior, component) in posteriors.iter_mut().zip(&self.0) {
-            let squared = component.deviation * component.deviation;
-            let variance = signal * signal * squared + noise * noise;
+            let data_variance = component.deviation * component.deviation;
+            let variance = signal * signal * data_variance + noise * noise;
             *posterior = Posterior {
                 offset: log(component.weight / variance.sqrt()),
                 precision: 0.5 / variance,
                 centre: signal * component.mean,
                 mean: component.mean,
-                gain: signal * squared / variance,
+                gain: signal * data_variance / variance,
             };
         }
         let posteriors = &posteriors[..self.0.len()];
@@ -72,6 +73,7 @@ impl Denoiser for Mixture {
                     *out = posterior_mean(posteriors, x);
                 }
 
+                // Pad the remaining samples to a full block.
                 let mut last = [0.0; LANES];
                 last[..rest.len()].copy_from_slice(rest);
                 let last = posterior_mean(posteriors, &last);
@@ -87,6 +89,7 @@ impl Denoiser for Mixture {
     reason = "compiled for wider vectors by `denoise`"
 )]
 fn posterior_mean(posteriors: &[Posterior], x: &[f64; LANES]) -> [f64; LANES] {
+    // The weights are a softmax. Subtracting the largest logarithm keeps them in range.
     let mut max_log = [f64::NEG_INFINITY; LANES];
     for posterior in posteriors {
         for (max_log, x) in max_log.iter_mut().zip(x) {

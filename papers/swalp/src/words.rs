@@ -13,6 +13,7 @@ const MIN_BUFFER: usize = 1024;
 /// are weak, so callers use only the high ones.
 #[derive(Clone, Debug)]
 pub(crate) struct Words {
+    /// The four state words of each generator, indexed by word and then by lane.
     lanes: [[u32; LANES]; 4],
     buffer: Vec<u32>,
     /// The number of words in the buffer, which never shrinks.
@@ -57,6 +58,7 @@ impl Words {
                         .lanes
                         .each_mut()
                         .map(|all| &mut all.as_chunks_mut::<PART>().0[part]);
+                    // Work on a copy that fits in registers, and write it back after the loop.
                     let [mut a, mut b, mut c, mut d] = state.each_ref().map(|lanes| **lanes);
                     for words in self.buffer[..self.filled].as_chunks_mut::<LANES>().0 {
                         let words = &mut words.as_chunks_mut::<PART>().0[part];

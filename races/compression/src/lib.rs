@@ -84,11 +84,13 @@ impl Experiment for RaceCell {
 
         contest.run(cell, |all_settings, attempt| {
             let mut objective = prepared.begin(attempt.seeds.start, &check_stop)?;
+            // The first value is SGD's step size, and the rest belong to the method.
             let settings = Settings::new(method_parameters, all_settings.values()[1..].to_vec());
             let problem = Problem {
                 shapes: objective.shapes().to_vec(),
                 nodes: NODES,
                 node: 0,
+                // Convert bits per parameter to bytes per node.
                 budget: attempt.budget * objective.start().len() as u64 / 8,
                 // A range test (a short run that locates the step size) is shorter in steps as in
                 // bytes.

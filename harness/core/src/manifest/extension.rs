@@ -93,6 +93,7 @@ pub(super) fn merge<'a>(base: &mut DeTable<'a>, overrides: DeTable<'a>) {
             (DeValue::Table(existing), DeValue::Table(overrides), _) if is_table => {
                 merge(existing, overrides);
             }
+            // The base gives this table as a list of names and tables.
             (DeValue::Array(existing), DeValue::Table(overrides), _) if is_table => {
                 *existing = without(std::mem::replace(existing, DeArray::new()), &overrides);
                 existing.push(Spanned::new(span, DeValue::Table(overrides)));

@@ -187,6 +187,7 @@ impl Columns {
             return Ok(());
         }
 
+        // Only unambiguous cells count: `0.5` shows a decimal point, but `1.234` does not.
         let signs: Vec<[bool; 2]> = self
             .all
             .iter()
@@ -196,6 +197,7 @@ impl Columns {
             .collect();
         let file_has_points = signs.iter().any(|[has_points, _]| *has_points);
         let file_has_commas = signs.iter().any(|[_, has_commas]| *has_commas);
+        // Spreadsheets separate cells with semicolons where the comma is the decimal sign.
         let is_continental = separator == Separator::Semicolon;
 
         for (index, [has_points, has_commas]) in signs.into_iter().enumerate() {
@@ -205,6 +207,7 @@ impl Columns {
                 (true, true) if is_continental => ',',
                 // Beside decimal points, `64,32` is a list.
                 (false, true) if is_continental || !file_has_points => ',',
+                // The column itself shows neither sign, so the rest of the file decides.
                 (false, false) if file_has_points && !(file_has_commas && is_continental) => '.',
                 (false, false) if file_has_commas || is_continental => {
                     match first_row_with(column, Sign::Either('.')) {
@@ -217,6 +220,7 @@ impl Columns {
             };
 
             let cells = column.cells().map(|cell| match decimal_sign(cell) {
+                // In a column with both signs, decimal points must not be removed as group marks.
                 Some(Sign::Point | Sign::Either('.')) if has_points => canonical(cell, '.'),
                 Some(_) => canonical(cell, decimal),
                 None => cell.to_owned(),

@@ -58,6 +58,7 @@ impl Columns {
 
         let mut series = Vec::new();
         for (index, column) in self.all.iter().enumerate() {
+            // A column that was not loaded has fewer cell `ends` than the table has rows.
             let is_result = !is_kept(&column.name)
                 && column.ends.len() == self.rows
                 && !(column.text.is_empty() && Name::new(&column.name).is_unnamed());
@@ -141,6 +142,9 @@ impl Columns {
     }
 
     /// Puts the series below each other, and repeats the other columns beside them.
+    ///
+    /// `names` are the new columns for the series' keys. A row without values is dropped, unless
+    /// `keeps_empty` is set and the row's file has one of the run's columns.
     fn stack(
         &mut self,
         names: &[String],
@@ -156,7 +160,8 @@ impl Columns {
             .chain(metrics.iter().copied());
         let mut added: Vec<Column> = new_names.map(Column::new).collect();
 
-        let mut rows = Vec::new();
+        // The original row of each new row, from which the other columns are copied.
+        let mut source_rows = Vec::new();
         for ((keys, _), run) in group_by_run(series) {
             let sources: Vec<Option<&Column>> = metrics
                 .iter()
@@ -171,24 +176,24 @@ impl Columns {
                     .iter()
                     .map(|source| source.map_or("", |column| column.cell(row)))
                     .map(|value| if is_failure(value) { "" } else { value });
-                let is_listed = |column: &&Column| column.exists_at(self.origins[row]);
-                if keeps_empty && sources.iter().flatten().any(is_listed)
+                let is_in_file = |column: &&Column| column.exists_at(self.origins[row]);
+                if keeps_empty && sources.iter().flatten().any(is_in_file)
                     || values.clone().any(|value| !value.is_empty())
                 {
                     let cells = keys.iter().map(String::as_str).chain(values);
                     for (column, cell) in added.iter_mut().zip(cells) {
                         column.push(cell);
                     }
-                    rows.push(row);
+                    source_rows.push(row);
                 }
             }
-            check_size(rows.len(), width)?;
+            check_size(source_rows.len(), width)?;
         }
 
         for one in series.iter().rev() {
             self.all.remove(one.index);
         }
-        self.select(&rows);
+        self.select(&source_rows);
         self.all.splice(..0, added);
         Ok(())
     }

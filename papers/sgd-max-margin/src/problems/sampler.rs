@@ -79,6 +79,7 @@ impl Sampler {
         let count = self.epoch.len() as u32;
         let rng = &mut self.rng;
         match self.order {
+            // The adverse order depends on the margins, so `Descent` applies it.
             Order::Cyclic | Order::Adverse | Order::FullBatch => {}
             Order::WithReplacement if self.batch == 1 => {
                 for row in &mut self.epoch {

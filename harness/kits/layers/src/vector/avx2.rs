@@ -88,6 +88,7 @@ impl Cpu for Avx2 {
     #[inline(always)]
     fn transpose<'a>(self, row: impl Fn(usize) -> &'a Lanes, out: &mut [Lanes; LANES]) {
         let avx = self.0.avx;
+        // Transpose the 16 × 16 matrix in tiles of eight rows and four columns.
         for half in 0..2 {
             let rows: [&Lanes; 8] = std::array::from_fn(|index| row(8 * half + index));
             for (quarter, out) in out.as_chunks_mut::<4>().0.iter_mut().enumerate() {
@@ -99,10 +100,12 @@ impl Cpu for Avx2 {
                     *pair = avx._mm256_set_m128(high, low);
                 }
 
+                // Interleave adjacent rows: `a` and `b` hold columns 0 and 1, `c` and `d` the rest.
                 let a = avx._mm256_unpacklo_ps(pairs[0], pairs[1]);
                 let b = avx._mm256_unpacklo_ps(pairs[2], pairs[3]);
                 let c = avx._mm256_unpackhi_ps(pairs[0], pairs[1]);
                 let d = avx._mm256_unpackhi_ps(pairs[2], pairs[3]);
+                // In each block, 0x44 takes both operands' first two values and 0xEE their last two.
                 let columns = [
                     avx._mm256_shuffle_ps::<0x44>(a, b),
                     avx._mm256_shuffle_ps::<0xEE>(a, b),

@@ -32,6 +32,7 @@ impl Score {
 }
 
 /// Returns both sides' results on each task that either has.
+/// Each value of `axis` is one task.
 pub(super) fn by_task(
     question: &Question<'_>,
     settings: &[SettingRuns<'_>],
@@ -56,10 +57,11 @@ pub(super) fn by_task(
             .iter()
             .any(|setting| setting.folds().is_some());
 
+        // There is one choice per task. Its indices refer to `side_settings`, not `settings`.
         for choice in choose(&candidates, has_folds) {
             let best = side_settings[choice.best];
-            let held_out = choice.held_out.map(|runs| SettingRuns {
-                runs: runs
+            let held_out = choice.held_out.map(|positions| SettingRuns {
+                runs: positions
                     .iter()
                     .map(|(setting, run)| side_settings[*setting].runs[*run])
                     .collect(),

@@ -68,7 +68,7 @@ impl Sources {
 
     /// Returns the names of the files that [`Self::read`] reads; empty if it would fail.
     pub fn names(folder: &Path, worker: &Worker, is_output: &dyn Fn(&Path) -> bool) -> Vec<String> {
-        hash_with_length(folder, worker, is_output)
+        list_sources(folder, worker, is_output)
             .unwrap_or_default()
             .into_keys()
             .collect()

@@ -8,6 +8,8 @@ mod program;
 #[expect(deprecated, reason = "released names")]
 pub use compat::{both, each};
 pub use harness_scheduler::*;
+#[doc(hidden)]
+pub use harness_study::is_code;
 pub use harness_study::{Proposal, count_outputs, remove_outputs};
 pub use program::Program;
 

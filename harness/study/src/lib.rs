@@ -31,6 +31,8 @@ pub use self::proposal::Proposal;
 pub use self::run_folder::{count_outputs, remove_outputs};
 use self::script::Script;
 use self::table::Table;
+#[doc(hidden)]
+pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
 const READERS: &str = "3";

@@ -269,7 +269,8 @@ pub(super) fn is_environment(folder: &Path) -> bool {
         .any(|mark| folder.join(mark).exists())
 }
 
-pub(super) fn is_code(name: &Path) -> bool {
+/// Returns whether a file has the extension of a scripting language.
+pub fn is_code(name: &Path) -> bool {
     has_extension(name, &CODE)
 }
 

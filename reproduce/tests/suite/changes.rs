@@ -241,6 +241,26 @@ fn all_commands_agree_on_the_edits_of_a_worker() {
 }
 
 #[test]
+#[ignore = "needs Python"]
+fn code_that_was_deleted_or_saved_during_the_run_makes_a_report_stale() {
+    let folder = levels();
+    folder.write("helper.py", "");
+    folder.succeed(&["run"]);
+    fs::remove_file(folder.path().join("helper.py")).expect("removed");
+    assert_eq!(stale_reports(&folder, "check --store ../empty"), ["quick"]);
+
+    // The worker itself stands in for the user's editor.
+    let code = fs::read_to_string(folder.path().join("experiment.py")).expect("a file");
+    folder.write("helper.py", "");
+    folder.write(
+        "experiment.py",
+        &format!("open('helper.py', 'a').write('#')\n{code}"),
+    );
+    folder.succeed(&["run", "--jobs", "1"]);
+    assert_eq!(stale_reports(&folder, "check --store ../empty"), ["quick"]);
+}
+
+#[test]
 fn size_smoke_prints_one_line() {
     let world = World::new();
     let text = world.succeed(&["sgd-max-margin", "--size", "smoke"]);

@@ -17,7 +17,9 @@ use crate::project::layout::COMMITTED;
 use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
+use crate::reports::inputs::Inputs;
 use crate::request::RunRequest;
+use crate::run::RunPlan;
 use crate::staleness::change::{Change, is_stale};
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::{Stamp, current, memo, report_changes};
@@ -208,7 +210,24 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
             _ => {}
         }
     }
+
+    // If the cache has the other cells, a whole run costs no more, and it also follows edits of the statistics code.
+    let is_from_cache =
+        Inputs::cached(project, &committed_folder(project, Size::Paper, slug)).is_some();
+    if is_from_cache
+        && uncached(&project.plan(&RunRequest::new(slug, Size::Paper))?)
+            <= uncached(&project.plan_update(&request)?)
+    {
+        return Ok(Rerun::Whole);
+    }
     Ok(Rerun::Parts(request))
+}
+
+fn uncached(plan: &RunPlan) -> usize {
+    plan.cells
+        .iter()
+        .filter(|(_, is_cached)| !is_cached)
+        .count()
 }
 
 /// Lists the long runs with one estimate, and the confirmations that will have to follow.

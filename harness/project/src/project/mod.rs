@@ -25,6 +25,7 @@ pub(crate) mod writable;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+use std::time::Instant;
 
 use anyhow::{Context as _, Result};
 use harness_core::manifest::{ExperimentSpec, Manifest, Model};
@@ -53,6 +54,8 @@ pub struct Project {
     /// The output folders of an installed program without a project. Otherwise output goes to `root`.
     pub(crate) installed: Option<Installation>,
     pub(crate) papers: Papers,
+    /// The time from which edits of the sources are not picked up.
+    pub(crate) opened: Instant,
     datasets: PathBuf,
     /// Papers with validated manifests, by slug.
     loaded: Mutex<BTreeMap<&'static str, ParsedPaper>>,
@@ -127,6 +130,7 @@ impl Project {
             root: root.to_owned(),
             datasets: datasets::folder(root, &papers, &config)?,
             papers,
+            opened: harness_engine::source::now(),
             config,
             installed,
             loaded: Mutex::default(),

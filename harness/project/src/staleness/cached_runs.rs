@@ -35,9 +35,9 @@ pub(super) fn of_report(
         return Ok(None);
     };
 
-    // A stamp for edited sources is newer than the cached runs.
-    let is_superseded = Provenance::read(&folder)
-        .is_ok_and(|provenance| provenance.source_digest != project.source_digest(slug));
+    // A stamp is newer than the cached runs.
+    let is_superseded =
+        Provenance::read(&folder).is_ok_and(|provenance| provenance.verified.is_some());
     let mut changes = Vec::new();
     if paper.model.worker.is_some() && !is_superseded {
         let engine = project.engine(project.store(), project.datasets())?;

@@ -15,7 +15,7 @@ pub(crate) enum Change {
     Measurement(String),
     /// This key of `[study]` or `[worker]` has another value.
     Key(String),
-    /// This file has other contents, or is a new source.
+    /// This file has other contents, or is a new or deleted source.
     File(String),
     /// The sources are not those with which the report was run or stamped.
     Sources,
@@ -38,7 +38,7 @@ pub(crate) enum Unknown {
     Files,
     /// No recomputed cell of this experiment is among those that a quick report records.
     Results(String),
-    /// This file was read, and is now absent.
+    /// This data file was read, and is now absent.
     AbsentFile(String),
     /// This folder was read as a whole.
     Folder(String),

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use harness_engine::is_code;
+
 use super::change::{Change, Unknown};
 use super::definition::Definition;
 use super::record::{FOLDER_DIGEST, FileDigests, Record};
@@ -55,7 +57,8 @@ fn definition_changes(before: &Definition, now: &Definition) -> Vec<Change> {
 
 fn file_changes(before: &FileDigests, now: &FileDigests) -> impl Iterator<Item = Change> {
     differing(before, now).map(|name| {
-        if now.contains_key(&name) {
+        // A clone may lack data, but absent code has been deleted.
+        if now.contains_key(&name) || is_code(name.as_ref()) {
             Change::File(name)
         } else if before[&name] == FOLDER_DIGEST {
             Change::Unknown(Unknown::Folder(name))

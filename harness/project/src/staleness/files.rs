@@ -3,9 +3,10 @@
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Component, Path, PathBuf};
+use std::time::Instant;
 
 use harness_core::manifest::{Study, split_files};
-use harness_engine::Work;
+use harness_engine::{Work, is_code};
 
 use super::record::{FOLDER_DIGEST, FileDigests};
 use crate::project::{ParsedPaper, Project};
@@ -13,6 +14,8 @@ use crate::study::script::traced_inputs;
 
 /// Of a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
 const MAX_HASHED_BYTES: u64 = 256 << 20;
+/// Replaces the digest of code that was saved during the run, whose results come from the earlier version.
+const EDITED_DIGEST: &str = "edited during the run";
 
 /// Digests the recorded files that still exist, and the listed sources; `None` for Rust code and for a table.
 pub(super) fn current(
@@ -37,21 +40,48 @@ pub(super) fn read_by(
     work: &Work<'_>,
 ) -> Option<FileDigests> {
     let folder = program_folder(project, paper)?;
-    let mut names = project.papers.source_names(&folder, &paper.model);
+    let mut names = observed_names(project, paper, work)?;
+    names.retain(|name| is_same_in_every_clone(name));
+    names.extend(project.papers.source_names(&folder, &paper.model));
 
-    if paper.model.study().is_some() {
-        let traced = traced_inputs(project, work);
-        if traced.is_empty() {
-            return None;
+    let mut digests = digest_all(project, paper, &folder, names);
+    for (name, digest) in &mut digests {
+        if is_code(name.as_ref()) && is_edited_since(&folder.join(name), project.opened) {
+            EDITED_DIGEST.clone_into(digest);
         }
-        // A name with a final slash is a folder that was only listed, and `FOLDER/**` is a path in `shared`.
-        let read = traced.keys().filter(|name| !name.ends_with('/'));
-        names.extend(read.map(|name| name.trim_end_matches("/**").to_owned()));
-    } else {
-        let program = project.papers.program(paper.slug())?;
-        names.extend((**program).as_ref().unlisted_names(&project.store()));
     }
-    Some(digest_all(project, paper, &folder, names))
+    Some(digests)
+}
+
+/// Returns the files that a program was seen to read.
+fn observed_names(project: &Project, paper: &ParsedPaper, work: &Work<'_>) -> Option<Vec<String>> {
+    if paper.model.study().is_none() {
+        let program = project.papers.program(paper.slug())?;
+        return Some((**program).as_ref().unlisted_names(&project.store()));
+    }
+
+    let traced = traced_inputs(project, work);
+    if traced.is_empty() {
+        return None;
+    }
+    // A name with a final slash is a folder that was only listed, and `FOLDER/**` is a path in `shared`.
+    let read = traced.keys().filter(|name| !name.ends_with('/'));
+    Some(
+        read.map(|name| name.trim_end_matches("/**").to_owned())
+            .collect(),
+    )
+}
+
+/// Returns whether a file was written between `start` and now. A time in the future says nothing.
+fn is_edited_since(path: &Path, start: Instant) -> bool {
+    // Measured first, so that a pause of this thread cannot make the file seem newer.
+    let run_time = start.elapsed();
+    let age = path
+        .metadata()
+        .and_then(|file| file.modified())
+        .ok()
+        .and_then(|time| time.elapsed().ok());
+    age.is_some_and(|age| age < run_time)
 }
 
 fn program_folder(project: &Project, paper: &ParsedPaper) -> Option<PathBuf> {
@@ -80,7 +110,7 @@ fn digest_all(
 
     let mut digests = FileDigests::new();
     for name in names {
-        if is_same_in_every_clone(&name)
+        if Path::new(&name).is_relative()
             && !digests.contains_key(&name)
             && let Ok(path) = folder.join(&name).canonicalize()
             && !manifest_files.contains(&path)

@@ -45,15 +45,20 @@ pub(crate) fn stale(
         "`{} verify {slug} --size full --minutes 1 --stamp` checks on a sample of cells that the results are unchanged",
         project.call()
     );
-    let can_stamp = causes.contains(&Change::Sources)
-        && causes
-            .iter()
-            .all(|cause| matches!(cause, Change::Sources | Change::File(_)));
-    let remedy = match (can_stamp, project.papers.program(slug)) {
-        (false, _) => refresh,
-        (true, Some(_)) => format!("{refresh}, or {stamp}"),
+    let can_stamp = size == Size::Paper
+        && causes.iter().all(|cause| {
+            matches!(
+                cause,
+                Change::Sources | Change::File(_) | Change::Unverified(_)
+            )
+        });
+    let remedy = if causes == [Change::Sources] && project.papers.program(slug).is_none() {
         // The smoke results are the same, so a refresh would do nothing.
-        (true, None) => stamp,
+        stamp
+    } else if can_stamp {
+        format!("{refresh}, or {stamp}")
+    } else {
+        refresh
     };
     Some(format!(
         "reports/{size}/{slug} is stale: {}; {remedy}",

@@ -24,7 +24,13 @@ pub(crate) fn record_run(
     let paper = &project.parsed_one(work.paper.slug)?;
     // A record of the same numbers has what this run cannot tell. A damaged one is replaced.
     let mut record = RecordFile::read(folder).ok().flatten().unwrap_or_default();
-    record.files = files::read_by(project, paper, work).or(record.files);
+
+    // The cache lists a worker's files for all sizes and variants together, so a list that still holds is kept.
+    let keeps_files = paper.model.study().is_none()
+        && files::current(project, paper, record.files.as_ref()) == record.files;
+    if !keeps_files {
+        record.files = files::read_by(project, paper, work).or(record.files);
+    }
 
     if size == Size::Paper {
         memo::full_size(project).remove(work.paper.slug);
@@ -67,7 +73,7 @@ pub(crate) fn record_smoke_results(
     digests.write(&committed_folder(project, Size::Paper, slug))
 }
 
-/// Records the current contents of a program's files, after a verification has shown that they give the same results.
+/// Records the current contents of a program's files, after a verification or an update has shown that they give its results.
 pub(crate) fn stamp_files(project: &Project, paper: &ParsedPaper, folder: &Path) -> Result<()> {
     let Some(mut record) = RecordFile::read(folder)? else {
         return Ok(());

@@ -256,6 +256,10 @@ fn all_commands_agree_on_the_edits_that_change_results() {
             commit(&folder, "papers datasets");
             assert_agreement(&folder, &inputs, stale, &label);
 
+            // Without the cache, the full-size report is updated in parts.
+            if index % 2 == 1 {
+                fs::remove_dir_all(folder.path().join("runs")).expect("a cache");
+            }
             let project = open(&folder, &inputs);
             project.refresh(&[]).expect("it refreshes");
             assert_agreement(&folder, &inputs, &[], &label);

@@ -26,7 +26,7 @@ use crate::reports::render::render_report;
 use crate::run::RunPlan;
 use crate::staleness::change::Change;
 use crate::staleness::compare::changes;
-use crate::staleness::recording::record_smoke_results;
+use crate::staleness::recording::{record_smoke_results, stamp_files};
 use crate::staleness::warnings::warn_of_report;
 use crate::staleness::{current, manifest_copy};
 use crate::verify::native::Samples;
@@ -120,9 +120,31 @@ pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Update
     Ok(updated)
 }
 
-/// Returns the changes since the full-size report in Git's `HEAD`.
+/// Returns the changes since the full-size report in Git's `HEAD`, including the results of uncommitted runs.
 pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Result<Vec<Change>> {
-    Ok(Update::new(project, &UpdateRequest::new(paper.slug()))?.changes)
+    let slug = paper.slug();
+    let Update {
+        committed,
+        mut changes,
+        ..
+    } = Update::new(project, &UpdateRequest::new(slug))?;
+
+    let digests: BTreeMap<_, _> = committed
+        .report
+        .cells
+        .iter()
+        .map(|row| (row.cell(slug), &row.digest))
+        .collect();
+    for row in Report::read(&project.reports(SIZE).join(slug))?.cells {
+        let differs = digests
+            .get(&row.cell(slug))
+            .is_some_and(|digest| **digest != row.digest);
+        if differs && paper.model.experiment(&row.experiment).is_some() {
+            changes.push(Change::Results(row.experiment));
+        }
+    }
+    changes.dedup();
+    Ok(changes)
 }
 
 /// A committed report, compared with the current manifest and code.
@@ -220,6 +242,10 @@ impl Update {
         if let Some(file) = committed.record_file {
             file.write(&folder)?;
         }
+        let kept = provenance.cells - runs.runs().len();
+        if kept == 0 {
+            stamp_files(project, &paper, &folder)?;
+        }
         let smoke = current::smoke_results(project, &paper, SIZE)?;
         record_smoke_results(
             project,
@@ -229,7 +255,7 @@ impl Update {
 
         Ok(Updated {
             read: runs.runs().len(),
-            kept: provenance.cells - runs.runs().len(),
+            kept,
             answer: results.answer(),
             problems: results.problems(SIZE),
         })

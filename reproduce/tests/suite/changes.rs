@@ -223,6 +223,7 @@ fn all_commands_agree_on_the_edits_of_a_worker() {
             for store in ["runs", "../empty"] {
                 let ask = |line: &str| stale_reports(&folder, &format!("{line} --store {store}"));
                 assert_eq!(ask("check"), stale, "{to}");
+                assert_eq!(ask("compare HEAD"), stale, "{to}");
                 assert_eq!(ask("open halving"), stale, "{to}");
                 let exported = ["quick", "full"]
                     .map(|size| ask(&format!("export halving ../tables --size {size}")));

@@ -45,7 +45,12 @@ impl Project {
             .map(|paper| RefreshPlan::new(self, paper))
             .collect::<Result<Vec<_>>>()?;
         announce(self, &plans)?;
-        plans.iter().try_for_each(|plan| plan.execute(self))
+        for plan in &plans {
+            plan.execute(self)?;
+        }
+
+        // The pages quote each other and the stability tables, and judge by the current criteria.
+        render_again(self, slugs)
     }
 }
 
@@ -163,17 +168,11 @@ impl<'a> RefreshPlan<'a> {
             renew_smoke_digests(project, self.paper)?;
         }
 
-        let mut has_new_numbers = is_stale(&self.changes);
         for size in COMMITTED {
             if recorded::problem(project, self.paper, size).is_some() {
                 project.run(&RunRequest::new(slug, size))?;
             }
-            has_new_numbers |= stability::refresh(project, self.paper, size)?;
-        }
-
-        // The pages quote each other and the stability tables.
-        if has_new_numbers {
-            render_again(project, &[slug.to_owned()])?;
+            stability::refresh(project, self.paper, size)?;
         }
         Ok(())
     }

@@ -350,12 +350,11 @@ pub(super) fn refresh_cost(
     Ok(Some((seeds, estimate)))
 }
 
-/// Measures an outdated table again, or converts the digest of a current one to the newest format. Returns whether the
-/// table has new numbers.
-pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Result<bool> {
+/// Measures an outdated table again, or converts the digest of a current one to the newest format.
+pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Result<()> {
     let slug = paper.slug();
     let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
-        return Ok(false);
+        return Ok(());
     };
 
     if let TableState::OutOfDate(_) = table_state(project, paper, size)? {
@@ -363,7 +362,7 @@ pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Res
         let mut request = StabilityRequest::new(table.seeds.len().try_into()?, size);
         request.papers.push(slug.to_owned());
         stability(project, &request)?;
-        return Ok(true);
+        return Ok(());
     }
 
     let committed = measurements(project, size, slug)?;
@@ -372,7 +371,7 @@ pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Res
         table.cells = newest;
         write_table(project, paper, size, &table)?;
     }
-    Ok(false)
+    Ok(())
 }
 
 /// Keeps a table current when claims leave its report. The earlier manifest and measurements still have those claims.

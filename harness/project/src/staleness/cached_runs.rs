@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use harness_core::manifest::Study;
 use harness_core::{Cell, RunTable, Size};
-use harness_engine::{Engine, Reason, Work};
+use harness_engine::{Component, Engine, Plan, Reason, Work};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
 
 use super::change::Change;
@@ -95,21 +95,16 @@ pub(super) fn of_cells(
 
     let cached = with_saved_runs(project, &mut engine, &work)?;
     if let Some(cause) = cached.cause() {
-        let change = if has_only_other_variables(project, &work) {
-            Change::Environment(cause)
-        } else {
-            Change::CachedRuns(cause)
-        };
-        return Ok(Some(vec![change]));
+        let is_study = project.model_of(work.manifest).study().is_some();
+        return Ok(match has_only_other_variables(project, &work) {
+            Some(true) => Some(vec![Change::Environment(cause)]),
+            // No input of a run has changed. The cache only lacks something, such as the repetition of the first run.
+            None if is_study => None,
+            _ => Some(vec![Change::CachedRuns(cause)]),
+        });
     }
-    for explanation in engine.explain(&cached.plan) {
-        if let Reason::Changed { components } = explanation.reason
-            && !components.is_empty()
-        {
-            let names: Vec<String> = components.iter().map(ToString::to_string).collect();
-            let cause = format!("its inputs have changed ({})", names.join(", "));
-            return Ok(Some(vec![Change::CachedRuns(cause)]));
-        }
+    if let Some(change) = changed_cache_key(&engine, &cached.plan) {
+        return Ok(Some(vec![change]));
     }
 
     let table = read(project, &engine, &cached.only_hits(&engine, &work)?)?;
@@ -130,6 +125,21 @@ pub(super) fn of_cells(
         changes.push(Change::Results(run.cell.experiment.to_string()));
     }
     Ok(Some(changes))
+}
+
+/// Names the parts in which the key of an uncached cell differs from that of its earlier result.
+fn changed_cache_key(engine: &Engine, plan: &Plan<'_>) -> Option<Change> {
+    engine.explain(plan).into_iter().find_map(|explanation| {
+        let Reason::Changed { mut components } = explanation.reason else {
+            return None;
+        };
+        // The record covers the schedule. For a script, this part of the key also changes with our readers' version.
+        components.retain(|component| *component != Component::Schedule);
+
+        let names: Vec<String> = components.iter().map(ToString::to_string).collect();
+        (!names.is_empty())
+            .then(|| Change::CachedRuns(format!("its inputs have changed ({})", names.join(", "))))
+    })
 }
 
 fn changed_input(name: String) -> Change {

@@ -40,7 +40,7 @@ pub(crate) enum Unknown {
     Results(String),
     /// This data file was read, and is now absent.
     AbsentFile(String),
-    /// This folder was read as a whole.
+    /// This folder was listed or shared.
     Folder(String),
     /// A program's sources or versions cannot be read.
     Sources,

@@ -1,6 +1,6 @@
 //! Digests the files that a worker or a script reads, by their paths from its folder.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::{Component, Path, PathBuf};
 use std::time::Instant;
@@ -8,12 +8,15 @@ use std::time::Instant;
 use harness_core::manifest::{Study, split_files};
 use harness_engine::{Work, is_code};
 
+use super::manifest_copy::with_line_feeds;
 use super::record::{FOLDER_DIGEST, FileDigests};
 use crate::project::{ParsedPaper, Project};
 use crate::study::script::traced_inputs;
 
 /// Of a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
 const MAX_HASHED_BYTES: u64 = 256 << 20;
+/// In a text up to this size, line endings do not count, because Git may convert them.
+const MAX_TEXT_BYTES: u64 = 16 << 20;
 /// Replaces the digest of code that was saved during the run, whose results come from the earlier version.
 const EDITED_DIGEST: &str = "edited during the run";
 
@@ -42,6 +45,12 @@ pub(super) fn read_by(
     let folder = program_folder(project, paper)?;
     let mut names = observed_names(project, paper, work)?;
     names.retain(|name| is_same_in_every_clone(name));
+    if paper.model.study().is_none() {
+        // A worker runs in its own folder, so it may read back a file that it has just written there.
+        names.retain(|name| {
+            is_code(name.as_ref()) || !is_edited_since(&folder.join(name), project.opened)
+        });
+    }
     names.extend(project.papers.source_names(&folder, &paper.model));
 
     let mut digests = digest_all(project, paper, &folder, names);
@@ -64,12 +73,11 @@ fn observed_names(project: &Project, paper: &ParsedPaper, work: &Work<'_>) -> Op
     if traced.is_empty() {
         return None;
     }
-    // A name with a final slash is a folder that was only listed, and `FOLDER/**` is a path in `shared`.
-    let read = traced.keys().filter(|name| !name.ends_with('/'));
-    Some(
-        read.map(|name| name.trim_end_matches("/**").to_owned())
-            .collect(),
-    )
+    // `FOLDER/` was listed, and `FOLDER/**` is a path in `shared`.
+    let names = traced
+        .keys()
+        .map(|name| name.trim_end_matches("**").trim_end_matches('/'));
+    Some(names.map(str::to_owned).collect())
 }
 
 /// Returns whether a file was written between `start` and now. A time in the future says nothing.
@@ -145,9 +153,15 @@ fn digest(path: &Path) -> Option<String> {
     }
 
     let mut hasher = blake3::Hasher::new();
-    hasher.update(&metadata.len().to_le_bytes());
-    hasher
-        .update_reader(File::open(path).ok()?.take(MAX_HASHED_BYTES))
-        .ok()?;
+    if metadata.len() <= MAX_TEXT_BYTES
+        && let Ok(text) = fs::read_to_string(path)
+    {
+        hasher.update(with_line_feeds(text).as_bytes());
+    } else {
+        hasher.update(&metadata.len().to_le_bytes());
+        hasher
+            .update_reader(File::open(path).ok()?.take(MAX_HASHED_BYTES))
+            .ok()?;
+    }
     Some(hasher.finalize().to_hex()[..32].to_owned())
 }

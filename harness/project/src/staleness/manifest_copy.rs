@@ -22,7 +22,7 @@ pub(super) fn data_digest(folder: &Path) -> String {
 }
 
 /// Undoes the CRLF line endings with which Git may have checked out a text.
-fn with_line_feeds(text: String) -> String {
+pub(super) fn with_line_feeds(text: String) -> String {
     // The tables have megabytes, and `replace` is compiled here without optimisation.
     match memchr::memchr(b'\r', text.as_bytes()) {
         Some(_) => text.replace("\r\n", "\n"),

@@ -35,7 +35,7 @@ const SCHEMA: u32 = 1;
 
 /// Digests of contents, by relative path.
 pub(crate) type FileDigests = BTreeMap<String, String>;
-/// Replaces the digest of a folder that was read as a whole, because it may be huge and may hold a script's output.
+/// Replaces the digest of a folder that was listed or shared, because it may be huge and may hold a script's output.
 pub(super) const FOLDER_DIGEST: &str = "folder";
 
 /// The inputs of a report, or those that a run would have now. An empty part is not known.

@@ -73,7 +73,7 @@ pub(crate) fn record_smoke_results(
     digests.write(&committed_folder(project, Size::Paper, slug))
 }
 
-/// Records the current contents of a program's files, after a verification or an update has shown that they give its results.
+/// Records the current contents of a program's files, after a verification has shown that they give the same results.
 pub(crate) fn stamp_files(project: &Project, paper: &ParsedPaper, folder: &Path) -> Result<()> {
     let Some(mut record) = RecordFile::read(folder)? else {
         return Ok(());

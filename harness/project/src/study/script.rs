@@ -90,12 +90,12 @@ pub(crate) fn is_variable(name: &str) -> bool {
     name.starts_with('$')
 }
 
-/// Returns whether some runs of a script are outdated, and all of those only because of environment variables.
-pub(crate) fn has_only_other_variables(project: &Project, work: &Work<'_>) -> bool {
+/// Returns whether a script's outdated runs differ only in environment variables; `None` if no run is outdated.
+pub(crate) fn has_only_other_variables(project: &Project, work: &Work<'_>) -> Option<bool> {
     let answers = map_tasks(project, work, |source, task| {
         source.has_only_other_variables(task)
     });
-    answers.contains(&Some(true)) && !answers.contains(&Some(false))
+    answers.into_iter().flatten().reduce(|a, b| a && b)
 }
 
 /// Asks a study's source about each of some cells; empty for other papers.

@@ -119,6 +119,17 @@ fn an_edit_is_stale_until_the_next_run_with_or_without_the_cache() {
 }
 
 #[test]
+fn the_order_of_values_and_a_checkouts_line_endings_do_not_count() {
+    let folder = with_level();
+    page(&folder);
+    edit(&folder, r#""a", "b""#, r#""b", "a""#);
+    printed(&folder, "check", 0);
+
+    folder.write("train.sh", &read(&folder, "train.sh").replace('\n', "\r\n"));
+    printed(&folder, "check --store ../empty", 0);
+}
+
+#[test]
 fn absent_data_is_named_and_is_no_failure() {
     let folder = with_level();
     page(&folder);

@@ -26,7 +26,7 @@ use crate::reports::render::render_report;
 use crate::run::RunPlan;
 use crate::staleness::change::Change;
 use crate::staleness::compare::changes;
-use crate::staleness::recording::{record_smoke_results, stamp_files};
+use crate::staleness::recording::record_smoke_results;
 use crate::staleness::warnings::warn_of_report;
 use crate::staleness::{current, manifest_copy};
 use crate::verify::native::Samples;
@@ -242,10 +242,6 @@ impl Update {
         if let Some(file) = committed.record_file {
             file.write(&folder)?;
         }
-        let kept = provenance.cells - runs.runs().len();
-        if kept == 0 {
-            stamp_files(project, &paper, &folder)?;
-        }
         let smoke = current::smoke_results(project, &paper, SIZE)?;
         record_smoke_results(
             project,
@@ -255,7 +251,7 @@ impl Update {
 
         Ok(Updated {
             read: runs.runs().len(),
-            kept,
+            kept: provenance.cells - runs.runs().len(),
             answer: results.answer(),
             problems: results.problems(SIZE),
         })

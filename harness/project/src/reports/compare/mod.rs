@@ -15,9 +15,11 @@ pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
 use crate::project::Project;
+use crate::project::layout::COMMITTED;
 use crate::reports::inputs::Inputs;
 use crate::staleness::compare::changes;
 use crate::staleness::messages::differing_input;
+use crate::staleness::warnings::warn_of_report;
 
 /// The differences between two sets of reports.
 #[derive(Clone, Debug)]
@@ -62,6 +64,7 @@ impl Project {
     /// Compares a baseline with each of the others, or with the working tree's reports if there are
     /// none. Each is a size, the name of a variant, a folder or a git revision.
     pub fn compare(&self, baseline: &str, others: &[String]) -> Result<Vec<Comparison>> {
+        let _files = self.enter_file_scope();
         let first = ReportSet::find(self, baseline)?;
         let sides = others.iter().map(|name| ReportSet::find(self, name));
         let mut sides: Vec<ReportSet> = sides.collect::<Result<_>>()?;
@@ -69,6 +72,11 @@ impl Project {
             let mut present = ReportSet::find(self, &self.root.join("reports").to_string_lossy())?;
             "the current reports".clone_into(&mut present.label);
             sides.push(present);
+            for paper in self.papers() {
+                for size in COMMITTED {
+                    warn_of_report(self, paper.slug, size);
+                }
+            }
         }
         Ok(sides.iter().map(|other| compare(&first, other)).collect())
     }

@@ -20,6 +20,9 @@ pub(super) const NOT_A_NUMBER: &str = "not a number";
 /// Introduces the note in [`Finding::reason`].
 pub(super) const NOTE: &str = "Note: ";
 
+/// Receives a row of `claims.csv`: its control name, grid point, replicate and value.
+pub(super) type Sink<'s> = &'s mut dyn FnMut(Option<&str>, &Axes, u32, Measured);
+
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measurement {

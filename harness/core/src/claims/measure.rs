@@ -2,13 +2,12 @@
 
 mod study;
 
-use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER};
+use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER, Sink};
 use super::group::{Group, groups};
 use super::looks::Design;
 use super::part::signed_distance;
 use super::reasons::Deferral;
 use super::reduce::{self, Labelled, recorded};
-use super::study::audit::record::Sink;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 
 use super::{Group, Source};
-use crate::claims::finding::Measured;
+use crate::claims::finding::{Measured, Sink};
 use crate::claims::looks::Design;
-use crate::claims::study::audit::record::{Entry, Reader, Sink};
+use crate::claims::study::audit::record::{Entry, Reader};
 use crate::claims::study::audit::statistic::MISSING_RUN;
 use crate::model::{At, Control, Scoring, Statistic, Study, TypedClaim};
 use crate::run::{Run, RunTable};

@@ -9,7 +9,7 @@ use super::{
     TUNING,
 };
 use crate::axes::Axes;
-use crate::claims::finding::{Measured, NOT_A_NUMBER};
+use crate::claims::finding::{Measured, NOT_A_NUMBER, Sink};
 use crate::claims::reduce::recorded;
 use crate::claims::study::score::{best_step, truncated, value_at};
 use crate::model::{At, Checkpoint, Field, Scoring, Study};
@@ -17,9 +17,6 @@ use crate::run::{Curve, Run, RunTable};
 
 /// The reason that a run has no value at a claim's `step`.
 const ENDS_EARLY: &str = "no value at that step";
-
-/// Receives a row of `claims.csv`: its control name, grid point, replicate and value.
-pub(in crate::claims) type Sink<'s> = &'s mut dyn FnMut(Option<&str>, &Axes, u32, Measured);
 
 /// A run that a one-line claim reads.
 pub(in crate::claims) struct Entry<'a> {

@@ -60,7 +60,7 @@ use crate::paper::Paper;
 /// # Errors
 /// All problems of the file at once.
 pub fn parse(file: &str, text: &str) -> Result<Manifest, Diagnostics> {
-    validate(&[(file, text)], default_slug(file), |_, _| {}).map(Manifest::from)
+    Model::parse(file, text).map(Manifest::from)
 }
 
 /// Reads and validates a paper's manifest, without checking it against the code.
@@ -82,6 +82,12 @@ pub fn check(paper: &Paper, file: &str, datasets: &[String]) -> Result<Manifest,
 }
 
 impl Model<'static> {
+    /// See [`parse`].
+    #[doc(hidden)]
+    pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
+        validate(&[(file, text)], default_slug(file), |_, _| {})
+    }
+
     /// See [`check`].
     #[doc(hidden)]
     pub fn check(paper: &Paper, file: &str, datasets: &[String]) -> Result<Self, Diagnostics> {

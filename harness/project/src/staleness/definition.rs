@@ -68,7 +68,7 @@ impl Definition {
 
     /// Returns the definition in the text of a manifest; `None` if that is invalid.
     pub(crate) fn parse(slug: &str, text: &str, size: Size) -> Option<Self> {
-        Self::of(&Model::new(&manifest_copy::parse(slug, text)?), size)
+        Self::of(&manifest_copy::parse(slug, text)?, size)
     }
 }
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::{Manifest, NativeArithmetic};
+use harness_core::manifest::{Manifest, Model, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
 use harness_engine::{Datasets, Work};
@@ -120,7 +120,7 @@ impl SmokeDigests {
             .runs()
             .iter()
             .chain(reused.iter().filter_map(|cell| finished.get(cell)));
-        Ok(Self::of_runs(manifest, chosen, runs))
+        Ok(Self::of_runs(&paper.model, chosen, runs))
     }
 
     /// Runs one quick cell for each method of each experiment. Returns their digests in the report, and the fresh ones.
@@ -167,13 +167,13 @@ impl SmokeDigests {
         }
         Ok((
             reported,
-            Self::of_runs(manifest, chosen, table.runs().iter()),
+            Self::of_runs(&paper.model, chosen, table.runs().iter()),
         ))
     }
 
     /// Digests the runs of the cells that were chosen for each experiment.
     fn of_runs<'a>(
-        manifest: &Manifest,
+        model: &Model<'_>,
         chosen: BTreeMap<&str, Vec<Cell>>,
         runs: impl Iterator<Item = &'a Run>,
     ) -> Self {
@@ -181,7 +181,7 @@ impl SmokeDigests {
             .filter(|run| has_result(&run.outcome))
             .map(|run| (&run.cell, run))
             .collect();
-        let mut digests = Self::default().with_tolerance_of(manifest);
+        let mut digests = Self::default().with_tolerance_of(model);
         for (name, cells) in chosen {
             let experiment = digests.experiments.entry(name.to_owned()).or_default();
             for cell in &cells {
@@ -198,8 +198,8 @@ impl SmokeDigests {
     }
 
     /// Marks digests as fresh ones, which are compared under the manifest's tolerance.
-    pub(crate) fn with_tolerance_of(mut self, manifest: &Manifest) -> Self {
-        self.tolerance = manifest.annotations().native_arithmetic;
+    pub(crate) fn with_tolerance_of(mut self, model: &Model<'_>) -> Self {
+        self.tolerance = model.annotations().native_arithmetic;
         self
     }
 

@@ -63,7 +63,7 @@ impl ReusePlan {
         }
 
         let mut stored: BTreeMap<PartKey, PartName> = BTreeMap::new();
-        for part in parts(&Model::new(&committed.manifest), SIZE) {
+        for part in parts(&committed.model, SIZE) {
             let is_stored = match &part.name {
                 PartName::Measurements(series) => measured.contains_key(series),
                 PartName::Figure(stem) => report.figures.contains_key(stem),
@@ -110,7 +110,7 @@ impl ReusePlan {
             };
 
             let cells = cells(manifest, spec, &grid::points(spec, SIZE));
-            let is_unchanged = committed.manifest.experiment(&spec.name) == Some(spec);
+            let is_unchanged = committed.model.experiment(&spec.name) == Some(spec);
             if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
                 self.kept.tables.insert(stem.clone(), table.clone());
             } else {

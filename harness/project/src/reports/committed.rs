@@ -99,7 +99,9 @@ pub(crate) fn expected_cells(
     measurements: &[Measurement],
 ) -> Vec<Cell> {
     let mut cells = grid::cells(model, size);
-    cells.extend(claims::confirmations(model, size, measurements));
+    if model.study().is_some() {
+        cells.extend(claims::confirmations(model, size, measurements));
+    }
     cells.sort();
     cells
 }

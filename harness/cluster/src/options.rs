@@ -30,7 +30,7 @@ pub(super) fn take_option(
     (rest, value)
 }
 
-/// What shares a word with an option, as in `-Ha1-4`.
+/// The text that shares a word with an option, as in `-Ha1-4`.
 struct OptionWord<'a> {
     /// The flags before the option's letter, such as `H`.
     flags: &'a str,

@@ -10,7 +10,7 @@ use crate::number::number;
 use crate::obstacles::Obstacles;
 use crate::options::Options;
 
-/// What the contents of the first row say about it.
+/// The classification of the first row by its contents.
 enum FirstRow {
     Header,
     Data,

@@ -10,7 +10,7 @@ use crate::{arff, formats};
 
 /// A row of words is a header if one of this many rows below it has other cells.
 const HEADER_LOOKAHEAD: usize = 5;
-/// What the wanted names add to a separator's score. The rest of the score is at most as large.
+/// The amount that the wanted names add to a separator's score. The rest of the score is at most as large.
 const NAMES_BONUS: f64 = 2.0;
 
 /// A table's text and its layout.

@@ -16,7 +16,7 @@ const ID_HINTS: [&str; 8] = ["no", "nr", "num", "number", "key", "code", "index"
 /// Names of a column that counts the rows.
 const COUNTER_NAMES: [&str; 7] = ["no", "no.", "nr", "nr.", "row", "obs", "#"];
 
-/// What the rest of the table says about a column.
+/// Evidence about a column from the rest of the table.
 #[derive(Clone, Copy)]
 pub(crate) struct ColumnContext {
     /// Whether no column before it was kept.

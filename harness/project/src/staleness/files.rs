@@ -13,7 +13,7 @@ use super::record::{FOLDER_DIGEST, FileDigests};
 use crate::project::{ParsedPaper, Project};
 use crate::study::script::traced_inputs;
 
-/// Of a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
+/// For a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
 const MAX_HASHED_BYTES: u64 = 256 << 20;
 /// In a text up to this size, line endings do not count, because Git may convert them.
 const MAX_TEXT_BYTES: u64 = 16 << 20;

@@ -30,7 +30,7 @@ const TICKS: [(f64, &str); 6] = [
     (10.0, "10×"),
 ];
 
-/// Where a claim or one of its parts lies against its criterion.
+/// The position of a claim or one of its parts relative to its criterion.
 struct Position {
     /// `None` if the claim is untested.
     state: Option<PartState>,

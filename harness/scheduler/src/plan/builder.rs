@@ -17,7 +17,7 @@ use crate::key::{
 use crate::store::WorkClass;
 use crate::worker::{EXTERNAL_RUNNER, Program};
 
-/// What all points of an experiment share.
+/// The values that all points of an experiment share.
 #[derive(Clone, Copy)]
 struct ExperimentParts<'a> {
     runner: &'a Runner,

@@ -135,7 +135,7 @@ struct WeightedPoints {
     weights: Vec<f64>,
 }
 
-/// What a method needs to reach the target.
+/// The resources that a method needs to reach the target.
 struct Cost {
     /// The oracle calls, or `None` if it does not reach the target.
     calls: Option<u64>,

@@ -1,4 +1,4 @@
-//! What is kept of a trained network, and the power laws that are fitted over several depths.
+//! The measurements of a trained network, and the power laws that are fitted over several depths.
 
 use serde::Deserialize;
 

@@ -77,7 +77,7 @@ fn message_bits(compressor: &mut dyn Compressor, dimension: usize, rng: &mut Cha
     message.bits as f64
 }
 
-/// What each node may send and read.
+/// Limits on what each node may send and read.
 struct Budget {
     bits: f64,
     rows: usize,

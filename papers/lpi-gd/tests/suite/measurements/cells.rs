@@ -112,7 +112,7 @@ fn cell(experiment: &str, assignments: &str) -> Cell {
     }
 }
 
-/// What a cell recorded.
+/// The metrics that a cell recorded.
 pub(super) struct Metrics {
     axes: String,
     pub(super) records: Records,

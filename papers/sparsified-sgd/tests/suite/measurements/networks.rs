@@ -22,7 +22,7 @@ const HIDDEN: usize = 6;
 const PARAMETERS: usize = 65 * HIDDEN + (HIDDEN + 1) * 10;
 const AXES: &str = "hidden=6 epochs=25 schedule=cosine step-size=0.2 percent=2";
 
-/// What the axes should mean.
+/// The intended meaning of the axes.
 #[derive(Clone, Copy)]
 struct Setting {
     method: &'static str,

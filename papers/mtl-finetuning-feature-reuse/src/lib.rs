@@ -7,6 +7,7 @@ mod linear;
 mod networks;
 pub mod penalty;
 pub mod relu;
+mod relu_minimiser;
 mod relu_penalty;
 pub mod tasks;
 

@@ -87,7 +87,9 @@ impl Shared for TaskPair {
         if counts.common <= counts.auxiliary && used_features <= counts.dimension {
             return Ok(());
         }
-        let message = format!("both tasks need {used_features} features");
+        let message = format!(
+            "the two tasks use {used_features} features; raise `inputs`, or change `pretrained-features` or `few-features`"
+        );
         Err(AxisError::invalid("inputs", message))
     }
 

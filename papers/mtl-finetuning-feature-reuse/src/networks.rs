@@ -10,16 +10,14 @@ use serde::Deserialize;
 
 use crate::linear::INITIAL_SCALE;
 use crate::relu::{
-    Examples, fitted_readout, random_weights, relative_error, train, train_towards, train_weighted,
+    Examples, fitted_readout, random_weights, relative_error, train, train_weighted,
 };
+use crate::relu_minimiser::{MAX_STEPS, minimise_penalty};
 use crate::relu_penalty::network_penalty;
 use crate::tasks::on_sphere;
 
 /// The mean squared error at which training stops.
 const TOLERANCE: f32 = 1e-4;
-
-/// The decreasing weights λ of the explicit penalty, each with four times the steps in which it decays a weight by e.
-const PENALTY_PATH: [(f32, usize); 2] = [(5e-3, 4000), (1e-3, 20_000)];
 
 const TEST_SAMPLES: usize = 2000;
 
@@ -61,7 +59,10 @@ impl Shared for Pretraining {
         if 2 * self.teacher_units.size() <= self.inputs.size() {
             return Ok(());
         }
-        let message = format!("two teachers need {} inputs", 2 * self.teacher_units.size());
+        let message = format!(
+            "must be at least {}, which is twice `teacher-units`",
+            2 * self.teacher_units.size()
+        );
         Err(AxisError::invalid("inputs", message))
     }
 
@@ -158,7 +159,7 @@ impl ReluLearning {
         Ok(Examples::new(&inputs, teacher, &readout(teacher.len())))
     }
 
-    /// Returns the method's hidden layer and main readout. Finetuning begins at the layer `start`.
+    /// Returns the hidden layer and main readout after training. Finetuning begins at the layer `start`.
     fn learn(
         &self,
         pretrained: &Pretrained,
@@ -187,9 +188,6 @@ impl ReluLearning {
                     *weight *= *self.scaling as f32;
                 }
                 train(&mut hidden, [&mut main_readout], [main], TOLERANCE);
-                if self.method == Method::MinimumPenalty {
-                    minimise_penalty(&mut hidden, &mut main_readout, start, main);
-                }
             }
             Method::ReadoutOnly => {
                 hidden.clone_from(&pretrained.hidden);
@@ -198,14 +196,6 @@ impl ReluLearning {
         }
         (hidden, main_readout)
     }
-}
-
-/// Lowers the penalty of a finetuned network along [`PENALTY_PATH`], then fits the samples again.
-fn minimise_penalty(hidden: &mut [f32], readout: &mut Vec<f32>, start: &[f32], main: &Examples) {
-    for (lambda, steps) in PENALTY_PATH {
-        train_towards(hidden, readout, start, main, lambda, steps);
-    }
-    train(hidden, [readout], [main], TOLERANCE);
 }
 
 impl Experiment for ReluLearning {
@@ -217,7 +207,16 @@ impl Experiment for ReluLearning {
 
         let scaling = *self.scaling as f32;
         let start: Vec<f32> = pretrained.hidden.iter().map(|w| scaling * w).collect();
-        let (hidden, readout) = self.learn(&pretrained, &start, &main);
+        let (mut hidden, mut readout) = self.learn(&pretrained, &start, &main);
+
+        if self.method == Method::MinimumPenalty {
+            let has_converged = minimise_penalty(&mut hidden, &mut readout, &start, &main);
+            if !has_converged {
+                return Ok(Outcome::OutOfBudget { step: MAX_STEPS });
+            }
+            // Both networks must fit the samples to the same tolerance.
+            train(&mut hidden, [&mut readout], [&main], TOLERANCE);
+        }
 
         cell.scalars(&[
             ("error", relative_error(&hidden, &readout, &test)),

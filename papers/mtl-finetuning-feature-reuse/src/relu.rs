@@ -13,7 +13,7 @@ use rand::Rng;
 /// whose weights stay 0.
 const LANES: usize = 8;
 
-const STEP_SIZE: f32 = 0.2;
+pub(crate) const STEP_SIZE: f32 = 0.2;
 
 /// Inputs and their teacher's outputs.
 #[derive(Clone, Debug)]
@@ -48,6 +48,36 @@ impl Examples {
         let shape = (self.width(), hidden.len() / self.width());
         affine(&self.inputs, hidden, &[], shape, out);
     }
+
+    /// Adds the mean squared error, and `weight` times its gradient, to `sums`. `pre_activations` is a buffer.
+    pub(crate) fn add_loss(
+        &self,
+        hidden: &[f32],
+        readout: &[f32],
+        weight: f32,
+        pre_activations: &mut Vec<f32>,
+        sums: &mut Sums<'_>,
+    ) {
+        self.pre_activations(hidden, pre_activations);
+        let mut errors = outputs(pre_activations, readout);
+        let count = errors.len() as f32;
+        for (error, target) in errors.iter_mut().zip(&self.targets) {
+            *error -= target;
+            *sums.loss += *error * *error / count;
+            *error *= 2.0 * weight / count;
+        }
+
+        backward(pre_activations, &errors, readout, sums.readout_gradient);
+        let shape = (self.width(), readout.len());
+        add_weights_gradient(&self.inputs, pre_activations, shape, sums.hidden_gradient);
+    }
+}
+
+/// Accumulators of a loss and its gradient.
+pub(crate) struct Sums<'a> {
+    pub(crate) loss: &'a mut f32,
+    pub(crate) hidden_gradient: &'a mut [f32],
+    pub(crate) readout_gradient: &'a mut [f32],
 }
 
 /// Draws small initial weights: a d × units hidden layer from N(0, 2g²/d), and two readouts from
@@ -89,61 +119,14 @@ pub fn train<const TASKS: usize>(
 /// weighted, and the step limit grows so that every task can train as long as in [`train`].
 pub fn train_weighted<const TASKS: usize>(
     hidden: &mut [f32],
-    readouts: [&mut Vec<f32>; TASKS],
+    mut readouts: [&mut Vec<f32>; TASKS],
     tasks: [&Examples; TASKS],
     task_weights: [f32; TASKS],
     tolerance: f32,
 ) {
     const MAX_STEPS: f32 = 2000.0;
     let max_steps = (MAX_STEPS / task_weights.into_iter().fold(1.0, f32::min)) as usize;
-    descend(
-        hidden,
-        readouts,
-        tasks,
-        task_weights,
-        tolerance,
-        max_steps,
-        |_, _| {},
-    );
-}
 
-/// Runs gradient descent on the mean squared error plus (λ/2)(‖w − w₀‖² + ‖m‖²), for `steps` steps.
-pub(crate) fn train_towards(
-    hidden: &mut [f32],
-    readout: &mut Vec<f32>,
-    pretrained: &[f32],
-    task: &Examples,
-    lambda: f32,
-    steps: usize,
-) {
-    let decay = |hidden: &mut [f32], [readout]: &mut [&mut Vec<f32>; 1]| {
-        for (w, w0) in hidden.iter_mut().zip(pretrained) {
-            *w -= STEP_SIZE * lambda * (*w - w0);
-        }
-        for m in readout.iter_mut() {
-            // Unused readouts would otherwise become subnormal, which is slow.
-            *m = if m.abs() < 1e-12 {
-                0.0
-            } else {
-                *m * (1.0 - STEP_SIZE * lambda)
-            };
-        }
-    };
-
-    let tolerance = 0.0;
-    descend(hidden, [readout], [task], [1.0], tolerance, steps, decay);
-}
-
-/// Runs gradient descent until the tolerance or the step limit, and calls `after_step` on the weights.
-fn descend<const TASKS: usize>(
-    hidden: &mut [f32],
-    mut readouts: [&mut Vec<f32>; TASKS],
-    tasks: [&Examples; TASKS],
-    task_weights: [f32; TASKS],
-    tolerance: f32,
-    max_steps: usize,
-    after_step: impl Fn(&mut [f32], &mut [&mut Vec<f32>; TASKS]),
-) {
     let mut pre_activations = Vec::new();
     let mut hidden_gradient = vec![0.0; hidden.len()];
     let mut gradients = readouts.each_ref().map(|readout| vec![0.0; readout.len()]);
@@ -153,19 +136,13 @@ fn descend<const TASKS: usize>(
         let mut loss = 0.0;
         let weighted = tasks.iter().zip(task_weights);
         for (((task, weight), readout), gradient) in weighted.zip(&readouts).zip(&mut gradients) {
-            task.pre_activations(hidden, &mut pre_activations);
-            let mut errors = outputs(&pre_activations, readout);
-            let count = errors.len() as f32;
-            for (error, target) in errors.iter_mut().zip(&task.targets) {
-                *error -= target;
-                loss += *error * *error / count;
-                *error *= 2.0 * weight / count;
-            }
-
             gradient.fill(0.0);
-            backward(&mut pre_activations, &errors, readout, gradient);
-            let shape = (task.width(), readout.len());
-            add_weights_gradient(&task.inputs, &pre_activations, shape, &mut hidden_gradient);
+            let sums = &mut Sums {
+                loss: &mut loss,
+                hidden_gradient: &mut hidden_gradient,
+                readout_gradient: gradient,
+            };
+            task.add_loss(hidden, readout, weight, &mut pre_activations, sums);
         }
         if loss < tolerance * TASKS as f32 {
             break;
@@ -175,7 +152,6 @@ fn descend<const TASKS: usize>(
         for (readout, gradient) in readouts.iter_mut().zip(&gradients) {
             step(readout, gradient);
         }
-        after_step(hidden, &mut readouts);
     }
 }
 

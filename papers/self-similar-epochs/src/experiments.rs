@@ -44,7 +44,7 @@ impl Shared for AssociationSetup {
         let (entities, classes) = (*self.entities, *self.classes);
         if !entities.is_multiple_of(classes) || entities < 2 * classes {
             let message = format!(
-                "cannot split {entities} entities into {classes} equal classes of size ≥ 2"
+                "cannot split `entities` = {entities} into {classes} equal classes of size ≥ 2"
             );
             return Err(AxisError::invalid("classes", message));
         }

@@ -89,7 +89,7 @@ pub(crate) struct PaperRegression {
 impl Experiment for PaperRegression {
     fn validate(&self) -> Result<(), AxisError> {
         if self.batch.is_some_and(|batch| *batch > *self.rows) {
-            let message = format!("expected at most the {} rows", *self.rows);
+            let message = format!("must not exceed `rows`, which is {}", *self.rows);
             return Err(AxisError::invalid("batch", message));
         }
         reject_methods(

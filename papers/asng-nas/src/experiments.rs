@@ -104,7 +104,7 @@ impl Experiment for ToySearch {
         if *self.integers > 0 && !supports_integers {
             return Err(AxisError::invalid(
                 "integers",
-                "this method supports only categorical variables",
+                "must be 0 unless `method` is `adaptive` or `fixed`",
             ));
         }
         Ok(())

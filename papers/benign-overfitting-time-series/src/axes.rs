@@ -32,7 +32,7 @@ pub(crate) fn lengths(shortest: Shortest, lengths: Lengths) -> Result<Vec<usize>
     match values.last() {
         Some(longest) if *longest > MAX_SAMPLES => {
             let message = format!(
-                "the longest series would have {longest} samples; the limit is {MAX_SAMPLES}"
+                "the longest series would have {longest} samples; the limit is {MAX_SAMPLES}, so lower `lengths` or `shortest`"
             );
             Err(AxisError::invalid("lengths", message))
         }

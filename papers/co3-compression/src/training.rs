@@ -225,7 +225,7 @@ impl Experiment for FederatedTraining {
         if (self.method == Method::Sketch) != (*self.sketch_bits > 0.0) {
             return Err(AxisError::invalid(
                 "sketch-bits",
-                "must be positive for `sketch`, otherwise 0",
+                "must be positive if `method` is `sketch`, and 0 otherwise",
             ));
         }
         Ok(())

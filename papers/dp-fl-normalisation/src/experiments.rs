@@ -74,7 +74,7 @@ impl Threshold {
         } else {
             Err(AxisError::invalid(
                 "threshold",
-                "clipping needs a numeric threshold",
+                "must be a number if `method` is `clip`",
             ))
         }
     }

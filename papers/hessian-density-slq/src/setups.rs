@@ -62,7 +62,7 @@ impl ProblemSize {
 
     fn hidden_width(self) -> Result<usize, AxisError> {
         let width = hidden_width(self.pixels.size(), self.parameters.size());
-        let message = "no hidden width gives this number of parameters";
+        let message = "no hidden width gives this number of parameters with this value of `pixels`";
         width.ok_or_else(|| AxisError::invalid("parameters", message))
     }
 

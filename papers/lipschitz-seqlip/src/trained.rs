@@ -235,7 +235,7 @@ impl Experiment for GreedyFailures {
         if self.patterns == PatternProblem::MaximumCut && !self.width.get().is_multiple_of(2) {
             return Err(AxisError::invalid(
                 "width",
-                "a cubic graph needs an even number of nodes",
+                "must be even if `patterns` is `maximum-cut`, which builds a cubic graph",
             ));
         }
         Ok(())

@@ -51,7 +51,7 @@ impl Experiment for Digits {
             return Ok(());
         }
         let message = format!(
-            "must be a multiple of the {} local steps",
+            "must be a multiple of `local-steps`, which is {}",
             *self.local_steps
         );
         Err(AxisError::invalid("images-per-round", message))

@@ -136,7 +136,7 @@ impl Shared for WideNetworkSetup {
     fn validate(&self) -> Result<(), AxisError> {
         let is_odd = self.points_per_client.size() % 2 == 1;
         if self.angle.is_some() && is_odd {
-            let message = "must be even when points are paired";
+            let message = "must be even, because `angle` pairs the points";
             return Err(AxisError::invalid("points-per-client", message));
         }
         Ok(())

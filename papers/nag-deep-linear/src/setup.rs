@@ -82,7 +82,8 @@ pub(crate) fn check_size(depth: usize, width: usize) -> Result<(), AxisError> {
     if depth * width * width <= MAX_WEIGHTS {
         return Ok(());
     }
-    let message = format!("{depth} layers of width {width} are too large");
+    let message =
+        format!("{depth} layers of width {width} are too large; lower `depth` or `width`");
     Err(AxisError::invalid("width", message))
 }
 

@@ -228,7 +228,10 @@ impl Experiment for LossAtBudget {
         if self.sweeps() >= 10 {
             return Ok(());
         }
-        let message = format!("{} is too short for ten sweeps", *self.budget);
+        let message = format!(
+            "{} is too short for ten sweeps; raise `budget` or lower `samples`",
+            *self.budget
+        );
         Err(AxisError::invalid("budget", message))
     }
 

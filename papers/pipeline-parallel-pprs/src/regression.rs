@@ -205,7 +205,10 @@ impl Experiment for EqualTimeComparison {
         if *self.budget >= min {
             return Ok(());
         }
-        let message = format!("{} is too small: one sweep takes {min} ticks", *self.budget);
+        let message = format!(
+            "{} is too small: one sweep takes {min} ticks with this value of `stages`",
+            *self.budget
+        );
         Err(AxisError::invalid("budget", message))
     }
 

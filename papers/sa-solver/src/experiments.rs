@@ -94,7 +94,7 @@ impl Shared for ReferencePaths {
         if self.particles.get() * self.reference_steps.get() <= 100_000_000 {
             return Ok(());
         }
-        let message = "at most 1e8 for particles times reference steps";
+        let message = "`particles` × `reference-steps` must not exceed 1e8";
         Err(AxisError::invalid("particles", message))
     }
 
@@ -136,7 +136,7 @@ impl Experiment for PathError {
         if self.reference_steps.get().is_multiple_of(self.steps.get()) {
             return Ok(());
         }
-        let message = "must divide the number of reference steps";
+        let message = "must divide `reference-steps`";
         Err(AxisError::invalid("steps", message))
     }
 

@@ -137,7 +137,7 @@ impl Experiment for NoiseBalls {
         if self.rounding == Rounding::None && self.estimate != Estimate::Iterate {
             return Err(AxisError::invalid(
                 "rounding",
-                "`none` requires the estimate `iterate`",
+                "can be `none` only if `estimate` is `iterate`",
             ));
         }
         Ok(())

@@ -178,19 +178,20 @@ impl Shared for TrainedNetwork {
             _ => false,
         };
         if !is_valid {
-            let message = "2 to 16 bits are rounded, 32 and 64 are not (`none`)";
+            let message =
+                "must be 32 or 64 if `rounding` is `none`, and 2 to 16 otherwise; set both axes";
             return Err(AxisError::invalid("word-length", message));
         }
         if (self.schedule == Schedule::Averaging) != (*self.averaging_step > 0.0) {
             return Err(AxisError::invalid(
                 "averaging-step",
-                "above 0 for `averaging`, 0 for `decay`",
+                "must be positive if `schedule` is `averaging`, and 0 if it is `decay`",
             ));
         }
         if self.average_from.get() >= self.epochs.get() {
             return Err(AxisError::invalid(
                 "average-from",
-                "no epoch is left for the average",
+                "must be less than `epochs`",
             ));
         }
         Ok(())
@@ -299,7 +300,7 @@ impl Experiment for SmallNetwork {
         if self.schedule == Schedule::Decay && self.estimate == Estimate::Average {
             return Err(AxisError::invalid(
                 "estimate",
-                "there is no average on the schedule `decay`",
+                "must be `iterate` if `schedule` is `decay`, which has no average",
             ));
         }
         Ok(())

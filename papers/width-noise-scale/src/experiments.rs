@@ -91,7 +91,8 @@ impl Shared for LearningRateSweep {
         let examples = self.examples.size();
         let batch = self.batch();
         if !examples.is_multiple_of(batch) {
-            let message = format!("cannot split {examples} examples into equal batches of {batch}");
+            let message =
+                format!("cannot split `examples` = {examples} into equal batches of {batch}");
             return Err(AxisError::invalid("batch", message));
         }
         Ok(())

@@ -338,15 +338,15 @@ impl Race {
 impl Experiment for Race {
     fn validate(&self) -> Result<(), AxisError> {
         if self.momentum_for.is_some() && !matches!(self.method.plan(), Plan::Surrogate(..)) {
-            let message = "only for methods on a grid or on random points";
+            let message = "applies only if `method` uses a grid or random points";
             return Err(AxisError::invalid("momentum-for", message));
         }
         if self.method == Name::FeatureCoresetAgd && self.loss != Loss::Coordinate {
-            let message = "this coreset averages the labels, so it needs the loss `coordinate`";
+            let message = "this coreset averages the labels, so `loss` must be `coordinate`";
             return Err(AxisError::invalid("method", message));
         }
         if self.mean_labels && self.loss != Loss::Coordinate {
-            let message = "it needs the loss `coordinate`";
+            let message = "applies only if `loss` is `coordinate`";
             return Err(AxisError::invalid("mean-labels", message));
         }
         self.standard_grid().map(|_| ())

@@ -73,7 +73,10 @@ pub(crate) fn dimension(loss: Loss, data: &Data, samples: Samples) -> Result<usi
         Loss::Fitted | Loss::Varied | Loss::Rough => true,
     };
     if !fits {
-        return Err(AxisError::invalid("loss", "it does not go with these data"));
+        return Err(AxisError::invalid(
+            "loss",
+            "this loss does not support this value of `data`",
+        ));
     }
     Ok(dimension)
 }

@@ -52,7 +52,11 @@ fn axes_that_do_not_go_together_are_refused() {
     for (experiment, axes, says) in [
         ("degrees", "degree=3 coarsest=4", "coarsest`: 4 nodes"),
         ("dimensions", "dimension=3 finest=300", "finest`: 2"),
-        ("race", "loss=coordinate data=clusters", "loss`: it does"),
+        (
+            "race",
+            "loss=coordinate data=clusters",
+            "loss`: this loss does not support this value of `data`",
+        ),
         ("race", "loss=coordinate grid-factor=2e3", "grid-factor`: "),
         ("race", "method=gd momentum-for=10", "momentum-for`: only"),
         ("race", "data=file:/none.csv", "data`: `/none.csv`: "),

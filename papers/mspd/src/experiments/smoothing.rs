@@ -79,7 +79,9 @@ struct Convergence {
 impl Experiment for Rounds {
     fn validate(&self) -> Result<(), AxisError> {
         let message = match (self.shape, self.coordinates) {
-            (ShapeName::Cone, Some(_)) => "a cone has all coordinates",
+            (ShapeName::Cone, Some(_)) => {
+                "does not apply if `shape` is `cone`, which uses all coordinates"
+            }
             (_, Some(count)) if *count > *self.dimension => "there are more than `dimension`",
             _ => return Ok(()),
         };

@@ -87,7 +87,7 @@ impl Network {
             Self::Of(_) => return Ok(()),
         };
 
-        let message = format!("{requirement} nodes, not {nodes}");
+        let message = format!("{requirement} nodes, not {nodes}; change `nodes` or `graph`");
         Err(AxisError::invalid("nodes", message))
     }
 

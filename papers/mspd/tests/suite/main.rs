@@ -57,7 +57,7 @@ fn networks_that_cannot_be_are_refused() {
     let message = refuse("equal-time", &[("graph", "grid"), ("nodes", "15")]);
     assert_eq!(
         message,
-        "axis `nodes`: a grid has a square number of nodes, not 15"
+        "axis `nodes`: a grid has a square number of nodes, not 15; change `nodes` or `graph`"
     );
     let message = refuse("equal-time", &[("graph", "ring")]);
     assert!(message.starts_with("axis `graph`") && message.contains("cycle"));
@@ -95,7 +95,7 @@ fn the_number_of_nodes_is_that_of_the_file() {
     // A byte-order mark is no part of the first node's name.
     std::fs::write(&path, "\u{feff}1 2\n2 3\n3 4\n4 5\n5 6\n6 1\n").expect("written");
     let graph = format!("file:{}", path.display());
-    let wrong = "axis `nodes`: the file's network has 6 nodes, not 144";
+    let wrong = "axis `nodes`: the file's network has 6 nodes, not 144; change `nodes` or `graph`";
     assert_eq!(
         refuse("equal-time", &[("graph", &graph), ("nodes", "144")]),
         wrong

@@ -95,7 +95,9 @@ impl Shared for Study {
         if self.depths().is_empty() {
             let (min, max) = (*self.min_depth, *self.max_depth);
             let ratio = *self.depth_ratio;
-            let message = format!("no power of {ratio} lies between {min} and {max}");
+            let message = format!(
+                "no power of {ratio} lies between {min} and {max}; change `depth-ratio` or `max-depth`"
+            );
             return Err(AxisError::invalid("min-depth", message));
         }
         Ok(())

@@ -71,7 +71,7 @@ fn what_two_axes_make_impossible_is_refused() {
     };
     assert_eq!(
         refusal("deep", "study", &[("min-depth", "17"), ("max-depth", "31")]),
-        "axis `min-depth`: no power of 2 lies between 17 and 31"
+        "axis `min-depth`: no power of 2 lies between 17 and 31; change `depth-ratio` or `max-depth`"
     );
     assert_eq!(
         refusal("scalar", "scalar", &[("min-depth", "12")]),

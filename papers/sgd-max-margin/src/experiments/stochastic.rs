@@ -121,11 +121,11 @@ impl<const WITH_GD: bool> Experiment for Stochastic<WITH_GD> {
         let batch = self.batch();
         let rows = self.rows.map_or(1, BoundedInt::size);
         if !rows.is_multiple_of(batch) {
-            let message = format!("{batch} does not divide the number of rows");
+            let message = format!("{batch} does not divide `rows`");
             return Err(AxisError::invalid("batch", message));
         }
         if batch > 1 && self.sampler == Order::Skewed {
-            let message = "the skewed sampler draws one row at a time";
+            let message = "must be 1 if `sampler` is `skewed`";
             return Err(AxisError::invalid("batch", message));
         }
         Ok(())

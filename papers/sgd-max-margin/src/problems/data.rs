@@ -135,12 +135,14 @@ impl Shared for Sets {
                 "change",
                 "opposed rows need points of the plane, so that all sets stay equally long",
             ),
-            (None, _) if sized => invalid("dimension", "these data need it"),
-            (Some(_), _) if !sized => invalid("dimension", "these data are points of the plane"),
-            (_, None) if planted => invalid("rows", "these data need it"),
-            (_, Some(_)) if !planted => invalid("rows", "these data have a number of their own"),
+            (None, _) if sized => invalid("dimension", "this value of `data` requires it"),
+            (Some(_), _) if !sized => {
+                invalid("dimension", "this value of `data` has two dimensions")
+            }
+            (_, None) if planted => invalid("rows", "this value of `data` requires it"),
+            (_, Some(_)) if !planted => invalid("rows", "this value of `data` has a fixed number"),
             (Some(dimension), Some(rows)) if *rows <= *dimension => {
-                invalid("rows", "there must be more of them than dimensions")
+                invalid("rows", "must exceed `dimension`")
             }
             _ => Ok(()),
         }

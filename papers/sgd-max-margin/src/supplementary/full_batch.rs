@@ -98,7 +98,7 @@ impl Experiment for FullBatch {
         if self.method == Optimiser::Adam && self.step_unit != StepUnit::One {
             return Err(AxisError::invalid(
                 "step-unit",
-                "Adam needs `step-unit = one`",
+                "must be `one` if `method` is `adam`",
             ));
         }
         self.data.check_planar()

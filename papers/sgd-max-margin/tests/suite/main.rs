@@ -111,16 +111,28 @@ fn axes_take_no_nonsense() {
 #[test]
 fn axes_that_do_not_go_together_are_refused() {
     for (experiment, axes, says) in [
-        ("rates", "dimension=8", "rows`: there must be more"),
-        ("rates", "data=asymmetric", "dimension`: these data are"),
-        ("rates", "data=gaussian", "rows`: these data have"),
-        ("gaussian", "data=planted", "rows`: these data need"),
+        ("rates", "dimension=8", "rows`: must exceed `dimension`"),
+        (
+            "rates",
+            "data=asymmetric",
+            "dimension`: this value of `data` has",
+        ),
+        ("rates", "data=gaussian", "rows`: this value of `data` has"),
+        (
+            "gaussian",
+            "data=planted",
+            "rows`: this value of `data` requires",
+        ),
         (
             "tails",
             "data=planted dimension=4 rows=8",
             "data`: this experiment",
         ),
-        ("adaptive", "step-unit=practical", "step-unit`: Adam needs"),
+        (
+            "adaptive",
+            "step-unit=practical",
+            "step-unit`: must be `one` if `method`",
+        ),
         ("batch-size", "batch=5", "batch`: 5 does not divide"),
         ("network", "sampler=adverse", "sampler`: the adverse"),
         ("real-data", "divided=true", "divided`: such steps take"),

@@ -67,7 +67,10 @@ impl Design {
         }
 
         let rows = format!("{} × {}", self.rows_per_parameter, *dimension);
-        let message = format!("{} nodes exceed the number of rows ({rows})", *nodes);
+        let message = format!(
+            "{} nodes exceed the number of rows ({rows}), which grows with the dimension",
+            *nodes
+        );
         Err(AxisError::invalid("nodes", message))
     }
 }

@@ -57,7 +57,7 @@ fn what_two_axes_make_impossible_is_refused() {
             "level",
             "nodes",
             "256",
-            "256 nodes exceed the number of rows (16 × 8)",
+            "256 nodes exceed the number of rows (16 × 8), which grows with the dimension",
         ),
         ("ball", "smallest", "9", "9 exceeds `largest` (8)"),
         (

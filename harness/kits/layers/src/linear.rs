@@ -88,7 +88,7 @@ fn outputs(weights: &[f32], inputs: usize, x: &[Lanes], y: &[Lanes]) -> usize {
     outputs
 }
 
-/// What happens to a sum before it is stored.
+/// The operation applied to a sum before it is stored.
 #[derive(Clone, Copy)]
 enum Finish<'a> {
     Identity,

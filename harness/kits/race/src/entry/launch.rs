@@ -1,4 +1,4 @@
-//! What to start for an entry, and the name that it gets.
+//! An entry's command and name.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{Batch, Objective};
 use crate::entry::{Entry, Kind, Protocol, Role, RunHeader, Session};
 
-/// What a few evaluations of a user's problem show.
+/// The result of a few trial evaluations of a user's problem.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[non_exhaustive]
 pub struct Inspection {

@@ -36,7 +36,7 @@ pub(super) fn spans(context: usize) -> impl Iterator<Item = Span> {
     })
 }
 
-/// What all blocks share.
+/// The data that all blocks share.
 #[derive(Clone, Debug)]
 pub(super) struct Scratch {
     rotary: Rotary,

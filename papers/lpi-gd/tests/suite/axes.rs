@@ -58,7 +58,11 @@ fn axes_that_do_not_go_together_are_refused() {
             "loss`: this loss does not support this value of `data`",
         ),
         ("race", "loss=coordinate grid-factor=2e3", "grid-factor`: "),
-        ("race", "method=gd momentum-for=10", "momentum-for`: only"),
+        (
+            "race",
+            "method=gd momentum-for=10",
+            "momentum-for`: applies only if `method`",
+        ),
         ("race", "data=file:/none.csv", "data`: `/none.csv`: "),
         ("photographs", "samples=273281", "samples`: 273281 is"),
     ] {

@@ -86,7 +86,7 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     );
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["run"]);
-    let (changes, confirmed) = ("1 revised", "same result for all 2 tested statements");
+    let (changes, confirmed) = ("1 revised", "same result for both tested statements");
     assert!(report(&folder, "paper", "README.md").contains(changes));
 
     folder.succeed(&["stability", "--confirm"]);

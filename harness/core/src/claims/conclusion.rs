@@ -334,8 +334,10 @@ impl Conclusion {
             .count();
         let mut parts = vec![if same < total {
             format!("the same result for {same} of {total} tested statements")
-        } else if total > 1 {
+        } else if total > 2 {
             format!("the same result for all {total} tested statements")
+        } else if total == 2 {
+            "the same result for both tested statements".to_owned()
         } else {
             "the same result".to_owned()
         }];

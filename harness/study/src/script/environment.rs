@@ -106,6 +106,11 @@ impl Environment {
             // The observer adds itself to an assignment that is an argument.
             .find(|words| words.matches("PYTHONPATH").count() < 2 && !arguments.contains(words));
         if let Some(words) = hiding {
+            if text.contains("pycache_prefix") {
+                return Err(Failure::Fatal(format!(
+                    "with `{words}` and `-X pycache_prefix`, Python can run the old bytecode of an edited module; remove one of them"
+                )));
+            }
             warn(&format!(
                 "`{words}` hides Python from the study, so an installed project is imported from your own folder, and can overwrite files there. Keep `$PYTHONPATH`, and pass none of -I, -E and -S."
             ));

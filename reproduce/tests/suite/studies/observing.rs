@@ -203,6 +203,12 @@ fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
 }
 
 #[test]
+fn a_folder_of_bytecode_is_refused_if_python_is_hidden() {
+    let folder = shell(": python3 -E -X pycache_prefix=b; echo loss $loss", &[]);
+    assert_contains(&run_with(&folder, &[]), &["can run the old bytecode"]);
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn a_changed_package_is_named_and_checked_by_repeated_runs() {
     let folder =

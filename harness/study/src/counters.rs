@@ -21,10 +21,13 @@ const AMOUNTS: [&str; 6] = [
 ];
 
 /// Less usual names of steps. They often mean something else, so they count only if they increase with each value.
-const OTHER_STEPS: [&str; 18] = [
+const OTHER_STEPS: [&str; 21] = [
     "steps",
     "global-steps",
     "train-step",
+    "train-global-step",
+    "eval-step",
+    "iter-num",
     "total-steps",
     "timesteps",
     "total-timesteps",

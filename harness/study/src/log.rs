@@ -37,6 +37,10 @@ static COUNTER: LazyLock<Option<Regex>> = LazyLock::new(|| {
     .ok()
 });
 
+/// A counter without a name, as in `[10/100]`.
+static PROGRESS: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"\[ *([0-9]+) */ *[0-9]+\]").ok());
+
 /// A study's patterns.
 #[derive(Debug)]
 pub(super) struct Patterns {
@@ -162,7 +166,19 @@ impl Patterns {
 /// Adds the counters of a line, such as `Epoch 3/10`, in a new row.
 fn read_counters(line: &str, output: &mut Output) {
     let row = output.lines.len();
+    if let Some(groups) = PROGRESS.as_ref().and_then(|regex| regex.captures(line))
+        && let Some(value) = number::parse(&groups[1], false)
+    {
+        output.lines.push(shortened(line));
+        output.push_counter("[n/total]", row, value);
+    }
+
     for groups in COUNTER.iter().flat_map(|regex| regex.captures_iter(line)) {
+        // `time per step: 12 ms` is a rate.
+        if line[..groups.get_match().start()].ends_with(" per") {
+            continue;
+        }
+
         if row == output.lines.len() {
             output.lines.push(shortened(line));
         }

@@ -51,6 +51,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
             rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
         }
         rows.extend(remark_rows(axes, runs));
+        rows.extend(uncounted_note(manifest, axes, runs));
         costs.push((axes, cost(&study.metrics[0], means[0])));
     }
     report.tables.insert(MEANS.to_owned(), table_of(rows));
@@ -92,6 +93,19 @@ fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
         rows.push(row(axes, note.clone(), 1, 1.0));
     }
     rows
+}
+
+/// Returns a note if a claim names a step, although a run has no counter that we recognise.
+fn uncounted_note(manifest: &Model<'_>, axes: &Axes, runs: &[&Run]) -> Option<TableRow> {
+    const TEXT: &str = "No counter of steps was found, so a claim at step N reads each run's Nth value. \
+                        If the script logs a counter, name it in `step`, or mark it with `{step}` in `pattern`.";
+
+    let mut tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+    let names_step = tests.any(|test| test.statistic.names_step());
+    let is_uncounted = runs
+        .iter()
+        .any(|run| run.records.scalars.contains_key(Study::UNCOUNTED));
+    (names_step && is_uncounted).then(|| row(axes, format!("{}{TEXT}", Study::NOTE), 1, 1.0))
 }
 
 /// Returns a table with a column for each axis that its rows have.

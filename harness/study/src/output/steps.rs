@@ -62,12 +62,7 @@ impl<'a> Counter<'a> {
     /// Gives each value a step of its own; `None` if that is impossible. A counter that is only a guess must not
     /// discard values.
     fn distinct_points(&self, values: &[Entry]) -> Option<Vec<Point>> {
-        let follows_each_value = self.entries.len() == values.len()
-            && self
-                .entries
-                .iter()
-                .zip(values)
-                .all(|(step, value)| step.0 > value.0);
+        let follows_each_value = self.follows_each(values);
 
         let mut points = Vec::new();
         for (index, &(row, value)) in values.iter().enumerate() {
@@ -89,6 +84,20 @@ impl<'a> Counter<'a> {
             last.0 = previous.0 + 1.0;
         }
         (is_increasing(&points) && has_natural_steps(&points)).then_some(points)
+    }
+
+    /// Returns whether each value's step is on a later line than the value.
+    fn follows_each(&self, values: &[Entry]) -> bool {
+        let mut steps = self.entries.as_slice();
+        // A summary such as `best epoch 5` repeats an earlier step.
+        if let [.., previous, last] = steps
+            && last.1 <= previous.1
+        {
+            steps = &steps[..steps.len() - 1];
+        }
+
+        let mut pairs = steps.iter().zip(values);
+        steps.len() == values.len() && pairs.all(|(step, value)| step.0 > value.0)
     }
 
     /// Returns whether it ever changes, unlike a setting that the script echoes.
@@ -212,7 +221,8 @@ impl Output {
                     .iter()
                     .flatten()
                     .any(|entry| counter.is_in_row(entry.0));
-                (Reverse(fitted), !shares_rows, step_rank(counter.name))
+                let rank = step_rank(counter.name).unwrap_or(usize::MAX);
+                (Reverse(fitted), !shares_rows, rank)
             })
     }
 

@@ -147,6 +147,7 @@ fn a_comment_in_json_is_named_with_its_line() {
 #[test]
 fn values_are_at_their_written_steps() {
     for text in [
+        "train/global_step,y\n0,3\n5,2",
         "num_updates,y\n0,3\n5,2",
         "epoch,step,y\n0,99,3\n5,99,2",
         "step,y\n,3\n5,2\n9,",

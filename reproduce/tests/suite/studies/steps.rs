@@ -13,6 +13,21 @@ fn a_claim_reads_the_printed_step() {
 }
 
 #[test]
+fn a_claim_at_a_step_warns_of_an_unknown_counter() {
+    const WARNING: &str = "No counter of steps was found";
+
+    let folder = shell("echo tick 2 loss -$loss; echo tick 4 loss $loss", &[]);
+    assert!(!run_with(&folder, &[]).contains(WARNING));
+    edit(&folder, "a beats b\"", "a beats b\"\nat.step = 2");
+    assert_contains(&run_with(&folder, &[]), &[WARNING]);
+
+    edit(&folder, "[study]", "[study]\nstep = \"tick\"");
+    let messages = run_with(&folder, &[]);
+    assert_contains(&messages, &["C1  not reproduced"]);
+    assert!(!messages.contains(WARNING));
+}
+
+#[test]
 fn steps_that_start_again_get_a_warning() {
     let printed = shell(
         "for step in 5 9 5 9; do echo step $step loss $loss; done",

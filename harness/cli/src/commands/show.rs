@@ -155,6 +155,9 @@ fn summarise_axes<'a>(
     point: Option<&Axes>,
 ) -> Vec<AxisSummary<'a>> {
     let runner = paper.paper.runner(&spec.runs);
+    let fields = paper.manifest.study().unwrap_or_default().axes;
+    let field = |name: &str| fields.iter().find(|field| field.name == name);
+
     spec.axis_names()
         .into_iter()
         .map(|name| AxisSummary {
@@ -163,7 +166,10 @@ fn summarise_axes<'a>(
             values: spec
                 .axis_values(name, size)
                 .iter()
-                .map(ToString::to_string)
+                .map(|value| match field(name) {
+                    Some(field) => field.format_value(value),
+                    None => value.to_string(),
+                })
                 .collect(),
             allowed: match (runner, point) {
                 (Some(runner), Some(point)) => allowed_on(runner, spec, point, name),

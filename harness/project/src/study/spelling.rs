@@ -27,10 +27,7 @@ fn record_spelling(study: &mut Study, axis: &str, value: &Value, typed: &str) {
     let is_fraction = matches!(value, Value::Float(_));
 
     // `0.001` means the manifest's `1e-3`, and `1000` its `1e3`, but `1` does not mean `1.0`.
-    if typed == shown
-        && let Some(spelling) = field.spellings.get(&shown)
-        && (is_fraction || spelling.contains(['e', 'E']))
-    {
+    if field.spellings.contains_key(&shown) && typed == field.format_value(value) {
         return;
     }
     field.spellings.insert(shown.clone(), typed.to_owned());

@@ -16,11 +16,13 @@ const NONE: &str = "none";
 const LONG_LABEL: usize = 40;
 
 pub(super) fn value(study: &Study, point: &Axes, axis: &Field) -> String {
-    let text = point
-        .get(&axis.name)
-        .map(ToString::to_string)
-        .filter(|text| !text.is_empty());
-    study.display(text.as_deref().unwrap_or(NONE)).to_owned()
+    match point.get(&axis.name) {
+        Some(value) if value.as_text() != Some("") => {
+            let name = study.names.get(&value.to_string());
+            name.cloned().unwrap_or_else(|| axis.format_value(value))
+        }
+        _ => study.display(NONE).to_owned(),
+    }
 }
 
 /// Returns the axes that tell settings apart, or all of a lone setting's.

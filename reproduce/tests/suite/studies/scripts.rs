@@ -279,6 +279,18 @@ fn values_reach_the_script_as_they_were_typed() {
 }
 
 #[test]
+fn a_whole_number_is_shown_with_its_decimal_point() {
+    let folder = shell("echo loss $loss", &[]);
+    edit(&folder, "[\"a\", \"b\"]", "[\"a\", \"b\", 7.0]");
+    assert_contains(&folder.succeed(&RUN), &["\n7.0 "]);
+
+    let shown = folder.succeed(&["--root", "study", "show", "study/runs"]);
+    assert_contains(&shown, &["7.0"]);
+    let pasted = [&RUN[..], &["--set", "method=a,7.0", "--plan"]].concat();
+    assert_contains(&folder.succeed(&pasted), &[" 0 to run"]);
+}
+
+#[test]
 fn a_shown_value_finds_its_runs() {
     let folder = shell("echo loss $loss", &[]);
     edit(

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::Value;
 use crate::axes::Axes;
 
 /// The source of a study's results: `[study]`.
@@ -97,6 +98,18 @@ impl Field {
                 .is_some_and(|task| tasks.contains(&task.to_string()))
         });
         self.higher_is_better != is_reversed
+    }
+
+    /// Formats a value of an axis so that `--set` finds its runs. `1.0` keeps its decimal point, because `1` would be
+    /// another run.
+    #[doc(hidden)]
+    pub fn format_value(&self, value: &Value) -> String {
+        let canonical = value.to_string();
+        let is_fraction = matches!(value, Value::Float(_));
+        match self.spellings.get(&canonical) {
+            Some(spelling) if !is_fraction && !spelling.contains(['e', 'E']) => spelling.clone(),
+            _ => canonical,
+        }
     }
 
     /// Returns the factor that makes higher values better at a grid point.

@@ -155,12 +155,15 @@ pub fn convolution(image: &[f64], kernel: &[f64], stride: usize) -> Vec<f64> {
     for row in 0..output_side {
         for column in 0..output_side {
             let corner = row * stride * input_side + column * stride;
-            let products = kernel
-                .chunks(kernel_side)
-                .zip(image[corner..].chunks(input_side))
-                .flat_map(|(weights, pixels)| weights.iter().zip(pixels))
-                .map(|(weight, pixel)| weight * pixel);
-            output.push(products.sum());
+            // −0 is the identity of addition, whereas +0 would change the sign of a zero.
+            let mut sum = -0.0;
+            for (offset, weights) in kernel.chunks_exact(kernel_side).enumerate() {
+                let pixels = &image[corner + offset * input_side..][..kernel_side];
+                for (weight, pixel) in weights.iter().zip(pixels) {
+                    sum += weight * pixel;
+                }
+            }
+            output.push(sum);
         }
     }
     output

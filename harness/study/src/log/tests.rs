@@ -185,6 +185,15 @@ fn values_are_at_their_printed_steps() {
         ),
         ("iter_num 0 loss 3\niter_num 7 loss 2", &[0, 7]),
         ("eval_step=0 loss 3\neval_step=7 loss 2", &[0, 7]),
+        (
+            "After 5 steps, loss 3\nAfter 1,000 steps, loss 2",
+            &[5, 1000],
+        ),
+        ("loss 3 after 0 iters\nloss 2 after 7 iters", &[0, 7]),
+        (
+            "loss 3\nepoch 5\nloss 2\nepoch 6\nstopped after 7 epochs",
+            &[5, 6],
+        ),
         ("it 0 loss 3\nit 7 loss 2", &[0, 7]),
         ("Epoch 0/9\nloss 3\nEpoch 1/9\nloss 2", &[0, 1]),
         ("loss 3\nepoch 5 done\nloss 2\nepoch 10 done", &[5, 10]),

@@ -106,7 +106,10 @@ impl Environment {
             // The observer adds itself to an assignment that is an argument.
             .find(|words| words.matches("PYTHONPATH").count() < 2 && !arguments.contains(words));
         if let Some(words) = hiding {
-            if text.contains("pycache_prefix") {
+            let mut commands = text
+                .lines()
+                .filter(|line| !line.trim_start().starts_with('#'));
+            if commands.any(|line| line.contains("pycache_prefix")) {
                 return Err(Failure::Fatal(format!(
                     "with `{words}` and `-X pycache_prefix`, Python can run the old bytecode of an edited module; remove one of them"
                 )));

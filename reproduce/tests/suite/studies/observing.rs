@@ -206,6 +206,9 @@ fn a_project_that_cannot_be_imported_from_the_copy_is_announced() {
 fn a_folder_of_bytecode_is_refused_if_python_is_hidden() {
     let folder = shell(": python3 -E -X pycache_prefix=b; echo loss $loss", &[]);
     assert_contains(&run_with(&folder, &[]), &["can run the old bytecode"]);
+
+    let commented = shell(": python3 -E\n# -X pycache_prefix=b\necho loss $loss", &[]);
+    assert_contains(&run_with(&commented, &[]), &["C1  reproduced"]);
 }
 
 #[test]

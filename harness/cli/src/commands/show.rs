@@ -1,9 +1,9 @@
 //! `reproduce show`: describes a paper, an experiment or a cell.
 
 use anyhow::Result;
-use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::seeds::{ROOT_SEED, Streams};
-use harness_core::{Axes, Cell, Size, grid};
+use harness_core::{Axes, Cell, Size, Value, grid};
 use harness_engine::Work;
 use harness_project::axes::allowed_on;
 use harness_project::execution::stored;
@@ -93,6 +93,12 @@ fn show_experiment(
     let points = grid::points(spec, size);
     let replicates = *spec.replicates.at(size);
     let axes = summarise_axes(paper, spec, size, points.first());
+    let study = manifest.study().unwrap_or_default();
+    let cases: Vec<_> = spec
+        .cases
+        .iter()
+        .map(|case| format_case(&study, case))
+        .collect();
     let claims = manifest
         .claims
         .iter()
@@ -100,7 +106,6 @@ fn show_experiment(
 
     if session.json {
         let axes: Vec<_> = axes.iter().map(|axis| axis_as_json(spec, axis)).collect();
-        let cases: Vec<_> = spec.cases.iter().map(Axes::to_string).collect();
         output::json(&json!({
             "schema": 1, "experiment": name, "size": size.name(), "replicates": replicates,
             "points": points.len(), "axes": axes, "cases": cases, "metrics": spec.descriptions,
@@ -123,7 +128,7 @@ fn show_experiment(
     let row = |name: &str, text: &str| vec![format!("  {name}"), text.to_owned()];
     print_section(
         "cases (each combined with all values of the other axes)",
-        spec.cases.iter().map(|case| vec![format!("  {case}")]),
+        cases.iter().map(|case| vec![format!("  {case}")]),
     )?;
     print_section(
         "metrics",
@@ -147,6 +152,22 @@ fn show_experiment(
     Ok(Status::Success)
 }
 
+/// Formats a value of an axis so that `--set` finds its runs.
+fn format_value(study: &Study, axis: &str, value: &Value) -> String {
+    match study.axes.iter().find(|field| field.name == axis) {
+        Some(field) => field.format_value(value),
+        None => value.to_string(),
+    }
+}
+
+fn format_case(study: &Study, case: &Axes) -> String {
+    let settings: Vec<String> = case
+        .iter()
+        .map(|(axis, value)| format!("{axis}={}", format_value(study, axis, value)))
+        .collect();
+    settings.join(" ")
+}
+
 /// Describes each axis. The allowed values are probed with the other axes at `point`.
 fn summarise_axes<'a>(
     paper: &LoadedPaper,
@@ -155,8 +176,7 @@ fn summarise_axes<'a>(
     point: Option<&Axes>,
 ) -> Vec<AxisSummary<'a>> {
     let runner = paper.paper.runner(&spec.runs);
-    let fields = paper.manifest.study().unwrap_or_default().axes;
-    let field = |name: &str| fields.iter().find(|field| field.name == name);
+    let study = paper.manifest.study().unwrap_or_default();
 
     spec.axis_names()
         .into_iter()
@@ -166,10 +186,7 @@ fn summarise_axes<'a>(
             values: spec
                 .axis_values(name, size)
                 .iter()
-                .map(|value| match field(name) {
-                    Some(field) => field.format_value(value),
-                    None => value.to_string(),
-                })
+                .map(|value| format_value(&study, name, value))
                 .collect(),
             allowed: match (runner, point) {
                 (Some(runner), Some(point)) => allowed_on(runner, spec, point, name),

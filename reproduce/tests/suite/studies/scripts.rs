@@ -291,6 +291,23 @@ fn a_whole_number_is_shown_with_its_decimal_point() {
 }
 
 #[test]
+fn a_case_is_shown_with_its_decimal_point() {
+    let folder = shell("echo loss $loss", &[]);
+    let manifest = r#"
+        schema = 2
+        paper = { slug = "study", title = "Study" }
+
+        [study]
+        command = "echo {method} {seed} loss {lr}"
+        axes = [{ method = "a", lr = [0.5, 1.0] }, { method = "b", lr = 0.1 }]
+        metrics = { loss = "lower" }
+    "#;
+    folder.write("study/paper.toml", manifest);
+    let shown = folder.succeed(&["--root", "study", "show", "study/runs"]);
+    assert_contains(&shown, &["lr=1.0 method=a"]);
+}
+
+#[test]
 fn a_shown_value_finds_its_runs() {
     let folder = shell("echo loss $loss", &[]);
     edit(

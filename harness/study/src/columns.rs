@@ -188,7 +188,7 @@ pub(crate) struct Columns {
     files: Vec<(String, &'static str)>,
     /// The columns that come from placeholders.
     pub(crate) placeholders: Vec<String>,
-    /// What the reader left out or had to decide.
+    /// Notes on omitted data and on the reader's guesses.
     pub(crate) remarks: Vec<String>,
     /// Whether the seeds are only numbers at the end of runs' names.
     pub(crate) has_guessed_seeds: bool,

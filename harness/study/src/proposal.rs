@@ -59,7 +59,7 @@ pub struct Proposal {
     pub validation: Option<(String, bool)>,
     /// The doubtful choices, one sentence each.
     pub unconfirmed: Vec<String>,
-    /// What is missing or irregular under these choices, one sentence each.
+    /// Notes on missing or irregular data under these choices, one sentence each.
     pub notes: Vec<String>,
 }
 

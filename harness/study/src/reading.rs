@@ -25,7 +25,7 @@ pub(super) struct Reading {
     pub(super) lengths: Lengths,
     /// Whether the steps of a curve come from a counter.
     pub(super) has_steps: bool,
-    /// What a reader of the report must know about the run.
+    /// Warnings about the run, for the report.
     pub(super) notes: Vec<String>,
 }
 

@@ -54,7 +54,7 @@ pub(super) struct RunRecord {
     pub(super) directory: PathBuf,
     /// How the script crashed or timed out, if it did.
     pub(super) crash: Option<String>,
-    /// What may have compromised the run's isolation; `None` if an earlier version made it without looking.
+    /// Warnings about the run's isolation; `None` if an earlier version made it without looking.
     pub(super) notes: Option<Vec<String>>,
     /// The study's names and patterns when they last failed to read this run.
     pub(super) rejected_by: Option<String>,

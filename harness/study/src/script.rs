@@ -70,7 +70,7 @@ pub(crate) struct Script {
     state: Mutex<State>,
 }
 
-/// What the runs of one command have found out.
+/// The findings that the runs of one command share.
 #[derive(Debug, Default)]
 struct State {
     /// Why no further run starts.

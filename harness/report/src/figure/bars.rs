@@ -16,7 +16,7 @@ const MAX_NAME_FRACTION: f64 = 0.42;
 pub(crate) struct BarChart {
     pub(crate) title: String,
     pub(crate) subtitle: String,
-    /// What the whiskers are, in a few words.
+    /// A short description of the whiskers.
     pub(crate) level: String,
     pub(crate) x_label: String,
     /// The explanation, which the chart itself does not show.
@@ -39,7 +39,7 @@ pub(crate) struct Bar {
     pub(crate) role: Role,
 }
 
-/// What a bar stands for, which sets its colour.
+/// The role of a bar, which sets its colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Baseline,

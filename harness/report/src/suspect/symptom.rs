@@ -11,7 +11,7 @@ const CEILING: f64 = 1e15;
 /// The distance from chance level, as a fraction, within which an accuracy counts as guessing.
 const MARGIN: f64 = 0.02;
 
-/// What a metric measures, according to its name.
+/// The kind of a metric, according to its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Quantity {
     /// The quantity that is minimised. If it blows up, every metric of the run is suspect.

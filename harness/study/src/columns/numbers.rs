@@ -70,7 +70,7 @@ pub(crate) fn is_summary(cell: &str) -> bool {
     parts.any(|(mean, spread)| is_number(mean) && is_number(spread))
 }
 
-/// What a number reveals about the decimal sign.
+/// A number's evidence about the decimal sign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sign {
     Point,

@@ -48,7 +48,7 @@ pub struct Entrants {
     /// Whether the runs that only measure speed-ups are left out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub skips_speedups: bool,
-    /// What the preparation of the race found, such as a baseline that cannot run.
+    /// Notes from the preparation of the race, such as a baseline that cannot run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// The measured costs of runs, by the id of their method or problem.

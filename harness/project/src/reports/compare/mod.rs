@@ -37,7 +37,7 @@ pub struct Comparison {
     pub only_was: Vec<String>,
     /// Papers that only the other set has; empty if only the baseline is a variant.
     pub only_is: Vec<String>,
-    /// What got worse.
+    /// The scores and verdicts that got worse.
     pub regressions: Regressions,
     /// The answers about the user's table in the baseline and in the other set, for each paper that has any.
     #[doc(hidden)]

@@ -17,6 +17,7 @@ use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
 use crate::staleness::record;
+use crate::text::count;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 
 /// The counts and differences of a comparison.
@@ -233,8 +234,11 @@ impl DifferenceLog {
 
     pub(super) fn not_compared(&self) -> Vec<String> {
         let cells = self.skipped.iter();
-        let cells = cells.map(|((slug, experiment, reason), count)| {
-            format!("{count} cells of {slug}/{experiment}: {reason}")
+        let cells = cells.map(|((slug, experiment, reason), number)| {
+            format!(
+                "{} of {slug}/{experiment}: {reason}",
+                count(*number, "cell")
+            )
         });
         let files = self
             .files_with_skipped

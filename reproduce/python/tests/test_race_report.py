@@ -102,6 +102,23 @@ def test_a_slurm_task_runs_the_requested_jobs_however_many_cpus_it_gets() -> Non
     assert "--jobs 1" in script and "SLURM_CPUS_ON_NODE" not in script
 
 
+def test_a_merged_race_has_the_bytes_of_one_run_although_its_entry_was_edited_since() -> None:
+    race = ["optimisers", entry("sharded.py", 0.5), *small()]
+    script = program("submit", "slurm", *race, "--shards=1", "--plan", "--out=merged")
+    plan = script.split("--plan ")[1].split()[0]
+    program("work", "--plan", plan, "--shard=1/1")
+    program("race", *race, "--out=plain")
+
+    entry("sharded.py", 0.1)
+    program("merge", "--plan", plan)
+    merged, plain = (
+        {path.relative_to(folder): path.read_bytes() for path in Path(folder).rglob("*.*")}
+        for folder in ("merged", "plain")
+    )
+    assert b'"sharded.py"' in plain[Path("optimisers/measured-with.toml")]
+    assert merged == plain
+
+
 def test_the_order_of_the_entries_changes_no_number_and_no_figure() -> None:
     files = [entry("slow.py", 0.001), entry("fast.py", 0.5)]
     found = []

@@ -169,9 +169,13 @@ impl Project {
         if let Some(minutes) = request.minutes {
             fit::fit(self, &run, &mut entrants, minutes)?;
         }
-        run.entries = Some(entrants);
 
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();
+        for entry in &entries {
+            entrants.record_files(entry);
+        }
+        run.entries = Some(entrants);
+
         if !entries.is_empty() {
             let suffix = if request.is_confirmation {
                 "-confirmation"

@@ -7,12 +7,10 @@ use anyhow::Result;
 use harness_core::RunTable;
 use harness_engine::Work;
 use harness_report::is_same_file;
-use kit_race::Entry;
 
 use super::destination::Destination;
 use crate::project::layout::COMMITTED;
 use crate::project::{Project, edits};
-use crate::race::entries::Entrants;
 use crate::reports::inputs::{Inputs, options, with_digest};
 use crate::request::RunRequest;
 use crate::request::selection::Selected;
@@ -105,6 +103,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
                 .tracked
                 .insert(entrant.name.clone(), entrant.id.clone());
         }
+        inputs.files.extend(entries.files);
         if let Some(names) = entries.baselines {
             inputs
                 .options
@@ -122,26 +121,11 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
     Ok(inputs)
 }
 
-/// Returns the digests of the files that a request names, and of those that its entries import.
+/// Returns the digests of the files that a request's options name.
 fn named_files(project: &Project, request: &RunRequest) -> Result<BTreeMap<String, String>> {
     let data = own_data::arguments(project, request)?.into_iter();
     let mut paths: Vec<PathBuf> = data.map(|argument| argument.path.into()).collect();
     paths.extend(request.with.iter().map(|with| with.path.clone()));
-
-    let current = std::env::current_dir().unwrap_or_default();
-    let entrants = request.entries.iter().flat_map(Entrants::all);
-    for entry in entrants.filter_map(|entrant| Entry::find(&entrant.id)) {
-        let imported = entry.traits().files.keys().map(Path::new);
-        for path in imported.chain([entry.file()]) {
-            // A report names no folder of this machine.
-            paths.extend(
-                current
-                    .join(path)
-                    .strip_prefix(&current)
-                    .map(Path::to_owned),
-            );
-        }
-    }
 
     let mut files = variant::files(request);
     files.extend(

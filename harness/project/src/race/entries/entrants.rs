@@ -1,6 +1,7 @@
 //! A user's methods and problem as data, and their place in a race's manifest.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use anyhow::Result;
 use harness_core::manifest::{
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::usage_error;
 use crate::project::{LoadedPaper, Project};
+use crate::reports::inputs::with_digest;
 use crate::request::restriction::{prune_references, restrict};
 
 /// Replaces a race's summary, which describes its own problems and search.
@@ -51,6 +53,9 @@ pub struct Entrants {
     /// Notes from the preparation of the race, such as a baseline that cannot run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The digests of the entries' local files at the start, by path.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) files: BTreeMap<String, String>,
     /// The measured costs of runs, by the id of their method or problem.
     #[serde(skip)]
     pub(crate) costs: BTreeMap<String, Cost>,
@@ -132,6 +137,20 @@ impl Entrants {
     pub(crate) fn warn(&mut self, project: &Project, warning: String) {
         project.warn(&warning);
         self.warnings.push(warning);
+    }
+
+    /// Records the digests of an entry's file and of those that it imports. On a cluster, the job that writes the
+    /// report loads no entry.
+    pub(crate) fn record_files(&mut self, entry: &Entry) {
+        let current = std::env::current_dir().unwrap_or_default();
+        let imported = entry.traits().files.keys().map(Path::new);
+        for path in imported.chain([entry.file()]) {
+            // A report names no folder of this machine.
+            if let Ok(relative) = current.join(path).strip_prefix(&current) {
+                self.files
+                    .extend(with_digest(relative.display().to_string()));
+            }
+        }
     }
 
     /// Adds the entrants to a race's leaderboard, and replaces the race's claims by one for each method:

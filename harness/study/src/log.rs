@@ -37,13 +37,6 @@ static COUNTER: LazyLock<Option<Regex>> = LazyLock::new(|| {
     .ok()
 });
 
-/// A counter whose number precedes its name, as in `after 100 steps`.
-static COMPLETED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let names = "step|iteration|iter|epoch|update|episode|round";
-    let number = number::expression(true);
-    Regex::new(&format!(r"(?i-u:\bafter) +{number} +(?i-u:({names})s?\b)")).ok()
-});
-
 /// A counter without a name, as in `[10/100]`.
 static PROGRESS: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"\[ *([0-9]+) */ *[0-9]+\]").ok());
@@ -173,28 +166,24 @@ impl Patterns {
 /// Adds the counters of a line, such as `Epoch 3/10`, in a new row.
 fn read_counters(line: &str, output: &mut Output) {
     let row = output.lines.len();
-    let mut add = |name: &str, digits: &str| {
-        if row == output.lines.len() {
-            output.lines.push(shortened(line));
-        }
-        if let Some(value) = number::parse(digits, false) {
-            output.push_counter(name, row, value);
-        }
-    };
-
-    if let Some(groups) = PROGRESS.as_ref().and_then(|regex| regex.captures(line)) {
-        add("[n/total]", &groups[1]);
-    }
-
-    // It is a counter of its own, because `stopped after 7 epochs` need not continue `epoch 6`.
-    if let Some(groups) = COMPLETED.as_ref().and_then(|regex| regex.captures(line)) {
-        add(&format!("after n {}s", &groups[2]), &groups[1]);
+    if let Some(groups) = PROGRESS.as_ref().and_then(|regex| regex.captures(line))
+        && let Some(value) = number::parse(&groups[1], false)
+    {
+        output.lines.push(shortened(line));
+        output.push_counter("[n/total]", row, value);
     }
 
     for groups in COUNTER.iter().flat_map(|regex| regex.captures_iter(line)) {
         // `time per step: 12 ms` is a rate.
-        if !line[..groups.get_match().start()].ends_with(" per") {
-            add(&groups[1], &groups[2]);
+        if line[..groups.get_match().start()].ends_with(" per") {
+            continue;
+        }
+
+        if row == output.lines.len() {
+            output.lines.push(shortened(line));
+        }
+        if let Some(value) = number::parse(&groups[2], false) {
+            output.push_counter(&groups[1], row, value);
         }
     }
 }

@@ -185,15 +185,6 @@ fn values_are_at_their_printed_steps() {
         ),
         ("iter_num 0 loss 3\niter_num 7 loss 2", &[0, 7]),
         ("eval_step=0 loss 3\neval_step=7 loss 2", &[0, 7]),
-        (
-            "After 5 steps, loss 3\nAfter 1,000 steps, loss 2",
-            &[5, 1000],
-        ),
-        ("loss 3 after 0 iters\nloss 2 after 7 iters", &[0, 7]),
-        (
-            "loss 3\nepoch 5\nloss 2\nepoch 6\nstopped after 7 epochs",
-            &[5, 6],
-        ),
         ("it 0 loss 3\nit 7 loss 2", &[0, 7]),
         ("Epoch 0/9\nloss 3\nEpoch 1/9\nloss 2", &[0, 1]),
         ("loss 3\nepoch 5 done\nloss 2\nepoch 10 done", &[5, 10]),
@@ -211,6 +202,11 @@ fn values_are_at_their_printed_steps() {
         ("step 40\nepoch 0 loss 3\nstep 90\nepoch 1 loss 2", &[0, 1]),
         ("loss 3\nep 1 done\nloss 2\nep 2 done\nbest ep 1", &[1, 2]),
         ("loss 4\nep 1\nloss 3\nep 2\nloss 2\nbest ep 1", &[0, 1, 2]),
+        // A solver's number of iterations is no step, even if it happens to increase.
+        (
+            "loss 3 after 12 iterations\nloss 2 after 37 iterations",
+            &[1, 2],
+        ),
         // An echoed setting is no step, and a counter that repeats discards no value.
         ("step=5\nloss 3\nloss 2", &[1, 2]),
         ("epoch 0 loss 4\nepoch 0 loss 3\nepoch 1 loss 2", &[1, 2, 3]),

@@ -69,8 +69,56 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
         );
     }
 
+    for paper_rows in rows.chunk_by_mut(|a, b| a.paper == b.paper) {
+        keep_origin_if_unchanged(paper_rows, &earlier_rows);
+    }
+
     write_atomically(&folder.join(SECONDS_FILE), &seconds::to_csv(&rows)?)?;
     let check_only = false;
     performance_page(project, check_only)?;
     Ok(missing)
+}
+
+/// Restores the date, revision and processor of a paper's rows if none of its durations has changed. They then come
+/// from cached or recorded results, and are not a new measurement.
+fn keep_origin_if_unchanged(rows: &mut [ExperimentSeconds], earlier_rows: &[ExperimentSeconds]) {
+    let mut unchanged = Vec::new();
+    for row in &*rows {
+        let earlier = earlier_rows.iter().find(|earlier| {
+            earlier.paper == row.paper
+                && earlier.experiment == row.experiment
+                && earlier.seconds.total_cmp(&row.seconds).is_eq()
+        });
+        unchanged.extend(earlier.cloned());
+    }
+
+    if unchanged.len() == rows.len() {
+        rows.clone_from_slice(&unchanged);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(experiment: &str, seconds: f64, revision: &str) -> ExperimentSeconds {
+        ExperimentSeconds {
+            paper: "paper".to_owned(),
+            experiment: experiment.to_owned(),
+            seconds,
+            date: String::new(),
+            revision: revision.to_owned(),
+            cpu: String::new(),
+        }
+    }
+
+    #[test]
+    fn only_a_new_measurement_gets_the_new_revision() {
+        let earlier = [row("a", 1.0, "old"), row("b", 2.0, "old")];
+        for (seconds, expected) in [(2.0, "old"), (2.5, "new")] {
+            let mut rows = [row("a", 1.0, "new"), row("b", seconds, "new")];
+            keep_origin_if_unchanged(&mut rows, &earlier);
+            assert_eq!(rows.map(|row| row.revision), [expected; 2]);
+        }
+    }
 }

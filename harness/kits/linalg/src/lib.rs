@@ -8,6 +8,8 @@
 mod eigen;
 mod error;
 mod factors;
+#[doc(hidden)]
+pub mod ordered;
 mod precision;
 mod unblocked;
 

@@ -1,6 +1,7 @@
 //! Closed forms, invariants, and the hand-written factorisations against faer.
 
 mod fixed_order;
+mod ordered;
 
 use std::f64::consts::PI;
 

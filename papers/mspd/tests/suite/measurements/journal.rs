@@ -1,7 +1,7 @@
 //! The errors after the printed schedule, and before the lower bounds.
 //!
-//! Rounding decides the ties of these functions, so MSPD's iterates come from the optimised form.
-//! `plain.rs` tests that form.
+//! Rounding decides the ties of these functions, so MSPD's iterates come from the form that the
+//! experiment runs. `plain.rs` tests the two forms against each other.
 
 use mspd::gossip::Gossip;
 use mspd::hard_path::HardPath;
@@ -10,26 +10,25 @@ use mspd::problems::LocalFunctions;
 use mspd::worst_case::WorstCase;
 
 use super::naive::{Trajectory, root_gap};
+use super::plain_run::rounds_on_path;
 use super::{assert_scalars, maximum, minimum, run, stream};
 use crate::method::path;
 
 /// Checks a cell and its two controls against Algorithm 3 and Theorem 18, for R = 1.
 fn assert_printed_schedule(cell: &str, f: &impl LocalFunctions, epsilon: f64) {
-    let gossip = Gossip::plain(&path(f.nodes()));
     let mixing_time = 1.0 / root_gap(f.nodes());
     let l = f.local_lipschitz();
     for (control, divisor) in [("", 1.0), ("shorten=3", 3.0), ("at-rest=true", 1.0)] {
         let outer = (2.0 * l * mixing_time / epsilon / divisor).ceil();
         let inner = (2.0 * l / mixing_time / epsilon / divisor).ceil();
 
-        let mut method = PrimalDual::new(f, &gossip, inner as u64);
         let mut x = Trajectory::new(f);
         let mut ratios = Vec::new();
-        for t in 1..=outer as u32 {
-            if control != "at-rest=true" {
-                method.step();
+        for (t, mut iterate) in (1_u32..).zip(rounds_on_path(f, outer as u64, inner as u64)) {
+            if control == "at-rest=true" {
+                iterate.fill(0.0);
             }
-            x.push(method.iterates.last.clone());
+            x.push(iterate);
             let bound = l * mixing_time / f64::from(t) + l / (inner * mixing_time);
             ratios.push(x.error_of_mean() / bound);
         }

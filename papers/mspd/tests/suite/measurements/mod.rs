@@ -5,6 +5,7 @@ mod gain;
 mod journal;
 mod naive;
 mod networks;
+mod plain_run;
 mod problems;
 mod reaching;
 mod smoothing;

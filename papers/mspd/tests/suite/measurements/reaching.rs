@@ -1,7 +1,7 @@
 //! The rounds, subgradients and time until every node is within ε.
 //!
-//! Rounding decides the ties of the hard functions, so MSPD's iterates come from the optimised form.
-//! `plain.rs` tests that form.
+//! Rounding decides the ties of the hard functions, so MSPD's iterates come from the form that the
+//! experiment runs. `plain.rs` tests the two forms against each other.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -18,6 +18,7 @@ use mspd::network::{Graph, Network};
 use mspd::problems::LocalFunctions;
 
 use super::naive::Trajectory;
+use super::plain_run::rounds_on_path;
 use super::{assert_scalars, maximum, minimum, run, run_with, stream, tables};
 use crate::method::{medians, path};
 
@@ -102,6 +103,26 @@ impl Instance {
             ("gap", self.graph.gap),
         ];
         assert_scalars(&run, &expected);
+    }
+}
+
+#[test]
+fn the_costs_of_the_plain_form() {
+    for (nodes, pairs) in [(9, 1), (6, 2)] {
+        let mut instance = Instance::new("path", nodes, pairs, false);
+        instance.cell.insert_str(0, "plain-");
+        let Instance { f, graph, .. } = &instance;
+        let inner = (2.0 * f.local_lipschitz() / f.accuracy() * graph.gap.sqrt()).ceil() as u64;
+
+        let mut x = Trajectory::new(f);
+        let earlier_rounds = rounds_on_path(f, 400, inner)
+            .into_iter()
+            .position(|iterate| {
+                x.push(iterate);
+                maximum(&x.errors_of_averages()) <= f.accuracy()
+            });
+        let rounds = earlier_rounds.expect("MSPD converges") as u64 + 1;
+        instance.assert_costs("journal", 1, &[(inner, rounds)]);
     }
 }
 

@@ -1,0 +1,67 @@
+//! Connects the plain form to the experiments' graphs and problems.
+
+use faer::{Mat, MatMut};
+
+use crate::method::plain::{self, Schedule};
+use crate::method::{Graph, Iterates};
+use crate::problems::LocalFunctions;
+
+/// The plain form of MSPD on one problem.
+pub(crate) struct PlainMspd<'a, F> {
+    functions: &'a F,
+    w: Mat<f64>,
+    pub(crate) schedule: Schedule,
+}
+
+impl<'a, F: LocalFunctions> PlainMspd<'a, F> {
+    /// Chooses the printed schedule for the error ε.
+    pub(crate) fn new(graph: &Graph, functions: &'a F, epsilon: f64) -> Self {
+        let (radius, lipschitz) = (functions.radius(), functions.local_lipschitz());
+        Self {
+            functions,
+            w: gossip_matrix(graph),
+            schedule: Schedule::new(radius, lipschitz, graph.gap, epsilon),
+        }
+    }
+
+    /// Yields X after each round.
+    pub(crate) fn rounds(&self) -> impl Iterator<Item = Mat<f64>> {
+        // With a trait object, faer's operations are compiled once for all problems.
+        let f = self.functions;
+        let g: Subgradients<'a> = Box::new(move |x| subgradients(f, x));
+        plain::rounds(&self.w, g, f.dimension(), f.radius(), self.schedule, 0.0)
+    }
+
+    /// Yields the solution after each round, and records X in `iterates`.
+    pub(crate) fn solutions(&self, iterates: &mut Iterates) -> impl Iterator<Item = Vec<f64>> {
+        let records = self.rounds().inspect(|x| record(x, iterates));
+        plain::running_mean(records, self.functions.dimension())
+            .map(|mean| mean.iter().copied().collect())
+    }
+}
+
+type Subgradients<'a> = Box<dyn Fn(&Mat<f64>) -> Mat<f64> + 'a>;
+
+/// Returns W: the Laplacian divided by its largest eigenvalue.
+pub(crate) fn gossip_matrix(graph: &Graph) -> Mat<f64> {
+    let n = graph.nodes;
+    let laplacian = graph.laplacian_matrix();
+    Mat::from_fn(n, n, |i, j| laplacian[i * n + j] / graph.largest)
+}
+
+/// Returns G(X), whose row i is a subgradient of node i's function at row i of X.
+pub(crate) fn subgradients(f: &impl LocalFunctions, x: &Mat<f64>) -> Mat<f64> {
+    // faer stores columns contiguously, so each node gets a column.
+    let points = x.transpose().to_owned();
+    let mut g = Mat::<f64>::zeros(f.dimension(), f.nodes());
+    for node in 0..f.nodes() {
+        f.subgradient(node, points.col_as_slice(node), g.col_as_slice_mut(node));
+    }
+    g.transpose().to_owned()
+}
+
+/// Adds X to the running average of each node.
+pub(crate) fn record(x: &Mat<f64>, iterates: &mut Iterates) {
+    MatMut::from_row_major_slice_mut(&mut iterates.last, x.nrows(), x.ncols()).copy_from(x);
+    iterates.record();
+}

@@ -18,7 +18,7 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::exact::Exact;
 use crate::experiments::networks::{
-    BitsToTarget, DenseLoss, Residuals, Training, TrainingToTarget,
+    BitsToTarget, DenseLoss, PlainTraining, Residuals, Training, TrainingToTarget,
 };
 use crate::experiments::nonconvex::Stationary;
 use crate::experiments::{convex, convnet, demo, table, text};
@@ -60,12 +60,14 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<text::Text, text::TextResiduals>("text-withheld"),
         Runner::with_setup::<table::Table, table::EqualBits>("equal-bits"),
         Runner::of::<TrainingToTarget>("digits-methods").sharing::<DenseLoss>(),
+        Runner::of::<PlainTraining>("plain-digits").sharing::<DenseLoss>(),
         Runner::of::<BitsToTarget>("arrival").sharing::<DenseLoss>(),
         Runner::of::<Training>("training"),
         Runner::of::<Residuals>("digits-withheld"),
         Runner::of::<convnet::Training>("convnet"),
         Runner::with_setup::<convex::LowNoiseSetup, convex::Residuals>("regression-withheld"),
         Runner::with_setup::<convex::BallSetup, convex::Ball>("ball"),
+        Runner::with_setup::<convex::BallSetup, convex::PlainBall>("plain-ball"),
         Runner::with_setup::<convex::NoisySetup, convex::StationaryLoss>("level"),
         Runner::of::<Stationary>("stationary"),
         Runner::of::<Exact>("exact"),

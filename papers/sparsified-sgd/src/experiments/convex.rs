@@ -14,9 +14,11 @@ use kit_optimisers::StepSizes;
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
+use crate::experiments::Form;
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::{Method, kept};
+use crate::method::adapter::PlainTopK;
 use crate::problems::gaussian_vector;
 use crate::problems::partition::partition_randomly;
 use crate::problems::regression::Regression;
@@ -243,6 +245,29 @@ pub(crate) struct Ball {
 
 impl Experiment for Ball {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        self.run_in(Form::Optimised, cell)
+    }
+}
+
+/// Like [`Ball`], but the plain form takes top-k's steps. [`Rule::Bound`] reads the residuals, which
+/// only the optimised form exposes.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct PlainBall(Ball);
+
+impl Experiment for PlainBall {
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Self(ball) = self;
+        let form = match (ball.method, ball.rule) {
+            (Method::TopkEf, Rule::Dense) => Form::Plain,
+            _ => Form::Optimised,
+        };
+        ball.run_in(form, cell)
+    }
+}
+
+impl Ball {
+    fn run_in(&self, form: Form, cell: &CellContext<'_>) -> CellResult {
         let ball = &*cell.shared::<BallSetup>()?;
         let dimension = ball.start.len();
         let kept = match self.kept {
@@ -263,12 +288,20 @@ impl Experiment for Ball {
         let logarithm = 1.0 + libm::log(INITIAL_DISTANCE * INITIAL_DISTANCE / epsilon);
         let max_steps = 2.0 * logarithm / (alpha * ball.convexity);
 
+        let mut plain = (form == Form::Plain).then(|| {
+            let model = Box::new(&ball.problem);
+            PlainTopK::new(&cluster, model, kept, StepSizes::Constant(alpha))
+        });
+
         let mut steps = f64::INFINITY;
         // This stays zero if the distance is measured at v, and is v − x otherwise.
         let mut residual = vec![0.0; dimension];
         while (cluster.steps as f64) < max_steps {
             cell.check_stop()?;
-            cluster.step(&mut &ball.problem, alpha);
+            match &mut plain {
+                Some(plain) => plain.step(&mut cluster),
+                None => cluster.step(&mut &ball.problem, alpha),
+            }
             if self.rule == Rule::Bound {
                 cluster.mean_residual(&mut residual);
             }

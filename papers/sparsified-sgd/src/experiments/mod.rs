@@ -2,6 +2,7 @@
 
 pub(crate) mod convex;
 pub(crate) mod convnet;
+mod crossing;
 pub(crate) mod demo;
 pub(crate) mod exact;
 pub(crate) mod networks;
@@ -9,3 +10,11 @@ pub(crate) mod nonconvex;
 pub(crate) mod table;
 pub(crate) mod text;
 pub(crate) mod watch;
+
+/// The code that takes the steps of a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    /// The page's pseudo-code, in [`plain`](crate::method::plain).
+    Plain,
+    Optimised,
+}

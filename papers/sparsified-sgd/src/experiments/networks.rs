@@ -2,15 +2,17 @@
 
 use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Setup, Shared};
-use harness_numerics::elementary::ln;
 use kit_optimisers::StepSizes;
 use kit_tables::{Labelled, every_nth};
 use serde::Deserialize;
 
+use crate::experiments::Form;
+use crate::experiments::crossing::{Crossing, Megabits};
 use crate::experiments::watch::{Watch, Watched};
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::{Method, Percent, TopK, kept};
 use crate::fast::fused_classifier::FusedClassifier;
+use crate::method::adapter::PlainTopK;
 use crate::problems::gradients::Clipped;
 use crate::problems::partition::partition_randomly;
 
@@ -111,6 +113,8 @@ const MAX_STEP_SCALING: u64 = 4;
 const CLIPPING_NORM: f64 = 0.5;
 /// The default target loss, as a multiple of dense SGD's final loss.
 const DEFAULT_TARGET: f64 = 2.0;
+/// The density of the page's headline, in per cent.
+const HEADLINE_PERCENT: f64 = 0.1;
 
 /// The state of a training run.
 struct Run {
@@ -122,6 +126,8 @@ struct Run {
     /// ⌊m/(P B)⌋ for m training rows and the base batch size B.
     steps_per_epoch: u64,
     batch_factor: u64,
+    /// The plain form, if it takes the steps.
+    plain: Option<PlainTopK<'static>>,
 }
 
 impl Training {
@@ -197,12 +203,18 @@ impl Training {
             step_sizes: self.step_sizes(steps_per_epoch),
             steps_per_epoch,
             batch_factor: self.batch_factor(),
+            plain: None,
         })
     }
 
     /// Trains, records the metrics, and counts the bits needed to reach the loss `target`.
-    fn train(&self, target: f64, cell: &CellContext<'_>) -> CellResult {
+    fn train(&self, form: Form, target: f64, cell: &CellContext<'_>) -> CellResult {
         let mut run = self.start(cell)?;
+        if form == Form::Plain {
+            let model = Box::new(run.model.clone());
+            let plain = PlainTopK::new(&run.cluster, model, run.kept, run.step_sizes);
+            run.plain = Some(plain);
+        }
         let mut crossing = Crossing::new(target);
 
         for &epoch in cell.checkpoints() {
@@ -221,81 +233,6 @@ impl Training {
             )?;
         }
         crossing.record(&run.cluster, cell)
-    }
-}
-
-/// The communication of one node.
-#[derive(Clone, Copy, Default)]
-struct Megabits {
-    /// The megabits sent.
-    up: f64,
-    /// The megabits sent and received.
-    both: f64,
-}
-
-impl Megabits {
-    const INFINITE: Self = Self {
-        up: f64::INFINITY,
-        both: f64::INFINITY,
-    };
-
-    fn of(cluster: &Cluster) -> Self {
-        let up = 1e-6 * cluster.bits_up();
-        let down = 1e-6 * cluster.bits_down as f64;
-        Self {
-            up,
-            both: up + down,
-        }
-    }
-
-    /// Returns the counts at a fraction of the way to `next`.
-    fn interpolate(self, next: Self, fraction: f64) -> Self {
-        Self {
-            up: self.up + fraction * (next.up - self.up),
-            both: self.both + fraction * (next.both - self.both),
-        }
-    }
-}
-
-/// The communication until the loss first reaches a target. Between two checkpoints, the logarithm
-/// of the loss is interpolated linearly in the bits.
-struct Crossing {
-    target: f64,
-    previous_loss: f64,
-    previous_megabits: Megabits,
-    at_target: Option<Megabits>,
-}
-
-impl Crossing {
-    fn new(target: f64) -> Self {
-        Self {
-            target,
-            previous_loss: f64::NAN,
-            previous_megabits: Megabits::default(),
-            at_target: None,
-        }
-    }
-
-    fn update(&mut self, loss: f64, megabits: Megabits) {
-        if loss <= self.target && self.at_target.is_none() {
-            let fraction = ln(self.previous_loss / self.target) / ln(self.previous_loss / loss);
-            // The first checkpoint has no predecessor to interpolate from.
-            let fraction = if fraction.is_nan() { 1.0 } else { fraction };
-            self.at_target = Some(self.previous_megabits.interpolate(megabits, fraction));
-        }
-
-        self.previous_loss = loss;
-        self.previous_megabits = megabits;
-    }
-
-    fn record(&self, cluster: &Cluster, cell: &CellContext<'_>) -> CellResult {
-        let megabits = self.at_target.unwrap_or(Megabits::INFINITE);
-        cell.scalars(&[
-            ("bits-per-step", cluster.bits_up() / cluster.steps as f64),
-            ("megabits-up", megabits.up),
-            ("megabits-both", megabits.both),
-        ])?;
-        Ok(cluster.outcome())
     }
 }
 
@@ -318,8 +255,12 @@ impl Run {
     ) -> Result<(), CellError> {
         while self.cluster.steps < epoch * self.steps_per_epoch / self.batch_factor {
             check()?;
-            let step_size = self.step_sizes.at(self.cluster.steps);
-            self.cluster.step(&mut self.model, step_size);
+            if let Some(plain) = &mut self.plain {
+                plain.step(&mut self.cluster);
+            } else {
+                let step_size = self.step_sizes.at(self.cluster.steps);
+                self.cluster.step(&mut self.model, step_size);
+            }
         }
         Ok(())
     }
@@ -332,7 +273,7 @@ impl Experiment for Training {
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         // No loss reaches this target.
-        self.train(f64::NAN, cell)
+        self.train(Form::Optimised, f64::NAN, cell)
     }
 }
 
@@ -347,7 +288,36 @@ impl Experiment for TrainingToTarget {
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
-        self.0.train(self.0.target_loss(cell)?, cell)
+        let Self(training) = self;
+        training.train(Form::Optimised, training.target_loss(cell)?, cell)
+    }
+}
+
+/// Like [`TrainingToTarget`], but the plain form takes the steps of top-k as published, at the
+/// headline's density or less.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct PlainTraining(Training);
+
+impl Experiment for PlainTraining {
+    fn datasets(&self) -> Vec<&'static str> {
+        self.0.datasets()
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Self(training) = self;
+        let form = match training {
+            Training {
+                method: Method::TopkEf,
+                percent: Some(percent),
+                momentum: None,
+                heuristic: None | Some(Heuristic::Plain),
+                compact: None | Some(false),
+                ..
+            } if percent.get() <= HEADLINE_PERCENT => Form::Plain,
+            _ => Form::Optimised,
+        };
+        training.train(form, training.target_loss(cell)?, cell)
     }
 }
 

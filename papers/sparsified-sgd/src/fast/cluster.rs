@@ -9,31 +9,17 @@
 use std::mem::{replace, take};
 
 use harness_cell::{CellError, Outcome};
-use harness_numerics::{kernels, random};
+use harness_numerics::kernels;
 use rand_chacha::ChaCha8Rng;
-use serde::Deserialize;
 
 use crate::fast::compressors::{Compressor, Message, Method, TopKSigns, VALUE_BITS, index_bits};
+pub use crate::fast::sampler::Draws;
+use crate::fast::sampler::Sampler;
 use crate::problems::gradients::{Gradients, scale};
-
-/// The scheme by which a node samples rows from its partition.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Draws {
-    /// Independently, with replacement, as the analysis assumes.
-    #[default]
-    Independent,
-    /// Without replacement, reshuffled in every epoch.
-    Reshuffled,
-}
 
 /// The state of one node.
 pub struct Node {
-    partition: Vec<u32>,
-    /// The number of rows remaining in a reshuffled epoch.
-    remaining: usize,
-    /// The generator for sampling rows, which is the same for all methods.
-    batch_rng: ChaCha8Rng,
+    pub(crate) sampler: Sampler,
     /// The generator of a randomised compressor.
     compressor_rng: ChaCha8Rng,
     /// The compressor Q.
@@ -45,28 +31,6 @@ pub struct Node {
     velocity: Vec<f64>,
     /// For each coordinate, the latest step at which its residual was known to be zero.
     last_zero_step: Vec<u64>,
-}
-
-impl Node {
-    /// Appends `count` sampled rows to `rows`.
-    pub(super) fn sample_rows(&mut self, count: usize, draws: Draws, rows: &mut Vec<u32>) {
-        for _ in 0..count {
-            let index = match draws {
-                Draws::Independent => {
-                    random::uniform_below(&mut self.batch_rng, self.partition.len() as u32) as usize
-                }
-                Draws::Reshuffled => {
-                    if self.remaining == 0 {
-                        random::shuffle(&mut self.batch_rng, &mut self.partition);
-                        self.remaining = self.partition.len();
-                    }
-                    self.remaining -= 1;
-                    self.remaining
-                }
-            };
-            rows.push(self.partition[index]);
-        }
-    }
 }
 
 /// The nodes and their shared parameters.
@@ -130,9 +94,7 @@ impl Cluster {
         for (node_index, partition) in partitions.iter().enumerate() {
             let name = format!("node={node_index}");
             nodes.push(Node {
-                partition: partition.clone(),
-                remaining: 0,
-                batch_rng: streams("batch", &name)?,
+                sampler: Sampler::new(partition.clone(), streams("batch", &name)?),
                 compressor_rng: streams("compressor", &name)?,
                 compressor: method.compressor(kept),
                 residual: vec![0.0; dimension],
@@ -184,7 +146,8 @@ impl Cluster {
     fn dense_step(&mut self, model: &mut impl Gradients, step_size: f64) {
         self.rows.clear();
         for node in &mut self.nodes {
-            node.sample_rows(self.batch, self.draws, &mut self.rows);
+            node.sampler
+                .sample_rows(self.batch, self.draws, &mut self.rows);
         }
 
         self.gradient.resize(self.parameters.len(), 0.0);
@@ -231,11 +194,12 @@ impl Cluster {
         let weight = 1.0 / count as f64;
         for (node_index, node) in self.nodes.iter_mut().enumerate() {
             self.rows.clear();
-            node.sample_rows(self.batch, self.draws, &mut self.rows);
+            node.sampler
+                .sample_rows(self.batch, self.draws, &mut self.rows);
             let rows = if self.batch > 0 {
                 &self.rows
             } else {
-                &node.partition
+                &node.sampler.partition
             };
             if let Some(means) = &mut means {
                 kernels::axpy(weight, &node.residual, &mut means.residual);
@@ -317,6 +281,29 @@ impl Cluster {
         } else {
             dense_bits
         };
+    }
+
+    /// Records a step that the plain form took. Each node sent the non-zero entries of its message.
+    pub(crate) fn record_step<'a>(
+        &mut self,
+        parameters: &[f64],
+        messages: impl Iterator<Item = &'a [f64]>,
+    ) {
+        self.parameters.copy_from_slice(parameters);
+        self.steps += 1;
+
+        let now = self.steps;
+        let entry_bits = VALUE_BITS + index_bits(parameters.len());
+        let mut support = 0;
+        for message in messages {
+            for (&entry, last_sent_step) in message.iter().zip(&mut self.last_sent_step) {
+                if entry != 0.0 {
+                    self.bits_sent += entry_bits;
+                    support += u64::from(replace(last_sent_step, now) != now);
+                }
+            }
+        }
+        self.bits_down += (support * entry_bits).min(VALUE_BITS * parameters.len() as u64);
     }
 
     /// Returns the mean number of bits sent per node.

@@ -5,6 +5,7 @@ pub(crate) mod compressors;
 pub(crate) mod fused_classifier;
 pub(crate) mod library;
 pub(crate) mod loss_curve;
+pub(crate) mod sampler;
 pub(crate) mod selection;
 pub(crate) mod shortlist;
 pub(crate) mod text_cluster;

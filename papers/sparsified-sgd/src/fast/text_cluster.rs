@@ -111,7 +111,8 @@ impl<'a> TextCluster<'a> {
         swap(&mut self.rows, &mut self.next_rows);
         self.next_rows.clear();
         for node in &mut self.cluster.nodes {
-            node.sample_rows(1, self.cluster.draws, &mut self.next_rows);
+            node.sampler
+                .sample_rows(1, self.cluster.draws, &mut self.next_rows);
         }
         for row in &self.next_rows {
             self.model.features.prefetch(*row as usize);

@@ -6,6 +6,7 @@
 //!
 #![doc = include_str!("../../EXAMPLE.md")]
 
+pub(crate) mod adapter;
 pub mod plain;
 
 pub use crate::fast::compressors::{Compressor, OneBit, Quantised, RandomK, TopK, TopKSigns};

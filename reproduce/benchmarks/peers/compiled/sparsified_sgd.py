@@ -137,7 +137,7 @@ def run(kept: int, rng: np.random.Generator, _cell: Cell) -> float:
 
 def peer(case: str, method: str, percent: float, kept: int) -> Peer:
     cell = f"epochs=40 hidden=32 larger=1 method={method} percent={percent} schedule=cosine step-size=0.15"
-    return Peer(Work("digits-methods", cell, "accuracy", 0.02, replicates=3, case=case), partial(run, kept))
+    return Peer(Work("digits-optimised", cell, "accuracy", 0.02, replicates=3, case=case), partial(run, kept))
 
 
 PEERS = [peer("dense", "dense", 100, 0), peer("top-k", "topk-ef", 0.1, 2)]

@@ -26,6 +26,8 @@ const AXES: &str = "hidden=6 epochs=25 schedule=cosine step-size=0.2 percent=2";
 #[derive(Clone, Copy)]
 struct Setting {
     method: &'static str,
+    /// The entries in a message; nine are 2 % of the 460 parameters.
+    kept: usize,
     batch: usize,
     steps_per_epoch: f64,
     step_factor: f64,
@@ -37,6 +39,7 @@ struct Setting {
 
 const TOP_K: Setting = Setting {
     method: "topk-ef",
+    kept: 9,
     batch: 8,
     steps_per_epoch: 5.0,
     step_factor: 1.0,
@@ -74,7 +77,7 @@ fn split_digits() -> [Labelled; 2] {
     parts
 }
 
-/// Starts from He initialisation, with 2 % of the 460 parameters in a message.
+/// Starts from He initialisation.
 fn start(setting: Setting) -> Sgd {
     let rng = &mut stream("start", "");
     let mut v = Vec::new();
@@ -89,7 +92,7 @@ fn start(setting: Setting) -> Sgd {
     Sgd {
         batch: setting.batch,
         momentum: setting.momentum,
-        ..Sgd::new(&v, &random_shards(328, 8), setting.method, 9)
+        ..Sgd::new(&v, &random_shards(328, 8), setting.method, setting.kept)
     }
 }
 
@@ -309,6 +312,26 @@ fn tuned_methods_count_bits_until_a_multiple_of_the_loss_of_untuned_dense_sgd() 
         assert_curves(&metrics, &history, &every_epoch);
         assert_crossing(&metrics, &history, &every_epoch, target);
         assert_crossing(&cells.run("arrival", &axes, &[]), &history, &tenths, target);
+    }
+}
+
+#[test]
+fn the_plain_form_has_the_same_losses_and_bits() {
+    let every_epoch: Vec<u64> = (0..=25).collect();
+    // A run with momentum must stay with the optimised form, because the plain one has none.
+    for (option, momentum) in [("", 0.0), ("momentum=0.4", 0.4)] {
+        let history = train(Setting {
+            kept: 1,
+            momentum,
+            ..TOP_K
+        });
+        let target = f64::midpoint(history[0].loss, history[25].loss);
+        let multiple = target / train(DENSE)[25].loss;
+
+        let axes = format!("{AXES} method=topk-ef percent=0.1 target={multiple} {option}");
+        let metrics = digit_cells().run("plain-digits", &axes, &every_epoch);
+        assert_curves(&metrics, &history, &every_epoch);
+        assert_crossing(&metrics, &history, &every_epoch, target);
     }
 }
 

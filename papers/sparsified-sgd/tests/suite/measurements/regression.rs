@@ -135,9 +135,11 @@ fn ball_counts_the_steps_to_the_target_distance() {
                     "smallest=7 largest=13 nodes=3 method={method} kept={kept} \
                      precision={precision} rule={rule}"
                 );
-                cells
-                    .run("ball", &axes, &[])
-                    .assert("steps", steps.map_or(f64::INFINITY, f64::from));
+                for runner in ["ball", "plain-ball"] {
+                    cells
+                        .run(runner, &axes, &[])
+                        .assert("steps", steps.map_or(f64::INFINITY, f64::from));
+                }
             }
         }
     }

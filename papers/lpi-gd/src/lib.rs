@@ -56,6 +56,8 @@ pub static PAPER: Paper = Paper {
     experiments: &[
         Runner::of::<demo::Demo>("demo"),
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
+        Runner::with_setup::<Setting, race::PlainRace>("plain-race")
+            .sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),
         Runner::with_setup::<Family, Floors<Family>>("nodes"),
         Runner::of::<DataCheck>("check-data"),

@@ -12,7 +12,6 @@ use rand::Rng;
 use crate::bug;
 use crate::experiments::pursuit::{Pursuit, until_next_test};
 use crate::experiments::weights::Weights;
-use crate::fast::catalyst::Catalyst;
 use crate::fast::optimisers::{Method, Rule};
 use crate::fast::stochastic::sampling::{Compressed, Source};
 use crate::fast::stochastic::svrg::Svrg;
@@ -171,11 +170,12 @@ impl Instance {
         })
     }
 
-    /// Like [`Instance::descend`], for the best of several Catalyst runs.
-    pub(crate) fn best_catalyst(
+    /// Like [`Instance::descend`], for the best of several runs. `advance(run, count)` must take
+    /// `count` steps and return θ.
+    pub(crate) fn fewest_calls<R>(
         &self,
-        runs: impl Iterator<Item = Catalyst>,
-        sum: &Sum,
+        runs: impl IntoIterator<Item = R>,
+        advance: impl Fn(&mut R, u64) -> Vec<f64>,
         calls_per_step: u64,
         target: f64,
         cell: &CellContext<'_>,
@@ -184,12 +184,12 @@ impl Instance {
         for run in runs {
             // The best count so far caps this run, so any result is at least as good.
             let max_calls = best.unwrap_or_else(|| calls_per_step * self.max_steps());
+            let mut steps = 0;
             let calls = Pursuit::new(run).calls_to((&self.mean, target), max_calls, |run| {
                 cell.check_stop()?;
-                for _ in 0..until_next_test(run.steps) {
-                    run.step(|theta, out| sum.gradient(theta, out));
-                }
-                Ok((calls_per_step * run.steps, run.iterate.clone()))
+                let count = until_next_test(steps);
+                steps += count;
+                Ok((calls_per_step * steps, advance(run, count)))
             })?;
             best = calls.or(best);
         }

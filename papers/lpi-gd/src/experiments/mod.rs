@@ -3,6 +3,7 @@
 pub(crate) mod demo;
 pub(crate) mod grids;
 pub(crate) mod instance;
+mod optimiser;
 pub(crate) mod pursuit;
 pub(crate) mod race;
 pub(crate) mod setting;

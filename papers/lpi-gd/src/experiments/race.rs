@@ -9,17 +9,17 @@ use serde::Deserialize;
 
 use crate::bug;
 use crate::experiments::grids::grid;
-use crate::experiments::instance::{Calls, Instance};
-use crate::experiments::pursuit::Pursuit;
+use crate::experiments::instance::Instance;
+use crate::experiments::optimiser::{Form, Optimiser};
 use crate::experiments::setting::{Loss, Setting, dimension};
 use crate::experiments::weights::FixedData;
-use crate::fast::catalyst::{self, Catalyst};
+use crate::fast::catalyst;
 use crate::fast::interpolation::Grid;
-use crate::fast::optimisers::{Method, Rule};
+use crate::fast::optimisers::Rule;
 use crate::fast::stochastic::{UNTUNED, checkpoints};
+use crate::method::adapter::Surrogate;
 use crate::problems::axes::{Condition, Degree, Samples};
 use crate::problems::data::Data;
-use crate::problems::logistic::Sum;
 use crate::problems::points::Points;
 
 /// The exponent −1/(2η) of ε in the standard grid's m, for the smoothness η = 4 that degree 3 uses.
@@ -60,14 +60,6 @@ enum Replacement {
     Subset,
     Coreset,
     FeatureCoreset,
-}
-
-/// The optimiser that runs on those points.
-#[derive(Clone, Copy)]
-enum Optimiser {
-    Rule(Rule),
-    /// Catalyst with the best of these settings.
-    Catalyst(&'static [catalyst::Parameters]),
 }
 
 /// The way in which a method is run.
@@ -266,6 +258,7 @@ impl Race {
     /// Replaces the data, and runs the optimiser if the error floor is low enough.
     fn run_on_surrogate(
         &self,
+        form: Form,
         optimiser: Optimiser,
         replacement: Replacement,
         instance: &Instance,
@@ -293,7 +286,15 @@ impl Race {
         let calls = if floor > MAX_FLOOR * target {
             None
         } else {
-            self.optimise(optimiser, &sum, points, instance, target, cell)?
+            let [l, true_mu] = instance.loss.constants();
+            let surrogate = Surrogate {
+                loss: &instance.loss,
+                points: &chosen.points,
+                weights: &chosen.weights,
+                sum: &sum,
+                constants: [l, self.momentum_for.map_or(true_mu, |sigma| l / *sigma)],
+            };
+            optimiser.calls(form, &surrogate, instance, target, cell)?
         };
         Ok(Cost {
             calls,
@@ -302,57 +303,11 @@ impl Race {
         })
     }
 
-    /// Returns the oracle calls until descent on `sum` brings the true loss within `target`.
-    fn optimise(
-        &self,
-        optimiser: Optimiser,
-        sum: &Sum,
-        calls_per_step: u64,
-        instance: &Instance,
-        target: f64,
-        cell: &CellContext<'_>,
-    ) -> Calls {
-        let [l, true_mu] = instance.loss.constants();
-        let mu = self.momentum_for.map_or(true_mu, |sigma| l / *sigma);
-        let parameters = instance.mean.minimiser.len();
-
-        match optimiser {
-            Optimiser::Rule(rule) => {
-                let mut run = Pursuit::new(Method::new(rule, [l, mu], parameters));
-                instance.descend(&mut run, sum, calls_per_step, target, cell)
-            }
-            Optimiser::Catalyst(settings) => {
-                let runs = settings
-                    .iter()
-                    .map(|setting| Catalyst::new(*setting, [l, mu], parameters));
-                instance.best_catalyst(runs, sum, calls_per_step, target, cell)
-            }
-        }
-    }
-
     const fn interpolates(&self) -> bool {
         matches!(self.method.plan(), Plan::Surrogate(_, Replacement::Nodes))
     }
-}
 
-impl Experiment for Race {
-    fn validate(&self) -> Result<(), AxisError> {
-        if self.momentum_for.is_some() && !matches!(self.method.plan(), Plan::Surrogate(..)) {
-            let message = "applies only if `method` uses a grid or random points";
-            return Err(AxisError::invalid("momentum-for", message));
-        }
-        if self.method == Name::FeatureCoresetAgd && self.loss != Loss::Coordinate {
-            let message = "this coreset averages the labels, so `loss` must be `coordinate`";
-            return Err(AxisError::invalid("method", message));
-        }
-        if self.mean_labels && self.loss != Loss::Coordinate {
-            let message = "applies only if `loss` is `coordinate`";
-            return Err(AxisError::invalid("mean-labels", message));
-        }
-        self.standard_grid().map(|_| ())
-    }
-
-    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+    fn run_in(&self, form: Form, cell: &CellContext<'_>) -> CellResult {
         let instance = &*cell.shared::<Setting>()?;
         let target = if self.relative {
             *self.target * instance.initial_gap
@@ -368,7 +323,7 @@ impl Experiment for Race {
             Plan::Sgd => Cost::on_data(instance.sgd_calls(target, cell)?, 1),
             Plan::Svrg => Cost::on_data(instance.svrg_calls(target, cell)?, 1),
             Plan::Surrogate(optimiser, replacement) => {
-                self.run_on_surrogate(optimiser, replacement, instance, target, cell)?
+                self.run_on_surrogate(form, optimiser, replacement, instance, target, cell)?
             }
         };
 
@@ -391,6 +346,48 @@ impl Experiment for Race {
             ("floor", cost.floor / target),
         ])?;
         Ok(Outcome::Done)
+    }
+}
+
+impl Experiment for Race {
+    fn validate(&self) -> Result<(), AxisError> {
+        if self.momentum_for.is_some() && !matches!(self.method.plan(), Plan::Surrogate(..)) {
+            let message = "applies only if `method` uses a grid or random points";
+            return Err(AxisError::invalid("momentum-for", message));
+        }
+        if self.method == Name::FeatureCoresetAgd && self.loss != Loss::Coordinate {
+            let message = "this coreset averages the labels, so `loss` must be `coordinate`";
+            return Err(AxisError::invalid("method", message));
+        }
+        if self.mean_labels && self.loss != Loss::Coordinate {
+            let message = "applies only if `loss` is `coordinate`";
+            return Err(AxisError::invalid("mean-labels", message));
+        }
+        self.standard_grid().map(|_| ())
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        self.run_in(Form::Optimised, cell)
+    }
+}
+
+/// Like [`Race`], but the plain forms take the steps of the methods that interpolate.
+#[derive(Debug, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct PlainRace(Race);
+
+impl Experiment for PlainRace {
+    fn validate(&self) -> Result<(), AxisError> {
+        self.0.validate()
+    }
+
+    fn run(&self, cell: &CellContext<'_>) -> CellResult {
+        let Self(race) = self;
+        if race.interpolates() {
+            race.run_in(Form::Plain, cell)
+        } else {
+            race.run(cell)
+        }
     }
 }
 

@@ -30,6 +30,11 @@ pub(crate) const GRID: [Parameters; 8] = [
     (0.25, Inner::Relative),
 ];
 
+/// Returns the κ of Catalyst's theory: L − 2μ, and at least μ.
+pub(crate) fn theoretical_kappa([l, mu]: [f64; 2]) -> f64 {
+    (l - 2.0 * mu).max(mu)
+}
+
 /// Optimiser state. Each outer iteration minimises `h(z) = F(z) + (κ/2)‖z − y‖²` by gradient descent
 /// from y, and then extrapolates y with the momentum (1 − √q)/(1 + √q), where q = μ/(μ + κ).
 #[derive(Clone, Debug)]
@@ -50,7 +55,7 @@ pub(crate) struct Catalyst {
 }
 
 impl Catalyst {
-    /// Starts at θ = 0, for the constants L and μ. The theoretical κ is L − 2μ, and at least μ.
+    /// Starts at θ = 0, for the constants L and μ.
     pub(crate) fn new(
         (factor, inner): Parameters,
         [smoothness, convexity]: [f64; 2],
@@ -60,7 +65,7 @@ impl Catalyst {
         Self {
             smoothness,
             convexity,
-            kappa: factor * (smoothness - 2.0 * convexity).max(convexity),
+            kappa: factor * theoretical_kappa([smoothness, convexity]),
             inner,
             steps: 0,
             iterate: zero.clone(),

@@ -4,6 +4,7 @@
 use std::iter::repeat_with;
 
 use faer::Col;
+use kit_linalg::ordered::squared_norm;
 
 use super::plain::after_steps;
 
@@ -49,8 +50,7 @@ pub(crate) fn catalyst_iterates(
         let offset = &z - &y;
         let gradient = g(&z) + kappa * &offset;
         let is_accurate = inner_steps.is_none()
-            && gradient.squared_norm_l2() / (mu + kappa)
-                <= delta * kappa * offset.squared_norm_l2();
+            && squared_norm(&gradient) / (mu + kappa) <= delta * kappa * squared_norm(&offset);
         if !is_accurate {
             z -= gradient / (l + kappa);
         }

@@ -5,6 +5,7 @@
 #![doc = include_str!("../../EXAMPLE.md")]
 
 pub mod accelerations;
+pub(crate) mod adapter;
 pub mod plain;
 
 pub use crate::fast::interpolation::GridError;

@@ -1,7 +1,8 @@
 //! The pseudo-code of the paper's page as plain Rust. Numbered comments quote its lines.
 //!
-//! This is the reference for the optimised forms. For many samples, use [`LpiGd`](super::LpiGd).
-//! Its matrices and vectors are faer's, so the last bits of a result depend on the processor.
+//! Its lines 7 to 10 take the steps in the experiments `condition`, `accelerations` and `catalyst`, so
+//! an edit there can change the verdicts. Only the demo and the tests call [`grid_weights`], whose
+//! last bits depend on the processor. For many samples, use [`LpiGd`](super::LpiGd).
 
 use std::iter::repeat_with;
 

@@ -100,6 +100,26 @@ fn interpolated_gradients_cost_one_call_for_each_node() {
 }
 
 #[test]
+fn the_plain_forms_need_as_many_calls_as_the_optimised_ones() {
+    let problem = Problem::line("ill-conditioned", 300.0);
+    for method in [
+        "lpi-gd",
+        "lpi-agd",
+        "lpi-stm",
+        "lpi-ragd",
+        "lpi-catalyst",
+        "lpi-tuned-catalyst",
+    ] {
+        for control in ["", "momentum-for=7"] {
+            let axes = format!("method={method} target=1e-4 degree=3 grid-factor=25 {control}");
+            let calls = problem.run("race", &axes).records.scalars["calls"];
+            assert!(calls.is_finite(), "{axes}");
+            problem.run("plain-race", &axes).assert("calls", calls);
+        }
+    }
+}
+
+#[test]
 fn a_relative_target_is_a_fraction_of_the_initial_gap() {
     for sigma in [40.0, 3000.0] {
         let problem = Problem::line("ill-conditioned", sigma);

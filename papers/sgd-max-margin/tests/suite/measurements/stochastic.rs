@@ -198,7 +198,7 @@ fn assert_metrics(axes: &str, checkpoints: &[u64]) {
     let has_zero_gaps = sets.iter().any(|set| set.separator.support.len() == 1);
     let gap_ratios = ["direction-error", "margin-error", "cosine-error"];
 
-    for runner in ["stochastic", "beside-gradient-descent"] {
+    for runner in ["stochastic", "plain-stochastic", "beside-gradient-descent"] {
         let run = run(&format!("{runner} {axes}"), checkpoints, None);
         for (index, &now) in epochs.iter().enumerate() {
             let mut by_dataset = Vec::new();
@@ -250,6 +250,14 @@ fn assert_metrics(axes: &str, checkpoints: &[u64]) {
 const PLANTED: &str = "data=planted dimension=4 rows=6 step-unit=practical step-factor=0.7";
 /// These lie on both sides of the factors 9 and 90.
 const EPOCHS: &[u64] = &[1, 2, 3, 17, 18, 25, 179, 180, 300];
+
+#[test]
+fn the_settings_of_the_plain_form_from_the_origin() {
+    let data = "data=planted-part dimension=5 rows=6 step-unit=practical step-factor=0.7";
+    for batches in ["with-replacement", "with-replacement batch=3", "full-batch"] {
+        assert_metrics(&format!("{data} sampler={batches}"), EPOCHS);
+    }
+}
 
 #[test]
 fn every_sampling_order_from_a_random_start() {

@@ -3,6 +3,7 @@
 //!
 #![doc = include_str!("../../EXAMPLE.md")]
 
+pub(crate) mod adapter;
 pub mod plain;
 
 pub use crate::fast::library::{Exponents, Summary};

@@ -1,11 +1,39 @@
-//! The demo, against direct calls of the plain form.
+//! The demo and `plain-depths`, against direct calls of the plain form.
 
 use faer::Mat;
 use harness_numerics::random::{standard_normal, uniform};
-use resnet_scaling::method::plain::{ResNet, synthetic_batch};
+use resnet_scaling::method::plain::{Batch, ResNet, synthetic_batch};
 
 use super::cell::TestCell;
 use super::formulas::{PowerLaw, mean};
+
+fn batches(cell: &TestCell, width: usize) -> Vec<Batch> {
+    let rng = &mut cell.stream("data");
+    (0..32)
+        .map(|_| synthetic_batch(&Mat::from_fn(32, width, |_, _| uniform(rng, -1.0, 1.0))))
+        .collect()
+}
+
+#[test]
+fn two_depths_give_the_exponents_of_their_ratios() {
+    let cell = TestCell::run("plain-depths", "max-depth=8 epochs=2");
+    let [shallow, deep] = [4, 8].map(|depth| {
+        let rng = &mut cell.substream("init", &format!("depth={depth}"));
+        let mut network = ResNet::new(depth, 10, || standard_normal(rng));
+        network.train(&batches(&cell, 10), 2);
+
+        let max_norm = network.a.iter().map(Mat::norm_l2).fold(0.0, f64::max);
+        let sum = network
+            .a
+            .iter()
+            .fold(Mat::<f64>::zeros(10, 10), |sum, a| sum + a);
+        [network.delta.abs(), max_norm, sum.norm_l2() / depth as f64]
+    });
+
+    for (index, metric) in ["alpha", "beta", "beta-of-sum"].into_iter().enumerate() {
+        cell.assert_scalar(metric, libm::log2(shallow[index] / deep[index]));
+    }
+}
 
 #[test]
 fn the_demo_reports_the_networks_that_it_trains() {
@@ -15,11 +43,7 @@ fn the_demo_reports_the_networks_that_it_trains() {
         let cell = TestCell::run("demo", &axes);
         cell.assert_steps(&[3, 6, 13]);
 
-        let rng = &mut cell.stream("data");
-        let batches: Vec<_> = (0..32)
-            .map(|_| synthetic_batch(&Mat::from_fn(32, 4, |_, _| uniform(rng, -1.0, 1.0))))
-            .collect();
-
+        let batches = batches(&cell, 4);
         let mut deltas = Vec::new();
         let mut max_norms = Vec::new();
         for depth in [3, 6, 13] {

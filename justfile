@@ -52,7 +52,7 @@ refresh *PAPERS:
     @# A changed verdict gives exit code 1, and is no reason to stop.
     {{launch}} run --quiet "$@" || [ $? = 1 ]
     {{launch}} check --fix "$@"
-    {{launch}} report "$@"
+    {{launch}} --all-papers report "$@"
 
 # Run the linters and type checkers
 lint:

@@ -21,6 +21,7 @@ pub(crate) use self::run::RunArguments;
 #[derive(Debug, Parser)]
 #[command(
     name = "reproduce",
+    bin_name = "reproduce",
     version = harness_core::VERSION,
     disable_help_subcommand = true,
     after_help = "Without a command, runs every paper at size quick and rewrites reports/quick.\n\

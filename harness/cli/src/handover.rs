@@ -8,6 +8,7 @@ use harness_core::manifest;
 use harness_project::{Project, usage_error};
 
 use crate::args::Command;
+use crate::commands::check::is_file;
 use crate::output;
 use crate::session::Session;
 
@@ -49,9 +50,15 @@ fn is_complete(project: &Project, command: Option<&Command>) -> bool {
         _ if project.core_slugs().is_empty() => false,
         Some(Command::Run(run)) => has_all(&run.papers),
         Some(Command::Verify(verify)) => has_all(&verify.papers),
-        Some(Command::List { papers: names } | Command::Compare { reports: names, .. }) => {
-            has_all(names)
+        // `--fix` renews pages that list every paper, and a file for `--with` may extend any of them.
+        Some(Command::Check(check)) => {
+            !check.fix && has_all(&check.papers) && !check.papers.iter().any(|name| is_file(name))
         }
+        Some(
+            Command::List { papers: names }
+            | Command::Report { papers: names, .. }
+            | Command::Compare { reports: names, .. },
+        ) => has_all(names),
         Some(Command::Show { what, .. }) => has(what),
         Some(Command::Open { what } | Command::Explain { what, .. }) => {
             what.as_ref().is_some_and(has)

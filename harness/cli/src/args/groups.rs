@@ -8,7 +8,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 5] = [
     (
         "Commands",
-        &["race", "run", "list", "search", "open", "export"],
+        &["run", "race", "list", "search", "open", "export"],
     ),
     (
         "Inspect and compare",

@@ -19,7 +19,7 @@ pub(crate) fn check(session: &Session, arguments: &CheckArguments) -> Result<Sta
         .papers
         .iter()
         .cloned()
-        .partition(|name| Path::new(name).extension() == Some("toml".as_ref()));
+        .partition(|name| is_file(name));
 
     if !files.is_empty() {
         check_files(session, &files)?;
@@ -28,6 +28,11 @@ pub(crate) fn check(session: &Session, arguments: &CheckArguments) -> Result<Sta
         }
     }
     check_papers(session, &papers, arguments)
+}
+
+/// Returns whether an argument names a file for `run --with`, rather than a paper.
+pub(crate) fn is_file(name: &str) -> bool {
+    Path::new(name).extension() == Some("toml".as_ref())
 }
 
 /// Checks the papers and prints a summary. Only problems affect the status; warnings do not.

@@ -22,10 +22,17 @@ use crate::reports::committed::{
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     if project.has_uncompiled_report() {
-        project.warn(
-            "the index was left as it is, because this program lacks some of its papers; \
-             `cargo reproduce report` updates it",
-        );
+        let program = project.call();
+        if check {
+            project.notice(&format!(
+                "the index of all papers was not checked; `{program} report --check` includes it"
+            ));
+        } else {
+            project.warn(&format!(
+                "the index was left as it is, because this program lacks some of its papers; \
+                 `{program} report` updates it"
+            ));
+        }
         return Ok(Vec::new());
     }
     if !check {

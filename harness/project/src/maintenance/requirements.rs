@@ -166,7 +166,8 @@ pub(crate) fn arithmetic(project: &Project, paper: &ParsedPaper) -> Option<Strin
     ))
 }
 
-/// Returns whether a `Cargo.toml` declares that faer serves only forms that enter no committed report.
+/// Returns whether a `Cargo.toml` declares that faer serves only the plain forms, and that committed reports use only
+/// its portable operations.
 fn limits_faer_to_references(package: &Table) -> bool {
     let declared = || {
         package

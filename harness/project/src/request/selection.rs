@@ -382,7 +382,10 @@ fn filter(loaded: LoadedPaper, request: &RunRequest, is_changed: bool) -> Result
 
     let mut cells = cells(&manifest, request);
     if let Some(digits) = &request.cell {
-        cells.retain(|cell| digits.split(',').any(|digits| starts_with(cell, digits)));
+        cells.retain(|cell| {
+            let id = cell.id().to_string();
+            digits.split(',').any(|prefix| id.starts_with(prefix))
+        });
     }
 
     if is_changed || request.experiment.is_some() || request.claim.is_some() {

@@ -39,12 +39,9 @@ pub(super) fn unknown_axis(
 
     if let [only] = papers
         && let Ok(whole) = project.load_whole(only.paper.slug)
-        && let Some(spec) = on_request_with(&whole.manifest, axis)
+        && let Some(hint) = experiments_with(&whole.manifest, axis)
     {
-        return format!(
-            "{text}\n  The experiment `{}/{}` has this axis, and runs only when it is named.",
-            only.paper.slug, spec.name
-        );
+        return format!("{text}\n  {hint}");
     }
     text
 }
@@ -77,9 +74,35 @@ fn similar_axes(papers: &[LoadedPaper], axis: &str, known: &BTreeSet<&str>) -> V
     similar
 }
 
-fn on_request_with<'a>(manifest: &'a Manifest, axis: &str) -> Option<&'a ExperimentSpec> {
-    let mut specs = manifest.experiments.iter();
-    specs.find(|spec| manifest.is_on_request(&spec.name) && spec.axis_names().contains(&axis))
+/// Names the experiments of a paper that have an axis, starting with those of an ordinary quick run.
+fn experiments_with(manifest: &Manifest, axis: &str) -> Option<String> {
+    let mut specs: Vec<&ExperimentSpec> = manifest.experiments.iter().collect();
+    specs.retain(|spec| spec.axis_names().contains(&axis));
+    specs.sort_by_key(|spec| {
+        (
+            manifest.is_on_request(&spec.name),
+            spec.waits_for(Size::Quick).is_some(),
+        )
+    });
+    let name = |spec: &&ExperimentSpec| format!("`{}/{}`", manifest.paper.slug, spec.name);
+
+    let (first, others) = specs.split_first()?;
+    let condition = if manifest.is_on_request(&first.name) {
+        ", and runs only when it is named"
+    } else {
+        ""
+    };
+    let mut hint = format!("The experiment {} has this axis{condition}.", name(first));
+
+    let listed: Vec<String> = others.iter().take(MAX_SUGGESTED - 1).map(name).collect();
+    if !listed.is_empty() {
+        let rest = match others.len() - listed.len() {
+            0 => String::new(),
+            count => format!(" and {count} more"),
+        };
+        hint = format!("{hint} See also {}{rest}.", listed.join(", "));
+    }
+    Some(hint)
 }
 
 /// Explains that only experiments of a larger size have an axis, and names the similar axes of this size.

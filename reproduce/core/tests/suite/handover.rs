@@ -31,9 +31,12 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
         "search momentum",
         "open",
         "site",
-        "report mspd",
+        "report",
+        "report mspd swalp",
         "update mspd",
         "check",
+        "check mspd --fix",
+        "check mspd mine.toml",
         "clean --stale",
         "race",
         "new my-paper",
@@ -41,8 +44,8 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
         let expected = format!("launch --all-papers {line}\n");
         assert_eq!(launched(&workspace, line), expected);
     }
-    let (_, errors) = workspace.run(2, "report mspd");
-    assert!(errors.contains("`just reproduce report mspd`"), "{errors}");
+    let (_, errors) = workspace.run(2, "report swalp");
+    assert!(errors.contains("`just reproduce report swalp`"), "{errors}");
 }
 
 #[test]
@@ -53,6 +56,13 @@ fn commands_on_the_core_papers_and_on_studies_stay() {
         ("core --plan", "to run"),
         ("list core", "sparsified-sgd"),
         ("show mspd", "mspd"),
+        ("check lpi-gd", "1 paper"),
+        ("report lpi-gd --check --json", "changed"),
+        ("--help", "Usage: reproduce ["),
+        (
+            "sparsified-sgd/demo --set split=sorted --plan",
+            "`sparsified-sgd/text-methods` has this axis",
+        ),
         ("sgd-max-margin/rates --size smoke --name mine", "mine"),
         ("compare mine mine", "mine"),
         ("export mine tables", "wrote"),

@@ -7,6 +7,7 @@ use harness_project::text::count;
 use harness_project::{Changes, PaperRun, Project, RunOutcome};
 
 use crate::output::{self, Colour};
+use crate::verdicts::Shown;
 
 /// Names the report that a run is compared with.
 const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
@@ -17,14 +18,22 @@ const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
     }
 }
 
-/// Describes the changed verdicts of each paper. Those on a user's data are no change, unless they fail the run.
-pub(crate) fn differences(project: &Project, outcome: &RunOutcome) -> Vec<String> {
-    outcome
-        .papers
-        .iter()
-        .filter(|paper| paper.replaced.is_empty() || outcome.request.fail_on_change)
-        .filter_map(|paper| difference(project, paper))
-        .collect()
+/// Lists the changed verdicts of each paper, and explains the claims that the output has not `shown` yet. Verdicts on
+/// a user's data are no change, unless they fail the run.
+pub(crate) fn differences(project: &Project, outcome: &RunOutcome, shown: &Shown) -> Vec<String> {
+    let mut lines = Vec::new();
+    for paper in &outcome.papers {
+        if !paper.replaced.is_empty() && !outcome.request.fail_on_change {
+            continue;
+        }
+        lines.extend(difference(project, paper).map(|text| highlight(&text)));
+
+        let rows = shown.changed_rows(paper);
+        if !rows.is_empty() {
+            lines.push(output::columns(&rows));
+        }
+    }
+    lines
 }
 
 /// Describes the changed verdicts in groups, such as `reproduced → inconclusive: C2, C4`; `None` if there are none.
@@ -51,10 +60,7 @@ fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
 
 /// Returns the lines that end a run. The last one says whether its results are identical, or what has changed.
 pub(crate) fn lines(project: &Project, outcome: &RunOutcome) -> Vec<String> {
-    let mut lines: Vec<String> = differences(project, outcome)
-        .iter()
-        .map(|text| highlight(text))
-        .collect();
+    let mut lines = Vec::new();
     let comparison = RunComparison::new(project, outcome);
     if comparison.papers.is_empty() {
         return lines;

@@ -131,8 +131,11 @@ fn doubts(statements: &[StatementRow]) -> Vec<(&'static str, String)> {
         (Verdict::Inconclusive, "Inconclusive"),
     ] {
         for row in with_verdict(verdict) {
-            rows.push((label, sentence(row)));
-            rows.extend(evidence(row, None).into_iter().map(|line| ("", line)));
+            let mut text = sentence(row);
+            if row.judged.at_full_size.is_some() {
+                text.push_str(" (From the full-size report.)");
+            }
+            rows.push((label, text));
         }
     }
     if rows.is_empty() {

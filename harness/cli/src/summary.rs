@@ -1,22 +1,24 @@
 //! The summary that is printed after a run.
 
-use std::mem::take;
+mod papers;
+
 use std::path::Path;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::{Claim, Conclusion, Counts, Finding, Kind, Verdict};
+use harness_core::claims::{Claim, Counts, Finding, Kind, Verdict};
 use harness_project::race::Leaderboard;
 use harness_project::text::count;
 use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use harness_report::{SweepTable, TypedResults, citation};
 use serde_json::{Value, json};
 
+use self::papers::{many_papers, table_of_answers};
 use crate::output;
 use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
 use crate::statements;
-use crate::verdicts::rows;
+use crate::verdicts::Shown;
 
 /// A run without statements and with at most this many claims prints all of them.
 const FEW_CLAIMS: usize = 5;
@@ -90,14 +92,15 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         return Ok(output::wrapped(&smoke_line(outcome)));
     }
 
+    let mut shown = Shown::default();
     let mut lines = match papers {
         [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
                 vec![leaderboard_text(&paper.results(), &board)]
             }
-            _ => one_paper(project, request, paper, session.verbose),
+            _ => one_paper(project, request, paper, session.verbose, &mut shown),
         },
-        _ => many_papers(project, request, papers, session.verbose),
+        _ => many_papers(project, request, papers, session.verbose, &mut shown),
     };
 
     lines.extend(crate::suspect::warnings(papers));
@@ -109,6 +112,8 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         );
     }
     lines.extend(report_paths(project, outcome));
+    lines.extend(crate::changes::differences(project, outcome, &shown));
+    lines.extend(table_of_answers(project, request, papers));
     lines.extend(crate::changes::lines(project, outcome));
     Ok(lines.join("\n"))
 }
@@ -202,6 +207,7 @@ fn one_paper(
     request: &RunRequest,
     paper: &PaperRun,
     verbose: bool,
+    shown: &mut Shown,
 ) -> Vec<String> {
     let mut lines = crate::sweep::lines(paper, verbose);
     if lines.is_empty() {
@@ -218,7 +224,7 @@ fn one_paper(
 
         // The statements replace the list of claims.
         if !results.statements().is_empty() && !verbose && model.study().is_none() {
-            lines.extend(broken_claims(paper));
+            lines.extend(broken_claims(paper, shown));
             lines.extend(
                 results
                     .discrepancies()
@@ -232,7 +238,9 @@ fn one_paper(
         }
     }
 
-    lines.extend(claim_lines(project, request, paper, &results, verbose));
+    lines.extend(claim_lines(
+        project, request, paper, &results, verbose, shown,
+    ));
     lines
 }
 
@@ -265,6 +273,7 @@ fn claim_lines(
     paper: &PaperRun,
     results: &TypedResults<'_>,
     verbose: bool,
+    shown: &mut Shown,
 ) -> Vec<String> {
     // A sweep is no retest, so a claim that does not apply to it is only counted.
     let hides_untested = request.is_sweep() && !paper.tables.is_empty() && !verbose;
@@ -283,7 +292,7 @@ fn claim_lines(
         0 => Kind::Secondary,
         _ => Kind::Headline,
     };
-    let rows = rows(paper, |claim, finding| {
+    let rows = shown.rows(paper, |claim, finding| {
         let explains_answer = !has_statements
             && claim.kind == deciding_kind
             && finding.verdict != Verdict::Reproduced;
@@ -320,8 +329,8 @@ fn is_failed_self_test(claim: &Claim, finding: &Finding) -> bool {
 }
 
 /// Formats the claims that show a broken run: those that read a failed cell, and failed tests of the implementation.
-fn broken_claims(paper: &PaperRun) -> Option<String> {
-    let rows = rows(paper, |claim, finding| {
+fn broken_claims(paper: &PaperRun, shown: &mut Shown) -> Option<String> {
+    let rows = shown.rows(paper, |claim, finding| {
         finding.has_failed || is_failed_self_test(claim, finding)
     });
     (!rows.is_empty()).then(|| output::columns(&rows))
@@ -374,146 +383,6 @@ fn advice(
     Some(format!(
         "More replicates may decide {first}{others}:\n  {command}"
     ))
-}
-
-/// Formats one row per paper, or one paragraph if they are few, and the counts over all papers.
-fn many_papers(
-    project: &Project,
-    request: &RunRequest,
-    papers: &[PaperRun],
-    verbose: bool,
-) -> Vec<String> {
-    let papers = by_rank(papers);
-    let mut lines = Vec::new();
-    for paper in &papers {
-        for text in &paper.answer {
-            lines.push(output::wrapped(&format!("{}: {text}", paper.paper.slug)) + "\n");
-        }
-        lines.extend(crate::sweep::lines(paper, verbose));
-    }
-
-    let conclusions = conclusions(request, &papers);
-    let has_statements = has_answer(request)
-        && conclusions
-            .iter()
-            .any(|(_, conclusion)| !conclusion.statements.is_empty());
-    let has_paragraphs = has_statements && papers.len() <= FEW_PAPERS;
-    for (paper, conclusion) in &conclusions {
-        if verbose {
-            let claims = output::columns(&rows(paper, |_, _| true));
-            lines.push(format!("{}\n{claims}", paper.paper.slug));
-        }
-        if has_paragraphs {
-            lines.push(statements::brief(
-                paper,
-                &short_answer(project, paper, conclusion),
-            ));
-            if !verbose {
-                lines.extend(broken_claims(paper));
-            }
-        }
-    }
-    if has_paragraphs {
-        lines.push(output::wrapped(statements::LEGEND) + "\n");
-    } else if !conclusions.is_empty() {
-        lines.push(table_of_papers(
-            project,
-            request,
-            &conclusions,
-            has_statements,
-        ));
-    }
-
-    if request.data.is_empty() && (verbose || !has_statements) {
-        let mut main = Counts::default();
-        let mut other = Counts::default();
-        for (_, conclusion) in conclusions {
-            add(&mut main, conclusion.main);
-            add(&mut other, conclusion.other);
-        }
-        lines.extend(totals(&main, &other, other.to_string()));
-    }
-    lines
-}
-
-/// Pairs the papers with their conclusions. On a user's data, a paper without claims is left out.
-fn conclusions<'a>(
-    request: &RunRequest,
-    papers: &[&'a PaperRun],
-) -> Vec<(&'a PaperRun, Conclusion)> {
-    let mut conclusions: Vec<_> = papers
-        .iter()
-        .map(|paper| (*paper, paper.conclusion()))
-        .collect();
-    if !request.data.is_empty() {
-        // Few main claims read a dataset, so all claims are counted together.
-        for (_, conclusion) in &mut conclusions {
-            add(&mut conclusion.main, take(&mut conclusion.other));
-        }
-        conclusions.retain(|(_, conclusion)| conclusion.main.total() > 0);
-    }
-    conclusions
-}
-
-/// Returns a paper's answer in a few words, with the full size's or the committed one in parentheses.
-fn short_answer(project: &Project, paper: &PaperRun, conclusion: &Conclusion) -> String {
-    let mut answer = conclusion.headline();
-    if let Some(full) = full_size_answer(project, paper) {
-        answer = format!("{answer} (full: {full})");
-    }
-    if let Some(reference) = &paper.reference {
-        answer = format!("{answer} (committed: {})", reference.answer);
-    }
-    answer
-}
-
-/// Formats one row for each paper, with its answer and its counts of statements or claims.
-fn table_of_papers(
-    project: &Project,
-    request: &RunRequest,
-    conclusions: &[(&PaperRun, Conclusion)],
-    has_statements: bool,
-) -> String {
-    const ANSWER_COLUMN: usize = 1;
-    let counts_heading = if has_statements {
-        "Evidence"
-    } else if !request.data.is_empty() {
-        "Claims on your data"
-    } else {
-        "Main claims"
-    };
-
-    let mut table = vec![
-        ["Paper", "Does it hold?", counts_heading]
-            .map(str::to_owned)
-            .to_vec(),
-    ];
-    for (paper, conclusion) in conclusions {
-        let counts = match conclusion.statement_counts() {
-            Some(counts) if has_statements => counts,
-            _ => format_counts_with_ids(&conclusion.main),
-        };
-        table.push(vec![
-            paper.paper.slug.to_owned(),
-            short_answer(project, paper, conclusion),
-            counts,
-        ]);
-    }
-
-    if !has_answer(request) {
-        for row in &mut table {
-            row.remove(ANSWER_COLUMN);
-        }
-    }
-    output::columns(&table)
-}
-
-fn add(total: &mut Counts, counts: Counts) {
-    total.reproduced.extend(counts.reproduced);
-    total.not_reproduced.extend(counts.not_reproduced);
-    total.inconclusive.extend(counts.inconclusive);
-    total.untested.extend(counts.untested);
-    total.revised.extend(counts.revised);
 }
 
 /// Formats the counts of main and other claims, leaving out an empty group.

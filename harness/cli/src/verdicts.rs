@@ -1,5 +1,6 @@
 //! Formats the verdicts of single claims.
 
+use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
@@ -8,11 +9,44 @@ use harness_report::missing_number;
 
 use crate::output::{self, Colour};
 
-/// Returns a row for each selected claim, failures first.
-pub(crate) fn rows(
+/// The claims that a command's output explains, by paper and id, so that none is explained twice.
+#[derive(Default)]
+pub(crate) struct Shown(BTreeSet<(&'static str, String)>);
+
+impl Shown {
+    /// Returns a row for each claim that is selected or has a note, and remembers those claims.
+    pub(crate) fn rows(
+        &mut self,
+        paper: &PaperRun,
+        is_selected: impl Fn(&Claim, &Finding) -> bool,
+    ) -> Vec<Vec<String>> {
+        let claims = select(paper, |claim, finding| {
+            is_selected(claim, finding) || !finding.note().is_empty()
+        });
+        for (claim, _) in &claims {
+            self.0.insert((paper.paper.slug, claim.id.clone()));
+        }
+        rows(paper, &claims, paper.model().study().is_some())
+    }
+
+    /// Returns a row for each claim whose verdict has changed, unless it has one already.
+    pub(crate) fn changed_rows(&self, paper: &PaperRun) -> Vec<Vec<String>> {
+        let changed = paper.changed_verdicts();
+        let claims = select(paper, |claim, _| {
+            changed.iter().any(|(id, ..)| *id == claim.id)
+                && !self.0.contains(&(paper.paper.slug, claim.id.clone()))
+        });
+        // No list of reasons follows these rows, as it does in a study's summary.
+        let is_study = false;
+        rows(paper, &claims, is_study)
+    }
+}
+
+/// Returns the selected claims with their findings, failures first.
+fn select(
     paper: &PaperRun,
-    is_shown: impl Fn(&Claim, &Finding) -> bool,
-) -> Vec<Vec<String>> {
+    is_selected: impl Fn(&Claim, &Finding) -> bool,
+) -> Vec<(&Claim, &Finding)> {
     let mut claims = Vec::new();
     for finding in &paper.claims {
         if let Some(claim) = paper
@@ -20,9 +54,9 @@ pub(crate) fn rows(
             .claims
             .iter()
             .find(|claim| claim.id == finding.claim)
-            && (is_shown(claim, finding) || !finding.note().is_empty())
+            && is_selected(claim, finding)
         {
-            claims.push((claim, finding));
+            claims.push((claim, &**finding));
         }
     }
     claims.sort_by_key(|(_, finding)| match finding.verdict {
@@ -31,8 +65,11 @@ pub(crate) fn rows(
         Verdict::Untested => 2,
         Verdict::Reproduced => 3,
     });
+    claims
+}
 
-    let is_study = paper.model().study().is_some();
+/// Formats each claim's id, verdict and explanation.
+fn rows(paper: &PaperRun, claims: &[(&Claim, &Finding)], is_study: bool) -> Vec<Vec<String>> {
     let mut rows = Vec::new();
     for (claim, finding) in claims {
         let sentences = describe(paper, claim, finding, !is_study);
@@ -153,17 +190,19 @@ fn committed(paper: &PaperRun, claim: &Claim, part: &Part) -> Option<String> {
 
 /// Formats the criterion of a part.
 fn criterion(part: &Part) -> String {
-    let Criterion { low, high, open } = part.criterion;
     match part.estimand {
         Estimand::Share { at_least } => {
-            return format!("met in a fraction of at least {at_least} of the runs");
+            format!("met in a fraction of at least {at_least} of the runs")
         }
         Estimand::ViolationsAtMost { p } => {
-            return format!("missed in a fraction of at most {p} of the runs");
+            format!("missed in a fraction of at most {p} of the runs")
         }
-        _ => {}
+        _ => limits(part.criterion),
     }
+}
 
+/// Formats the limits of an estimate.
+pub(crate) fn limits(Criterion { low, high, open }: Criterion) -> String {
     match (low.is_finite(), high.is_finite(), open) {
         (true, true, _) => format!("between {low} and {high}"),
         (true, false, true) => format!("above {low}"),

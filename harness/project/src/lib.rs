@@ -74,7 +74,9 @@ pub use project::observer::{Batch, Monitor, Observer, Purpose};
 pub use project::release::Installation;
 pub use project::{LoadedPaper, Project, experiment, layout, outline};
 pub use reports::changes::Changes;
-pub use reports::compare::{ChangedEstimate, Comparison, Regressions};
+pub use reports::compare::{
+    ChangedClaim, ChangedConclusion, ChangedEstimate, Comparison, Regressions,
+};
 pub use reports::export::{ExportRequest, Exported};
 pub use reports::frame::write_csv;
 pub use reports::verdicts::Verdicts;

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::own_programs::Folder;
+use crate::world::copy_folder;
 
 const MANIFEST: &str = r#"schema = 2
 defaults.estimand = "mean"
@@ -116,6 +117,48 @@ fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
+    let folder = levels();
+    folder.succeed(&["run"]);
+    let quick = folder.path().join("reports/quick");
+    copy_folder(&quick, &folder.path().join("before"));
+
+    let diverging = EXPERIMENT.replace("scale +", "float('inf') +");
+    folder.write("experiment.py", &diverging);
+    let (code, run, _) = folder.run(&["run"]);
+    assert_eq!(code, Some(1), "{run}");
+    let (_, comparison, _) = folder.run(&["compare", "before", "quick"]);
+    let page = fs::read_to_string(quick.join("halving/README.md")).expect("a page");
+
+    for text in [&run, &comparison, &page] {
+        assert_contains(text, &["the test “error” of claim C1 gave no finite value"]);
+        assert!(!text.contains("not measured"), "{text}");
+    }
+    for text in [&run, &comparison] {
+        let explanations = text.matches("The error is at most 10. Measured: error");
+        assert_eq!(explanations.count(), 1, "{text}");
+    }
+    let lead: Vec<&str> = comparison.lines().skip(2).take(3).collect();
+    let changes = [
+        "the answer changed from “Partly” to “No”",
+        "held → failed  Central: The error is small.",
+    ];
+    assert_contains(&lead.join("\n"), &changes);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_failed_statement_does_not_show_only_numbers_that_passed() {
+    let folder = Folder::new();
+    let manifest = MANIFEST.replace(r#"["C1", "C3"]"#, r#"["C1", "C2", "C3"]"#);
+    folder.write("paper.toml", &manifest);
+    folder.write("experiment.py", EXPERIMENT);
+    let parts = ["(passes if at most 10); the test “error” of claim C2 gave 1.0"];
+    assert_contains(&folder.succeed(&["run"]), &parts);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn several_papers_name_what_held_and_what_failed() {
     let folder = Folder::new();
     let worker = fs::read_to_string(folder.path().join("worker.py")).expect("the client");
@@ -135,9 +178,11 @@ fn several_papers_name_what_held_and_what_failed() {
         "Does it hold?  Partly, in our setting. 1 of 2 statements held, 1 failed.\n",
         "Held           Central: The error is small.\n",
         "Failed         The error vanishes.\n",
-        "Measured in our setting: error: 1.0",
     ];
     assert_contains(&folder.succeed(&["run", "one", "two"]), &lines);
+
+    let table = "Paper  Does it hold?\none    Partly, in our setting\ntwo    Partly, in our setting\n\nIdentical results";
+    assert_contains(&folder.succeed(&["run", "one", "two"]), &[table]);
 }
 
 #[test]
@@ -184,23 +229,23 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         ".",
         "**[resnet-scaling]",
-        &["central statement held. Failed: "],
+        &["central statement held. The paper's linear ODE"],
     );
     assert_line("reports", "[lpi-gd]", &["not the central one"]);
     assert_line(
         "reports/paper/mspd",
         "it gain?",
-        &["last iterate", "on digits"],
+        &["last iterate", "breast-cancer"],
     );
     assert_line(
         "reports/paper/resnet-scaling",
         "afterwards",
-        &["α = 0.63", "α = 0.68"],
+        &["gives 0.63", "the paper (0.68"],
     );
     assert_line(
         "reports/paper/sparsified-sgd",
         "signs_only",
-        &["`ErrorFeedback`"],
+        &["from 89.7", "to 80.4", "PyTorch hook"],
     );
 }
 

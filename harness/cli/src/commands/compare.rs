@@ -1,10 +1,13 @@
 //! `reproduce compare`: prints the differences between reports.
 
+mod verdicts;
+
 use anyhow::Result;
 use harness_project::{Comparison, Regressions};
 use harness_report::{SweepTable, escape_outside_code, json_number};
 use serde_json::{Map, Value, json};
 
+use self::verdicts::verdicts_text;
 use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
@@ -155,7 +158,7 @@ fn field(value: &Value) -> String {
     }
 }
 
-/// Formats a comparison: the answers, the results of sweeps, the changed verdicts and estimates, and then the details.
+/// Formats a comparison: the changed verdicts and their causes, the answers, the results of sweeps, and then the details.
 fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
     let Comparison {
         was,
@@ -169,6 +172,7 @@ fn as_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
         if markdown { "### " } else { "" },
         comparison.changed_verdicts()
     );
+    text += &verdicts_text(comparison, Style::unfolded(markdown));
     if !comparison.inputs.is_empty() {
         let mut line = format!("Inputs that differ: {}.", comparison.inputs.join("; "));
         if markdown {
@@ -220,11 +224,7 @@ fn answers_text(comparison: &Comparison, markdown: bool) -> String {
             }
         }
 
-        let style = if markdown {
-            Style::Markdown
-        } else {
-            Style::Terminal
-        };
+        let style = Style::unfolded(markdown);
         text += &section(&format!("{paper} on your table"), rows, style);
     }
     text
@@ -261,24 +261,20 @@ fn sweeps_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String
     text
 }
 
-/// Formats the tables of differences. Markdown folds all but the first, which lists the changed verdicts.
+/// Formats the tables of differences after the first, which lists the changed verdicts. Markdown folds them.
 fn differences_text(comparison: &Comparison, markdown: bool, verbose: bool) -> String {
-    let (main_style, detail_style) = if markdown {
-        (Style::Markdown, Style::Folded)
+    let style = if markdown {
+        Style::Folded
     } else {
-        (Style::Terminal, Style::Terminal)
+        Style::Terminal
     };
 
     let mut text = String::new();
-    for (index, table) in comparison.tables.iter().enumerate() {
+    for table in comparison.tables.iter().skip(1) {
         let mut title = table.title;
         if title == MEANS {
             let rows = estimate_rows(comparison);
-            text += &section(
-                "Estimates that changed most in each claim",
-                rows,
-                detail_style,
-            );
+            text += &section("Estimates that changed most in each claim", rows, style);
             if !verbose {
                 continue;
             }
@@ -293,7 +289,6 @@ fn differences_text(comparison: &Comparison, markdown: bool, verbose: bool) -> S
                 .iter()
                 .map(|row| row.iter().map(field).collect()),
         );
-        let style = if index == 0 { main_style } else { detail_style };
         text += &section(title, rows, style);
     }
     text
@@ -321,6 +316,16 @@ enum Style {
     Markdown,
     /// Markdown in a collapsed section.
     Folded,
+}
+
+impl Style {
+    const fn unfolded(markdown: bool) -> Self {
+        if markdown {
+            Self::Markdown
+        } else {
+            Self::Terminal
+        }
+    }
 }
 
 /// Formats a table with its title; empty if it has only a header.

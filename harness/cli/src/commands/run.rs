@@ -12,6 +12,7 @@ use crate::exit::Status;
 use crate::output;
 use crate::session::Session;
 use crate::summary::summary;
+use crate::verdicts::Shown;
 
 /// Runs the selected cells, or prints the plan.
 pub(crate) fn run(session: &Session, arguments: RunArguments) -> Result<Status> {
@@ -54,7 +55,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
     let outcome = project.run(request)?;
     // The text summary includes these.
     if session.quiet || session.json {
-        for line in differences(project, &outcome) {
+        for line in differences(project, &outcome, &Shown::default()) {
             output::error_line(&line);
         }
     }

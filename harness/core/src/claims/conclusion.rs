@@ -292,16 +292,24 @@ impl Conclusion {
         self.statements.iter().any(|one| one.at_full_size.is_some())
     }
 
+    /// Says that the central statement held, if it did although another one failed.
+    #[doc(hidden)]
+    pub fn central_note(&self) -> Option<&'static str> {
+        let central = self
+            .statements
+            .iter()
+            .find(|one| one.statement.is_central)?;
+        (self.answer == Holds::Partly && central.verdict == Verdict::Reproduced)
+            .then_some("The central statement held.")
+    }
+
     /// Returns sentences that name the failed statements, and say if the central one held; empty if none failed.
     #[doc(hidden)]
     pub fn failures(&self) -> String {
-        let mut sentences = Vec::new();
+        let mut sentences = Vec::from_iter(self.central_note().map(str::to_owned));
         for one in &self.statements {
             let says = one.statement.says.trim_end_matches('.');
             match one.verdict {
-                Verdict::Reproduced if one.statement.is_central && self.answer == Holds::Partly => {
-                    sentences.insert(0, "The central statement held.".to_owned());
-                }
                 Verdict::NotReproduced if one.is_retest_open => sentences.push(format!(
                     "Failed, and a second test was inconclusive: “{says}”."
                 )),

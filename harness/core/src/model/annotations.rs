@@ -136,7 +136,8 @@ impl Annotations {
 
     /// Returns the lineage of each claim that decides a statement, without detached claims. A superseded claim counts
     /// even if the statement lists only its successor.
-    pub(crate) fn lineages<'a>(&'a self, statement: &'a Statement) -> Vec<Vec<&'a str>> {
+    #[doc(hidden)]
+    pub fn lineages<'a>(&'a self, statement: &'a Statement) -> Vec<Vec<&'a str>> {
         let is_listed = |id: &&str| statement.claims.iter().any(|listed| listed == id);
         let predecessors = self
             .superseded

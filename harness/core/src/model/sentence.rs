@@ -12,7 +12,8 @@ impl Sentence {
     }
 
     /// Returns the numbers that the sentence refers to, including divisors.
-    pub(crate) fn quantities(&self) -> impl Iterator<Item = &Quantity> {
+    #[doc(hidden)]
+    pub fn quantities(&self) -> impl Iterator<Item = &Quantity> {
         self.0
             .iter()
             .filter_map(|piece| match piece {

@@ -77,7 +77,13 @@ pub(super) fn reason(conclusion: &Conclusion) -> String {
     if conclusion.answer >= Holds::YesInTheseTests {
         return String::new();
     }
-    escape_markdown(format!("{} {}", conclusion.failures(), conclusion.scope).trim())
+
+    // A list has no space for both, so the failed statements are quoted only if no scope explains the answer.
+    if conclusion.scope.is_empty() {
+        return escape_markdown(&conclusion.failures());
+    }
+    let central = conclusion.central_note().unwrap_or_default();
+    escape_markdown(format!("{central} {}", conclusion.scope).trim())
 }
 
 /// Returns one published number beside ours, in Markdown; empty if there is no such pair.

@@ -5,6 +5,7 @@ mod commands;
 mod example;
 mod experiment;
 mod exponents;
+mod failures;
 mod numbers;
 mod paper;
 mod plots;

@@ -262,7 +262,7 @@ fn statements_view(results: &TypedResults<'_>) -> Value {
         symbols => escape_markdown(explanation.symbols.trim()),
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         caveats => results.limitations().join(" "),
-        confirmation => results.conclusion().confirmation(),
+        confirmation => results.confirmation_summary(),
         confirmation_details => results.confirmation_details(annotations).as_deref().map(escape_markdown),
     }
 }

@@ -6,6 +6,7 @@ use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::{Annotations, Model, Published, Statement};
 
+use super::failures::{has_failed_cell, unquoted_cause};
 use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
@@ -67,10 +68,12 @@ impl TypedResults<'_> {
         let at_full_size = judged.at_full_size.clone();
         let phrases = phrases(self, &judged.statement, judged.verdict != Verdict::Untested);
         let shipped = only_at_full_size(&judged, &phrases);
-        let own: Vec<String> = phrases.into_iter().flatten().collect();
+        let mut own: Vec<String> = phrases.into_iter().flatten().collect();
+        own.extend(unquoted_cause(self, &judged, !own.is_empty()));
         StatementRow {
             shipped,
-            measured: at_full_size.unwrap_or_else(|| measured(&judged.statement, own.clone())),
+            measured: at_full_size
+                .unwrap_or_else(|| measured(self, &judged.statement, own.clone())),
             own,
             result,
             qualifier,
@@ -202,6 +205,20 @@ impl TypedResults<'_> {
         sentences
     }
 
+    /// Returns the front page's account of the confirmation, after the number of main claims that were revised.
+    pub(super) fn confirmation_summary(&self) -> Option<String> {
+        let conclusion = self.conclusion();
+        let confirmation = conclusion.confirmation()?;
+        let claims = match (conclusion.main.revised.len(), conclusion.main.total()) {
+            (0, _) => return Some(confirmation),
+            (_, 1) => "the main claim".to_owned(),
+            (revised, total) => format!("{revised} of {total} main claims"),
+        };
+        Some(format!(
+            "We revised {claims} after first results. {confirmation}"
+        ))
+    }
+
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
     pub(super) fn confirmation_details(&self, annotations: &Annotations) -> Option<String> {
         let conclusion = self.conclusion();
@@ -315,11 +332,14 @@ fn only_at_full_size(judged: &JudgedStatement, own: &[Option<String>]) -> Option
 }
 
 /// Joins a statement's phrases, or says why there are none.
-fn measured(statement: &Statement, mut phrases: Vec<String>) -> String {
+fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<String>) -> String {
     if !statement.untested.is_empty() {
         phrases.push(statement.untested.trim_end_matches('.').to_owned());
     }
     if phrases.is_empty() && !statement.measured().is_empty() {
+        if has_failed_cell(results, statement) {
+            return "not measured, because some of its cells ended in an error".to_owned();
+        }
         return "not measured at this size".to_owned();
     }
     phrases.join("; ")

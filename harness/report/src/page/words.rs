@@ -9,7 +9,7 @@ use harness_core::claims::{
 };
 use harness_core::manifest::{Format, Model, Piece, Sentence};
 
-pub(super) use self::references::{criteria_note, fill_in_intervals, first_number};
+pub(super) use self::references::{criteria_note, fill_in_intervals, first_number, has_values};
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
 use crate::figure::axes_label;

@@ -65,24 +65,26 @@ impl ChangedEstimate {
     }
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn group(part: &Value) -> Axes {
+pub(super) fn group(part: &Value) -> Axes {
     decode(text(&part["group"])).unwrap_or_default()
 }
 
-/// Reads an estimate and its interval. JSON holds non-finite numbers as text.
-fn numbers(part: &Value) -> [f64; 3] {
-    let values = [&part["value"], &part["interval"][0], &part["interval"][1]];
-    values.map(|value| {
-        value
-            .as_f64()
-            .unwrap_or_else(|| text(value).parse().unwrap_or(f64::NAN))
-    })
+/// Reads an estimate and its interval.
+pub(super) fn numbers(part: &Value) -> [f64; 3] {
+    [&part["value"], &part["interval"][0], &part["interval"][1]].map(number)
+}
+
+/// Reads a number. JSON holds non-finite ones as text.
+pub(super) fn number(value: &Value) -> f64 {
+    value
+        .as_f64()
+        .unwrap_or_else(|| text(value).parse().unwrap_or(f64::NAN))
 }

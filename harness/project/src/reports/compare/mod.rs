@@ -4,6 +4,7 @@ mod answers;
 mod estimates;
 mod regressions;
 mod side;
+mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,8 @@ use harness_report::{Differences, Pair, SweepTable, differences};
 pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
+pub use self::verdicts::{ChangedClaim, ChangedConclusion};
+use self::verdicts::{changed_claims, changed_conclusion};
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::inputs::Inputs;
@@ -45,6 +48,12 @@ pub struct Comparison {
     /// The table of each swept experiment with the rows of both sets, by paper.
     #[doc(hidden)]
     pub sweeps: Vec<(String, Vec<SweepTable>)>,
+    /// The papers whose answers or statements have other results.
+    #[doc(hidden)]
+    pub conclusions: Vec<ChangedConclusion>,
+    /// The claims with other verdicts.
+    #[doc(hidden)]
+    pub claims: Vec<ChangedClaim>,
     /// The estimates that changed most.
     #[doc(hidden)]
     pub estimates: Vec<ChangedEstimate>,
@@ -94,7 +103,17 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
     });
 
     let mut answers = BTreeMap::new();
+    let mut conclusions = Vec::new();
+    let mut claims = Vec::new();
     for (pair, [was, is]) in pairs.iter().zip(&keys) {
+        let (before, now) = (&one.conclusions[was], &other.conclusions[is]);
+        conclusions.extend(changed_conclusion(&pair.paper, before, now));
+        claims.extend(changed_claims(
+            &pair.paper,
+            &one.claims[was],
+            &other.claims[is],
+        ));
+
         let both = [one.answers[was].clone(), other.answers[is].clone()];
         if both.iter().any(|paragraphs| !paragraphs.is_empty()) {
             answers.insert(pair.paper.clone(), both);
@@ -108,6 +127,8 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         reports: pairs.len(),
         tables: differences(&pairs),
         answers,
+        conclusions,
+        claims,
         sweeps: sweeps.collect(),
         estimates: estimates.collect(),
         inputs: changed_inputs(one, other, &keys),

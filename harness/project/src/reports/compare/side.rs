@@ -30,6 +30,8 @@ pub(super) struct ReportSet {
     pub(super) reports: BTreeMap<Key, Compared>,
     /// The `claims.json` of each report.
     pub(super) claims: BTreeMap<Key, serde_json::Value>,
+    /// The `conclusion.json` of each report; null if it has none.
+    pub(super) conclusions: BTreeMap<Key, serde_json::Value>,
     /// Each report's answers about the user's table.
     pub(super) answers: BTreeMap<Key, Vec<String>>,
     /// The inputs of each report, where they are known.
@@ -43,7 +45,7 @@ const MAX_DEPTH: usize = 2;
 
 /// Returns whether a path `reports/SIZE/PAPER/FILE` is one that a comparison reads.
 fn is_compared(path: &Path) -> bool {
-    let mut names = ["claims.csv", "claims.json", "cells.csv"]
+    let mut names = ["claims.csv", "claims.json", "cells.csv", "conclusion.json"]
         .iter()
         .chain(&record::FILES);
     path.iter().count() == 4 && names.any(|name| path.ends_with(name))
@@ -56,6 +58,7 @@ impl ReportSet {
             label: name.to_owned(),
             reports: BTreeMap::new(),
             claims: BTreeMap::new(),
+            conclusions: BTreeMap::new(),
             answers: BTreeMap::new(),
             inputs: BTreeMap::new(),
             records: BTreeMap::new(),
@@ -104,8 +107,10 @@ impl ReportSet {
     }
 
     fn add_report(&mut self, project: &Project, folder: &Path) {
-        let text = fs::read_to_string(folder.join("claims.json")).unwrap_or_default();
-        let claims: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+        let [claims, conclusion] = ["claims.json", "conclusion.json"].map(|name| {
+            let text = fs::read_to_string(folder.join(name)).unwrap_or_default();
+            serde_json::from_str::<serde_json::Value>(&text).unwrap_or_default()
+        });
         let key: Key = ["paper", "size"]
             .map(|field| claims[field].as_str().unwrap_or_default().to_owned())
             .into();
@@ -129,6 +134,7 @@ impl ReportSet {
 
         self.reports.insert(key.clone(), report);
         self.answers.insert(key.clone(), answers::read(folder));
+        self.conclusions.insert(key.clone(), conclusion);
         self.claims.insert(key, claims);
     }
 

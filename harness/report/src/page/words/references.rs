@@ -267,7 +267,7 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
     }
 }
 
-fn has_values(axes: &Axes, wanted: &Axes) -> bool {
+pub(in crate::page) fn has_values(axes: &Axes, wanted: &Axes) -> bool {
     wanted
         .iter()
         .all(|(name, value)| axes.get(name) == Some(value))

@@ -1,0 +1,181 @@
+//! The summary of a run of several papers.
+
+use std::mem::take;
+
+use harness_core::claims::{Conclusion, Counts};
+use harness_project::{PaperRun, Project, RunRequest};
+
+use super::{
+    FEW_PAPERS, broken_claims, by_rank, format_counts_with_ids, full_size_answer, has_answer,
+    totals,
+};
+use crate::verdicts::Shown;
+use crate::{output, statements};
+
+/// Formats one row per paper, or one paragraph if they are few, and the counts over all papers.
+pub(super) fn many_papers(
+    project: &Project,
+    request: &RunRequest,
+    papers: &[PaperRun],
+    verbose: bool,
+    shown: &mut Shown,
+) -> Vec<String> {
+    let papers = by_rank(papers);
+    let mut lines = Vec::new();
+    for paper in &papers {
+        for text in &paper.answer {
+            lines.push(output::wrapped(&format!("{}: {text}", paper.paper.slug)) + "\n");
+        }
+        lines.extend(crate::sweep::lines(paper, verbose));
+    }
+
+    let conclusions = conclusions(request, &papers);
+    let has_statements = has_statements(request, &conclusions);
+    let has_paragraphs = has_statements && papers.len() <= FEW_PAPERS;
+    for (paper, conclusion) in &conclusions {
+        if verbose {
+            let claims = output::columns(&shown.rows(paper, |_, _| true));
+            lines.push(format!("{}\n{claims}", paper.paper.slug));
+        }
+        if has_paragraphs {
+            lines.push(statements::brief(
+                paper,
+                &short_answer(project, paper, conclusion),
+            ));
+            if !verbose {
+                lines.extend(broken_claims(paper, shown));
+            }
+        }
+    }
+    if has_paragraphs {
+        lines.push(output::wrapped(statements::LEGEND) + "\n");
+    } else if !conclusions.is_empty() {
+        lines.push(table_of_papers(
+            project,
+            request,
+            &conclusions,
+            has_statements,
+        ));
+    }
+
+    if request.data.is_empty() && (verbose || !has_statements) {
+        let mut main = Counts::default();
+        let mut other = Counts::default();
+        for (_, conclusion) in conclusions {
+            add(&mut main, conclusion.main);
+            add(&mut other, conclusion.other);
+        }
+        lines.extend(totals(&main, &other, other.to_string()));
+    }
+    lines
+}
+
+/// Returns whether statements decide the answer of some paper in this run.
+fn has_statements(request: &RunRequest, conclusions: &[(&PaperRun, Conclusion)]) -> bool {
+    has_answer(request)
+        && conclusions
+            .iter()
+            .any(|(_, conclusion)| !conclusion.statements.is_empty())
+}
+
+/// Repeats the answers of papers that each got a paragraph, since those no longer fit on one screen.
+pub(super) fn table_of_answers(
+    project: &Project,
+    request: &RunRequest,
+    papers: &[PaperRun],
+) -> Option<String> {
+    if !(2..=FEW_PAPERS).contains(&papers.len()) {
+        return None;
+    }
+    let conclusions = conclusions(request, &by_rank(papers));
+    if !has_statements(request, &conclusions) {
+        return None;
+    }
+
+    let mut table = vec![vec!["Paper".to_owned(), "Does it hold?".to_owned()]];
+    for (paper, conclusion) in &conclusions {
+        let answer = short_answer(project, paper, conclusion);
+        table.push(vec![paper.paper.slug.to_owned(), answer]);
+    }
+    Some(format!("\n{}", output::columns(&table)))
+}
+
+/// Pairs the papers with their conclusions. On a user's data, a paper without claims is left out.
+fn conclusions<'a>(
+    request: &RunRequest,
+    papers: &[&'a PaperRun],
+) -> Vec<(&'a PaperRun, Conclusion)> {
+    let mut conclusions: Vec<_> = papers
+        .iter()
+        .map(|paper| (*paper, paper.conclusion()))
+        .collect();
+    if !request.data.is_empty() {
+        // Few main claims read a dataset, so all claims are counted together.
+        for (_, conclusion) in &mut conclusions {
+            add(&mut conclusion.main, take(&mut conclusion.other));
+        }
+        conclusions.retain(|(_, conclusion)| conclusion.main.total() > 0);
+    }
+    conclusions
+}
+
+/// Returns a paper's answer in a few words, with the full size's or the committed one in parentheses.
+fn short_answer(project: &Project, paper: &PaperRun, conclusion: &Conclusion) -> String {
+    let mut answer = conclusion.headline();
+    if let Some(full) = full_size_answer(project, paper) {
+        answer = format!("{answer} (full: {full})");
+    }
+    if let Some(reference) = &paper.reference {
+        answer = format!("{answer} (committed: {})", reference.answer);
+    }
+    answer
+}
+
+/// Formats one row for each paper, with its answer and its counts of statements or claims.
+fn table_of_papers(
+    project: &Project,
+    request: &RunRequest,
+    conclusions: &[(&PaperRun, Conclusion)],
+    has_statements: bool,
+) -> String {
+    const ANSWER_COLUMN: usize = 1;
+    let counts_heading = if has_statements {
+        "Evidence"
+    } else if !request.data.is_empty() {
+        "Claims on your data"
+    } else {
+        "Main claims"
+    };
+
+    let mut table = vec![
+        ["Paper", "Does it hold?", counts_heading]
+            .map(str::to_owned)
+            .to_vec(),
+    ];
+    for (paper, conclusion) in conclusions {
+        let counts = match conclusion.statement_counts() {
+            Some(counts) if has_statements => counts,
+            _ => format_counts_with_ids(&conclusion.main),
+        };
+        table.push(vec![
+            paper.paper.slug.to_owned(),
+            short_answer(project, paper, conclusion),
+            counts,
+        ]);
+    }
+
+    if !has_answer(request) {
+        for row in &mut table {
+            row.remove(ANSWER_COLUMN);
+        }
+    }
+    output::columns(&table)
+}
+
+fn add(total: &mut Counts, counts: Counts) {
+    total.reproduced.extend(counts.reproduced);
+    total.not_reproduced.extend(counts.not_reproduced);
+    total.inconclusive.extend(counts.inconclusive);
+    total.untested.extend(counts.untested);
+    total.revised.extend(counts.revised);
+}

@@ -10,6 +10,36 @@ use crate::world::{World, assert_same_files, copy_folder, files, json};
 const EMULATOR: &str = "qemu-x86_64";
 const SIZE: [&str; 4] = ["--size", "smoke", "--replicates", "1"];
 
+/// One cell for each use of a plain form: its experiment, and the axis values that select that form.
+const PLAIN_CELLS: [&str; 13] = [
+    "mspd/worst-case",
+    "mspd/journal-schedule",
+    "mspd/journal method=journal",
+    "sparsified-sgd/ball method=topk-ef",
+    "sparsified-sgd/digits-methods method=topk-ef percent=0.1",
+    "lpi-gd/accelerations loss=ill-conditioned method=lpi-gd",
+    "lpi-gd/accelerations loss=ill-conditioned method=lpi-agd",
+    "lpi-gd/accelerations loss=ill-conditioned method=lpi-stm",
+    "lpi-gd/accelerations loss=ill-conditioned method=lpi-catalyst",
+    "sgd-max-margin/any-start loss=logistic sampler=with-replacement",
+    "sgd-max-margin/rates data=planted-part sampler=with-replacement",
+    "sgd-max-margin/rates data=planted-part sampler=full-batch",
+    "resnet-scaling/plain-depths epochs=1",
+];
+
+/// The settings of controls that take no steps with a plain form.
+const CONTROLS: [&str; 4] = ["at-rest=", "inner-steps=", "change=", "loss="];
+
+/// Returns whether a cell has all words of a pattern, and is no such control.
+fn matches(cell: &str, pattern: &str) -> bool {
+    pattern
+        .split(' ')
+        .all(|word| cell.split(' ').any(|own| own == word))
+        && CONTROLS
+            .iter()
+            .all(|axis| cell.contains(axis) == pattern.contains(axis))
+}
+
 /// Runs a plan's cells on an emulated old processor in one store and natively in another, then compares the reports.
 fn compare(world: &World, plan: &str) {
     let work = ["--store", "old", "work", "--plan", plan, "--shard", "1/1"];
@@ -35,7 +65,7 @@ fn planned(world: &World) -> String {
     file_in(&world.succeed(&[&submit[..], &SIZE].concat()))
 }
 
-/// Emulation is fifty times slower, so only one cell of each experiment runs.
+/// Emulation is fifty times slower, so only one cell of each experiment and of each plain form runs.
 #[test]
 #[ignore = "needs the emulator qemu-x86_64"]
 fn a_processor_without_avx_gives_the_same_bytes() {
@@ -43,12 +73,23 @@ fn a_processor_without_avx_gives_the_same_bytes() {
     let plan = planned(&world);
     let listed = json(&world.succeed(&[&["run", "--plan", "--json"], &SIZE[..]].concat()));
     let mut seen = BTreeSet::new();
+    let mut unseen_plain = PLAIN_CELLS.to_vec();
     let (mut sample, mut rest) = (Vec::new(), Vec::new());
     for cell in listed["cells"].as_array().expect("a list of cells") {
         let word = |key: &str| cell[key].as_str().expect("a word");
         let is_first = seen.insert(word("cell").split(' ').next());
-        if is_first { &mut sample } else { &mut rest }.push(&word("identity")[..16]);
+        let is_plain = unseen_plain
+            .extract_if(.., |pattern| matches(word("cell"), pattern))
+            .count()
+            > 0;
+        let part = if is_first || is_plain {
+            &mut sample
+        } else {
+            &mut rest
+        };
+        part.push(&word("identity")[..16]);
     }
+    assert!(unseen_plain.is_empty(), "no such cells: {unseen_plain:?}");
     assert!(sample.len() > 100, "{} experiments", sample.len());
     let text = fs::read_to_string(&plan).expect("a plan");
     let head = text.lines().next().expect("what is to be run");

@@ -9,7 +9,7 @@ use super::finding::{
 use super::looks::Design;
 use super::part::{self, Levels};
 use super::reasons::{Deferral, summary, with_notes};
-use super::study::audit::{Comparison, Facts, is_audit, statistic};
+use super::study::audit::{Comparison, Facts, is_audit, readings, statistic};
 use super::study::one_line;
 use crate::model::{Claim, Control, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
@@ -36,6 +36,20 @@ pub fn judge(manifest: &Manifest, measurements: &[Measurement]) -> Vec<Finding> 
 }
 
 fn judge_claims(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Finding> {
+    let index = index_of(measurements);
+    let mut findings = Vec::new();
+    for claim in design.model.typed_claims() {
+        let mut finding = judge_claim(design, claim, &index);
+        if design.model.study().is_some() {
+            let again = |rows: &[Measurement]| judge_claim(design, claim, &index_of(rows));
+            readings::audit(&mut finding, measurements, again);
+        }
+        findings.push(finding);
+    }
+    findings
+}
+
+fn index_of(measurements: &[Measurement]) -> Index<'_> {
     let mut index = Index::new();
     for row in measurements {
         let key = (
@@ -48,12 +62,7 @@ fn judge_claims(design: &Design<'_>, measurements: &[Measurement]) -> Vec<Findin
     for rows in index.values_mut() {
         rows.sort_by_key(|row| (&row.group, row.replicate));
     }
-
-    design
-        .model
-        .typed_claims()
-        .map(|claim| judge_claim(design, claim, &index))
-        .collect()
+    index
 }
 
 /// Measurements by claim, control and test, each ordered by group and replicate.

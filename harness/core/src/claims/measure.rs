@@ -8,10 +8,11 @@ use super::looks::Design;
 use super::part::signed_distance;
 use super::reasons::Deferral;
 use super::reduce::{self, Labelled, recorded};
+use super::study::audit::readings;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{
-    Claim, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test,
+    Claim, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test, TypedClaim,
 };
 use crate::paper::Check;
 use crate::run::{Outcome, Run, RunTable};
@@ -45,9 +46,25 @@ impl Model<'_> {
     /// See [`measure`].
     #[doc(hidden)]
     pub fn measure(&self, checks: &[Check], size: Size, table: &RunTable) -> Vec<Measurement> {
+        let mut measurements = self.measure_claims(self.typed_claims(), checks, size, table);
+        for claim in self.typed_claims() {
+            let again = |table: &RunTable| self.measure_claims([claim], checks, size, table);
+            let others = readings::measure(self, claim, size, table, &measurements, again);
+            measurements.extend(others);
+        }
+        measurements
+    }
+
+    fn measure_claims<'a>(
+        &self,
+        claims: impl IntoIterator<Item = TypedClaim<'a>>,
+        checks: &[Check],
+        size: Size,
+        table: &RunTable,
+    ) -> Vec<Measurement> {
         let mut measurements = Vec::new();
         let design = Design::new(self, Some(size));
-        for claim in self.typed_claims() {
+        for claim in claims {
             for test in &claim.tests {
                 let Some(experiment) = self.experiment(&test.experiment) else {
                     continue;

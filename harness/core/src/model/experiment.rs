@@ -22,14 +22,14 @@ impl Declared {
     /// Drops the metrics that are not declared, and returns the declared ones that were not recorded.
     ///
     /// Scalars named `GROUP:NAME` are kept without a declaration. They describe one cell, such as the
-    /// setting that a race chose, and cannot be named by claims.
+    /// setting that a race chose, and cannot be named by claims. So are the other readings of a study's log.
     pub fn pick(&self, records: &mut Records) -> Vec<&str> {
         records
             .scalars
             .retain(|name, _| name.contains(':') || self.scalars.binary_search(name).is_ok());
-        records
-            .curves
-            .retain(|name, _| self.curves.binary_search(name).is_ok());
+        records.curves.retain(|name, _| {
+            name.starts_with(super::Study::READING) || self.curves.binary_search(name).is_ok()
+        });
 
         let scalars = self
             .scalars

@@ -38,6 +38,8 @@ pub use statement::{Explanation, Setting, Statement};
 pub use statistic::*;
 pub(crate) use study::Replicates;
 pub(crate) use study::rules::{Checkpoint, Concern, Rules, Scale, Scoring};
+#[doc(hidden)]
+pub use study::steps::StepLine;
 pub use study::{Field, Imported, Study};
 pub(crate) use typed::TypedClaim;
 pub use typed::{ManifestKind, Model};

@@ -16,7 +16,7 @@ use super::keys::STUDY;
 use super::metrics::DIRECTIONS;
 use super::reader::{Node, Problems, Table, forbid};
 use crate::diagnostics::Problem;
-use crate::model::{ExperimentSpec, Field, Figure, Imported, Study, Worker};
+use crate::model::{ExperimentSpec, Field, Figure, Imported, StepLine, Study, Worker};
 use crate::seeds::Scope;
 use crate::size::{PerSize, Size};
 
@@ -24,7 +24,8 @@ const DEFAULT_REPLICATES: u32 = 5;
 /// The number of metrics whose curves are drawn.
 const MAX_FIGURES: usize = 4;
 /// The keys that a table has no use for.
-const COMMAND_KEYS: [&str; 11] = [
+const COMMAND_KEYS: [&str; 12] = [
+    "step-line",
     "pattern",
     "replicates",
     "folder",
@@ -168,6 +169,9 @@ fn read_command(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec)
         None => return,
     }
     read_run_options(table, study);
+    if let Some(node) = table.get("step-line") {
+        study.step_lines = step_lines(node, &study.metrics);
+    }
 
     if let Some(patterns) = table.get("pattern") {
         study.patterns = patterns.distinct_strings(Node::text);
@@ -178,6 +182,32 @@ fn read_command(table: &Table<'_>, study: &mut Study, spec: &mut ExperimentSpec)
     }
     spec.paired = spec.axis_names().into_iter().map(str::to_owned).collect();
     check_placeholders(table, study);
+}
+
+/// Reads `step-line`, which is one word for all metrics or a table of some.
+fn step_lines(node: Node<'_>, metrics: &[Field]) -> BTreeMap<String, StepLine> {
+    let words = StepLine::ALL.map(|line| (line.name(), line));
+    let columns = metrics.iter().map(|metric| metric.column.as_str());
+    if node.value.as_table().is_none() {
+        let line = node.word(&words);
+        return columns
+            .filter_map(|column| Some((column.to_owned(), line?)))
+            .collect();
+    }
+
+    let mut lines = BTreeMap::new();
+    for (column, entry) in grid::flat_entries(node) {
+        if !columns.clone().any(|known| known == column) {
+            entry.push(Problem::unknown(
+                entry.span,
+                "metric",
+                &column,
+                columns.clone(),
+            ));
+        }
+        lines.extend(entry.word(&words).map(|line| (column, line)));
+    }
+    lines
 }
 
 /// Reads `replicates` and `seeds` of a command.

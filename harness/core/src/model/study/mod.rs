@@ -1,6 +1,7 @@
 //! Studies: experiments whose results come from an unchanged script or from a table.
 
 pub(super) mod rules;
+pub(super) mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,6 +58,10 @@ pub struct Study {
     pub unconfirmed: Vec<String>,
     /// The column of steps.
     pub step: Option<String>,
+    /// The key `step-line`, by the column of each metric that it covers.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
+    pub step_lines: BTreeMap<String, super::StepLine>,
     /// What is missing, repeated or unfinished in the table, one sentence each.
     pub notes: Vec<String>,
     /// See [`Imported::unused_columns`].

@@ -131,7 +131,8 @@ impl<'a> Lengths<'a> {
             values.push(match run.records.scalars.get(key) {
                 Some(length) => *length,
                 // A counter that was logged only once has not been recognised.
-                None if *end <= 1 => *end as f64,
+                // One with an unusual name is recorded only if the curve ends at another step.
+                None if *end <= 1 || has_only_steps(run) => *end as f64,
                 None => return None,
             });
         }
@@ -161,6 +162,12 @@ impl<'a> Lengths<'a> {
             extremes(ratios).is_some_and(|(low, high)| !is_shorter(low, high) && high.is_finite())
         })
     }
+}
+
+/// Returns whether the steps of a run's curves are the only measure of its length.
+fn has_only_steps(run: &Run) -> bool {
+    let mut names = run.records.scalars.keys();
+    !names.any(|name| name.starts_with(Study::LENGTH) || name == Study::UNCOUNTED)
 }
 
 /// Returns whether an axis sets the length of every run, as `epochs = [10, 20]` does.

@@ -3,12 +3,15 @@
 //! [`record`] adds facts about irregular runs to the measurements, so that a report gives the same verdict as the run.
 //! For each irregularity, [`sides`] and [`statistic`] judge the claim again without its possible effect. If the result
 //! changes, the part is undecided and its cause names the remedy. Otherwise the irregularity becomes a note.
+//! [`readings`] does the same for a whole claim whose steps are unclear.
 
 mod lengths;
+pub(in crate::claims) mod readings;
 pub(in crate::claims) mod record;
 mod runs;
 pub(super) mod sides;
 pub(in crate::claims) mod statistic;
+mod steps;
 
 pub(in crate::claims) use self::runs::Facts;
 pub(super) use self::runs::{Observation, Question, SettingRuns};

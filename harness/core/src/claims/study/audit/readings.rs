@@ -1,0 +1,159 @@
+//! Audits a claim whose runs have unclear steps, by judging it under each possible reading of their logs.
+//!
+//! Another reading can change which runs have a value and which setting is best. It therefore gets a complete set of
+//! measurements, whose control names have a prefix, instead of one further value for each run.
+
+use std::collections::BTreeMap;
+
+use super::steps::UnclearSteps;
+use super::{CONFIRMATION, REMEDY, TUNING};
+use crate::claims::finding::{Finding, Measured, Measurement, PartState, Verdict};
+use crate::claims::reasons::with_notes;
+use crate::model::{Model, TypedClaim};
+use crate::run::RunTable;
+use crate::size::Size;
+
+/// The control name of the row whose reason says what is unclear.
+const UNCLEAR: &str = "audit: unclear steps";
+/// The start of the control names under another reading. Its number and the original name follow.
+const READING: &str = "audit: reading ";
+
+/// Returns a claim's measurements under each reading that changes its `original` values.
+pub(in crate::claims) fn measure(
+    model: &Model<'_>,
+    claim: TypedClaim<'_>,
+    size: Size,
+    table: &RunTable,
+    original: &[Measurement],
+    measure_claim: impl Fn(&RunTable) -> Vec<Measurement>,
+) -> Vec<Measurement> {
+    let mut added = Vec::new();
+    let mut seen = Vec::new();
+    for test in &claim.tests {
+        let Some(unclear) = UnclearSteps::find(model, claim, test, size, table) else {
+            continue;
+        };
+        if seen.is_empty() {
+            seen.push(values(original.iter().filter(|row| row.claim == claim.id)));
+        }
+
+        for (altered, cause) in unclear.readings() {
+            let mut rows = measure_claim(&altered);
+            rows.retain(Measurement::affects_verdict);
+            let values = values(rows.iter());
+            if seen.contains(&values) {
+                continue;
+            }
+
+            let cause = rows.first().map(|row| Measurement {
+                control: Some(UNCLEAR.to_owned()),
+                value: Measured::Absent(cause),
+                ..row.clone()
+            });
+            for mut row in cause.into_iter().chain(rows) {
+                let control = row
+                    .control
+                    .map(|name| format!(", {name}"))
+                    .unwrap_or_default();
+                row.control = Some(format!("{READING}{}{control}", seen.len()));
+                added.push(row);
+            }
+            seen.push(values);
+        }
+    }
+    added
+}
+
+/// Returns the bits of the values that are compared or that choose settings.
+fn values<'a>(rows: impl Iterator<Item = &'a Measurement>) -> Vec<Option<u64>> {
+    rows.filter(|row| matches!(row.control.as_deref(), None | Some(TUNING | CONFIRMATION)))
+        .map(|row| match row.value {
+            Measured::Number(number) => Some(number.to_bits()),
+            _ => None,
+        })
+        .collect()
+}
+
+/// A claim's measurements under one other reading.
+#[derive(Default)]
+struct Reading<'a> {
+    cause: &'a str,
+    rows: Vec<Measurement>,
+}
+
+/// Recovers the readings that [`measure`] recorded for a claim.
+fn recorded<'a>(claim: &str, measurements: &'a [Measurement]) -> Vec<Reading<'a>> {
+    let mut readings: BTreeMap<&str, Reading<'a>> = BTreeMap::new();
+    for row in measurements {
+        if let Some(name) = row
+            .control
+            .as_deref()
+            .and_then(|name| name.strip_prefix(READING))
+            && row.claim == claim
+        {
+            let (number, control) = name.split_once(", ").unzip();
+            let reading = readings.entry(number.unwrap_or(name)).or_default();
+            match (control, &row.value) {
+                (Some(UNCLEAR), Measured::Absent(cause)) => reading.cause = cause,
+                _ => reading.rows.push(Measurement {
+                    control: control.map(str::to_owned),
+                    ..row.clone()
+                }),
+            }
+        }
+    }
+    readings.into_values().collect()
+}
+
+/// Makes a finding inconclusive if another reading changes its verdict, and adds a note if only its numbers change.
+pub(in crate::claims) fn audit(
+    finding: &mut Finding,
+    measurements: &[Measurement],
+    judge_claim: impl Fn(&[Measurement]) -> Finding,
+) {
+    let readings = recorded(&finding.claim, measurements);
+    let earlier_notes = match finding.note() {
+        "" => Vec::new(),
+        note => vec![note.to_owned()],
+    };
+
+    for reading in &readings {
+        let other = judge_claim(&reading.rows);
+        if other.verdict == finding.verdict {
+            continue;
+        }
+
+        // The claim's step may exist only under the other reading.
+        if finding.verdict == Verdict::Untested {
+            finding.parts = other.parts;
+            finding.has_failed = false;
+        }
+        for part in &mut finding.parts {
+            part.state = PartState::Undecided;
+            part.margin = 0.0;
+            part.needed = None;
+        }
+        let cause = reading.cause.replacen(
+            REMEDY,
+            &format!(", and that could decide the claim{REMEDY}"),
+            1,
+        );
+        finding.verdict = Verdict::Inconclusive;
+        finding.reason = with_notes(cause, earlier_notes);
+        return;
+    }
+
+    if let Some(reading) = readings.first()
+        && finding.verdict != Verdict::Untested
+    {
+        let note = reading.cause.replacen(
+            REMEDY,
+            &format!(", which changes the numbers but not the verdict{REMEDY}"),
+            1,
+        );
+        finding.reason = with_notes(
+            finding.cause().to_owned(),
+            [earlier_notes, vec![note]].concat(),
+        );
+    }
+}

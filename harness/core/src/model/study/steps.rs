@@ -1,0 +1,63 @@
+//! How a script's runs describe the steps of their curves.
+
+use serde::{Deserialize, Serialize};
+
+use super::Study;
+use crate::run::Run;
+
+/// Where a script prints the counter of a value: the key `step-line`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub enum StepLine {
+    Above,
+    Below,
+    Same,
+    /// Nowhere, so that the values are numbered from 1.
+    None,
+}
+
+impl StepLine {
+    pub(crate) const ALL: [Self; 4] = [Self::Above, Self::Below, Self::Same, Self::None];
+    pub(crate) const NAMES: [&'static str; 4] = ["above", "below", "same", "none"];
+
+    /// Returns its name in a manifest.
+    pub const fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+}
+
+impl Study {
+    /// The prefix of a run's scalars `METRIC:TEXT`, whose text says why the metric's steps are unclear.
+    #[doc(hidden)]
+    pub const UNCLEAR: &str = "study:unclear:";
+    /// The prefix of a run's curves `METRIC:INDEX`, which are the possible readings of such a metric. Even indices take
+    /// the counter above each value, and odd ones the counter below it. Of several values at one step, indices 0 and 1
+    /// keep the last, and the optional 2 and 3 the first.
+    #[doc(hidden)]
+    pub const READING: &str = "study:reading:";
+    /// The prefix of the row in the table of means that names the counter of a metric's figure, as `METRIC:COUNTER`.
+    #[doc(hidden)]
+    pub const COUNTER: &str = "study:counter:";
+
+    /// Returns the counter that ends where a run's curve does. Runs do not record its name, since that would change
+    /// the digests of existing results.
+    #[doc(hidden)]
+    pub fn counter_of<'a>(run: &'a Run, metric: &str) -> Option<&'a str> {
+        /// The number of final evaluations that may follow the last step.
+        const MAX_FINAL: u64 = 2;
+
+        let &[.., previous, last] = run.records.curves.get(metric)?.steps.as_slice() else {
+            return None;
+        };
+        let ends = last.saturating_sub(MAX_FINAL)..=last.saturating_add(last.abs_diff(previous));
+        run.records
+            .scalars
+            .iter()
+            .filter_map(|(name, length)| Some((name.strip_prefix(Self::LENGTH)?, *length as u64)))
+            .filter(|(_, length)| ends.contains(length))
+            .min_by_key(|(name, length)| {
+                (length.abs_diff(last), !name.eq_ignore_ascii_case("step"))
+            })
+            .map(|(name, _)| name)
+    }
+}

@@ -51,7 +51,9 @@ pub(super) fn of_report(
 
     let tables = tables_folder(project, &folder);
     if let Some(runs) = tables.and_then(|tables| read_runs(&tables, slug, &report.cells)) {
-        changes.extend(other_numbers(&measure(paper, size, &runs), report));
+        let mut fresh = measure(paper, size, &runs);
+        fresh.omit_counters_absent_from(report);
+        changes.extend(other_numbers(&fresh, report));
     }
     Ok(Some(changes))
 }

@@ -118,9 +118,10 @@ impl DifferenceLog {
         &mut self,
         committed: Report,
         model: &'a Model<'_>,
-        fresh: Results<'a>,
+        mut fresh: Results<'a>,
         context: &Context,
     ) -> Option<Results<'a>> {
+        fresh.report.omit_counters_absent_from(&committed);
         let slug = &fresh.manifest.paper.slug;
         let size = fresh.size;
         let folder = format!("reports/{size}/{slug}");

@@ -182,9 +182,9 @@ pub(super) fn figure_view(
     let explanation = explain_lines(results, experiment, figure, rows);
     let missing = plot.omitted();
     context! {
-        title => escape_markdown(figure.title.trim_end_matches('.')),
+        title => escape_markdown(plot.title.trim_end_matches('.')),
         // Unescaped, for HTML attributes.
-        plain_title => &figure.title,
+        plain_title => &plot.title,
         file => format!("figures/{stem}.svg"),
         // Whether there is nothing to draw at this size.
         is_empty => !plot.shows_something(),
@@ -261,6 +261,7 @@ pub(super) fn plot(
     let mut plot = Plot::new(manifest, experiment, figure, rows, styles);
     if let Some(study) = manifest.study() {
         study::adapt(manifest, study, figure, rows, &mut plot);
+        study::name_counter(study, report, figure, &mut plot);
     } else if report.has_sweep(&experiment.name) {
         let is_over_axis = matches!(figure.x, FigureX::Axis(_));
         plot.cut_explosions(is_over_axis);

@@ -8,9 +8,9 @@ use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::reduce::ExperimentRuns;
 use harness_formats::summaries::{FigureRow, TableRow, TableRows};
 
-use super::aggregate;
 use super::alignment::align;
 use super::mean::{Mean, cost, row};
+use super::{aggregate, counter};
 use crate::results::{Report, file_stem};
 
 /// The name of the table of means.
@@ -54,6 +54,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
         rows.extend(uncounted_note(manifest, axes, runs));
         costs.push((axes, cost(&study.metrics[0], means[0])));
     }
+    rows.extend(counter::rows(study, &settings));
     report.tables.insert(MEANS.to_owned(), table_of(rows));
 
     let drawn = aggregate::collect(manifest, study, &settings, report).unwrap_or_else(|| {
@@ -102,9 +103,12 @@ fn uncounted_note(manifest: &Model<'_>, axes: &Axes, runs: &[&Run]) -> Option<Ta
 
     let mut tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
     let names_step = tests.any(|test| test.statistic.names_step());
-    let is_uncounted = runs
-        .iter()
-        .any(|run| run.records.scalars.contains_key(Study::UNCOUNTED));
+    // The audit explains unclear steps, and `step-line` may have asked for the numbering.
+    let is_uncounted = manifest.study()?.step_lines.is_empty()
+        && runs.iter().map(|run| &run.records.scalars).any(|scalars| {
+            scalars.contains_key(Study::UNCOUNTED)
+                && !scalars.keys().any(|name| name.starts_with(Study::UNCLEAR))
+        });
     (names_step && is_uncounted).then(|| row(axes, format!("{}{TEXT}", Study::NOTE), 1, 1.0))
 }
 

@@ -4,6 +4,7 @@ mod aggregate;
 mod alignment;
 mod bootstrap;
 mod collect;
+mod counter;
 mod exhibit;
 mod grid;
 mod labels;
@@ -21,6 +22,7 @@ use minijinja::{Value, context};
 
 pub(crate) use self::collect::collect;
 use self::collect::{MAX_CURVES, MAX_PANELS, MEANS, run_notes};
+pub(crate) use self::counter::name_counter;
 pub(crate) use self::exhibit::{Content, Exhibit};
 use self::grid::Grid;
 pub(crate) use self::labels::adapt;

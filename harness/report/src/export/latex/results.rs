@@ -168,7 +168,7 @@ fn line_plot(
         Band::Range => "Lines show the median over replicates, and bands the range.",
         Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
     };
-    let title = figure.title.trim_end_matches('.');
+    let title = plot.title.trim_end_matches('.');
     let caption = format!(
         "{title}. {} {spread}{note}",
         fill_in_caption(results, &figure.caption)

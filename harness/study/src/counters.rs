@@ -1,13 +1,10 @@
 //! Finds how long a run trained, in every unit that it logs. The audit compares runs in the unit on which they agree.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use harness_core::manifest::Study;
-use regex::Regex;
 
 use crate::STEPS;
-use crate::log::{STEP_SEPARATORS, lines};
 use crate::output::{Output, is_called};
 
 /// Counters of training besides the usual names of steps.
@@ -45,19 +42,9 @@ const OTHER_STEPS: [&str; 21] = [
     "batch",
 ];
 
-/// A word with a number after it.
-static LABELLED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let names: Vec<String> = STEPS
-        .iter()
-        .chain(&AMOUNTS)
-        .map(|name| name.replace('-', "_"))
-        .collect();
-    let names = names.join("|");
-    Regex::new(&format!(
-        r"(?i-u:(?:^|[\s\[(|,'\x22])({names})){STEP_SEPARATORS}([0-9]+(?:\.[0-9]+)?)"
-    ))
-    .ok()
-});
+/// The names of the counters in `[10]` and `[10/50]`.
+pub(super) const BRACKETED: &str = "[n]";
+pub(super) const FRACTION: &str = "[n/total]";
 
 /// The highest value of each counter, by the script's name for it.
 pub(super) type Lengths = BTreeMap<String, f64>;
@@ -65,6 +52,11 @@ pub(super) type Lengths = BTreeMap<String, f64>;
 /// Returns all names that steps may have, most likely first.
 pub(super) fn step_names() -> impl Iterator<Item = &'static str> {
     STEPS.into_iter().chain(OTHER_STEPS)
+}
+
+/// Returns the names of the counters that measure how long a run trained.
+pub(super) fn length_names() -> impl Iterator<Item = &'static str> {
+    STEPS.into_iter().chain(AMOUNTS)
 }
 
 /// Returns the position of a column's name among the [`step_names`].
@@ -76,7 +68,7 @@ pub(super) fn step_rank(path: &str) -> Option<usize> {
 /// Returns whether a column has the usual name of a counter.
 pub(super) fn is_counter(column: &str) -> bool {
     let name = Study::name_of(column);
-    STEPS.iter().chain(&AMOUNTS).any(|usual| *usual == name)
+    length_names().any(|usual| usual == name)
 }
 
 /// Returns the lengths in a run's columns. `step` is the study's own counter, if it names one.
@@ -90,24 +82,6 @@ pub(super) fn in_columns(output: &Output, step: Option<&str>) -> Lengths {
                 .or(is_counter(last).then_some(last))?;
             Some((name.to_owned(), length(&output.values(path))?))
         })
-        .collect()
-}
-
-/// Returns the lengths in printed lines such as `Epoch 3/10`.
-pub(super) fn in_log(log: &[u8]) -> Lengths {
-    let mut counters: BTreeMap<String, Vec<f64>> = BTreeMap::new();
-    for line in lines(log) {
-        for groups in LABELLED.iter().flat_map(|regex| regex.captures_iter(&line)) {
-            counters
-                .entry(groups[1].to_owned())
-                .or_default()
-                .extend(groups[2].parse::<f64>());
-        }
-    }
-
-    counters
-        .into_iter()
-        .filter_map(|(name, values)| Some((name, length(&values)?)))
         .collect()
 }
 
@@ -129,7 +103,11 @@ mod tests {
         let log = "samples: 500\nEpoch [1/3] iter 0\nEpoch [1/3] iter 9 global_step=10\nEpoch [2/3] iter 0\n\
                    Epoch [3/3] iter 9 global_step=30 2ms/step 7\nbest: Epoch 2";
         let expected = [("Epoch".to_owned(), 3.0), ("global_step".to_owned(), 30.0)];
-        assert_eq!(in_log(log.as_bytes()), Lengths::from(expected));
+        let patterns = crate::log::Patterns::new(&Study::default(), &[]).unwrap();
+        assert_eq!(
+            patterns.read(log.into()).unwrap().lengths,
+            Lengths::from(expected)
+        );
         let table = Output::parse(b"epoch,n,loss\n0,5,1\n0,9,1\n").unwrap();
         assert_eq!(
             in_columns(&table, Some("n")),

@@ -1,6 +1,7 @@
 //! The numbers and labels that one run printed or wrote.
 
 mod curve;
+mod folds;
 mod steps;
 
 use std::collections::BTreeMap;
@@ -8,8 +9,10 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
-pub(crate) use self::steps::Steps;
+pub(crate) use self::steps::{Counter, Mention, Steps};
 use super::columns::{Columns, Events, Wanted, is_empty, number};
+use super::counters::Lengths;
+use super::log::Lines;
 
 /// Named values in the order in which a script reported them. Each has the index of its row.
 #[derive(Debug, Default)]
@@ -18,19 +21,23 @@ pub(super) struct Output {
     columns: BTreeMap<String, Vec<(usize, Option<f64>)>>,
     /// Texts, which may say which method or part of the data a row describes.
     labels: BTreeMap<String, Vec<(usize, String)>>,
-    /// Printed numbers that may be steps, although the study does not name them.
-    counters: BTreeMap<String, Vec<(usize, f64)>>,
-    /// The line of each row, if they were printed.
-    pub(super) lines: Vec<String>,
+    /// The printed numbers that may be steps. If the study names its `step`, there is no other.
+    pub(super) counters: Vec<Counter>,
+    /// The numbers of printed headings such as `Fold 2`.
+    pub(super) folds: Vec<(usize, f64)>,
+    /// How long the run trained, according to its printed lines.
+    pub(super) lengths: Lengths,
+    pub(super) lines: Lines,
     rows: usize,
 }
 
 impl Output {
     pub(super) fn push(&mut self, name: &str, row: usize, value: Option<f64>) {
-        self.columns
-            .entry(name.to_owned())
-            .or_default()
-            .push((row, value));
+        if let Some(column) = self.columns.get_mut(name) {
+            column.push((row, value));
+        } else {
+            self.columns.insert(name.to_owned(), vec![(row, value)]);
+        }
         self.rows = self.rows.max(row + 1);
     }
 
@@ -40,14 +47,6 @@ impl Output {
             .or_default()
             .push((row, text.to_owned()));
         self.rows = self.rows.max(row + 1);
-    }
-
-    /// Adds a printed counter. In `epoch 5, best epoch 3`, only the first counts.
-    pub(super) fn push_counter(&mut self, name: &str, row: usize, value: f64) {
-        let entries = self.counters.entry(name.to_owned()).or_default();
-        if entries.last().is_none_or(|last| last.0 < row) {
-            entries.push((row, value));
-        }
     }
 
     fn push_cell(&mut self, name: &str, row: usize, cell: &str) {

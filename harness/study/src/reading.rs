@@ -1,43 +1,21 @@
 //! Reads a study's metrics from a saved run, and says where each came from.
 
+mod results;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use harness_core::diagnostics::nearest;
 use harness_core::manifest::Study;
 use harness_core::user_file;
 
-use super::counters::{self, Lengths};
+pub(super) use self::results::Reading;
 use super::failure::Failure;
 use super::log::{self, Patterns, Split};
-use super::output::{Curve, Output, Query, Steps, is_called};
+use super::output::{Curve, Output, Query, is_called_in_any_case};
 use super::run_folder::{Call, RunFolder, RunRecord};
 use super::{listed, unknown_column};
-
-/// The results of one run.
-#[derive(Debug, Default)]
-pub(super) struct Reading {
-    /// The steps and values of each of the study's metrics.
-    pub(super) curves: Vec<Vec<(u64, f64)>>,
-    /// Each metric's final value, with its line or file.
-    pub(super) origins: Vec<String>,
-    /// How long it trained.
-    pub(super) lengths: Lengths,
-    /// Whether the steps of a curve come from a counter.
-    pub(super) has_steps: bool,
-    /// Warnings about the run, for the report.
-    pub(super) notes: Vec<String>,
-}
-
-impl Reading {
-    /// Compares the curves to the bit, with NaN equal to itself.
-    pub(super) fn is_same(&self, other: &Self) -> bool {
-        let bits = |(step, value): &(u64, f64)| (*step, value.to_bits());
-        let [first, second] =
-            [self, other].map(|reading| reading.curves.iter().flatten().map(bits));
-        first.eq(second)
-    }
-}
 
 /// A reader of one saved run.
 pub(super) struct Reader<'a> {
@@ -60,46 +38,28 @@ impl Reader<'_> {
         let absent =
             |name: &str| Failure::Unreadable(self.absent(name, &known, outputs.is_empty()));
 
-        let mut reading = Reading::default();
-        if self.call.results.is_empty() {
-            reading.lengths = counters::in_log(&bytes(&self.run.log()).unwrap_or_default());
-        }
+        let mut found = Vec::new();
         for field in &self.study.metrics {
             let metric = field.column.as_str();
-            let query = Query {
-                metric,
-                step,
-                selection: &self.call.selection,
-                is_only: self.study.metrics.len() == 1,
-            };
-            let (file, output, curve) = find(&outputs, &query)?.ok_or_else(|| absent(metric))?;
-
-            reading.origins.push(origin(metric, file, output, &curve));
-            if curve.column.starts_with("log_history.eval_")
-                && let Some(best) = output.earlier_best()
-            {
-                reading.notes.push(format!("Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."));
-            }
-            reading.notes.extend(curve.steps.note(metric));
-            reading.lengths.extend(counters::in_columns(output, step));
-            reading.has_steps |= matches!(curve.steps, Steps::Counted(_));
-            reading.curves.push(curve.points);
+            let query = query(self.study, metric, &self.call.selection);
+            found.push(find(&outputs, &query)?.ok_or_else(|| absent(metric))?);
         }
 
         if let Some(step) = step
-            && !known.iter().any(|name| is_called(name, step))
+            && !known.iter().any(|name| is_called_in_any_case(name, step))
+            && outputs.iter().all(|(_, output)| output.counters.is_empty())
         {
             return Err(absent(step));
         }
-        Ok(reading)
+        Ok(Reading::new(self.study, found))
     }
 
     /// Parses the log, or else the files of results with their names, newest first.
-    fn outputs(&self) -> Result<Vec<(String, Output)>, Failure> {
+    fn outputs(&self) -> Result<Vec<(String, Arc<Output>)>, Failure> {
         let results = &self.call.results;
         if results.is_empty() {
             let log = bytes(&self.run.log()).map_err(Failure::Unreadable)?;
-            let output = self.patterns.read(&log).map_err(Failure::Fatal)?;
+            let output = self.patterns.read(log).map_err(Failure::Fatal)?;
             return Ok(vec![(String::new(), output)]);
         }
 
@@ -113,7 +73,7 @@ impl Reader<'_> {
     }
 
     /// Parses a file of results, and returns it with the name by which the user knows it.
-    fn parse(&self, file: &Path) -> Result<(String, Output), Failure> {
+    fn parse(&self, file: &Path) -> Result<(String, Arc<Output>), Failure> {
         let name = if let Ok(name) = file.strip_prefix(self.run.out()) {
             Path::new("{out}").join(name).display().to_string()
         } else if let Ok(name) = file.strip_prefix(self.directory()) {
@@ -123,7 +83,7 @@ impl Reader<'_> {
         };
 
         match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
-            Ok(output) => Ok((name, output)),
+            Ok(output) => Ok((name, Arc::new(output))),
             Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
         }
     }
@@ -177,13 +137,23 @@ impl Reader<'_> {
     }
 }
 
+fn query<'a>(study: &'a Study, metric: &'a str, selection: &'a [(String, String)]) -> Query<'a> {
+    Query {
+        metric,
+        step: study.step.as_deref(),
+        step_line: study.step_lines.get(metric).copied(),
+        selection,
+        is_only: study.metrics.len() == 1,
+    }
+}
+
 fn bytes(file: &Path) -> Result<Vec<u8>, String> {
     user_file::read(&file.to_string_lossy())
 }
 
 /// Returns a metric's curve in the first output that has it, unless others hold it for another part of the data.
 fn find<'a>(
-    outputs: &'a [(String, Output)],
+    outputs: &'a [(String, Arc<Output>)],
     query: &Query<'_>,
 ) -> Result<Option<(&'a str, &'a Output, Curve<'a>)>, Failure> {
     let mut newest = None;
@@ -201,7 +171,7 @@ fn find<'a>(
             continue;
         };
 
-        let (first, ..) = newest.get_or_insert((file.as_str(), output, curve));
+        let (first, ..) = newest.get_or_insert((file.as_str(), &**output, curve));
         let named_splits = Split::all_in(file);
         if !named_splits.is_empty() {
             splits.insert(named_splits);
@@ -216,14 +186,5 @@ fn find<'a>(
     Ok(newest)
 }
 
-fn origin(metric: &str, file: &str, output: &Output, curve: &Curve<'_>) -> String {
-    let last = curve.points.last().map_or(f64::NAN, |point| point.1);
-    let source = match output.lines.get(curve.last_row) {
-        Some(line) => format!("the line `{line}`"),
-        None => format!("`{}` in {file}", curve.column),
-    };
-    match curve.points.len() {
-        1 => format!("{metric} = {last}, from {source}"),
-        count => format!("{metric} = {last}, the last of {count} values, from {source}"),
-    }
-}
+#[cfg(test)]
+mod tests;

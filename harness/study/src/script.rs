@@ -385,19 +385,13 @@ impl Script {
 
     /// Records a run's notes, lengths and curves in its cell.
     fn record(&self, reading: Reading, context: &CellContext<'_>) -> Result<(), CellError> {
-        for note in BTreeSet::from_iter(reading.notes) {
-            context.scalar(&format!("{}{note}", Study::NOTE), 1.0)?;
+        let records = reading.into_records(&self.study);
+        for (name, value) in &records.scalars {
+            context.scalar(name, *value)?;
         }
-        if reading.lengths.is_empty() && !reading.has_steps && self.study.step.is_none() {
-            context.scalar(Study::UNCOUNTED, 1.0)?;
-        }
-        for (counter, length) in reading.lengths {
-            context.scalar(&format!("{}{counter}", Study::LENGTH), length)?;
-        }
-
-        for (metric, curve) in self.study.metrics.iter().zip(reading.curves) {
-            for (step, value) in curve {
-                context.at(step, &[(&metric.name, value)])?;
+        for (name, curve) in &records.curves {
+            for (step, value) in curve.points() {
+                context.at(step, &[(name, value)])?;
             }
         }
         Ok(())
@@ -430,7 +424,11 @@ impl Script {
             ..
         } = &self.study;
         let metrics: Vec<&String> = metrics.iter().map(|metric| &metric.column).collect();
-        format!("{:?}", (results, patterns, step, metrics))
+        let mut keys = format!("{:?}", (results, patterns, step, metrics));
+        for (metric, line) in &self.study.step_lines {
+            keys.extend([" ", metric, "=", line.name()]);
+        }
+        keys
     }
 
     /// Returns the settings that decide which runs count as diverged.

@@ -35,7 +35,7 @@ impl Split {
 }
 
 /// The words around a number that stay the same from step to step.
-#[derive(Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Kind {
     pub(super) splits: Vec<Split>,
     pub(super) words: Vec<String>,

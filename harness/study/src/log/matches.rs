@@ -7,7 +7,9 @@ use std::ops::Range;
 use serde_json::json;
 
 use super::kind::{Kind, Split};
-use super::{compile, number, shortened};
+use super::pattern::compile;
+use super::shapes::Shapes;
+use super::{number, shortened};
 use crate::output::Output;
 
 /// One number in a log.
@@ -144,6 +146,8 @@ pub(super) struct Matches<'a> {
     all: Vec<Found<'a>>,
     /// The index of the last number in each kind of line.
     kinds: BTreeMap<Kind, usize>,
+    /// The kinds of earlier lines.
+    known: Shapes<Kind>,
 }
 
 impl<'a> Matches<'a> {
@@ -169,17 +173,34 @@ impl<'a> Matches<'a> {
             return Err(found.unreadable(name));
         }
 
-        let mut kind = Kind::of(&found.line[..whole.start], after);
-        if is_given {
-            // The user has chosen the words that matter, but may not have seen that several ranks print.
-            kind.words.clear();
-            kind.instances.retain(|word| word.starts_with("rank"));
+        let before = &found.line[..whole.start];
+        let describe = || {
+            let mut kind = Kind::of(before, after);
+            if is_given {
+                // The user has chosen the words that matter, but may not have seen that several ranks print.
+                kind.words.clear();
+                kind.instances.retain(|word| word.starts_with("rank"));
+            }
+            kind
+        };
+        let mut kind =
+            self.known
+                .get_or_insert_with(found.line, [whole.start, whole.end], describe);
+        // Only the instances of a kind depend on digits.
+        let exact;
+        if !kind.instances.is_empty() {
+            exact = describe();
+            kind = &exact;
         }
 
-        if !found.is_blank() {
-            self.kinds.insert(kind, self.all.len());
-        } else if !self.kinds.is_empty() && !self.kinds.contains_key(&kind) {
-            return Ok(());
+        if found.is_blank() {
+            if !self.kinds.is_empty() && !self.kinds.contains_key(kind) {
+                return Ok(());
+            }
+        } else if let Some(last) = self.kinds.get_mut(kind) {
+            *last = self.all.len();
+        } else {
+            self.kinds.insert(kind.clone(), self.all.len());
         }
         self.all.push(found);
         Ok(())

@@ -49,3 +49,34 @@ pub(super) fn parse(text: &str, is_comma_decimal: bool) -> Option<f64> {
         plain.parse().ok().or_else(|| number(text))
     })
 }
+
+/// Splits a text into the finite number at its start, such as `1,000`, `2.5k` or `tensor(3)`, and the rest.
+pub(super) fn split_count(text: &str) -> Option<(f64, &str)> {
+    const WRAPPERS: [&str; 5] = ["tensor(", "array(", "Array(", "np.int64(", "np.int32("];
+    const MARKS: [&str; 8] = [",", "_", ".", "\u{a0}", "\u{202f}", "e", "e+", "e-"];
+
+    fn skip_digits(text: &str) -> Option<&str> {
+        let count = text.bytes().take_while(u8::is_ascii_digit).count();
+        (count > 0).then(|| &text[count..])
+    }
+
+    let text = WRAPPERS
+        .iter()
+        .find_map(|call| text.strip_prefix(call))
+        .unwrap_or(text);
+    let mut rest = skip_digits(text.strip_prefix('-').unwrap_or(text))?;
+    while let Some(after) = MARKS
+        .iter()
+        .find_map(|mark| skip_digits(rest.strip_prefix(mark)?))
+    {
+        rest = after;
+    }
+    if let Some(after) = rest.strip_prefix(['k', 'K', 'M'])
+        && !after.starts_with(char::is_alphanumeric)
+    {
+        rest = after;
+    }
+
+    let value = parse(&text[..text.len() - rest.len()], false)?;
+    value.is_finite().then_some((value, rest))
+}

@@ -11,7 +11,7 @@ fn read(patterns: &[&str], method: Option<&str>, log: &str) -> Result<Vec<(u64, 
     metric.column = "loss".to_owned();
     study.metrics = vec![metric];
     study.patterns = patterns.iter().map(|&pattern| pattern.to_owned()).collect();
-    let output = Patterns::new(&study, &["method".to_owned()])?.read(log.as_bytes())?;
+    let output = Patterns::new(&study, &["method".to_owned()])?.read(log.into())?;
     let selection = Vec::from_iter(method.map(|name| ("method".to_owned(), name.to_owned())));
     let query = Query {
         metric: "loss",
@@ -215,6 +215,73 @@ fn values_are_at_their_printed_steps() {
             let points = read(patterns, None, log).unwrap();
             let steps: Vec<u64> = points.iter().map(|point| point.0).collect();
             assert_eq!(steps, expected, "{log}");
+        }
+    }
+}
+
+#[test]
+fn messages_bars_and_scores_do_not_shift_the_steps() {
+    for log in [
+        "[5]\tloss: 3\n[10]\tloss: 2",
+        "loss 3 [5/10]\nloss 2 [10/10]",
+        "ep 5\nloss 3 [9790/10000]\nep 10\nloss 2 [9810/10000]",
+        "ep 5\n97.9% [9790/10000] loss 3\nep 10\n98.1% [9810/10000] loss 2",
+        "epoch: 10\nloss 3\nepoch: 5\nloss 2\nepoch: 10",
+        "loss 3\nepoch 5\nsaved epoch 5\nloss 2\nepoch 10",
+        "loss 3\nepoch 5 (new best)\nloss 2\nepoch 10",
+        "Epoch 5\nloss 3\nsaved step 70\nEpoch 10\nloss 2\nsaved step 140",
+        "Epoch 5\nloss 3, best epoch 1\nEpoch 10\nloss 2, best epoch 2",
+        "Epoch 5/10\nloss 9\rloss 8\rloss 3\r\nEpoch 10/10\nloss 1\rloss 2\r\n",
+        "Epoch 5\n1/2 ━━ loss 9\n2/2 ━━ loss 3\nEpoch 10\n1/2 ━━ loss 1\n2/2 ━━ loss 2",
+        "\rEpoch 5: 99%|█| loss=3\rEpoch 10: 99%|█| loss=3\n\rEpoch 10: 99%|█| loss=2\n",
+        "Epoch: 50%|█|\nit 5\nloss 3\nEpoch: 99%|█|\nit 10\nloss 2",
+        "| step | 1 |\n---\n| loss | 3 |\n| step | 5 |\n---\n| loss | 2 |\n| step | 10 |",
+        "ep 5 loss=9\rep 5 loss=8\rep 5 loss=3] step 70\nep 10 loss=3\rep 10 loss=2] step 140",
+        "step tensor(5) loss 3\nstep 1e1 loss 2",
+    ] {
+        assert_eq!(
+            read(&[], None, log).unwrap(),
+            [(5, 3.0), (10, 2.0)],
+            "{log}"
+        );
+    }
+
+    assert_eq!(
+        values("loss 9\rloss 3\nloss 8\rloss 2\n").unwrap(),
+        [3.0, 2.0]
+    );
+    let scores = "loss 3 [9790/10000]\nloss 2 [9810/10000]";
+    assert_eq!(read(&[], None, scores).unwrap(), [(1, 3.0), (2, 2.0)]);
+}
+
+#[test]
+fn a_counter_may_start_again_for_each_method() {
+    let log = "== a\nloss 9\nep 5\nloss 8\nep 10\n== b\nloss 3\nep 5\nloss 2\nep 10";
+    let points = read(&["== {method}", "loss {loss}"], Some("b"), log);
+    assert_eq!(points.unwrap(), [(5, 3.0), (10, 2.0)]);
+}
+
+#[test]
+fn lines_that_differ_in_digits_match_as_they_would_alone() {
+    for text in [
+        "top1 {loss}",
+        "top*5 {loss}",
+        r"top1 (?<loss>[0-9]{2})",
+        r"top[1-3] (?<loss>\d+)",
+        r"top15? (?<loss>\d+)",
+        r"(?i)TOP1 (?<loss>\d+)",
+        r"top\x31 (?<loss>\d+)",
+        r"top(1|2) (?<loss>\d+)",
+        r"top[^5] (?<loss>\d+)",
+    ] {
+        let pattern = LinePattern::new(text, &[]).unwrap();
+        let mut known = Shapes::default();
+        for line in ["top1 10 top5 20", "top5 30 top1 40", "top2 55 top7 11"] {
+            assert_eq!(
+                pattern.matches(line, &mut known),
+                pattern.search(line),
+                "{text} {line}"
+            );
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Value;
-use harness_core::manifest::Study;
+use harness_core::manifest::{StepLine, Study};
 use harness_core::user_file::excerpt;
 
 use super::{Output, Steps, is_called_in_any_case, only_called};
@@ -18,6 +18,7 @@ type Entry = (usize, Option<f64>);
 pub(crate) struct Query<'a> {
     pub(crate) metric: &'a str,
     pub(crate) step: Option<&'a str>,
+    pub(crate) step_line: Option<StepLine>,
     /// The axes and values that choose among the results of one call.
     pub(crate) selection: &'a [(String, String)],
     /// Whether the study has no other metric, so that a method's name alone can name the column.
@@ -30,7 +31,9 @@ pub(crate) struct Curve<'a> {
     pub(crate) points: Vec<(u64, f64)>,
     pub(crate) column: &'a str,
     pub(crate) last_row: usize,
-    pub(crate) steps: Steps<'a>,
+    pub(crate) steps: Steps,
+    /// A warning that the values belong to several folds.
+    pub(crate) fold_note: Option<String>,
 }
 
 impl Output {
@@ -55,6 +58,7 @@ impl Output {
             column,
             last_row,
             steps,
+            fold_note: self.fold_note(query.metric, &values),
         }))
     }
 

@@ -1,124 +1,57 @@
-//! Finds the step at which a run reported each value of a metric.
+//! Finds the step at which a run reported each value of a metric. `docs/study-scripts.md` states the rule.
+//!
+//! A log does not say which counter a value belongs to. In `loss 4`, `epoch 1`, `loss 3`, `epoch 2`, `loss 2`, the
+//! epochs are either headings after a first evaluation, or footers before a final one. The two readings differ by one
+//! epoch, which can reverse a verdict.
+//!
+//! The invariant is that no guess decides a claim. A pairing is certain only if the study declares it, if the counter
+//! is on the value's own line or in its table, or if counters and values alternate. Otherwise, the curve comes with a
+//! [`Doubt`] that holds the possible readings, and the audit judges each claim under all of them. The likeliest reading
+//! supplies the figures and the printed numbers. It always ends with the last value.
+//!
+//! We rejected two alternatives. Trusting the likeliest reading fails silently, because one missing value makes a
+//! footer look like a heading. Refusing unclear logs would stop many studies whose claims do not depend on steps.
 
-use std::cmp::Reverse;
+mod counter;
+mod doubt;
+mod pairing;
+mod sequence;
+mod values;
 
+use harness_core::manifest::StepLine;
+
+use self::counter::varies;
+pub(crate) use self::counter::{Counter, Mention};
+use self::doubt::Doubt;
+use self::pairing::Pairing;
+use self::sequence::{Fit, Sequence};
+use self::values::Values;
 use super::curve::{latest, numbers};
-use super::{Output, Query, is_called};
+use super::{Output, Query, is_called_in_any_case};
+use crate::STEPS;
 use crate::counters::step_rank;
-use crate::{STEPS, is_natural};
+use crate::log::Permanence;
 
 /// A row and its number.
 type Entry = (usize, f64);
-/// A step and its value.
-type Point = (f64, f64);
 
 /// The source of a curve's steps.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Steps<'a> {
-    /// They are the values of this counter.
-    Counted(&'a str),
-    /// The values are numbered from 1, because the run reports no steps.
-    Absent,
-    /// The values are numbered from 1, because a step is fractional or negative.
-    Fractional,
-    /// The values are numbered from 1, because this counter repeats or starts again.
-    Irregular(&'a str),
+#[derive(Debug, Default)]
+pub(crate) struct Steps {
+    /// The counter that gives them; `None` if the values are numbered from 1.
+    pub(crate) counted: Option<Counted>,
+    pub(crate) doubt: Option<Doubt>,
+    /// A warning that they are not those which the run reported.
+    pub(crate) note: Option<String>,
 }
 
-impl Steps<'_> {
-    /// Returns a warning if the steps of `metric` are not those that the run reported.
-    pub(crate) fn note(self, metric: &str) -> Option<String> {
-        match self {
-            Self::Counted(_) | Self::Absent => None,
-            Self::Fractional => Some(
-                "Steps are fractional or negative, so each run's values are numbered from 1. Compare only runs that log equally often, or name a column of integers in `step`.".to_owned(),
-            ),
-            Self::Irregular(counter) => Some(format!(
-                "The values of `{metric}` are numbered from 1 in claims and figures, because `{counter}` does not increase with each of them. To use the script's own numbers, set `step` to a counter that never starts again."
-            )),
-        }
-    }
-}
-
-/// A sequence of numbers that may be a run's steps.
-struct Counter<'a> {
-    name: &'a str,
-    entries: Vec<Entry>,
-}
-
-impl<'a> Counter<'a> {
-    /// Gives each value the latest step. Of several values at one step, the last counts.
-    fn latest_points(&self, values: &[Entry]) -> Vec<Point> {
-        let mut points: Vec<Point> = Vec::new();
-        for &(row, value) in values {
-            if let Some(&(_, step)) = latest(&self.entries, row) {
-                points.pop_if(|last| last.0.total_cmp(&step).is_eq());
-                points.push((step, value));
-            }
-        }
-        points
-    }
-
-    /// Gives each value a step of its own; `None` if that is impossible. A counter that is only a guess must not
-    /// discard values.
-    fn distinct_points(&self, values: &[Entry]) -> Option<Vec<Point>> {
-        let follows_each_value = self.follows_each(values);
-
-        let mut points = Vec::new();
-        for (index, &(row, value)) in values.iter().enumerate() {
-            let step = if follows_each_value {
-                self.entries[index].1
-            } else {
-                // A value before the first step is an evaluation before training.
-                latest(&self.entries, row).map_or(0.0, |entry| entry.1)
-            };
-            points.push((step, value));
-        }
-
-        // Several processes may print the same evaluation.
-        points.dedup_by_key(|(step, value)| (step.to_bits(), value.to_bits()));
-        // A final evaluation comes after the last step, as it does in a table.
-        if let [_, .., previous, last] = points.as_mut_slice()
-            && last.0 <= previous.0
-        {
-            last.0 = previous.0 + 1.0;
-        }
-        (is_increasing(&points) && has_natural_steps(&points)).then_some(points)
-    }
-
-    /// Returns whether each value's step is on a later line than the value.
-    fn follows_each(&self, values: &[Entry]) -> bool {
-        let mut steps = self.entries.as_slice();
-        // A summary such as `best epoch 5` repeats an earlier step.
-        if let [.., previous, last] = steps
-            && last.1 <= previous.1
-        {
-            steps = &steps[..steps.len() - 1];
-        }
-
-        let mut pairs = steps.iter().zip(values);
-        steps.len() == values.len() && pairs.all(|(step, value)| step.0 > value.0)
-    }
-
-    /// Returns whether it ever changes, unlike a setting that the script echoes.
-    fn varies(&self) -> bool {
-        self.entries
-            .windows(2)
-            .any(|pair| pair[0].1.total_cmp(&pair[1].1).is_ne())
-    }
-
-    fn is_in_row(&self, row: usize) -> bool {
-        latest(&self.entries, row).is_some_and(|entry| entry.0 == row)
-    }
-
-    /// Returns why it cannot give the steps of some values.
-    fn defect(&self, values: &[Entry]) -> Steps<'a> {
-        if has_natural_steps(&self.latest_points(values)) {
-            Steps::Irregular(self.name)
-        } else {
-            Steps::Fractional
-        }
-    }
+/// The counter of a curve.
+#[derive(Debug)]
+pub(crate) struct Counted {
+    pub(crate) name: String,
+    pub(crate) line: StepLine,
+    /// Its highest step.
+    pub(crate) end: f64,
 }
 
 impl Output {
@@ -126,121 +59,220 @@ impl Output {
     pub(super) fn assign_steps(
         &self,
         query: &Query<'_>,
-        values: &[Entry],
-    ) -> (Vec<(u64, f64)>, Steps<'_>) {
-        if let Some(column) = self.step_column(query.step, values) {
-            let points = column.latest_points(values);
-            let steps = if points.len() == 1 {
-                Steps::Absent
-            } else if is_increasing(&points) && has_natural_steps(&points) {
-                Steps::Counted(column.name)
-            } else {
-                column.defect(values)
-            };
-            return (crate::curve(&points).collect(), steps);
+        entries: &[Entry],
+    ) -> (Vec<(u64, f64)>, Steps) {
+        let values = Values::new(entries, &self.lines);
+        if query.step_line == Some(StepLine::None) {
+            return (values.numbered(), Steps::default());
         }
 
-        let numbered = (1..).zip(values.iter().map(|entry| entry.1));
-        let Some(counter) = self.guess_counter(query, values) else {
-            return (numbered.collect(), Steps::Absent);
-        };
-        match counter.distinct_points(values) {
-            Some(points) => (
-                crate::curve(&points).collect(),
-                Steps::Counted(counter.name),
-            ),
-            None => (numbered.collect(), counter.defect(values)),
+        let columns = self.step_columns(query.step);
+        // A pattern that captures the study's `step` replaces the search for its name.
+        let is_captured = query.step.is_some() && !columns.is_empty();
+        let mut counters = Vec::from_iter(&columns);
+        if !is_captured {
+            counters.extend(&self.counters);
         }
-    }
-
-    /// Returns the column that the study calls its `step`, or else one with a usual name.
-    fn step_column(&self, step: Option<&str>, values: &[Entry]) -> Option<Counter<'_>> {
-        let first_row = values.first()?.0;
-        if let Some(step) = step {
-            return self.nearest_column(first_row, |name| is_called(name, step));
+        counters.sort_by_cached_key(|counter| rank(counter));
+        if let [only] = entries {
+            return (single_point(&counters, *only), Steps::default());
         }
 
+        counters.retain(|counter| {
+            (varies(&counter.entries) || varies(&counter.stated))
+                && (counter.is_declared || !counter.name.eq_ignore_ascii_case(query.metric))
+        });
+        let (declared, guesses): (Vec<_>, Vec<_>) = counters
+            .into_iter()
+            .partition(|counter| counter.is_declared);
+        let pair = |counter| (counter, Pairing::new(counter, &values, query));
         // A `step` that starts again in each epoch is the same at every evaluation, so `epoch` is then better.
-        (0..STEPS.len())
-            .filter_map(|rank| self.nearest_column(first_row, |name| step_rank(name) == Some(rank)))
-            .min_by_key(|column| column.latest_points(values).len() == 1)
-    }
+        let chosen = declared
+            .into_iter()
+            .map(pair)
+            .filter(|(_, pairing)| pairing.sequence.fit != Fit::Constant)
+            .min_by_key(|(counter, pairing)| (rank(counter), !pairing.layout.is_inline))
+            .or_else(|| self.guess_counter(&guesses, query, entries).map(pair));
 
-    /// Returns the matching column that has a number in `row`, or else most closely before it, as the heading of an
-    /// epoch does.
-    fn nearest_column(&self, row: usize, is_match: impl Fn(&str) -> bool) -> Option<Counter<'_>> {
-        self.matching_columns(is_match)
-            .filter_map(|column| Some((latest(&column.entries, row)?.0, column)))
-            .max_by_key(|(row, _)| *row)
-            .map(|(_, column)| column)
-    }
-
-    fn matching_columns(
-        &self,
-        is_match: impl Fn(&str) -> bool,
-    ) -> impl Iterator<Item = Counter<'_>> {
-        self.columns
-            .iter()
-            .filter(move |(name, _)| is_match(name))
-            .map(|(name, entries)| Counter {
-                name,
-                entries: numbers(entries),
-            })
-    }
-
-    /// Chooses among the printed counters, and the columns that have a less usual name or start after the metric.
-    fn guess_counter(&self, query: &Query<'_>, values: &[Entry]) -> Option<Counter<'_>> {
-        if values.len() < 2 {
-            return None;
+        match chosen {
+            Some((counter, pairing)) if pairing.sequence.fit != Fit::Constant => {
+                read_pairing(counter, &pairing, query)
+            }
+            _ => (values.numbered(), self.without_counter(&values, query)),
         }
+    }
 
-        let columns = self.matching_columns(|name| match query.step {
-            Some(step) => is_called(name, step),
-            None => step_rank(name).is_some(),
-        });
-        let printed = self.counters.iter().map(|(name, entries)| Counter {
-            name,
-            entries: entries.clone(),
-        });
+    /// Returns the columns that the study calls its `step`, or else those with a name that steps may have.
+    fn step_columns(&self, step: Option<&str>) -> Vec<Counter> {
+        let mut columns = Vec::new();
+        for (name, entries) in &self.columns {
+            let is_declared = match (step, step_rank(name)) {
+                (Some(step), _) if is_called_in_any_case(name, step) => true,
+                (None, Some(rank)) => rank < STEPS.len(),
+                _ => continue,
+            };
+            let mut entries = numbers(entries);
+            for (row, _) in &mut entries {
+                *row = self.lines.first_row(*row);
+            }
+            columns.push(Counter::column(name, entries, is_declared));
+        }
+        columns
+    }
+
+    /// Chooses the counter that fits best, then one on the values' own lines, and then the first.
+    fn guess_counter<'a>(
+        &self,
+        counters: &[&'a Counter],
+        query: &Query<'_>,
+        entries: &[Entry],
+    ) -> Option<&'a Counter> {
+        if counters.len() <= 1 {
+            return counters.first().copied();
+        }
 
         // All printed metrics get the same counter, because one may be read at the best step of another.
         let curves = if self.lines.is_empty() {
-            vec![values.to_vec()]
+            vec![Values::new(entries, &self.lines)]
         } else {
             self.all_curves(query)
         };
-        columns
-            .chain(printed)
-            .filter(|counter| counter.varies() && !counter.name.eq_ignore_ascii_case(query.metric))
-            .min_by_key(|counter| {
-                let fitted = curves
-                    .iter()
-                    .filter(|values| counter.distinct_points(values).is_some())
-                    .count();
-                let shares_rows = curves
-                    .iter()
-                    .flatten()
-                    .any(|entry| counter.is_in_row(entry.0));
-                let rank = step_rank(counter.name).unwrap_or(usize::MAX);
-                (Reverse(fitted), !shares_rows, rank)
-            })
+        let query = Query {
+            step_line: None,
+            ..*query
+        };
+        counters.iter().copied().min_by_key(|counter| {
+            let mut fits = Vec::new();
+            let mut is_inline = false;
+            let mut is_on_most_lines = false;
+            for values in &curves {
+                let pairing = Pairing::new(counter, values, &query);
+                fits.push(pairing.sequence.fit);
+                is_inline |= pairing.layout.is_inline;
+                is_on_most_lines |= pairing.layout.is_on_most_lines();
+            }
+            fits.sort_unstable();
+
+            let is_only_in_messages = !varies(&counter.stated);
+            (is_only_in_messages, fits, !is_on_most_lines, !is_inline)
+        })
     }
 
     /// Returns the selected values of each column that has several.
-    fn all_curves(&self, query: &Query<'_>) -> Vec<Vec<Entry>> {
+    fn all_curves(&self, query: &Query<'_>) -> Vec<Values<'_>> {
         self.names()
             .filter_map(|metric| self.select(&Query { metric, ..*query }).ok()?)
             .map(|(_, entries)| numbers(&entries))
-            .filter(|values| values.len() > 1)
+            .filter(|entries| entries.len() > 1)
+            .map(|entries| Values::new(&entries, &self.lines))
             .collect()
+    }
+
+    /// Describes values that no counter fits. Their numbers serve as steps, unless the log shows that they are not.
+    fn without_counter(&self, values: &Values<'_>, query: &Query<'_>) -> Steps {
+        let metric = query.metric;
+        let mut steps = Steps::default();
+        let first = values.all[0].number.to_bits();
+        if values
+            .all
+            .iter()
+            .all(|value| value.number.to_bits() == first)
+        {
+            return steps;
+        }
+
+        let (reason, advice) = if let Some(step) = query.step {
+            steps.note = Some(format!(
+                "The values of `{metric}` are numbered from 1, because `{step}` does not change between them. Remove `step`, or set it to a counter that increases."
+            ));
+            (format!("`{step}` does not change"), "remove `step`")
+        } else if values
+            .all
+            .iter()
+            .any(|value| value.permanence != Permanence::Permanent)
+        {
+            (
+                "its progress bar has no named counter".to_owned(),
+                "mark the counter with `{step}` in `pattern`",
+            )
+        } else if let Some(name) = self.lengths.keys().next() {
+            (
+                format!("`{name}` is not recognised as its counter"),
+                "name the counter in `step`",
+            )
+        } else {
+            return steps;
+        };
+        steps.doubt = Some(Doubt::unknown(metric, values, &reason, advice));
+        steps
     }
 }
 
-/// Returns whether there are several points, each at a later step than the one before.
-fn is_increasing(points: &[Point]) -> bool {
-    points.len() > 1 && points.is_sorted_by(|a, b| a.0 < b.0)
+/// Orders counters by how usual their name is.
+fn rank(counter: &Counter) -> usize {
+    step_rank(&counter.name).unwrap_or(usize::MAX)
 }
 
-fn has_natural_steps(points: &[Point]) -> bool {
-    points.iter().all(|(step, _)| is_natural(*step))
+/// Returns the curve of a single value, which is at the latest declared step, or else at step 1.
+fn single_point(counters: &[&Counter], (row, value): Entry) -> Vec<(u64, f64)> {
+    let step = counters
+        .iter()
+        .filter(|counter| counter.is_declared)
+        .filter_map(|counter| Some((rank(counter), latest(&counter.stated, row)?)))
+        .min_by_key(|(rank, entry)| (*rank, row - entry.0))
+        .map_or(1.0, |(_, entry)| entry.1);
+    crate::curve(&[(step, value)]).collect()
+}
+
+/// Returns the likeliest curve of a pairing. Unless the study asks for it, a counter that does not fit discards no value.
+fn read_pairing(
+    counter: &Counter,
+    pairing: &Pairing<'_>,
+    query: &Query<'_>,
+) -> (Vec<(u64, f64)>, Steps) {
+    let (metric, name, sequence) = (query.metric, &counter.name, &pairing.sequence);
+    let defect = match sequence.fit {
+        _ if query.step_line.is_some() => None,
+        Fit::Repeats if !counter.is_declared => Some("does not increase with each value"),
+        Fit::Fractional => Some("is fractional or negative"),
+        Fit::Restarts => Some("starts again"),
+        Fit::Distinct | Fit::Repeats | Fit::Constant => None,
+    };
+    if let Some(defect) = defect {
+        let line = pairing.line.name();
+        let steps = Steps {
+            counted: None,
+            doubt: Some(Doubt::unclear(metric, name, pairing, Some(defect))),
+            note: Some(format!(
+                "The values of `{metric}` are numbered from 1, because `{name}` {defect}. Set `step` to a counter that increases with each value, or add `step-line = \"{line}\"` to read the last value at each `{name}`."
+            )),
+        };
+        return (pairing.layout.values.numbered(), steps);
+    }
+
+    let doubt = if pairing.opposite.is_some() {
+        Some(Doubt::unclear(metric, name, pairing, None))
+    } else if query.step_line.is_none() && sequence.has_two_starts() {
+        Some(Doubt::unclear(
+            metric,
+            name,
+            pairing,
+            Some("starts at 0 after a first evaluation"),
+        ))
+    } else {
+        None
+    };
+    let counted = Some(Counted {
+        name: name.clone(),
+        line: pairing.line,
+        end: pairing.layout.end,
+    });
+    (
+        sequence.keeping_last(),
+        Steps {
+            counted,
+            doubt,
+            note: None,
+        },
+    )
 }

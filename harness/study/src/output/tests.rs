@@ -58,7 +58,7 @@ fn a_method_is_selected_by_its_rows_or_its_column() {
         metric: "loss",
         selection: &selection,
         is_only: true,
-        step: None,
+        ..Query::default()
     };
     for text in [
         "Method,loss\nsgd,2\nfast sgd,3\n",

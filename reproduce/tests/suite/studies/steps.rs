@@ -1,6 +1,7 @@
 //! Claims and figures use the steps that a script or a table reports.
 
 use super::observing::run_with;
+use super::remedies::suggested;
 use super::scripts::shell;
 use super::{CLAIM, assert_contains, edit, page, read, study};
 
@@ -77,4 +78,50 @@ fn a_claim_at_a_step_needs_the_tables_steps() {
     let folder = study(&[("runs.csv", table)], &["--results", "runs.csv"], &[CLAIM]);
     edit(&folder, "a beats b\"", "a beats b\"\nat.step = 2");
     assert_contains(&run_with(&folder, &[]), &["needs a column of steps"]);
+}
+
+#[test]
+fn an_unclear_step_is_inconclusive_until_the_study_says_where_it_is() {
+    let body = "echo epoch 1; echo loss -$loss; echo epoch 2; echo loss $loss; echo epoch 3";
+    let folder = shell(body, &[]);
+    edit(&folder, "a beats b\"", "a beats b\"\nat.step = 2");
+    assert_contains(
+        &run_with(&folder, &[]),
+        &["C1  inconclusive", "probably at step 2"],
+    );
+    assert_contains(&page(&folder), &["step-line", "loss by epoch"]);
+    folder.succeed(&["--root", "study", "check"]);
+
+    edit(&folder, "[study]", "[study]\nstep-line = \"below\"");
+    let (_, printed, messages) = folder.run(&["--root", "study", "check"]);
+    assert_contains(&(printed + &messages), &["`step-line`"]);
+    assert_contains(
+        &run_with(&folder, &[]),
+        &[
+            "C1  not reproduced",
+            "at step 3, by the counter `epoch` below",
+        ],
+    );
+
+    edit(&folder, "step-line", "step-line.los");
+    assert_contains(&run_with(&folder, &[]), &["unknown metric `los`"]);
+}
+
+#[test]
+fn folds_within_a_run_get_a_warning_whose_remedy_scores_them_all() {
+    let folder = shell(
+        "for n in 1 2 3; do echo Fold $n/3; echo loss: $loss$n; done",
+        &[],
+    );
+    let messages = Vec::from_iter(run_with(&folder, &[]).split_whitespace()).join(" ");
+    assert_contains(&messages, &["scores only `Fold 3`"]);
+
+    let [axis, folds, pattern] = ["fold", "folds", "pattern"].map(|key| suggested(&messages, key));
+    edit(&folder, "method = [", &format!("{axis}\nmethod = ["));
+    edit(&folder, "[study]", &format!("[study]\n{folds}\n{pattern}"));
+    let page = page(&folder);
+    assert!(
+        page.contains("3-fold") && !page.contains("scores only"),
+        "{page}"
+    );
 }

@@ -13,4 +13,6 @@ mod refresh;
 mod requirements;
 pub(crate) mod smoke;
 pub(crate) mod stability;
+#[cfg(test)]
+mod stored_digests;
 pub(crate) mod update;

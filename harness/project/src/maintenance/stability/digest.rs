@@ -64,7 +64,11 @@ pub(super) fn is_current(
 }
 
 /// Returns the digest of earlier releases, which also covers experiments that do not run at this size.
-fn legacy_digest(stripped: &Manifest, size: Size, committed: &[Measurement]) -> String {
+pub(in crate::maintenance) fn legacy_digest(
+    stripped: &Manifest,
+    size: Size,
+    committed: &[Measurement],
+) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
     for experiment in &stripped.experiments {
         let settings = format!("{:?} {:?}", experiment.streams, experiment.record);

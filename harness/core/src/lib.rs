@@ -6,6 +6,8 @@
 pub mod claims;
 mod compat;
 pub mod diagnostics;
+#[doc(hidden)]
+pub mod encoding;
 pub mod grid;
 pub mod manifest;
 pub mod model;

@@ -4,6 +4,7 @@ use super::finding::DOING_NOTHING;
 use super::group::{Group, groups};
 use super::measure::with_controls;
 use crate::axes::Axes;
+use crate::encoding::Encode as _;
 use crate::model::{Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
 
@@ -59,8 +60,10 @@ fn group_inputs(
     group: &Group,
 ) -> Vec<Inputs> {
     let reduction = format!(
-        "{:?} {:?} {:?}",
-        test.statistic, group.points, group.against
+        "{} {} {}",
+        test.statistic.encoded(),
+        group.points.encoded(),
+        group.against.encoded()
     );
     let uncontrolled = Inputs {
         claim: claim.id.clone(),
@@ -100,7 +103,7 @@ fn group_inputs(
         let side = (!group.against.is_empty()).then(|| favoured(&test.criterion));
         all.push(Inputs {
             control: Some(DOING_NOTHING.to_owned()),
-            reduction: format!("{reduction} idle {side:?}"),
+            reduction: format!("{reduction} idle {}", side.encoded()),
             ..uncontrolled
         });
     }

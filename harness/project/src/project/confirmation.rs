@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use harness_core::Size;
+use harness_core::encoding::Encode as _;
 use harness_core::manifest::{Manifest, Model};
 use harness_report::{Context, Report, Results, Stability};
 
@@ -39,8 +40,12 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
         for test in &claim.tests {
             let criterion = test.criterion;
             lines.push(format!(
-                "{id} {} {} {} {} {:?}",
-                test.name, criterion.low, criterion.high, criterion.open, test.estimand
+                "{id} {} {} {} {} {}",
+                test.name,
+                criterion.low,
+                criterion.high,
+                criterion.open,
+                test.estimand.encoded()
             ));
         }
     }

@@ -1,5 +1,6 @@
 //! Lists the tests, figures and tables of a report, with the cells that each reads.
 
+use harness_core::encoding::Encode as _;
 use harness_core::manifest::{ExperimentSpec, Model, Selection};
 use harness_core::{Axes, Size, grid};
 
@@ -45,7 +46,12 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
             let axes = (&figure.x, &figure.y, &figure.series, &figure.panels);
             parts.push(ReportPart {
                 name: PartName::Figure(format!("{}-{}", experiment.name, figure.id)),
-                reduction: format!("{axes:?} {overlays:?} {:?}", figure.with),
+                reduction: format!(
+                    "{} {} {}",
+                    axes.encoded(),
+                    overlays.encoded(),
+                    figure.with.encoded()
+                ),
                 sources: sources.collect(),
             });
         }
@@ -53,7 +59,11 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
         for table in &experiment.tables {
             parts.push(ReportPart {
                 name: PartName::Table(format!("{}-{}", experiment.name, table.id)),
-                reduction: format!("{:?} {:?}", table.metrics, experiment.axis_names()),
+                reduction: format!(
+                    "{} {}",
+                    table.metrics.encoded(),
+                    experiment.axis_names().encoded()
+                ),
                 sources: vec![(experiment, selected_points(experiment, &table.select, size))],
             });
         }

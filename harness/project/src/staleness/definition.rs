@@ -2,9 +2,9 @@
 //! them, because pages and verdicts are derived from the stored numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Debug;
 
 use harness_core::Size;
+use harness_core::encoding::Encode;
 use harness_core::manifest::{ExperimentSpec, Field, Model, Study};
 use serde::{Deserialize, Serialize};
 
@@ -85,9 +85,10 @@ fn measurement_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, BTreeS
     let mut groups: BTreeMap<(&str, String), BTreeSet<String>> = BTreeMap::new();
     for part in parts(model, size) {
         let (name, group) = match &part.name {
-            PartName::Measurements((claim, test, group, control)) => {
-                (format!("{claim} {test} {control:?}"), group.to_string())
-            }
+            PartName::Measurements((claim, test, group, control)) => (
+                format!("{claim} {test} {}", control.encoded()),
+                group.to_string(),
+            ),
             PartName::Figure(stem) => (format!("figure {stem}"), String::new()),
             PartName::Table(stem) => (format!("table {stem}"), String::new()),
         };
@@ -150,7 +151,6 @@ fn fields_digest(fields: &[Field]) -> String {
     digest(&fields)
 }
 
-/// Hashes the debug form of a value. Committed records hold these digests, so `just check` fails if that form changes.
-fn digest(value: &impl Debug) -> String {
-    blake3::hash(format!("{value:?}").as_bytes()).to_hex()[..DIGITS].to_owned()
+fn digest(value: &impl Encode) -> String {
+    blake3::hash(value.encoded().as_bytes()).to_hex()[..DIGITS].to_owned()
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Measured, Measurement};
-use harness_core::manifest::Manifest;
+use harness_core::encoding::Encode;
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Cell, Size, grid};
 
 /// Returns the manifest without controls, which do not affect verdicts.
@@ -35,7 +36,7 @@ pub(in crate::maintenance) fn digest(
     hasher.update(&first_seed(stripped).to_le_bytes());
     for cells in cells(stripped, size).chunk_by(|a, b| a.experiment == b.experiment) {
         if let Some(spec) = stripped.experiment(&cells[0].experiment) {
-            hasher.update(format!("{:?} {:?}", spec.streams, spec.record).as_bytes());
+            hasher.update(encode_setup(spec).as_bytes());
         }
         for cell in cells {
             hasher.update(&cell.id().0);
@@ -44,7 +45,11 @@ pub(in crate::maintenance) fn digest(
     let exists =
         |row: &&Measurement| row.control.is_none() && !matches!(row.value, Measured::Absent(_));
     // Sorted, so that claims can be reordered.
-    let rows: BTreeSet<String> = committed.iter().filter(exists).map(digest_text).collect();
+    let rows: BTreeSet<String> = committed
+        .iter()
+        .filter(exists)
+        .map(Encode::encoded)
+        .collect();
     for row in rows {
         hasher.update(row.as_bytes());
     }
@@ -71,8 +76,7 @@ pub(in crate::maintenance) fn legacy_digest(
 ) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
     for experiment in &stripped.experiments {
-        let settings = format!("{:?} {:?}", experiment.streams, experiment.record);
-        hasher.update(settings.as_bytes());
+        hasher.update(encode_setup(experiment).as_bytes());
     }
     // Tables of manifests without the key keep their digests.
     if first_seed(stripped) > 0 {
@@ -82,29 +86,16 @@ pub(in crate::maintenance) fn legacy_digest(
         hasher.update(&cell.id().0);
     }
     for row in committed.iter().filter(|row| row.control.is_none()) {
-        hasher.update(digest_text(row).as_bytes());
+        hasher.update(row.encoded().as_bytes());
     }
     hasher.finalize().to_hex()[..32].to_owned()
 }
 
-/// Formats a measurement as the first release did, since users' tables hold digests of that form.
-fn digest_text(row: &Measurement) -> String {
-    let Measurement {
-        claim,
-        test,
-        group,
-        replicate,
-        value,
-        ..
-    } = row;
-    let value = match value {
-        Measured::OutOfBudget(reason) => format!("Worst({reason:?})"),
-        Measured::NotComputable(reason) => format!("Failed({reason:?})"),
-        other => format!("{other:?}"),
-    };
+fn encode_setup(experiment: &ExperimentSpec) -> String {
     format!(
-        "Measurement {{ claim: {claim:?}, test: {test:?}, group: {group:?}, ablation: None, \
-         replicate: {replicate}, value: {value} }}"
+        "{} {}",
+        experiment.streams.encoded(),
+        experiment.record.encoded()
     )
 }
 

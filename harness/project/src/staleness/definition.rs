@@ -136,6 +136,12 @@ fn key_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, String> {
             ("seeds", digest(&study.seeds)),
             ("step", digest(&study.step)),
         ]);
+        // Records that predate this key stay current while it is unset.
+        if !study.step_lines.is_empty() {
+            let lines = study.step_lines.iter();
+            let names: Vec<_> = lines.map(|(metric, line)| (metric, line.name())).collect();
+            keys.push(("step-line", digest(&names)));
+        }
     }
 
     keys.into_iter()

@@ -117,7 +117,7 @@ fn folds_within_a_run_get_a_warning_whose_remedy_scores_them_all() {
     assert_contains(&messages, &["scores only `Fold 3`"]);
 
     let [axis, folds, pattern] = ["fold", "folds", "pattern"].map(|key| suggested(&messages, key));
-    edit(&folder, "method = [", &format!("{axis}\nmethod = ["));
+    edit(&folder, "method = [", &format!("{axis}, method = ["));
     edit(&folder, "[study]", &format!("[study]\n{folds}\n{pattern}"));
     let page = page(&folder);
     assert!(

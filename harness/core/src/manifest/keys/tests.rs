@@ -74,6 +74,7 @@ devices = [0, 1]
 seeds = [0, 1, 2]
 shared = "data"
 ignored-variables = "SLURM_JOB_ID"
+step-line = "below"
 folder = ".."
 sources = "data"
 version = ["python3", "--version"]

@@ -162,7 +162,7 @@ const CROSSINGS: &[(&str, &str)] = &[
         "manifest/paper manifest/claim manifest/worker manifest/keys/file",
     ),
     // Check a study's runs for fairness (the audit), and repeat its tuned settings on new seeds.
-    ("core", "claims/judge claims/looks"),
+    ("core", "claims/judge claims/looks claims/measure"),
     // Add a race's entries and the user's data to a request.
     ("project", "request request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.

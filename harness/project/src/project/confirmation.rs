@@ -1,4 +1,12 @@
 //! Reads the confirmation of a paper's frozen statements: a second full-size run on a new root seed.
+//!
+//! A criterion that was revised after its results were seen may fit their noise. The second run tests it on new random
+//! numbers, which is evidence only if the criterion has not changed since. Its table therefore holds a [digest of the
+//! criteria](frozen_digest), and no page quotes a table with another digest. A digest of the whole manifest would
+//! demand a new run after every rewording.
+//!
+//! The table stores measurements, which are judged again whenever the paper is loaded. `maintenance/confirm.rs` writes
+//! it, and `docs/methodology.md` explains how it enters the answer.
 
 use std::path::{Path, PathBuf};
 

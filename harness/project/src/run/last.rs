@@ -1,4 +1,11 @@
 //! Detects a run that would change nothing.
+//!
+//! Even with every cell cached, a run reads the cache, judges the claims and renders the pages. If it would only write
+//! the same files again, the program prints the saved output of the last run instead.
+//!
+//! That is correct only while the lists below have everything that a run reads or writes, so a new input of a page must
+//! be added here. Files are compared by their contents, because a quick edit can keep a file's size and time. A run
+//! that had a problem is not saved, and neither is one whose inputs changed while it ran.
 
 use std::fs;
 use std::path::PathBuf;

@@ -2,6 +2,15 @@
 //!
 //! It is a directory with `segments/NNNNNN.log` and `snapshots/`. Opening the store indexes all
 //! segments. Nothing is created until the first write.
+//!
+//! A run can have millions of cells, can be killed at any moment, and may share the store with other
+//! processes on a network file system. One file per cell would be too slow there, and a database
+//! would make all writers wait for one lock. Instead, each process appends only to its own segment.
+//!
+//! A record is never changed in place, and is used only if its checksum is right. A crash or a damaged
+//! range therefore costs only the affected cells, which run again. The index is rebuilt from the
+//! segments, so it cannot be out of date on disk. `record.rs` has the format, and `docs/cache.md` says
+//! what a key covers.
 
 mod clean;
 mod index;

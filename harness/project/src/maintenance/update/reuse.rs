@@ -1,4 +1,13 @@
 //! Finds the parts of a committed report that still hold under a changed manifest.
+//!
+//! A full-size run can take hours, and a clone has its report but not its cached cells. A report holds only reduced
+//! numbers, from which no other number can be computed. The unit of reuse is therefore a part: one series of
+//! measurements, one figure or one table. A part that cannot be kept needs all of its cells again.
+//!
+//! The updated report must equal that of a whole run. Parts are matched by their reduction and their cells, because a
+//! name can stay while its test changes, and the reverse. Every manifest key that changes a part's numbers must
+//! therefore enter [`ReportPart::reduction`]. Changes of the code are not visible here, so the caller names the
+//! experiments that they affect. See "Keep the reports current" in `CONTRIBUTING.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

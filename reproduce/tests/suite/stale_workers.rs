@@ -129,3 +129,24 @@ fn a_changed_unlisted_file_counts_in_every_command() {
         "{errors}"
     );
 }
+
+#[test]
+#[ignore = "needs Linux and Python"]
+fn the_files_of_later_cells_are_recorded_too() {
+    let folder = paper("float(open(f'fold-{start}').read())");
+    let names = ["fold-1", "fold-2", "fold-1000"];
+    for name in names {
+        folder.write(name, "0.5");
+    }
+    run(&folder, "", &["--jobs", "1"]);
+
+    for name in names {
+        folder.write(name, "0.25");
+        let (code, _, errors) = folder.run(&["check", "--store", "../empty"]);
+        assert!(
+            code == Some(1) && errors.contains(&format!("`{name}` changed")),
+            "{errors}"
+        );
+        folder.write(name, "0.5");
+    }
+}

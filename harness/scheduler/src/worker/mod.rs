@@ -13,6 +13,7 @@ mod unlisted;
 #[cfg_attr(not(target_os = "linux"), path = "no_watch.rs")]
 mod watch;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
@@ -169,6 +170,12 @@ impl Program {
         }
     }
 
+    /// Returns the files outside `sources` that the cells of the latest run have read, unless they were cached.
+    #[doc(hidden)]
+    pub fn recent_unlisted_names(&self) -> BTreeSet<String> {
+        self.unlisted.recent_names()
+    }
+
     /// Names the files outside `sources` that the cells in the folder `store` read, if they have changed since.
     pub(crate) fn changed_unlisted(&self, store: &Path) -> Option<String> {
         let (sources, _) = self.sources.as_ref().ok()?;
@@ -298,7 +305,7 @@ impl Program {
         if let Some(watch) = watch
             && let Ok((sources, _)) = &self.sources
         {
-            self.unlisted.note(watch, &self.folder, sources);
+            self.unlisted.note(watch.end(), &self.folder, sources);
         }
 
         match answer {
@@ -310,7 +317,7 @@ impl Program {
         }
     }
 
-    /// Starts to watch which files the worker reads, if this is the first cell of its kind.
+    /// Watches which files the worker reads. Returns the cell's own watch, if it is the first of its kind.
     fn watch_files(&self, cell: &Cell, point: &Point<'_>, datasets: &Path) -> Option<Watch> {
         // Each method or dataset may have files of its own.
         let mut kind = point.experiment.runs.clone();
@@ -359,6 +366,7 @@ impl Program {
         let Ok((sources, _)) = &self.sources else {
             return Vec::new();
         };
+        self.unlisted.note_later_cells(&self.folder, sources);
         let read = self.unlisted.keep(store, self.slug, sources);
         let written = self.unlisted.written(self.slug);
         read.into_iter().chain(written).collect()

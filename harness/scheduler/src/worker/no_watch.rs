@@ -12,6 +12,10 @@ impl Watch {
         None
     }
 
+    pub(super) const fn poll(&mut self) {
+        match *self {}
+    }
+
     pub(super) const fn end(self) -> [BTreeSet<PathBuf>; 2] {
         match self {}
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use harness_core::diagnostics::listed;
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,10 @@ use crate::store::Store;
 const MAX_HASHED_BYTES: u64 = 1 << 26;
 /// The maximum number of file names in a warning.
 const MAX_NAMES: usize = 5;
+/// The extensions of files that a user is likely to open during a long run. A watch cannot tell who reads a file.
+const DOCUMENTS: [&str; 10] = [
+    "err", "html", "ipynb", "log", "md", "out", "pdf", "png", "svg", "tex",
+];
 
 /// The unlisted files that a worker has accessed.
 #[derive(Debug, Default)]
@@ -26,59 +30,104 @@ pub(super) struct Unlisted {
     begun: Mutex<BTreeSet<String>>,
     /// Digests of the files by name.
     files: Mutex<BTreeMap<String, String>>,
+    /// The names of the files that [`Self::keep`] has stored.
+    recent: Mutex<BTreeSet<String>>,
+    /// The watch of all cells that are not the first of their kind.
+    later_cells: Mutex<Option<Watch>>,
+    /// The files that first cells have written, and that later ones may read back.
+    outputs: Mutex<BTreeSet<PathBuf>>,
     /// Sources that were written.
     written: Mutex<BTreeSet<String>>,
 }
 
 impl Unlisted {
-    /// Watches the worker's folder during the first cell of a kind, when the worker loads code and data. Watching for
-    /// longer would also catch the user's own reads.
+    /// Prepares for a cell. The first cell of a kind loads code and data, and gets a watch of its own, so that its files
+    /// are digested before the user can edit them. Ending a watch takes milliseconds, so all other cells share one.
     pub(super) fn watch(
         &self,
         kind: String,
         folder: &Path,
         is_excluded: impl Fn(&Path) -> bool,
     ) -> Option<Watch> {
-        let mut begun = self.begun.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = begun.insert(kind);
-        drop(begun);
-        if is_first {
-            Watch::start(folder, is_excluded)
-        } else {
-            None
+        if lock(&self.begun).insert(kind) {
+            return Watch::start(folder, is_excluded);
         }
+
+        match &mut *lock(&self.later_cells) {
+            Some(watch) => watch.poll(),
+            unstarted => *unstarted = Watch::start(folder, is_excluded),
+        }
+        None
+    }
+
+    /// Records the files that only later cells have read, such as those of the other folds.
+    pub(super) fn note_later_cells(&self, folder: &Path, sources: &Sources) {
+        let Some(watch) = lock(&self.later_cells).take() else {
+            return;
+        };
+
+        let has_extension =
+            |path: &Path, extension: &str| path.extension() == Some(extension.as_ref());
+        let mut documents = DOCUMENTS.to_vec();
+        // Such files are data if a first cell has read one.
+        for name in lock(&self.files).keys() {
+            documents.retain(|extension| !has_extension(name.as_ref(), extension));
+        }
+
+        let [mut read, _] = watch.end();
+        let outputs = std::mem::take(&mut *lock(&self.outputs));
+        read.retain(|path| {
+            !outputs.contains(path)
+                && !documents
+                    .iter()
+                    .any(|extension| has_extension(path, extension))
+        });
+        self.note([read, BTreeSet::new()], folder, sources);
+    }
+
+    /// Returns the names of the unlisted files that cells have read since the last [`Self::reset`].
+    pub(super) fn recent_names(&self) -> BTreeSet<String> {
+        lock(&self.recent).clone()
     }
 
     /// Forgets the cells that have run.
     pub(super) fn reset(&self) {
-        for names in [&self.begun, &self.written] {
-            names.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        for names in [&self.begun, &self.recent, &self.written] {
+            lock(names).clear();
         }
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
-        files.clear();
+        lock(&self.files).clear();
+        lock(&self.outputs).clear();
+        *lock(&self.later_cells) = None;
     }
 
     /// Records the files that were read outside `sources`, and the sources that were written.
-    pub(super) fn note(&self, watch: Watch, folder: &Path, sources: &Sources) {
+    pub(super) fn note(
+        &self,
+        [mut read, mut written]: [BTreeSet<PathBuf>; 2],
+        folder: &Path,
+        sources: &Sources,
+    ) {
         let folder = folder.canonicalize().unwrap_or_default();
         let name = |path: &Path| {
             let name = path.strip_prefix(&folder).unwrap_or(path);
             name.display().to_string()
         };
 
-        let [mut read, mut written] = watch.end();
+        lock(&self.outputs).extend(written.iter().cloned());
         read.retain(|path| !sources.contains(path) && *path != folder.join("paper.toml"));
         written.retain(|path| sources.contains(path));
 
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
-        files.extend(read.iter().map(|path| (name(path), digest(path))));
-        let mut names = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = lock(&self.files);
+        for path in &read {
+            files.entry(name(path)).or_insert_with(|| digest(path));
+        }
+        let mut names = lock(&self.written);
         names.extend(written.iter().map(|path| name(path)));
     }
 
     /// Returns a warning that names the sources that were written.
     pub(super) fn written(&self, slug: &str) -> Option<String> {
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut written = lock(&self.written);
         let names = name_list(std::mem::take(&mut *written).iter())?;
         Some(format!(
             "{slug}: files listed in `sources` were written while the worker ran: {names}; every such write invalidates the cached results"
@@ -87,9 +136,10 @@ impl Unlisted {
 
     /// Records the unlisted files in the store, and returns a warning that names them.
     pub(super) fn keep(&self, store: &Store, slug: &str, sources: &Sources) -> Option<String> {
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = lock(&self.files);
         let files = std::mem::take(&mut *files);
         let names = name_list(files.keys())?;
+        lock(&self.recent).extend(files.keys().cloned());
 
         let store = store.directory();
         Record::open(store, slug, sources).add(store, slug, files);
@@ -97,6 +147,10 @@ impl Unlisted {
             "{slug}: files not listed in `sources` were read while the worker ran: {names}; editing them may leave stale results in the cache, so add those that results depend on"
         ))
     }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns the names of the unlisted files that cached cells have read.

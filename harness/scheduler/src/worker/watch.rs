@@ -16,6 +16,15 @@ pub(super) struct Watch {
     inotify: std::os::fd::OwnedFd,
     /// The watched folders, by watch descriptor.
     folders: BTreeMap<i32, PathBuf>,
+    accesses: BTreeSet<Access>,
+}
+
+/// An access to a file in the folder with this watch descriptor.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Access {
+    descriptor: i32,
+    name: String,
+    is_write: bool,
 }
 
 impl Watch {
@@ -42,27 +51,44 @@ impl Watch {
             pending.extend(subfolders);
             folders.insert(descriptor, folder);
         }
-        Some(Self { inotify, folders })
+        Some(Self {
+            inotify,
+            folders,
+            accesses: BTreeSet::new(),
+        })
     }
 
-    /// Returns the canonical paths of the files that were read, and of those that were written.
-    pub(super) fn end(self) -> [BTreeSet<PathBuf>; 2] {
+    /// Takes the events from the kernel, whose queue has a limited length.
+    pub(super) fn poll(&mut self) {
         use rustix::fs::inotify::{ReadFlags, Reader};
 
         let mut buffer = [std::mem::MaybeUninit::uninit(); 4096];
         let mut events = Reader::new(&self.inotify, &mut buffer);
+        while let Ok(event) = events.next() {
+            if let Some(name) = event.file_name() {
+                self.accesses.insert(Access {
+                    descriptor: event.wd(),
+                    name: name.to_string_lossy().into_owned(),
+                    is_write: !event.events().contains(ReadFlags::OPEN),
+                });
+            }
+        }
+    }
+
+    /// Returns the canonical paths of the files that were read, and of those that were written.
+    pub(super) fn end(mut self) -> [BTreeSet<PathBuf>; 2] {
+        self.poll();
 
         let mut opened = BTreeSet::new();
         let mut written = BTreeSet::new();
-        while let Ok(event) = events.next() {
-            let (Some(folder), Some(name)) = (self.folders.get(&event.wd()), event.file_name())
-            else {
+        for access in &self.accesses {
+            let Some(folder) = self.folders.get(&access.descriptor) else {
                 continue;
             };
-            let Some(path) = source(folder, &name.to_string_lossy()) else {
+            let Some(path) = source(folder, &access.name) else {
                 continue;
             };
-            if event.events().contains(ReadFlags::OPEN) {
+            if !access.is_write {
                 opened.insert(path);
             } else if !folder.ends_with(CACHE) {
                 written.insert(path);

@@ -42,6 +42,7 @@ pub mod execution;
 mod explain;
 mod maintenance;
 pub mod own_data;
+mod privacy;
 mod project;
 pub mod race;
 mod reports;

@@ -172,7 +172,7 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Look up the cached results of a run on the user's data.
     ("project", "explain staleness/warnings"),
     // Ask which files and variables a script has read.
-    ("project", "staleness/cached_runs staleness/files"),
+    ("project", "staleness/cached_runs staleness/recording"),
     // Collect, store and compare their tables.
     ("report", "collect results files differences"),
     // Choose their front page and figures.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_engine::{Datasets, Engine, Meta, Plan};
+use harness_engine::{Datasets, Engine, Job, Meta, Plan};
 
 use crate::project::Project;
 use crate::text::count;
@@ -20,8 +20,33 @@ pub(crate) fn absent(datasets: &Datasets, name: &str) -> Option<Meta> {
 
 /// Warns if cells of a plan will be skipped, and names the command that fetches their datasets.
 pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
-    let needed: BTreeSet<&str> = plan
-        .misses()
+    if let Some(missing) = find(project, engine, plan, &Vec::from_iter(plan.misses())) {
+        project.warn(&format!(
+            "{} will be skipped, because data is missing; {}",
+            count(missing.cells, "cell"),
+            missing.remedy
+        ));
+    }
+}
+
+/// The cells that cannot run without further datasets.
+#[derive(Clone, Debug)]
+pub(crate) struct MissingData {
+    cells: usize,
+    pub(crate) experiments: BTreeSet<String>,
+    /// Says how to get the datasets.
+    pub(crate) remedy: String,
+}
+
+/// Returns what some jobs of a plan lack; `None` if they can all run.
+pub(crate) fn find(
+    project: &Project,
+    engine: &Engine,
+    plan: &Plan<'_>,
+    jobs: &[&Job],
+) -> Option<MissingData> {
+    let needed: BTreeSet<&str> = jobs
+        .iter()
         .flat_map(|job| plan.datasets_of(job))
         .copied()
         .collect();
@@ -30,7 +55,7 @@ pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
         .filter_map(|name| Some((name, absent(engine.datasets(), name)?)))
         .collect();
     if missing.is_empty() {
-        return;
+        return None;
     }
 
     let mut fetched = Vec::new();
@@ -51,14 +76,14 @@ pub(crate) fn warn(project: &Project, engine: &Engine, plan: &Plan<'_>) {
         ));
     }
 
-    let skipped = plan.misses().filter(|job| {
+    let skipped = jobs.iter().filter(|job| {
         plan.datasets_of(job)
             .iter()
             .any(|name| missing.contains_key(name))
     });
-    project.warn(&format!(
-        "{} will be skipped, because data is missing; {}",
-        count(skipped.count(), "cell"),
-        remedies.join("; ")
-    ));
+    Some(MissingData {
+        cells: skipped.clone().count(),
+        experiments: skipped.map(|job| job.cell.experiment.to_string()).collect(),
+        remedy: remedies.join("; "),
+    })
 }

@@ -1,5 +1,7 @@
 //! Validates a project and finds stale reports.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
 use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
@@ -10,7 +12,7 @@ use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_claims, committed_folder};
 use crate::staleness::change::{Change, Unknown};
-use crate::staleness::{Stamp, memo, messages, report_changes};
+use crate::staleness::{Stamp, leaks, memo, messages, report_changes};
 use crate::verify::native::{NATIVE_FILE, Samples};
 
 /// The result of validating a project.
@@ -75,7 +77,6 @@ fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
         memo::forget(project, paper);
         checked.check_manifest(project, paper);
         checked.check_reports(project, paper, stamp)?;
-        checked.check_other_seeds(project, paper)?;
     }
     Ok(checked)
 }
@@ -122,7 +123,7 @@ impl Checked {
         }
     }
 
-    /// Checks that a paper's reports are current and consistent.
+    /// Checks that a paper's reports and stability tables are current and consistent.
     fn check_reports(
         &mut self,
         project: &Project,
@@ -131,30 +132,50 @@ impl Checked {
     ) -> Result<()> {
         let slug = paper.slug();
         let mut are_current = true;
+        let mut are_readable = true;
+        // Reports with the same doubts share one warning.
+        let mut doubts: BTreeMap<Vec<Change>, Vec<Size>> = BTreeMap::new();
         for size in COMMITTED {
             let changes = report_changes(project, paper, size, stamp)?;
             if let Some(problem) = messages::stale(project, slug, size, &changes) {
                 self.problems.push(problem);
                 are_current = false;
-            } else if let Some(doubts) = messages::doubts(project, slug, size, &changes) {
-                if stamp == Stamp::Required && changes.contains(&Change::Unknown(Unknown::Sources))
-                {
-                    self.problems.push(doubts);
-                } else {
-                    self.warnings.push(format!("warning: {doubts}"));
-                }
+            } else if stamp == Stamp::Required
+                && changes.contains(&Change::Unknown(Unknown::Sources))
+            {
+                self.problems
+                    .extend(messages::doubts(project, slug, &[size], &changes));
+            } else {
+                doubts.entry(changes.clone()).or_default().push(size);
+            }
+            if matches!(changes[..], [Change::Damaged(_)]) {
+                are_readable = false;
+                continue;
             }
 
+            self.warn(leaks::warning(project, paper, size));
             self.problems.extend(report_problems(project, paper, size)?);
             self.problems
                 .extend(recorded::problem(project, paper, size));
+        }
+
+        for (changes, sizes) in &doubts {
+            self.warn(messages::doubts(project, slug, sizes, changes));
         }
 
         // A stale report needs a new run, and no explanation.
         if are_current {
             self.problems.extend(contradictions(project, paper));
         }
+        if are_readable {
+            self.check_other_seeds(project, paper)?;
+        }
         Ok(())
+    }
+
+    fn warn(&mut self, message: Option<String>) {
+        self.warnings
+            .extend(message.map(|message| format!("warning: {message}")));
     }
 
     /// Checks that a paper's stability tables and its confirmation belong to its reports.

@@ -19,6 +19,7 @@ use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::measurements;
+use crate::staleness::warnings::warn_of_report;
 
 const SIZE: Size = Size::Paper;
 
@@ -30,13 +31,17 @@ impl Project {
     pub fn confirm(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
+        self.limit_jobs(request.jobs);
 
         let mut has_confirmed = false;
         let mut differing = Vec::new();
         for paper in self.parsed(&request.papers)? {
             let slug = paper.slug();
             match paper.model.annotations().confirmation_seed {
-                Some(seed) => differing.extend(confirm(self, &paper, seed, request.jobs)?),
+                Some(seed) => {
+                    warn_of_report(self, slug, SIZE);
+                    differing.extend(confirm(self, &paper, seed, request.jobs)?);
+                }
                 None if request.papers.is_empty() => continue,
                 None => return without_seed(&self.manifest_name(slug)),
             }

@@ -1,18 +1,16 @@
 //! Takes the experiments that have become `on-request` out of the committed reports, without running anything.
 
-use std::path::Path;
-
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::manifest::{ExperimentSpec, Manifest};
-use harness_report::{Files, Provenance, Report, write_atomically};
+use harness_report::{Provenance, Report, write_atomically};
 
 use super::stability;
 use crate::project::{ParsedPaper, Project, on_request};
 use crate::reports::committed::committed_folder;
-use crate::staleness::record::RecordFile;
-use crate::staleness::{manifest_copy, memo};
+use crate::staleness::memo;
+use crate::staleness::recording::rewrite_report;
 
 /// Removes such experiments from one report and its stability table. The full-size measurements of their claims are
 /// kept under `reports/on-request`. The pages must be rendered afterwards.
@@ -60,7 +58,7 @@ pub(crate) fn take_out(project: &Project, paper: &ParsedPaper, size: Size) -> Re
         seconds.retain(|name, _| !whole.is_on_request(name));
         provenance.write(&folder)?;
     }
-    rewrite_report(&report, &folder)?;
+    rewrite_report(project, &report, &folder)?;
 
     memo::forget(project, paper);
     project.forget(slug);
@@ -82,21 +80,6 @@ fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
         report.tables.remove(&format!("{name}-{}", table.id));
     }
     report.tables.remove(&format!("{name}.suspect"));
-}
-
-/// Replaces a report's data. Its records name that data by a digest, so they are written again too.
-fn rewrite_report(report: &Report, folder: &Path) -> Result<()> {
-    let measured_with = manifest_copy::read(folder);
-    let record_file = RecordFile::read(folder)?;
-
-    report.write_with(folder, &Files::new())?;
-    if let Some(text) = measured_with {
-        manifest_copy::write(folder, &text)?;
-    }
-    if let Some(file) = record_file {
-        file.write(folder)?;
-    }
-    Ok(())
 }
 
 /// Adds measurements to the recorded ones, replacing those of the same claims.

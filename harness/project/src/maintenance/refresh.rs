@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use harness_core::Size;
+use harness_core::{Outcome, Size};
 use harness_engine::Estimate;
-use harness_report::PROVENANCE_FILE;
+use harness_report::{PROVENANCE_FILE, Report};
 
 use crate::error::ErrorKind;
+use crate::execution::missing_data::MissingData;
 use crate::maintenance::smoke::listed;
 use crate::maintenance::stability::operation::render_again;
 use crate::maintenance::update::{self, UpdateRequest};
@@ -18,11 +19,13 @@ use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 use crate::reports::inputs::Inputs;
+use crate::reports::render::render_report;
+use crate::reports::verdicts::{Verdicts, verdicts};
 use crate::request::RunRequest;
 use crate::run::RunPlan;
 use crate::staleness::change::{Change, is_stale};
 use crate::staleness::recording::record_smoke_results;
-use crate::staleness::{Stamp, current, memo, report_changes};
+use crate::staleness::{Stamp, current, leaks, memo, report_changes};
 use crate::text::{approximate_time, count};
 use crate::verify::{Verification, verify_experiment};
 
@@ -34,23 +37,58 @@ impl Project {
         self.require_own("check --fix")?;
         let papers = self.parsed(slugs)?;
 
-        // The quick reports come first, because their numbers decide whether a stability table is outdated.
+        let mut earlier = Vec::new();
         for paper in &papers {
-            memo::forget(self, paper);
-            refresh_quick_report(self, paper)?;
-        }
-
-        let plans = papers
-            .iter()
-            .map(|paper| RefreshPlan::new(self, paper))
-            .collect::<Result<Vec<_>>>()?;
-        announce(self, &plans)?;
-        for plan in &plans {
-            plan.execute(self)?;
+            for size in COMMITTED {
+                earlier.push((
+                    paper.slug(),
+                    size,
+                    verdicts(&committed_folder(self, size, paper.slug())),
+                ));
+            }
         }
 
         // The pages quote each other and the stability tables, and judge by the current criteria.
-        render_again(self, slugs)
+        let result = refresh_reports(self, &papers).and_then(|()| render_again(self, slugs));
+        // A failure may come after some reports were replaced.
+        for (slug, size, verdicts) in &earlier {
+            warn_of_changed_verdicts(self, slug, *size, verdicts);
+        }
+        result
+    }
+}
+
+fn refresh_reports(project: &Project, papers: &[ParsedPaper]) -> Result<()> {
+    // The quick reports come first, because their numbers decide whether a stability table is outdated.
+    for paper in papers {
+        memo::forget(project, paper);
+        for size in COMMITTED {
+            if leaks::remove(project, paper, size)? {
+                let check_only = false;
+                render_report(project, paper, size, check_only)?;
+            }
+        }
+        refresh_quick_report(project, paper)?;
+    }
+
+    let plans = papers
+        .iter()
+        .map(|paper| RefreshPlan::new(project, paper))
+        .collect::<Result<Vec<_>>>()?;
+    announce(project, &plans)?;
+    plans.iter().try_for_each(|plan| plan.execute(project))
+}
+
+fn warn_of_changed_verdicts(project: &Project, slug: &str, size: Size, earlier: &Verdicts) {
+    for (claim, now) in verdicts(&committed_folder(project, size, slug)) {
+        if let Some(before) = earlier.get(&claim)
+            && *before != now
+        {
+            let [before, now] = [before, &now].map(|verdict| verdict.replace('-', " "));
+            project.warn(&format!(
+                "changed verdict in reports/{size}/{slug}: {claim} was {before}, and is now {now}"
+            ));
+        }
     }
 }
 
@@ -118,16 +156,15 @@ impl<'a> RefreshPlan<'a> {
         names
     }
 
-    /// Returns a description and an estimate of each run.
+    /// Returns a description and an estimate of each run. Fails if one lacks a dataset.
     fn runs(&self, project: &Project) -> Result<Vec<(String, Estimate)>> {
         let slug = self.paper.slug();
         let mut runs = Vec::new();
         if let Rerun::Parts(request) = &self.rerun {
+            let plan = project.plan_update(request)?;
+            self.require_data(project, Size::Paper, plan.missing_data)?;
             let names = listed(&self.affected_experiments());
-            runs.push((
-                format!("{slug}: `{names}` at size full"),
-                project.plan_update(request)?.estimate,
-            ));
+            runs.push((format!("{slug}: `{names}` at size full"), plan.estimate));
         }
 
         for size in COMMITTED {
@@ -135,6 +172,7 @@ impl<'a> RefreshPlan<'a> {
             let is_whole = size == Size::Paper && matches!(self.rerun, Rerun::Whole);
             if is_whole || recorded::problem(project, self.paper, size).is_some() {
                 let plan = project.plan(&RunRequest::new(slug, size))?;
+                self.require_data(project, size, plan.missing_data)?;
                 runs.push((
                     format!("{slug}: all experiments at size {word}"),
                     plan.estimate,
@@ -142,19 +180,47 @@ impl<'a> RefreshPlan<'a> {
             }
 
             let will_change = size == Size::Paper && !matches!(self.rerun, Rerun::Nothing);
-            if let Some((seeds, estimate)) =
-                stability::refresh_cost(project, self.paper, size, will_change)?
-            {
+            if let Some(cost) = stability::refresh_cost(project, self.paper, size, will_change)? {
+                self.require_data(project, size, cost.missing_data)?;
                 runs.push((
                     format!(
                         "{slug}: the claims at size {word} under {}",
-                        count(seeds, "other seed")
+                        count(cost.seeds, "other seed")
                     ),
-                    estimate,
+                    cost.estimate,
                 ));
             }
         }
         Ok(runs)
+    }
+
+    /// Fails if a run would skip cells, unless the existing report has gaps in the same experiments.
+    fn require_data(
+        &self,
+        project: &Project,
+        size: Size,
+        missing: Option<MissingData>,
+    ) -> Result<()> {
+        let slug = self.paper.slug();
+        let Some(mut missing) = missing else {
+            return Ok(());
+        };
+
+        let report = Report::read(&committed_folder(project, size, slug)).unwrap_or_default();
+        for row in &report.cells {
+            if matches!(row.outcome, Outcome::Skipped { .. }) {
+                missing.experiments.remove(&row.experiment);
+            }
+        }
+        if missing.experiments.is_empty() {
+            return Ok(());
+        }
+        bail!(
+            "no long run was started, because {slug} lacks datasets at size {}; {}, and then `{}` again",
+            size.word(),
+            missing.remedy,
+            project.refresh_command(slug)
+        )
     }
 
     fn execute(&self, project: &Project) -> Result<()> {
@@ -191,7 +257,8 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
 
     let has_parts = paper.model.race().is_none() && paper.model.study().is_none();
     let provenance = format!("reports/paper/{slug}/{PROVENANCE_FILE}");
-    if !has_parts || committed_text(&project.root, &provenance).is_none() {
+    let is_damaged = matches!(changes, [Change::Damaged(_)]);
+    if !has_parts || is_damaged || committed_text(&project.root, &provenance).is_none() {
         return Ok(Rerun::Whole);
     }
 

@@ -23,6 +23,7 @@ use crate::error::usage_error;
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
 use crate::maintenance::smoke::has_result;
+use crate::privacy::redaction::redact;
 use crate::project::layout::COMMITTED;
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
@@ -108,9 +109,13 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
         {
             let runs = execution.tables.remove(parsed.slug()).unwrap_or_default();
             require_complete(project, parsed.slug(), size, &runs)?;
-            table
-                .seeds
-                .push(claims::measure(manifest, parsed.paper.checks, size, &runs));
+
+            let mut report = Report {
+                measurements: claims::measure(manifest, parsed.paper.checks, size, &runs),
+                ..Report::default()
+            };
+            redact(project, &parsed.model, &folder(project, size), &mut report);
+            table.seeds.push(report.measurements);
         }
     }
 
@@ -316,14 +321,21 @@ pub(crate) fn table_state(
     )))
 }
 
-/// Returns the number of seeds and the time that [`refresh`] needs; `None` if it runs nothing. `will_change` says that
+/// The runs that measure a stability table again.
+pub(super) struct RefreshCost {
+    pub(super) seeds: usize,
+    pub(super) estimate: Estimate,
+    pub(super) missing_data: Option<missing_data::MissingData>,
+}
+
+/// Returns the runs that [`refresh`] needs; `None` if it runs nothing. `will_change` says that
 /// the report is about to be replaced.
 pub(super) fn refresh_cost(
     project: &Project,
     paper: &ParsedPaper,
     size: Size,
     will_change: bool,
-) -> Result<Option<(usize, Estimate)>> {
+) -> Result<Option<RefreshCost>> {
     if !will_change && !matches!(table_state(project, paper, size)?, TableState::OutOfDate(_)) {
         return Ok(None);
     }
@@ -347,7 +359,13 @@ pub(super) fn refresh_cost(
     let mut estimate = plan.estimate(1);
     estimate.cpu = one_seed * seeds as u32;
     estimate.wall = estimate.cpu / threads(None) as u32;
-    Ok(Some((seeds, estimate)))
+    // No cell of another seed is cached.
+    let missing_data = missing_data::find(project, &engine, &plan, &Vec::from_iter(plan.jobs()));
+    Ok(Some(RefreshCost {
+        seeds,
+        estimate,
+        missing_data,
+    }))
 }
 
 /// Measures an outdated table again, or converts the digest of a current one to the newest format.

@@ -1,7 +1,9 @@
 //! The one place that calls Git.
 
-use std::io::{self, Read};
-use std::path::{Component, Path};
+use std::ffi::OsStr;
+use std::io::{self, Read, Seek as _, Write as _};
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
@@ -49,8 +51,16 @@ const SETTINGS: [&str; 11] = [
 /// Runs Git in `root` with space-separated `arguments`, then `verbatim`. Returns `None` outside a repository, and
 /// if Git answers "no" by exit code 1. Any other failure is an error with Git's own message.
 fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8>>> {
-    let real = root.canonicalize().unwrap_or_default();
-    if !real.ancestors().any(|folder| folder.join(".git").exists()) {
+    call_with_input(root, arguments, verbatim, Stdio::null())
+}
+
+fn call_with_input(
+    root: &Path,
+    arguments: &str,
+    verbatim: &[impl AsRef<OsStr>],
+    input: Stdio,
+) -> Result<Option<Vec<u8>>> {
+    if top(&root.canonicalize().unwrap_or_default()).is_none() {
         return Ok(None);
     }
 
@@ -66,7 +76,7 @@ fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8
         .args(arguments.split(' '))
         .args(verbatim);
 
-    match output_with_timeout(&mut command, TIMEOUT) {
+    match wait_for_output(command.stdin(input), TIMEOUT) {
         Ok(output) if output.status.success() => Ok(Some(output.stdout)),
         Ok(output) if output.status.code() == Some(1) && output.stderr.is_empty() => Ok(None),
         Ok(output) => {
@@ -84,6 +94,50 @@ fn call(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<Vec<u8
 pub(crate) fn text(root: &Path, arguments: &str, verbatim: &[&str]) -> Result<Option<String>> {
     let output = call(root, arguments, verbatim)?;
     Ok(output.map(|bytes| String::from_utf8_lossy(&bytes).trim().to_owned()))
+}
+
+/// Returns the top of the innermost repository that holds a canonical path, without starting Git.
+pub(crate) fn top(path: &Path) -> Option<&Path> {
+    path.ancestors().find(|folder| folder.join(".git").exists())
+}
+
+/// Runs a command such as `ls-files` on some literal paths, or on all, and returns the paths that it lists.
+pub(crate) fn list(root: &Path, command: &str, paths: &[&Path]) -> Result<Vec<PathBuf>> {
+    let arguments = format!("--literal-pathspecs {command} -z --");
+    match call_with_input(root, &arguments, paths, Stdio::null())? {
+        Some(output) => Ok(split_paths(&output)),
+        None => usage_error("git failed without a message"),
+    }
+}
+
+/// Returns the relative paths that match one of Git's ignore rules. They need not exist.
+pub(crate) fn check_ignore(root: &Path, paths: &[&Path]) -> Result<Vec<PathBuf>> {
+    if paths.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut input = tempfile::tempfile().context("cannot create a temporary file for git")?;
+    for path in paths {
+        // Without the prefix, a leading colon would have a special meaning.
+        input.write_all(&[b"./", path.as_os_str().as_bytes(), b"\0"].concat())?;
+    }
+    input.rewind()?;
+
+    let output = call_with_input(
+        root,
+        "check-ignore --no-index -z",
+        &["--stdin"],
+        input.into(),
+    )?;
+    Ok(split_paths(&output.unwrap_or_default()))
+}
+
+fn split_paths(output: &[u8]) -> Vec<PathBuf> {
+    output
+        .split(|byte| *byte == 0)
+        .filter(|name| !name.is_empty())
+        .map(|name| OsStr::from_bytes(name).into())
+        .collect()
 }
 
 /// Returns the commit that a revision names, if there is one.
@@ -129,6 +183,10 @@ pub(crate) fn export(
 
 /// Returns a command's output. Kills it on timeout.
 pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> io::Result<Output> {
+    wait_for_output(command.stdin(Stdio::null()), timeout)
+}
+
+fn wait_for_output(command: &mut Command, timeout: Duration) -> io::Result<Output> {
     fn read(pipe: Option<impl Read + Send + 'static>) -> io::Result<Receiver<io::Result<Vec<u8>>>> {
         let (sender, receiver) = mpsc::channel();
         thread::Builder::new().spawn(move || {
@@ -140,7 +198,6 @@ pub(super) fn output_with_timeout(command: &mut Command, timeout: Duration) -> i
         Ok(receiver)
     }
 
-    command.stdin(Stdio::null());
     let mut child = kit_process::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()))?;
     let mut polls = 0..timeout.as_millis() / POLL.as_millis();
     let [stdout, stderr] = [read(child.stdout.take()), read(child.stderr.take())].map(|reader| {

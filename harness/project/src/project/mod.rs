@@ -24,7 +24,7 @@ pub(crate) mod writable;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use anyhow::{Context as _, Result};
@@ -64,6 +64,8 @@ pub struct Project {
     pub(crate) judged_seeds: Mutex<SeedCache>,
     /// The changes since each full-size report, by slug.
     pub(crate) full_size_changes: Mutex<BTreeMap<String, Vec<Change>>>,
+    /// The `jobs` of the latest request. Any page may ask whether a report is current, and so start smoke cells.
+    job_limit: Mutex<Option<u32>>,
 }
 
 /// A paper and its validated manifest.
@@ -137,6 +139,7 @@ impl Project {
             texts: Mutex::default(),
             judged_seeds: Mutex::default(),
             full_size_changes: Mutex::default(),
+            job_limit: Mutex::default(),
         })
     }
 
@@ -211,6 +214,17 @@ impl Project {
         // The notes say how a file was interpreted, which a quiet caller must also see.
         let new = || FileScope::new(move |note| observer.warning(note));
         FileScope::current().unwrap_or_else(new).enter()
+    }
+
+    /// Applies a request's number of jobs to all smoke cells, until the next request.
+    pub(crate) fn limit_jobs(&self, jobs: Option<u32>) {
+        *self.job_limit() = jobs;
+    }
+
+    pub(crate) fn job_limit(&self) -> MutexGuard<'_, Option<u32>> {
+        self.job_limit
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn notice(&self, message: &str) {

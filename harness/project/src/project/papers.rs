@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use harness_core::manifest::{Model, Worker, declares_race, extends, join_files, study, worker};
+use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
 use harness_core::{Paper, user_file};
 use harness_engine::source::Sources;
 use harness_engine::{Program, Store};
@@ -124,17 +124,11 @@ impl Papers {
     }
 
     /// Returns the names of the files in a program's folder that its manifest lists as sources.
-    pub(crate) fn source_names(&self, folder: &Path, model: &Model<'_>) -> Vec<String> {
-        let mut worker = model.worker.clone().unwrap_or_default();
-        // A file in a script's command may be its output.
-        if model.study().is_some() {
-            worker.command.clear();
-        }
-
+    pub(crate) fn source_names(&self, folder: &Path, worker: &Worker) -> Vec<String> {
         // A script's folder may lie above the root, so both paths must be canonical.
         let root = self.root.canonicalize().unwrap_or_default();
         let folder = folder.canonicalize().unwrap_or_default();
-        Sources::names(&folder, &worker, &|path| {
+        Sources::names(&folder, worker, &|path| {
             path == root || is_output(&root, path)
         })
     }

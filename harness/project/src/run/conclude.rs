@@ -301,7 +301,7 @@ fn record_full_size(
     recorded::stamp(project, slug, Size::Paper)?;
     provenance.write(folder)?;
 
-    let mut digests = SmokeDigests::compute(project, &paper, destination.request.jobs)?;
+    let mut digests = SmokeDigests::compute(project, &paper)?;
     // Results that were adopted from another build are no rerun, so they replace no digest that differs.
     if destination.mixed.contains(&paper.slug()) {
         let committed = SmokeDigests::read(folder)?;

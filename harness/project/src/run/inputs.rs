@@ -9,6 +9,7 @@ use harness_engine::Work;
 use harness_report::is_same_file;
 
 use super::destination::Destination;
+use crate::privacy::redaction::redact_inputs;
 use crate::project::layout::COMMITTED;
 use crate::project::{Project, edits};
 use crate::reports::inputs::{Inputs, options, with_digest};
@@ -47,8 +48,9 @@ pub(super) fn record_inputs(
             .extend(runs.runs().iter().map(|run| run.cell.clone()));
     }
 
-    let inputs = collect(project, request, &work)?;
+    let mut inputs = collect(project, request, &work)?;
     if request.is_variant() {
+        redact_inputs(project, slug, folder, &mut inputs.tracked);
         variant::edited::add_to_page(project, slug, request, &inputs, folder)?;
         return inputs.write(folder, folder);
     }

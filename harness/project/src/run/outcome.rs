@@ -6,12 +6,14 @@ use std::path::PathBuf;
 use harness_core::claims::{Claim, Conclusion, Part, Verdict};
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{Cell, Paper, RunTable, Size, grid};
-use harness_engine::{Estimate, LastRun, Summary};
+use harness_engine::{Engine, Estimate, LastRun, Plan, Summary};
 use harness_report::{
     JudgedClaim, Report, Results, StatementRow, SweepTable, cells_frame, values_frame,
 };
 use polars::prelude::DataFrame;
 
+use crate::execution::missing_data::{self, MissingData};
+use crate::project::Project;
 use crate::reports::changes::Changes;
 use crate::reports::verdicts::Verdicts;
 use crate::request::RunRequest;
@@ -29,6 +31,8 @@ pub struct RunPlan {
     /// The number of cells that start a study's script, for each reason.
     #[doc(hidden)]
     pub reasons: BTreeMap<String, usize>,
+    /// The cells that would be skipped.
+    pub(crate) missing_data: Option<MissingData>,
 }
 
 /// The results of a run whose reports have been written.
@@ -196,7 +200,7 @@ impl PaperRun {
 }
 
 impl RunPlan {
-    pub(crate) fn new(plan: &harness_engine::Plan<'_>, jobs: usize) -> Self {
+    pub(crate) fn new(project: &Project, engine: &Engine, plan: &Plan<'_>, jobs: usize) -> Self {
         let cells = plan.jobs().iter();
         Self {
             cells: cells
@@ -205,6 +209,7 @@ impl RunPlan {
             jobs,
             reasons: plan.reasons().clone(),
             estimate: plan.estimate(jobs),
+            missing_data: missing_data::find(project, engine, plan, &Vec::from_iter(plan.misses())),
         }
     }
 }

@@ -37,6 +37,7 @@ pub(super) struct RequestRunner<'a> {
 impl<'a> RequestRunner<'a> {
     /// Opens the store and selects the cells, in parallel.
     pub(super) fn open(project: &'a Project, request: &'a RunRequest) -> Result<(Self, Selection)> {
+        project.limit_jobs(request.jobs);
         project.warn_of_ignored_manifest(&request.papers);
         let (opened, selection) = join(
             || open_engine(project, request),
@@ -167,7 +168,12 @@ impl<'a> RequestRunner<'a> {
         let checks_hits = !self.request.allow_mixed && !self.request.trust_cache;
         plan.look_up_saved_runs(checks_hits);
         missing_data::warn(self.project, &self.engine, &plan);
-        Ok(RunPlan::new(&plan, threads(self.request.jobs)))
+        Ok(RunPlan::new(
+            self.project,
+            &self.engine,
+            &plan,
+            threads(self.request.jobs),
+        ))
     }
 
     /// Frees the store's memory, which large reports need. Returns the segment that this run wrote.

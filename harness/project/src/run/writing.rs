@@ -3,18 +3,21 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use harness_core::diagnostics::listed;
 use harness_core::manifest::{Model, Study};
 use harness_core::{RunTable, Size};
 use harness_engine::{Execution, join};
 use harness_report::{
-    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, write_parquet,
+    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, code, write_parquet,
 };
 
 use super::destination::Destination;
 use super::outcome::Reference;
+use crate::privacy::redaction::redact;
 use crate::reports::committed::{committed_origin, context, methodology_link};
 use crate::reports::full_size::with_full_size;
 use crate::request::selection::Selected;
+use crate::staleness::messages::MAX_NAMES;
 use crate::study::script::write_runs;
 use crate::variant;
 use crate::verify::native;
@@ -91,6 +94,14 @@ impl ReportWriter<'_> {
             runs,
             &context,
         );
+        let private = redact(destination.project, model, folder, &mut results.report).names;
+        if !private.is_empty() {
+            let names = listed(private.iter().map(|name| code(name)), MAX_NAMES, ", ");
+            destination.project.notice(&format!(
+                "the report's notes and errors omit these private paths: {names}"
+            ));
+            results = Results::judge(model, results.size, results.report, &context);
+        }
         destination.keep_named(paper.slug, &results)?;
 
         // With native arithmetic, an equivalent report from another processor keeps its numbers.

@@ -1,59 +1,155 @@
 //! Finds the changes that only a report's runs can show, such as an edit of the code that evaluates claims, or of a
-//! file outside a script's folder. No cell and no script starts.
+//! file that Git ignores. No cell and no script starts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use harness_core::manifest::Study;
 use harness_core::{Cell, RunTable, Size};
-use harness_engine::{Component, Engine, Plan, Reason, Work};
+use harness_engine::{Component, Engine, Plan, Reason, Work, is_code};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
 
-use super::change::Change;
+use super::change::{Change, Unknown, is_stale};
 use super::compare::differing_values;
-use super::record::RecordFile;
+use super::definition::Definition;
+use super::files::ProgramFiles;
+use super::local::LocalRecord;
+use super::record::{FileDigests, Record, RecordFile};
 use crate::execution::{read, with_saved_runs};
 use crate::maintenance::smoke::has_result;
+use crate::privacy::redaction::remove_texts;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, reported_work};
 use crate::reports::inputs::{Inputs, tables_folder};
-use crate::study::script::{has_only_other_variables, is_variable, tracked_inputs};
+use crate::study::script::{
+    has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
+};
 
-/// Compares a paper's own report with its runs; `None` unless it is a table's, or a run with this cache wrote it.
-pub(super) fn of_report(
+/// Adds what the runs show to the `changes` of a paper's own report, and removes the doubts that they settle.
+pub(super) fn add_changes(
     project: &Project,
     paper: &ParsedPaper,
     size: Size,
     report: &Report,
-) -> Result<Option<Vec<Change>>> {
+    recorded: &Record,
+    changes: &mut Vec<Change>,
+) -> Result<()> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     if paper.model.study().is_some_and(Study::is_imported) {
-        return of_table(project, paper, size, report).map(Some);
+        changes.extend(of_table(project, paper, size, report)?);
+        return Ok(());
     }
-    let Some(inputs) = Inputs::cached(project, &folder) else {
-        return Ok(None);
-    };
 
-    // A stamp is newer than the cached runs.
-    let is_superseded =
+    let inputs = Inputs::cached(project, &folder);
+    if let Some(files) = ProgramFiles::new(project, paper, &folder) {
+        let has_produced = match (&recorded.files, LocalRecord::read(project, &folder)) {
+            (Some(digests), Some(local)) => add_local_changes(local, digests, &files, changes),
+            (Some(digests), None) => inputs
+                .as_ref()
+                .is_some_and(|inputs| has_same_code(project, slug, inputs, digests)),
+            (None, _) => true,
+        };
+        if has_produced
+            && !is_stale(changes)
+            && let Some(inputs) = &inputs
+            && (recorded.definition.is_none() || has_same_keys(paper, inputs))
+            && let Some(from_cells) = of_program(project, paper, size, inputs, report)?
+        {
+            changes.retain(|change| {
+                !matches!(
+                    change,
+                    Change::Unknown(Unknown::Folder(_) | Unknown::PrivateFiles)
+                )
+            });
+            changes.extend(from_cells);
+        }
+    }
+
+    if inputs.is_some()
+        && let Some(tables) = tables_folder(project, &folder)
+        && let Some(runs) = read_runs(&tables, slug, &report.cells)
+    {
+        let mut fresh = measure(paper, size, &runs);
+        if paper.model.worker.is_some() {
+            remove_texts(&mut fresh);
+        }
+        changes.extend(other_numbers(&fresh, report));
+    }
+    changes.sort();
+    Ok(())
+}
+
+/// Compares the files in the cache's record, if that has produced the `recorded` one. Returns whether it has.
+fn add_local_changes(
+    local: LocalRecord,
+    recorded: &FileDigests,
+    files: &ProgramFiles<'_>,
+    changes: &mut Vec<Change>,
+) -> bool {
+    if !local.has_produced(recorded, files) {
+        return false;
+    }
+
+    // This clone had these files, so they were deleted.
+    for change in changes.iter_mut() {
+        if let Change::Unknown(Unknown::AbsentFile(name)) = change {
+            *change = Change::File(std::mem::take(name));
+        }
+    }
+    changes.extend(local.changes(recorded, files));
+    true
+}
+
+/// Returns whether a run had the recorded code. This serves the caches of version 0.8, which have no [`LocalRecord`].
+fn has_same_code(project: &Project, slug: &str, inputs: &Inputs, recorded: &FileDigests) -> bool {
+    // Under other versions, the digest of the sources differs in any case.
+    let has_same_sources =
+        inputs.code == project.source_digest(slug) || inputs.toolchain != project.toolchain(slug);
+    let mut code = recorded.iter().filter(|(name, _)| is_code(name.as_ref()));
+    has_same_sources
+        && code.all(|(name, digest)| {
+            inputs
+                .tracked
+                .get(name)
+                .is_none_or(|tracked| *tracked == short_fingerprint(digest))
+        })
+}
+
+/// Returns whether a run started its program, and read the output, as the manifest does now.
+fn has_same_keys(paper: &ParsedPaper, inputs: &Inputs) -> bool {
+    let keys = |definition: Option<Definition>| definition.map(|definition| definition.keys);
+    inputs.manifest == paper.paper.manifest
+        || keys(Definition::parse(
+            paper.slug(),
+            &inputs.manifest,
+            Size::Quick,
+        )) == keys(Definition::of(&paper.model, Size::Quick))
+}
+
+/// Compares the report of a worker or a script with its cached cells; `None` if they show nothing.
+fn of_program(
+    project: &Project,
+    paper: &ParsedPaper,
+    size: Size,
+    inputs: &Inputs,
+    report: &Report,
+) -> Result<Option<Vec<Change>>> {
+    let engine = project.engine(project.store(), project.datasets())?;
+    let work = reported_work(project, paper, size)?;
+    // If the cells cannot be planned, the next run names the reason.
+    let changes = of_cells(project, engine, work, inputs, &report.cells)
+        .ok()
+        .flatten();
+
+    // A stamp is newer than the cached runs, and may cover their changes.
+    let folder = committed_folder(project, size, paper.slug());
+    let is_stamped =
         Provenance::read(&folder).is_ok_and(|provenance| provenance.verified.is_some());
-    let mut changes = Vec::new();
-    if paper.model.worker.is_some() && !is_superseded {
-        let engine = project.engine(project.store(), project.datasets())?;
-        let work = reported_work(project, paper, size)?;
-        // Cells that cannot be planned show nothing, and the next run names the reason.
-        changes = of_cells(project, engine, work, &inputs, &report.cells)
-            .ok()
-            .flatten()
-            .unwrap_or_default();
+    match changes {
+        Some(changes) if is_stamped && !changes.is_empty() => Ok(None),
+        changes => Ok(changes),
     }
-
-    let tables = tables_folder(project, &folder);
-    if let Some(runs) = tables.and_then(|tables| read_runs(&tables, slug, &report.cells)) {
-        changes.extend(other_numbers(&measure(paper, size, &runs), report));
-    }
-    Ok(Some(changes))
 }
 
 /// Measures a study's table again.

@@ -23,8 +23,10 @@ pub(crate) enum Change {
     Numbers(String),
     /// The cache would repeat some runs, for this reason.
     CachedRuns(String),
-    /// Like [`Self::CachedRuns`], but only environment variables differ.
+    /// Only environment variables or the output of `version` differ, as this text says.
     Environment(String),
+    /// The record or the data cannot be read, for this reason.
+    Damaged(String),
     /// Something could not be compared.
     Unknown(Unknown),
 }
@@ -38,10 +40,12 @@ pub(crate) enum Unknown {
     Files,
     /// No recomputed cell of this experiment is among those that a quick report records.
     Results(String),
-    /// This data file was read, and is now absent.
+    /// This file was read, and this clone lacks it.
     AbsentFile(String),
     /// This folder was listed or shared.
     Folder(String),
+    /// The runs read files that the record omits.
+    PrivateFiles,
     /// A program's sources or versions cannot be read.
     Sources,
 }

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_engine::is_code;
+use harness_report::code;
 
 use super::change::{Change, Unknown};
 use super::definition::Definition;
-use super::record::{FOLDER_DIGEST, FileDigests, Record};
+use super::record::{FOLDER_DIGEST, FileDigests, Record, UNAVAILABLE_DIGEST};
 
 /// Returns the sorted changes from one record to another. A part that `current` leaves out is not compared.
 pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
@@ -20,9 +21,14 @@ pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
         (_, None) => {}
     }
     match (&recorded.files, &current.files) {
-        (Some(before), Some(now)) => changes.extend(file_changes(before, now)),
+        (Some(before), Some(now)) => {
+            changes.extend(file_changes(before, now, current.omits_inputs))
+        }
         (None, Some(_)) => changes.push(Change::Unknown(Unknown::Files)),
         (_, None) => {}
+    }
+    if recorded.omits_inputs {
+        changes.push(Change::Unknown(Unknown::PrivateFiles));
     }
     changes.extend(code_changes(recorded, current));
 
@@ -55,10 +61,19 @@ fn definition_changes(before: &Definition, now: &Definition) -> Vec<Change> {
     changes
 }
 
-fn file_changes(before: &FileDigests, now: &FileDigests) -> impl Iterator<Item = Change> {
-    differing(before, now).map(|name| {
-        // A clone may lack data, but absent code has been deleted.
-        if now.contains_key(&name) || is_code(name.as_ref()) {
+/// Code that `now` lacks has been deleted, unless `now` omits private files.
+fn file_changes(
+    before: &FileDigests,
+    now: &FileDigests,
+    omits_inputs: bool,
+) -> impl Iterator<Item = Change> {
+    differing(before, now).map(move |name| {
+        if now
+            .get(&name)
+            .is_some_and(|digest| digest == UNAVAILABLE_DIGEST)
+        {
+            Change::Unknown(Unknown::AbsentFile(name))
+        } else if now.contains_key(&name) || is_code(name.as_ref()) && !omits_inputs {
             Change::File(name)
         } else if before[&name] == FOLDER_DIGEST {
             Change::Unknown(Unknown::Folder(name))
@@ -90,6 +105,37 @@ fn code_changes(recorded: &Record, current: &Record) -> Vec<Change> {
         }
     }
     changes
+}
+
+/// Removes a change of a program's sources if its files and its command are the same. The digest of the sources also
+/// covers line endings, private files and the output of `version`, all of which may differ between clones.
+pub(crate) fn excuse_environment(recorded: &Record, current: &Record, changes: &mut Vec<Change>) {
+    let has_same_files = recorded.files.is_some()
+        && !changes
+            .iter()
+            .any(|change| matches!(change, Change::File(_)));
+    if !changes.contains(&Change::Sources) || !has_same_files || recorded.command != current.command
+    {
+        return;
+    }
+
+    changes.retain(|change| *change != Change::Sources);
+    if recorded.versions != current.versions {
+        changes.push(Change::Environment(format!(
+            "it was run with {}, and this machine has {}",
+            first_other_line(&recorded.versions, &current.versions),
+            first_other_line(&current.versions, &recorded.versions)
+        )));
+        changes.sort();
+    }
+}
+
+/// Quotes the first line that only `versions` has, because `version` may list hundreds of packages.
+fn first_other_line(versions: &str, others: &str) -> String {
+    versions
+        .lines()
+        .find(|line| others.lines().all(|other| other != *line))
+        .map_or_else(|| "other packages".to_owned(), code)
 }
 
 /// Returns the keys that only one map has, or that have different values.

@@ -4,28 +4,40 @@ use anyhow::Result;
 use harness_core::{RunTable, Size};
 use harness_report::Report;
 
-use super::definition::Definition;
-use super::record::{Record, by_experiment};
-use super::{files, memo};
+use super::definition::{Definition, command_digest};
+use super::files::ProgramFiles;
+use super::memo;
+use super::record::{FileDigests, Record, by_experiment};
 use crate::maintenance::smoke::SmokeDigests;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::expected_cells;
+use crate::reports::committed::{committed_folder, expected_cells};
 
 /// Returns the record that a new run would write, except for its results. It starts no cell and no script.
+///
+/// The private entries of `recorded` are removed first, because each clone may have its own version of those files.
 pub(crate) fn describe(
     project: &Project,
     paper: &ParsedPaper,
     size: Size,
-    recorded: &Record,
+    recorded: &mut Record,
     report: &Report,
 ) -> Record {
     let slug = paper.slug();
     let mut current = Record {
         cells: by_experiment(expected_cells(&paper.model, size, &report.measurements)),
         definition: Definition::of(&paper.model, size),
-        files: files::current(project, paper, recorded.files.as_ref()),
+        command: command_digest(&paper.model),
+        versions: project.toolchain(slug),
         ..Record::default()
     };
+
+    if let Some(files) = ProgramFiles::new(project, paper, &committed_folder(project, size, slug)) {
+        current.files = Some(FileDigests::new());
+        if let Some(digests) = &mut recorded.files {
+            recorded.omits_inputs |= files.remove_private(digests) || files.has_absolute_source();
+            current.files = Some(files.current(digests));
+        }
+    }
 
     let program = project.papers.program(slug);
     if program.is_none_or(|program| program.facts().is_ok()) {

@@ -118,12 +118,9 @@ fn key_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, String> {
 
     // The stamp of a full-size report covers its command.
     if size != Size::Paper
-        && let Some(worker) = &model.worker
+        && let Some(command) = command_digest(model)
     {
-        let command = model
-            .study()
-            .map_or(&worker.command, |study| &study.command);
-        keys.push(("command", digest(command)));
+        keys.push(("command", command));
     }
     if let Some(study) = model.study() {
         keys.extend([
@@ -141,6 +138,16 @@ fn key_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, String> {
     keys.into_iter()
         .map(|(key, digest)| (key.to_owned(), digest))
         .collect()
+}
+
+/// Returns the digest of a worker's or a script's command.
+pub(crate) fn command_digest(model: &Model<'_>) -> Option<String> {
+    let worker = model.worker.as_ref()?;
+    Some(digest(
+        model
+            .study()
+            .map_or(&worker.command, |study| &study.command),
+    ))
 }
 
 fn fields_digest(fields: &[Field]) -> String {

@@ -1,167 +1,300 @@
 //! Digests the files that a worker or a script reads, by their paths from its folder.
 
-use std::fs::{self, File};
-use std::io::Read as _;
-use std::path::{Component, Path, PathBuf};
-use std::time::Instant;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
-use harness_core::manifest::{Study, split_files};
-use harness_engine::{Work, is_code};
+use harness_core::manifest::{Worker, split_files};
+use harness_engine::is_code;
 
-use super::manifest_copy::with_line_feeds;
-use super::record::{FOLDER_DIGEST, FileDigests};
+use super::file_state::{digest, is_edited_since};
+use super::record::{FOLDER_DIGEST, FileDigests, RECORD_FILE, UNAVAILABLE_DIGEST};
+use crate::privacy::{Privacy, PrivateNames};
 use crate::project::{ParsedPaper, Project};
-use crate::study::script::traced_inputs;
 
-/// For a larger file, only the length and this many bytes are hashed, so that a dataset does not slow every command.
-const MAX_HASHED_BYTES: u64 = 256 << 20;
-/// In a text up to this size, line endings do not count, because Git may convert them.
-const MAX_TEXT_BYTES: u64 = 16 << 20;
 /// Replaces the digest of code that was saved during the run, whose results come from the earlier version.
 const EDITED_DIGEST: &str = "edited during the run";
+/// Replaces the current digest of a file that was deleted.
+const DELETED_DIGEST: &str = "deleted";
+/// Starts the one digest of all files that an entry of `sources` matches, if their names are private.
+const GROUP_PREFIX: &str = "files ";
 
-/// Digests the recorded files that still exist, and the listed sources; `None` for Rust code and for a table.
-pub(super) fn current(
-    project: &Project,
-    paper: &ParsedPaper,
-    recorded: Option<&FileDigests>,
-) -> Option<FileDigests> {
-    let folder = program_folder(project, paper)?;
-    let mut names = project.papers.source_names(&folder, &paper.model);
-    names.extend(recorded.into_iter().flat_map(FileDigests::keys).cloned());
-
-    let mut digests = digest_all(project, paper, &folder, names);
-    digests.retain(|_, digest| digest != FOLDER_DIGEST);
-    Some(digests)
+/// The files of the program behind one report.
+pub(super) struct ProgramFiles<'a> {
+    project: &'a Project,
+    paper: &'a ParsedPaper,
+    privacy: Privacy,
+    /// The canonical paths of the manifest's files. They get no digest, so that rewording them changes no record.
+    manifest_files: Vec<PathBuf>,
 }
 
-/// Digests the files that the cached runs of some cells have read, and the listed sources; `None` for Rust code, for a
-/// table, and if the cache has no trace of a script's runs.
-pub(super) fn read_by(
-    project: &Project,
-    paper: &ParsedPaper,
-    work: &Work<'_>,
-) -> Option<FileDigests> {
-    let folder = program_folder(project, paper)?;
-    let mut names = observed_names(project, paper, work)?;
-    names.retain(|name| is_same_in_every_clone(name));
-    if paper.model.study().is_none() {
-        // A worker runs in its own folder, so it may read back a file that it has just written there.
-        names.retain(|name| {
-            is_code(name.as_ref()) || !is_edited_since(&folder.join(name), project.opened)
-        });
-    }
-    names.extend(project.papers.source_names(&folder, &paper.model));
-
-    let mut digests = digest_all(project, paper, &folder, names);
-    for (name, digest) in &mut digests {
-        if is_code(name.as_ref()) && is_edited_since(&folder.join(name), project.opened) {
-            EDITED_DIGEST.clone_into(digest);
-        }
-    }
-    Some(digests)
+/// The digests of the files that some runs have read.
+#[derive(Default)]
+pub(super) struct Snapshot {
+    pub(super) public: FileDigests,
+    pub(super) private: FileDigests,
+    /// Whether `public` lacks an input.
+    pub(super) omits_inputs: bool,
+    /// Git's reason if it has failed.
+    pub(super) failure: Option<String>,
 }
 
-/// Returns the files that a program was seen to read.
-fn observed_names(project: &Project, paper: &ParsedPaper, work: &Work<'_>) -> Option<Vec<String>> {
-    if paper.model.study().is_none() {
-        let program = project.papers.program(paper.slug())?;
-        return Some((**program).as_ref().unlisted_names(&project.store()));
-    }
-
-    let traced = traced_inputs(project, work);
-    if traced.is_empty() {
-        return None;
-    }
-    // `FOLDER/` was listed, and `FOLDER/**` is a path in `shared`.
-    let names = traced
-        .keys()
-        .map(|name| name.trim_end_matches("**").trim_end_matches('/'));
-    Some(names.map(str::to_owned).collect())
-}
-
-/// Returns whether a file was written between `start` and now. A time in the future says nothing.
-fn is_edited_since(path: &Path, start: Instant) -> bool {
-    // Measured first, so that a pause of this thread cannot make the file seem newer.
-    let run_time = start.elapsed();
-    let age = path
-        .metadata()
-        .and_then(|file| file.modified())
-        .ok()
-        .and_then(|time| time.elapsed().ok());
-    age.is_some_and(|age| age < run_time)
-}
-
-fn program_folder(project: &Project, paper: &ParsedPaper) -> Option<PathBuf> {
-    let study = paper.model.study();
-    if paper.model.worker.is_none() || study.is_some_and(Study::is_imported) {
-        return None;
-    }
-
-    let mut folder = project.papers.folder(paper.slug());
-    folder.extend(study.map(|study| &study.folder));
-    Some(folder)
-}
-
-/// Digests the named paths that exist. The manifest is left out, so that rewording it changes no record.
-fn digest_all(
-    project: &Project,
-    paper: &ParsedPaper,
-    folder: &Path,
-    names: Vec<String>,
-) -> FileDigests {
-    let home = project.papers.folder(paper.slug());
-    let manifest_files: Vec<PathBuf> = split_files(paper.paper.manifest)
-        .iter()
-        .filter_map(|(name, _)| home.join(name).canonicalize().ok())
-        .collect();
-
-    let mut digests = FileDigests::new();
-    for name in names {
-        if Path::new(&name).is_relative()
-            && !digests.contains_key(&name)
-            && let Ok(path) = folder.join(&name).canonicalize()
-            && !manifest_files.contains(&path)
-            && let Some(digest) = digest(&path)
-        {
-            digests.insert(name, digest);
-        }
-    }
-    digests
-}
-
-/// Returns whether a path stays inside the program's folder, and avoids the files that tools generate there.
-fn is_same_in_every_clone(name: &str) -> bool {
-    Path::new(name)
-        .components()
-        .all(|component| match component {
-            Component::Normal(part) => ![".git", "__pycache__", "site-packages"]
-                .iter()
-                .any(|generated| part == *generated),
-            other => other == Component::CurDir,
+impl<'a> ProgramFiles<'a> {
+    /// Returns `None` for Rust code and for a table.
+    pub(super) fn new(
+        project: &'a Project,
+        paper: &'a ParsedPaper,
+        report_folder: &Path,
+    ) -> Option<Self> {
+        let privacy = Privacy::new(project, &paper.model, &report_folder.join(RECORD_FILE))?;
+        let home = project.papers.folder(paper.slug());
+        let manifest_files = split_files(paper.paper.manifest)
+            .iter()
+            .filter_map(|(name, _)| home.join(name).canonicalize().ok())
+            .collect();
+        Some(Self {
+            project,
+            paper,
+            privacy,
+            manifest_files,
         })
+    }
+
+    /// Digests the files that runs were seen to read, and the listed sources.
+    pub(super) fn snapshot(&self, mut names: BTreeSet<String>) -> Snapshot {
+        let sources = self.sources();
+        let listed: BTreeSet<&String> = sources.values().flatten().collect();
+        names.extend(listed.iter().copied().cloned());
+        names.retain(|name| !self.privacy.is_generated(name) && !self.is_manifest(name));
+
+        let PrivateNames {
+            names: private,
+            failure,
+        } = self.privacy.private(&names);
+        let mut snapshot = Snapshot {
+            failure,
+            ..Snapshot::default()
+        };
+        for (entry, files) in &sources {
+            if Path::new(entry).is_relative()
+                && files.iter().all(|name| private.contains(name))
+                && let Some(digest) = self.group_digest(files)
+            {
+                snapshot.public.insert(entry.clone(), digest);
+                names.retain(|name| name != entry && !files.contains(name));
+            }
+        }
+
+        for name in names {
+            let is_private = private.contains(&name) || Path::new(&name).is_absolute();
+            // Other data outside the folder may be huge, or an output that the command names, so the cached runs track it.
+            let is_hashed = listed.contains(&name)
+                || !is_outside(&name)
+                || !is_private
+                    && self.privacy.has_repository()
+                    && (is_code(name.as_ref()) || !self.privacy.is_named(&name));
+
+            let digest = if is_hashed {
+                self.digest_after_run(&name)
+            } else {
+                None
+            };
+            snapshot.omits_inputs |= is_private || digest.is_none();
+            let part = if is_private {
+                &mut snapshot.private
+            } else {
+                &mut snapshot.public
+            };
+            part.extend(digest.map(|digest| (name, digest)));
+        }
+        snapshot
+    }
+
+    /// Returns the current state of the recorded files and of new sources, apart from folders.
+    pub(super) fn current(&self, recorded: &FileDigests) -> FileDigests {
+        let mut digests = self.present(recorded);
+
+        let absent: Vec<&String> = recorded
+            .keys()
+            .filter(|name| !digests.contains_key(*name) && recorded[*name] != FOLDER_DIGEST)
+            .collect();
+        for &name in &absent {
+            digests.insert(name.clone(), UNAVAILABLE_DIGEST.to_owned());
+        }
+        for name in self.privacy.deleted(absent) {
+            digests.insert(name.clone(), DELETED_DIGEST.to_owned());
+        }
+        digests
+    }
+
+    /// Digests the recorded files that still exist, and the public sources that the record lacks.
+    pub(super) fn present(&self, recorded: &FileDigests) -> FileDigests {
+        let mut sources = self.sources();
+        sources.retain(|entry, _| {
+            !recorded
+                .get(entry)
+                .is_some_and(|digest| digest.starts_with(GROUP_PREFIX))
+        });
+        let mut added: BTreeSet<String> = sources.into_values().flatten().collect();
+        added.retain(|name| !recorded.contains_key(name) && Path::new(name).is_relative());
+
+        let mut digests = self.digest_again(recorded);
+        let private = self.privacy.private(&added);
+        // If Git fails, any of them may be ignored.
+        if private.failure.is_some() {
+            return digests;
+        }
+
+        for name in added.difference(&private.names) {
+            digests.extend(self.digest_of(name).map(|digest| (name.clone(), digest)));
+        }
+        digests
+    }
+
+    /// Digests the recorded files and groups that still exist.
+    pub(super) fn digest_again(&self, recorded: &FileDigests) -> FileDigests {
+        let mut digests = FileDigests::new();
+        for (name, earlier) in recorded {
+            let digest = if earlier.starts_with(GROUP_PREFIX) {
+                self.group_digest(&self.matches(name))
+            } else {
+                self.digest_of(name)
+            };
+            digests.extend(digest.map(|digest| (name.clone(), digest)));
+        }
+        digests.retain(|_, digest| digest != FOLDER_DIGEST);
+        digests
+    }
+
+    /// Selects the entries that a record should not have: those of an earlier release, and files that are ignored now.
+    /// If Git fails, only generated files are known to be among them.
+    pub(super) fn private_entries(&self, recorded: &FileDigests) -> PrivateNames {
+        let names = recorded
+            .keys()
+            .filter(|name| !recorded[*name].starts_with(GROUP_PREFIX));
+        let mut private = self.privacy.private(names);
+        if private.failure.is_some() {
+            private.names.clear();
+        }
+        private.names.extend(
+            recorded
+                .keys()
+                .filter(|name| self.privacy.is_generated(name))
+                .cloned(),
+        );
+
+        // Git cannot judge a folder that this clone lacks, but the recorded files in it can.
+        let mut folders = BTreeMap::new();
+        for name in recorded
+            .keys()
+            .filter(|name| recorded[*name] != FOLDER_DIGEST)
+        {
+            for folder in Path::new(name).ancestors().skip(1) {
+                *folders.entry(folder).or_insert(true) &= private.names.contains(name);
+            }
+        }
+        for name in recorded.keys() {
+            if folders.get(Path::new(name)) == Some(&true)
+                && !self.exists(name)
+                && !self.privacy.is_named(name)
+            {
+                private.names.insert(name.clone());
+            }
+        }
+        private
+    }
+
+    /// Removes the [`Self::private_entries`], and returns whether there were any.
+    pub(super) fn remove_private(&self, recorded: &mut FileDigests) -> bool {
+        let private = self.private_entries(recorded).names;
+        recorded.retain(|name, _| !private.contains(name));
+        !private.is_empty()
+    }
+
+    /// Returns whether `sources` has an absolute path, which no report records.
+    pub(super) fn has_absolute_source(&self) -> bool {
+        let mut sources = self
+            .paper
+            .model
+            .worker
+            .iter()
+            .flat_map(|worker| &worker.sources);
+        sources.any(|entry| Path::new(entry).is_absolute())
+    }
+
+    pub(super) fn exists(&self, name: &str) -> bool {
+        self.privacy.folder.join(name).exists()
+    }
+
+    /// Returns whether a file was written since the project was opened.
+    pub(super) fn is_edited(&self, name: &str) -> bool {
+        is_edited_since(&self.privacy.folder.join(name), self.project.opened)
+    }
+
+    /// Returns the files of each entry of `sources`, and those in a worker's command.
+    fn sources(&self) -> BTreeMap<String, BTreeSet<String>> {
+        let worker = self.paper.model.worker.clone().unwrap_or_default();
+        let mut sources = BTreeMap::new();
+        // A file in a script's command may be its output.
+        if self.paper.model.study().is_none() {
+            for word in worker.command {
+                if Path::new(&word).is_relative()
+                    && self.privacy.folder.join(&word).is_file()
+                    && !self.privacy.is_generated(&word)
+                {
+                    sources.insert(word.clone(), BTreeSet::from([word]));
+                }
+            }
+        }
+        for entry in worker.sources {
+            let files = self.matches(&entry);
+            sources.insert(entry, files);
+        }
+        sources
+    }
+
+    /// Returns the files that one entry of `sources` matches.
+    fn matches(&self, entry: &str) -> BTreeSet<String> {
+        let worker = Worker {
+            sources: vec![entry.to_owned()],
+            ..Worker::default()
+        };
+        let mut names = self
+            .project
+            .papers
+            .source_names(&self.privacy.folder, &worker);
+        names.retain(|name| !self.privacy.is_generated(name) && !self.is_manifest(name));
+        BTreeSet::from_iter(names)
+    }
+
+    /// Returns one digest of the names and contents of some files; `None` if there are none, or one cannot be read.
+    fn group_digest(&self, names: &BTreeSet<String>) -> Option<String> {
+        let mut hasher = blake3::Hasher::new();
+        for name in names {
+            hasher.update(format!("{name}\0{}\0", self.digest_of(name)?).as_bytes());
+        }
+        (!names.is_empty()).then(|| format!("{GROUP_PREFIX}{}", &hasher.finalize().to_hex()[..32]))
+    }
+
+    fn digest_after_run(&self, name: &str) -> Option<String> {
+        if is_code(name.as_ref()) && self.is_edited(name) {
+            return Some(EDITED_DIGEST.to_owned());
+        }
+        self.digest_of(name)
+    }
+
+    fn digest_of(&self, name: &str) -> Option<String> {
+        digest(&self.privacy.folder.join(name))
+    }
+
+    fn is_manifest(&self, name: &str) -> bool {
+        self.privacy
+            .folder
+            .join(name)
+            .canonicalize()
+            .is_ok_and(|path| self.manifest_files.contains(&path))
+    }
 }
 
-fn digest(path: &Path) -> Option<String> {
-    let metadata = path.metadata().ok()?;
-    if metadata.is_dir() {
-        return Some(FOLDER_DIGEST.to_owned());
-    }
-    // Reading a pipe could block.
-    if !metadata.is_file() {
-        return None;
-    }
-
-    let mut hasher = blake3::Hasher::new();
-    if metadata.len() <= MAX_TEXT_BYTES
-        && let Ok(text) = fs::read_to_string(path)
-    {
-        hasher.update(with_line_feeds(text).as_bytes());
-    } else {
-        hasher.update(&metadata.len().to_le_bytes());
-        hasher
-            .update_reader(File::open(path).ok()?.take(MAX_HASHED_BYTES))
-            .ok()?;
-    }
-    Some(hasher.finalize().to_hex()[..32].to_owned())
+fn is_outside(name: &str) -> bool {
+    Path::new(name).is_absolute() || Path::new(name).starts_with("..")
 }

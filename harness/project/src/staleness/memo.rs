@@ -63,7 +63,7 @@ pub(super) fn smoke_results(
         return Ok(digests.with_tolerance_of(&paper.model));
     }
 
-    let digests = SmokeDigests::compute_for(project, paper, size, finished, None)?;
+    let digests = SmokeDigests::compute_for(project, paper, size, finished)?;
     if has_known_code(project, paper) {
         drop(write_atomically(&path, &serde_json::to_vec(&digests)?));
     }

@@ -10,7 +10,7 @@ use super::change::{Change, Unknown};
 use crate::project::Project;
 
 /// The maximum number of names in one phrase.
-const MAX_NAMES: usize = 5;
+pub(crate) const MAX_NAMES: usize = 5;
 
 impl Project {
     /// Returns the command that regenerates whatever is stale in a paper's reports.
@@ -66,22 +66,28 @@ pub(crate) fn stale(
     ))
 }
 
-/// Says what could not be compared in a report that is not stale; `None` if everything could.
+/// Says what could not be compared in the reports of some sizes, which are not stale; `None` if everything could.
 pub(crate) fn doubts(
     project: &Project,
     slug: &str,
-    size: Size,
+    sizes: &[Size],
     changes: &[Change],
 ) -> Option<String> {
     if changes.is_empty() {
         return None;
     }
 
+    let reports: Vec<String> = sizes
+        .iter()
+        .map(|size| format!("reports/{size}/{slug}"))
+        .collect();
+    let verb = if reports.len() == 1 { "is" } else { "are" };
     let text = format!(
-        "cannot tell whether reports/{size}/{slug} is current: {}",
+        "cannot tell whether {} {verb} current: {}",
+        reports.join(" and "),
         describe(changes)
     );
-    if size == Size::Quick && changes.iter().any(Change::is_gap_in_record) {
+    if sizes.contains(&Size::Quick) && changes.iter().any(Change::is_gap_in_record) {
         return Some(format!(
             "{text}; `{}` runs it and records that",
             project.refresh_command(slug)
@@ -159,7 +165,9 @@ fn phrase(kind: &Change, names: &str) -> String {
         Change::File(_) => format!("{names} changed"),
         Change::Sources => "its sources have changed".to_owned(),
         Change::Numbers(_) => format!("the numbers in {names} have changed"),
-        Change::CachedRuns(cause) | Change::Environment(cause) => cause.clone(),
+        Change::CachedRuns(cause) | Change::Environment(cause) | Change::Damaged(cause) => {
+            cause.clone()
+        }
         Change::Unknown(Unknown::Manifest) => {
             "it does not record its inputs, so edits of its tests or code may go unnoticed"
                 .to_owned()
@@ -169,6 +177,10 @@ fn phrase(kind: &Change, names: &str) -> String {
         Change::Unknown(Unknown::AbsentFile(_)) => format!("{names} could not be found"),
         Change::Unknown(Unknown::Folder(_)) => {
             format!("the files in {names} can be compared only with cached runs")
+        }
+        Change::Unknown(Unknown::PrivateFiles) => {
+            "some inputs are not committed, so they cannot be compared without the cached runs"
+                .to_owned()
         }
         Change::Unknown(Unknown::Sources) => {
             "its sources or the output of `version` could not be read".to_owned()

@@ -1,17 +1,29 @@
 //! Decides whether a report is current.
 //!
-//! A report has a [`Record`] of what produced it, and the same type describes the project as it is now. [`changes`]
-//! compares the two, and the report is stale if one of the changes [makes it so](Change::makes_stale). Runs that can
-//! be read without computing them are one extra source of changes.
+//! Running everything again would answer that exactly, but can take days. Instead, a report has a [`Record`] of what
+//! produced it, and the same type describes the project as it is now. [`changes`] compares the two, and the report is
+//! stale if one of the changes [makes it so](Change::makes_stale). Git's history and modification times cannot replace
+//! the record, because archives and shallow clones lack them. `docs/cache.md#stale-reports` has the rules for users.
 //!
-//! Every command asks [`report_changes`], and [`messages`] turns its answer into text.
+//! These invariants hold:
+//!
+//! 1. Every command asks [`report_changes`], and [`messages`] words the answer. No script or worker cell starts.
+//! 2. An unedited clone is not stale, whatever its line endings, versions and ignored files. An input that it cannot
+//!    compare gives a warning.
+//! 3. The committed record has only the files that [`crate::privacy`] allows. The cache has the others, in [`local`].
+//! 4. The cache can only add changes, and its runs count only if they produced the committed record. After a pull,
+//!    they may be older than it.
+//! 5. A stored digest keeps its value in every release; see [`harness_core::encoding`].
 
 mod cached_runs;
 pub(crate) mod change;
 pub(crate) mod compare;
 pub(crate) mod current;
 pub(crate) mod definition;
+mod file_state;
 mod files;
+pub(crate) mod leaks;
+pub(crate) mod local;
 pub(crate) mod manifest_copy;
 pub(crate) mod memo;
 pub(crate) mod messages;
@@ -23,8 +35,8 @@ use anyhow::Result;
 use harness_core::Size;
 use harness_report::Report;
 
-use self::change::{Change, Unknown, is_stale};
-use self::compare::changes;
+use self::change::{Change, is_stale};
+use self::compare::{changes, excuse_environment};
 use self::record::Record;
 use crate::maintenance::smoke::SmokeDigests;
 use crate::project::{ParsedPaper, Project};
@@ -54,9 +66,17 @@ pub(crate) fn report_changes(
         return Ok(Vec::new());
     }
 
-    let report = Report::read(&folder)?;
-    let mut recorded = Record::read(&folder, paper.slug())?.with_cells(&paper.model, &report);
-    let mut current = current::describe(project, paper, size, &recorded, &report);
+    let report = match Report::read(&folder) {
+        Ok(report) => report,
+        Err(error) => return Ok(vec![record::conflict(&folder).ok_or(error)?]),
+    };
+    let mut recorded = match Record::read(&folder, paper.slug()) {
+        Ok(record) => record.with_cells(&paper.model, &report),
+        // It is better to restore this record than to run a Rust paper for hours.
+        Err(error) if size == Size::Paper && paper.model.worker.is_none() => return Err(error),
+        Err(error) => return Ok(vec![record::damage(&folder, &error)]),
+    };
+    let mut current = current::describe(project, paper, size, &mut recorded, &report);
     if committed_folder(project, Size::Paper, paper.slug()).is_dir() {
         current.results = current::smoke_results(project, paper, size)?;
     } else {
@@ -68,18 +88,10 @@ pub(crate) fn report_changes(
     if stamp == Stamp::Optional && paper.model.worker.is_none() {
         changes.retain(|change| *change != Change::Sources);
     }
+    excuse_environment(&recorded, &current, &mut changes);
 
-    // The cache would count an absent file as changed, and so disagree with a clone that has no cache.
-    let lacks_file = changes
-        .iter()
-        .any(|change| matches!(change, Change::Unknown(Unknown::AbsentFile(_))));
-    if !is_stale(&changes)
-        && !lacks_file
-        && let Some(from_runs) = cached_runs::of_report(project, paper, size, &report)?
-    {
-        // The cache has compared these folders.
-        changes.retain(|change| !matches!(change, Change::Unknown(Unknown::Folder(_))));
-        changes.extend(from_runs);
+    if !is_stale(&changes) {
+        cached_runs::add_changes(project, paper, size, &report, &recorded, &mut changes)?;
     }
 
     if changes.is_empty() {

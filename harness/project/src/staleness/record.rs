@@ -16,7 +16,8 @@ use harness_core::{Cell, Size};
 use harness_report::{PROVENANCE_FILE, Provenance, Report, write_atomically};
 use serde::{Deserialize, Serialize};
 
-use super::definition::Definition;
+use super::change::Change;
+use super::definition::{Definition, command_digest};
 use super::manifest_copy::{self, data_digest};
 use crate::maintenance::smoke::{SMOKE_FILE, SmokeDigests};
 use crate::reports::inputs::Inputs;
@@ -37,6 +38,8 @@ const SCHEMA: u32 = 1;
 pub(crate) type FileDigests = BTreeMap<String, String>;
 /// Replaces the digest of a folder that was listed or shared, because it may be huge and may hold a script's output.
 pub(super) const FOLDER_DIGEST: &str = "folder";
+/// Replaces the current digest of a file that this clone lacks, although it is not known to have been deleted.
+pub(super) const UNAVAILABLE_DIGEST: &str = "unavailable";
 
 /// The inputs of a report, or those that a run would have now. An empty part is not known.
 #[derive(Debug, Default)]
@@ -49,6 +52,12 @@ pub(crate) struct Record {
     pub(crate) results: SmokeDigests,
     /// The files that a worker or a script read, or that a variant's options name.
     pub(crate) files: Option<FileDigests>,
+    /// Whether the runs read more than `files`, such as files that Git ignores.
+    pub(crate) omits_inputs: bool,
+    /// The digest of the command with which a full-size report was run or stamped.
+    pub(crate) command: Option<String>,
+    /// The output of `version` when a full-size report was run.
+    pub(crate) versions: String,
     /// The digests of the sources with which the report was run and stamped.
     pub(crate) sources: BTreeSet<String>,
 }
@@ -61,6 +70,7 @@ impl Record {
             definition: file.definition,
             results: file.smoke,
             files: file.files,
+            omits_inputs: file.omits_inputs,
             ..Self::default()
         };
 
@@ -72,8 +82,14 @@ impl Record {
                 .sources
                 .extend(provenance.verified.map(|stamp| stamp.source_digest));
             record.results = SmokeDigests::read(folder)?;
-            record.definition = manifest_copy::read(folder)
-                .and_then(|text| Definition::parse(slug, &text, Size::Paper));
+            record.versions = provenance.toolchain;
+
+            if let Some(model) =
+                manifest_copy::read(folder).and_then(|text| manifest_copy::parse(slug, &text))
+            {
+                record.definition = Definition::of(&model, Size::Paper);
+                record.command = file.command.or_else(|| command_digest(&model));
+            }
         }
         Ok(record)
     }
@@ -99,6 +115,25 @@ impl Record {
     }
 }
 
+/// Says why the record in a report's folder cannot be read.
+pub(super) fn damage(folder: &Path, error: &anyhow::Error) -> Change {
+    conflict(folder).unwrap_or_else(|| Change::Damaged(format!("{error:#}")))
+}
+
+/// Finds a merge conflict in the record or the data of a report.
+pub(super) fn conflict(folder: &Path) -> Option<Change> {
+    FILES
+        .iter()
+        .chain(&["claims.csv", "cells.csv"])
+        .find_map(|name| {
+            let text = fs::read_to_string(folder.join(name)).ok()?;
+            let line = 1 + text.lines().position(|line| line.starts_with("<<<<<<< "))?;
+            Some(Change::Damaged(format!(
+                "`{name}` has a merge conflict in line {line}"
+            )))
+        })
+}
+
 /// Groups cells by their experiment.
 pub(super) fn by_experiment(cells: impl IntoIterator<Item = Cell>) -> BTreeMap<String, Vec<Cell>> {
     let mut groups: BTreeMap<String, Vec<Cell>> = BTreeMap::new();
@@ -111,7 +146,7 @@ pub(super) fn by_experiment(cells: impl IntoIterator<Item = Cell>) -> BTreeMap<S
     groups
 }
 
-/// The contents of `inputs.json`. It is committed, so it holds no absolute path, time or variable's value.
+/// The contents of `inputs.json`. It is committed, so it holds no private file, absolute path, time or variable's value.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct RecordFile {
@@ -124,13 +159,18 @@ pub(crate) struct RecordFile {
     pub(super) smoke: SmokeDigests,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) files: Option<FileDigests>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) omits_inputs: bool,
+    /// See [`Record::command`]. After a stamp or an update, it may differ from that in the manifest's copy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) command: Option<String>,
 }
 
 impl RecordFile {
     /// Reads the file in a report's folder; `None` if it is absent or belongs to other data.
     pub(crate) fn read(folder: &Path) -> Result<Option<Self>> {
         let path = folder.join(RECORD_FILE);
-        let context = || format!("cannot read {}; restore or delete it", path.display());
+        let context = || format!("cannot read {}", path.display());
         let bytes = match fs::read(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             bytes => bytes.with_context(context)?,

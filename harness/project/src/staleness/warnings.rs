@@ -22,6 +22,20 @@ use crate::request::selection::select;
 use crate::variant::{self, named};
 
 impl Project {
+    /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
+    /// would run their smoke cells, which takes longer than the commands that call this.
+    #[doc(hidden)]
+    pub fn warn_if_stale(&self, slugs: &[String]) {
+        let _files = self.enter_file_scope();
+        for paper in self.parsed(slugs).unwrap_or_default() {
+            if !slugs.is_empty() || paper.model.worker.is_some() {
+                for size in COMMITTED {
+                    warn_of_report(self, paper.slug(), size);
+                }
+            }
+        }
+    }
+
     /// Warns if the page of [`Self::site_page`] shows a stale report or an outdated variant.
     #[doc(hidden)]
     pub fn warn_if_earlier(&self, target: Option<&str>) {
@@ -63,7 +77,7 @@ pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
     changes.retain(|change| !matches!(change, Change::Unknown(_)));
 
     let message = messages::stale(project, slug, size, &changes)
-        .or_else(|| messages::doubts(project, slug, size, &changes));
+        .or_else(|| messages::doubts(project, slug, &[size], &changes));
     if let Some(message) = message {
         project.warn(&message);
     }

@@ -67,9 +67,6 @@ pub(crate) fn traced_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<Stri
 
 /// Returns the [`traced_inputs`] in a form that a report can hold.
 pub(crate) fn tracked_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<String, String> {
-    // Enough to see a change, and too few to identify the value of a secret variable.
-    const DIGITS: usize = 5;
-
     let mut inputs = BTreeMap::new();
     for (name, fingerprint) in traced_inputs(project, work) {
         // A report names no folder of this machine.
@@ -77,12 +74,17 @@ pub(crate) fn tracked_inputs(project: &Project, work: &Work<'_>) -> BTreeMap<Str
             Some(last) if name.starts_with('/') => format!("…/{}", last.display()),
             _ => name,
         };
-        inputs.insert(
-            name,
-            blake3::hash(fingerprint.as_bytes()).to_hex()[..DIGITS].to_owned(),
-        );
+        inputs.insert(name, short_fingerprint(&fingerprint));
     }
     inputs
+}
+
+/// Returns the form that a fingerprint has in [`tracked_inputs`].
+pub(crate) fn short_fingerprint(fingerprint: &str) -> String {
+    // Enough to see a change, and too few to identify the value of a secret variable.
+    const DIGITS: usize = 5;
+
+    blake3::hash(fingerprint.as_bytes()).to_hex()[..DIGITS].to_owned()
 }
 
 /// Returns whether a name in [`tracked_inputs`] is that of an environment variable.

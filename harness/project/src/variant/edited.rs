@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_report::{code, write_atomically};
 
+use crate::privacy::redaction::redact_inputs;
 use crate::project::Project;
 use crate::reports::inputs::{Inputs, provenance};
 use crate::request::RunRequest;
@@ -36,7 +37,7 @@ pub(crate) fn add_to_page(
         if notes.is_empty() {
             notes.extend(other_sources(project, slug, request.size));
         }
-        notes.extend(other_inputs(project, slug, request.size, inputs));
+        notes.extend(other_inputs(project, slug, request.size, inputs, folder));
     }
     if notes.is_empty() {
         return Ok(());
@@ -74,8 +75,15 @@ fn other_sources(project: &Project, slug: &str, size: Size) -> Option<String> {
     })
 }
 
-fn other_inputs(project: &Project, slug: &str, size: Size, inputs: &Inputs) -> Option<String> {
-    let reference = Inputs::cached(project, &project.reports(size).join(slug))?;
+fn other_inputs(
+    project: &Project,
+    slug: &str,
+    size: Size,
+    inputs: &Inputs,
+    folder: &Path,
+) -> Option<String> {
+    let mut reference = Inputs::cached(project, &project.reports(size).join(slug))?;
+    redact_inputs(project, slug, folder, &mut reference.tracked);
     let names = reference.differences_besides_code(inputs).join(", ");
     (!names.is_empty())
         .then(|| format!("**Other inputs.** This run differs from the paper's report in {names}."))

@@ -13,6 +13,7 @@ use harness_engine::Execution;
 use harness_report::{Context, Report, Results};
 use walkdir::WalkDir;
 
+use crate::privacy::redaction::{is_redacted, redact};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
@@ -197,9 +198,14 @@ impl DifferenceLog {
         let table = execution.tables.get(slug).unwrap_or(&empty);
         let context = context(project, manifest, size)?;
         let committed = committed_folder(project, size, slug);
-        let results = Results::measure(manifest, paper.paper.checks, size, table, &context);
-        let Some(results) = self.numbers(Report::read(&committed)?, manifest, results, &context)
-        else {
+        let mut reported = Report::read(&committed)?;
+
+        let mut results = Results::measure(manifest, paper.paper.checks, size, table, &context);
+        if is_redacted(&mut reported) {
+            redact(project, manifest, &committed, &mut results.report);
+            results = Results::judge(manifest, size, results.report, &context);
+        }
+        let Some(results) = self.numbers(reported, manifest, results, &context) else {
             return Ok(());
         };
 

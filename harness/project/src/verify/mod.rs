@@ -71,6 +71,7 @@ impl Project {
     /// Reruns all committed cells, or a sample, and returns every difference.
     pub fn verify(&self, request: &VerifyRequest) -> Result<Verification> {
         let _files = self.enter_file_scope();
+        self.limit_jobs(request.jobs);
         verify(self, request, None)
     }
 }
@@ -138,7 +139,7 @@ fn verify(
         for paper in &papers {
             let slug = paper.slug();
             let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
-            if let Some(problem) = stamp(project, paper, size, runs, request.jobs)? {
+            if let Some(problem) = stamp(project, paper, size, runs)? {
                 verification.unstamped.push((slug, problem));
             }
         }

@@ -18,7 +18,6 @@ pub(super) fn stamp(
     paper: &ParsedPaper,
     size: Size,
     runs: &[Run],
-    jobs: Option<u32>,
 ) -> Result<Option<String>> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
@@ -47,7 +46,7 @@ pub(super) fn stamp(
         return Ok(None);
     }
 
-    let fresh = SmokeDigests::compute(project, paper, jobs)?;
+    let fresh = SmokeDigests::compute(project, paper)?;
     let mut drift = fresh.drift_from(&SmokeDigests::read(&folder)?);
     drift.clear_covered(&paper.model, runs);
     if !drift.changed.is_empty() {

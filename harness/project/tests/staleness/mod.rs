@@ -1,6 +1,7 @@
 //! Reports go stale when results change, and only then.
 
 mod edits;
+mod planning;
 mod preserving;
 
 use std::collections::BTreeMap;

@@ -81,12 +81,8 @@ impl SmokeDigests {
     }
 
     /// Runs the smoke cells that represent a paper's full-size report.
-    pub(crate) fn compute(
-        project: &Project,
-        paper: &ParsedPaper,
-        jobs: Option<u32>,
-    ) -> Result<Self> {
-        Self::compute_for(project, paper, Size::Paper, &RunTable::default(), jobs)
+    pub(crate) fn compute(project: &Project, paper: &ParsedPaper) -> Result<Self> {
+        Self::compute_for(project, paper, Size::Paper, &RunTable::default())
     }
 
     /// Runs the smoke cells that represent a report of this size, without the cache, unless they are among the
@@ -97,7 +93,6 @@ impl SmokeDigests {
         paper: &ParsedPaper,
         size: Size,
         finished: &RunTable,
-        jobs: Option<u32>,
     ) -> Result<Self> {
         let manifest = &*paper.model;
         if manifest.worker.is_some() {
@@ -114,7 +109,7 @@ impl SmokeDigests {
         let scratch = Scratch::new(&project.store(), project.observer())?;
         let datasets = scratch.path().join("datasets");
         stand_ins::write(&project.datasets(), manifest, &datasets)?;
-        let table = run_uncached(project, paper, to_run, datasets, jobs)?;
+        let table = run_uncached(project, paper, to_run, datasets)?;
 
         let runs = table
             .runs()
@@ -146,7 +141,7 @@ impl SmokeDigests {
             .iter()
             .flat_map(|spec| cells::one_per_named_value(manifest, spec, Size::Quick))
             .filter(|cell| digests.contains_key(cell));
-        let table = run_uncached(project, paper, sample.collect(), project.datasets(), None)?;
+        let table = run_uncached(project, paper, sample.collect(), project.datasets())?;
 
         let mut reported = Self {
             native: Samples::read(folder)?,
@@ -327,7 +322,6 @@ fn run_uncached(
     paper: &ParsedPaper,
     cells: Vec<Cell>,
     datasets: PathBuf,
-    jobs: Option<u32>,
 ) -> Result<RunTable> {
     let scratch = Scratch::new(&project.store(), project.observer())?;
     let engine = project.engine(scratch.path().join("store"), datasets)?;
@@ -338,6 +332,11 @@ fn run_uncached(
         cells,
         root_seed: ROOT_SEED,
     }])?;
+
+    // Reports are written in parallel, so under a limit the papers take turns.
+    let limit = project.job_limit();
+    let jobs = *limit;
+    let _turn = jobs.is_some().then_some(limit);
     let mut executed = execute(project, &engine, &plan, threads(jobs), Purpose::Smoke, &[])?;
     Ok(executed
         .execution

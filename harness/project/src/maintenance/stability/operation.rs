@@ -8,6 +8,7 @@ use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::committed_folder;
 use crate::reports::render::render_report;
+use crate::staleness::warnings::warn_of_report;
 
 impl Project {
     /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile
@@ -15,6 +16,13 @@ impl Project {
     pub fn stability(&self, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
+        self.limit_jobs(request.jobs);
+        for paper in self.parsed(&request.papers)? {
+            if COMMITTED.contains(&request.size) {
+                warn_of_report(self, paper.slug(), request.size);
+            }
+        }
+
         let fragile = stability(self, request)?;
         if COMMITTED.contains(&request.size) {
             render_again(self, &request.papers)?;

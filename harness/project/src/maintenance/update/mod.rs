@@ -25,10 +25,12 @@ use crate::reports::committed::{context, write_committed};
 use crate::reports::render::render_report;
 use crate::run::RunPlan;
 use crate::staleness::change::Change;
-use crate::staleness::compare::changes;
+use crate::staleness::compare::{changes, excuse_environment};
+use crate::staleness::definition::command_digest;
+use crate::staleness::local::LocalRecord;
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::warnings::warn_of_report;
-use crate::staleness::{current, manifest_copy};
+use crate::staleness::{current, leaks, manifest_copy, messages};
 use crate::verify::native::Samples;
 
 /// The report to update.
@@ -75,6 +77,7 @@ impl Project {
     /// result equals that of a whole run unless the code has changed outside [`UpdateRequest::rerun`].
     pub fn update(&self, request: &UpdateRequest) -> Result<Updated> {
         let _files = self.enter_file_scope();
+        self.limit_jobs(request.jobs);
         let updated = apply(self, request)?;
         warn_of_report(self, &request.paper, SIZE);
         Ok(updated)
@@ -83,8 +86,16 @@ impl Project {
     /// Returns the cells that [`Self::update`] would read and a time estimate, without running them.
     pub fn plan_update(&self, request: &UpdateRequest) -> Result<RunPlan> {
         let _files = self.enter_file_scope();
+        self.limit_jobs(request.jobs);
         let update = Update::new(self, request)?;
-        Ok(RunPlan::new(&update.plan(self)?, threads(request.jobs)))
+        update.warn_of_stale_results(self);
+        let plan = update.plan(self)?;
+        Ok(RunPlan::new(
+            self,
+            &update.engine,
+            &plan,
+            threads(request.jobs),
+        ))
     }
 }
 
@@ -113,6 +124,9 @@ pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Update
     let updated = update.write(project, &runs, &durations)?;
 
     let check_only = false;
+    if leaks::remove(project, &paper, SIZE)? {
+        render_report(project, &paper, SIZE, check_only)?;
+    }
     if project.reports(Size::Quick).join(slug).is_dir() {
         render_report(project, &paper, Size::Quick, check_only)?;
     }
@@ -172,11 +186,17 @@ impl Update {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
 
-        let committed = CommittedReport::read(project, &paper, &advice)?;
-        let mut current =
-            current::describe(project, &paper, SIZE, &committed.record, &committed.report);
+        let mut committed = CommittedReport::read(project, &paper, &advice)?;
+        let mut current = current::describe(
+            project,
+            &paper,
+            SIZE,
+            &mut committed.record,
+            &committed.report,
+        );
         current.results = current::smoke_results(project, &paper, SIZE)?;
-        let changes = changes(&committed.record, &current);
+        let mut changes = changes(&committed.record, &current);
+        excuse_environment(&committed.record, &current, &mut changes);
 
         let mut stale: BTreeSet<String> = request.rerun.iter().cloned().collect();
         for change in &changes {
@@ -218,6 +238,7 @@ impl Update {
         let model = &paper.model;
         let folder = project.reports(SIZE).join(slug);
 
+        let local = LocalRecord::read(project, &folder);
         let context = context(project, model, SIZE)?;
         let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &context);
         let results = Results::judge(model, SIZE, reuse.complete(slug, partial.report), &context);
@@ -239,9 +260,19 @@ impl Update {
         }
 
         manifest_copy::write(&folder, paper.paper.manifest)?;
-        if let Some(file) = committed.record_file {
+        if let Some(mut file) = committed.record_file {
+            let is_same_command = committed.record.command == command_digest(model);
+            file.command = if is_same_command {
+                None
+            } else {
+                committed.record.command
+            };
             file.write(&folder)?;
         }
+        if let Some(local) = local {
+            local.write(project, &folder);
+        }
+
         let smoke = current::smoke_results(project, &paper, SIZE)?;
         record_smoke_results(
             project,
@@ -279,6 +310,27 @@ impl Update {
         estimate(project, SIZE, &mut plan)?;
         missing_data::warn(project, &self.engine, &plan);
         Ok(plan)
+    }
+
+    /// Warns of the changes that this update would not follow.
+    fn warn_of_stale_results(&self, project: &Project) {
+        // `check` also sees the cache, and a report that is not committed yet.
+        let mut remaining = project
+            .full_size_changes(self.paper.slug())
+            .unwrap_or_default();
+        remaining.extend_from_slice(&self.changes);
+        remaining.sort();
+        remaining.dedup();
+
+        remaining.retain(|change| match change {
+            Change::Results(name) => !self.stale.contains(name),
+            Change::Sources => self.paper.model.worker.is_some(),
+            Change::File(_) | Change::Numbers(_) | Change::CachedRuns(_) => true,
+            _ => false,
+        });
+        if let Some(message) = messages::stale(project, self.paper.slug(), SIZE, &remaining) {
+            project.warn(&message);
+        }
     }
 
     /// Warns if results of a worker's earlier code are kept. Unlike those of Rust code, no smoke run checks them.

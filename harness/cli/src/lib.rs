@@ -19,6 +19,7 @@ mod output;
 mod plot;
 mod progress;
 mod race;
+mod remedies;
 mod session;
 mod shipped;
 mod shorthand;

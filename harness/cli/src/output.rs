@@ -10,6 +10,8 @@ use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::MultiProgress;
 use serde_json::Value;
 
+use crate::remedies;
+
 /// The number of spaces between two columns.
 const GAP: usize = 2;
 
@@ -27,6 +29,10 @@ pub(crate) fn respect_unforced_colours() {
 
 /// Prints a line; a closed pipe is not an error.
 pub(crate) fn line(text: &str) -> Result<()> {
+    write_line(&with_options(text, remedies::options()))
+}
+
+fn write_line(text: &str) -> Result<()> {
     let mut out = anstream::stdout().lock();
     match writeln!(out, "{}", sanitise(&adapt_commands(text))).and_then(|()| out.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
@@ -36,7 +42,13 @@ pub(crate) fn line(text: &str) -> Result<()> {
 
 /// Prints a JSON document.
 pub(crate) fn json(value: &Value) -> Result<()> {
-    line(&format!("{value:#}"))
+    let escaped = Value::from(remedies::options()).to_string();
+    let options = &escaped[1..escaped.len() - 1];
+    write_line(&with_options(&format!("{value:#}"), options))
+}
+
+fn with_options<'a>(text: &'a str, options: &str) -> Cow<'a, str> {
+    remedies::complete(text, options, CALL.get().map(String::as_str))
 }
 
 /// Returns the command by which `reproduce/launch` was started, such as `just reproduce`.
@@ -74,7 +86,8 @@ pub(crate) fn error_line(text: &str) {
     let write = || {
         // A failure to write to standard error cannot be reported.
         let prefix = PREFIX.get().map_or("", String::as_str);
-        let text = fitted(&sanitise(&adapt_commands(text)), &Term::stderr());
+        let text = with_options(text, remedies::options());
+        let text = fitted(&sanitise(&adapt_commands(&text)), &Term::stderr());
         drop(writeln!(anstream::stderr().lock(), "{prefix}{text}"));
     };
     match &*BARS.lock().unwrap_or_else(PoisonError::into_inner) {

@@ -9,8 +9,8 @@ use harness_project::{Config, Project};
 use serde_json::Value;
 
 use crate::args::GlobalOptions;
-use crate::output;
 use crate::progress::TerminalObserver;
+use crate::{output, remedies};
 
 /// The state that every command receives.
 pub(crate) struct Session {
@@ -31,6 +31,7 @@ impl Session {
             verbose,
             json,
         } = common;
+        remedies::set_options(root.as_deref(), store.as_deref());
         config.store = store;
         config.observer = Arc::new(TerminalObserver { quiet, json });
         Self {

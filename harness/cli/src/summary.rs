@@ -372,7 +372,8 @@ fn advice(
     };
     let command = project.command_to_decide(request, paper.paper.slug, first);
     Some(format!(
-        "More replicates may decide {first}{others}:\n  {command}"
+        "More replicates may decide {first}{others}:\n  {command}{}",
+        crate::remedies::options()
     ))
 }
 

@@ -124,7 +124,8 @@ pub(crate) fn print_details(project: &Project, slug: &str, shows_all: bool) -> R
     let call = project.call();
     let name = &specs[0].name;
     output::line(&format!(
-        "see its axes: {call} show {slug}/{name}\nchange one:   {call} run {slug}/{name} --set AXIS=V1,V2"
+        "see its axes: {call} show {slug}/{name}{options}\nchange one:   {call} run {slug}/{name} --set AXIS=V1,V2{options}",
+        options = crate::remedies::options()
     ))
 }
 

@@ -17,6 +17,7 @@ pub(crate) fn report(
 ) -> Result<Status> {
     let project = session.project()?;
     let changed = project.render(slugs, size, check)?;
+    project.warn_if_stale(slugs);
     let changed: Vec<String> = changed
         .iter()
         .map(|path| path.display().to_string())

@@ -37,6 +37,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
         session.verbose,
         output::width(),
         output::launcher(),
+        crate::remedies::options(),
     );
     let last = if session.json {
         None

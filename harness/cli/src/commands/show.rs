@@ -312,10 +312,11 @@ fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Res
 
 fn rerun_command(project: &Project, slug: &str, cell: &Cell, size: Size) -> String {
     format!(
-        "{} run {slug}/{} --size {word} --cell {}",
+        "{} run {slug}/{} --size {word} --cell {}{}",
         project.call(),
         cell.experiment,
         cell.id().short(),
+        crate::remedies::options(),
         word = size.word()
     )
 }

@@ -12,6 +12,7 @@ use crate::session::Session;
 pub(crate) fn site(session: &Session, out: Option<&Path>) -> Result<Status> {
     let project = session.project()?;
     let folder = out.map_or_else(|| project.site_folder(), Path::to_owned);
+    project.warn_if_stale(&[]);
     let files = project.build_site(&folder)?;
     let index = folder.join("index.html");
     let value = json!({ "schema": 1, "index": index, "files": files });

@@ -108,8 +108,12 @@ fn an_edit_is_stale_until_the_next_run_with_or_without_the_cache() {
         folder.write(name, text);
         let before = calls(&folder);
         let with_cache = printed(&folder, "check", 1);
-        assert_contains(&with_cache, &[cause, "`reproduce check study --fix`"]);
-        assert_eq!(printed(&folder, "check --store ../empty", 1), with_cache);
+        assert_contains(
+            &with_cache,
+            &[cause, "`reproduce check study --fix --root study`"],
+        );
+        let without_cache = printed(&folder, "check --store ../empty", 1);
+        assert_eq!(without_cache.replace(" --store ../empty", ""), with_cache);
         assert_eq!(calls(&folder), before);
         printed(&folder, "check --fix", 0);
     }
@@ -130,16 +134,15 @@ fn the_order_of_values_and_a_checkouts_line_endings_do_not_count() {
 }
 
 #[test]
-fn absent_data_is_named_and_is_no_failure() {
+fn absent_data_fails_only_beside_the_cache() {
     let folder = with_level();
     page(&folder);
     fs::remove_file(folder.path().join("level")).expect("removed");
-    for line in ["check", "check --store ../empty"] {
-        assert_contains(
-            &printed(&folder, line, 0),
-            &["cannot tell whether", "`level` could not be found"],
-        );
-    }
+    assert_contains(&printed(&folder, "check", 1), &["`level` changed"]);
+    assert_contains(
+        &printed(&folder, "check --store ../empty", 0),
+        &["cannot tell whether", "`level` could not be found"],
+    );
 }
 
 #[test]

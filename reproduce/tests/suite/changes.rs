@@ -178,7 +178,7 @@ fn stale_reports(folder: &Folder, line: &str) -> Vec<&'static str> {
     let mut sizes = vec!["quick", "paper"];
     sizes.retain(|size| text.contains(&format!("reports/{size}/halving is stale")));
     assert!(
-        sizes.is_empty() || text.contains("`reproduce check halving --fix`"),
+        sizes.is_empty() || text.contains("`reproduce check halving --fix"),
         "{line}: {text}"
     );
     sizes

@@ -28,6 +28,7 @@ mod study;
 mod summary;
 mod suspect;
 mod sweep;
+mod tuning;
 mod verdicts;
 mod wrap;
 

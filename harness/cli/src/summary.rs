@@ -100,6 +100,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
         _ => many_papers(project, request, papers, session.verbose),
     };
 
+    lines.extend(crate::tuning::lines(papers));
     lines.extend(crate::suspect::warnings(papers));
     lines.extend(crate::shipped::notes(project, papers));
     if size == Size::Smoke {

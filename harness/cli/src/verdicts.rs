@@ -4,7 +4,7 @@ use std::mem::take;
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
-use harness_report::missing_number;
+use harness_report::{missing_number, wider_interval};
 
 use crate::output::{self, Colour};
 
@@ -89,10 +89,13 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     if part.state != PartState::Met {
         sentences.push(format!("Passes if {}.", criterion(part)));
     }
+    sentences.extend(wider_interval(finding, part));
     if paper.manifest.worker.is_none() {
         sentences.extend(missing_number(part));
     } else if let Some(needed) = part.needed {
         sentences.push(format!("About {needed} seeds would decide it."));
+    } else if part.estimate.is_infinite() && paper.model().study().is_none() {
+        sentences.extend(missing_number(part));
     }
     if part.state != overall.state {
         sentences.push("The verdict comes from another dataset.".to_owned());

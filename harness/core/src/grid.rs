@@ -6,6 +6,7 @@ use crate::axes::Axes;
 use crate::cell::{Cell, Name};
 use crate::model::{Claim, ExperimentSpec, Manifest, Replicates};
 use crate::size::Size;
+use crate::tuning::Tuner;
 
 /// Returns an experiment's grid points at one size, sorted and without replicates.
 pub fn points(experiment: &ExperimentSpec, size: Size) -> Vec<Axes> {
@@ -39,7 +40,7 @@ pub(crate) fn has(point: &Axes, values: &Axes) -> bool {
         .all(|(name, value)| point.get(name) == Some(value))
 }
 
-/// Returns all cells of a paper at one size, sorted, including those that only a control reads.
+/// Returns all cells of a paper at one size, sorted, including pilots and those that only a control reads.
 /// An experiment whose dataset needs a larger size has no cells.
 pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     let mut all = BTreeSet::new();
@@ -55,7 +56,16 @@ pub fn cells(manifest: &Manifest, size: Size) -> Vec<Cell> {
     for claim in &manifest.claims {
         all.extend(claim_points(manifest, claim, size));
     }
-    replicates(manifest, size, all).collect()
+    let mut cells: Vec<Cell> = replicates(manifest, size, all).collect();
+
+    for experiment in &manifest.experiments {
+        if let Some(tuner) = Tuner::new(manifest, experiment, size) {
+            cells.extend(tuner.pilot_cells(&tuner.all_pools(&manifest.claims)));
+            cells.sort();
+            cells.dedup();
+        }
+    }
+    cells
 }
 
 /// The maximum number of grid points of one experiment at one size; more is treated as a mistake.
@@ -82,7 +92,10 @@ pub fn count(manifest: &Manifest, size: Size) -> u64 {
         .experiments
         .iter()
         .map(|experiment| {
-            let replicates = u64::from(*experiment.replicates.at(size));
+            let pilots = manifest
+                .tuning(&experiment.name)
+                .map_or(0, |tuning| tuning.pilots(size));
+            let replicates = u64::from(*experiment.replicates.at(size)) + u64::from(pilots);
             replicates.saturating_mul(count_points(experiment, size))
         })
         .fold(0, u64::saturating_add)
@@ -100,12 +113,25 @@ pub fn experiment_cells(
     let grid_points = points(experiment, size)
         .into_iter()
         .map(|point| (experiment.name.as_str(), point));
-    replicates(manifest, size, grid_points).collect()
+    let mut cells: BTreeSet<Cell> = replicates(manifest, size, grid_points).collect();
+    if let Some(tuner) = Tuner::new(manifest, experiment, size) {
+        cells.extend(tuner.pilot_cells(&tuner.grid_pools()));
+    }
+    cells
 }
 
 /// Returns the cells that a claim and its controls read.
 pub fn claim_cells(manifest: &Manifest, claim: &Claim, size: Size) -> BTreeSet<Cell> {
-    replicates(manifest, size, claim_points(manifest, claim, size)).collect()
+    let mut cells: BTreeSet<Cell> =
+        replicates(manifest, size, claim_points(manifest, claim, size)).collect();
+    for test in &claim.tests {
+        if let Some(experiment) = manifest.experiment(&test.experiment)
+            && let Some(tuner) = Tuner::new(manifest, experiment, size)
+        {
+            cells.extend(tuner.pilot_cells(&tuner.test_pools(claim, test)));
+        }
+    }
+    cells
 }
 
 /// Returns the grid points that a claim reads, each with its experiment.
@@ -124,6 +150,12 @@ fn claim_points<'m>(
         }
 
         let name = experiment.name.as_str();
+        if let Some(tuner) = Tuner::new(manifest, experiment, size) {
+            let candidates = tuner.test_pools(claim, test).into_iter().flatten();
+            read.extend(candidates.map(|point| (name, point)));
+            continue;
+        }
+
         for point in points(experiment, size) {
             if !test.select.takes(&point) {
                 continue;

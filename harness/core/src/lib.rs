@@ -12,6 +12,8 @@ pub mod model;
 pub mod run;
 pub mod size;
 pub mod statistics;
+#[doc(hidden)]
+pub mod tuning;
 mod verdict;
 
 pub use harness_cell::{

@@ -1,6 +1,9 @@
 //! Finished cells.
 
+use std::borrow::Cow;
+
 use crate::cell::Cell;
+use crate::tuning::is_pilot;
 pub use harness_cell::record::{Curve, Outcome, Records, Run};
 
 /// Finished cells, ordered by paper, experiment, axes and replicate.
@@ -18,6 +21,22 @@ impl RunTable {
     /// Returns all runs in order.
     pub fn runs(&self) -> &[Run] {
         &self.0
+    }
+
+    /// Returns the runs without the pilots of tuned experiments, which no estimate may include.
+    #[doc(hidden)]
+    pub fn without_pilots(&self) -> Cow<'_, Self> {
+        let is_measured = |run: &Run| !is_pilot(run.cell.replicate);
+        if self.0.iter().all(is_measured) {
+            return Cow::Borrowed(self);
+        }
+        Cow::Owned(Self(
+            self.0
+                .iter()
+                .filter(|run| is_measured(run))
+                .cloned()
+                .collect(),
+        ))
     }
 
     /// Returns the run of one cell.

@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, Selection, TableSpec};
+use harness_core::manifest::{
+    ExperimentSpec, Figure, FigureX, Manifest, Selection, TableSpec, TuningSpec,
+};
 use harness_core::run::{Curve, Outcome, Run, RunTable};
 use harness_core::size::Size;
+use harness_core::tuning::Tuner;
 use harness_core::value::Value;
 
 use crate::axes_text::{encode, encode_value};
@@ -21,6 +24,9 @@ pub struct ExperimentRuns<'a> {
     band: Band,
     /// The runs that have metrics, by grid point.
     runs: BTreeMap<&'a Axes, Vec<&'a Run>>,
+    tuner: Option<Tuner<'a>>,
+    /// All runs, among which are the pilots.
+    table: &'a RunTable,
 }
 
 impl<'a> ExperimentRuns<'a> {
@@ -51,13 +57,23 @@ impl<'a> ExperimentRuns<'a> {
             size,
             band: Band::for_replicates(replicates),
             runs,
+            tuner: Tuner::new(manifest, experiment, size),
+            table,
         }
     }
 
-    fn points(&self, select: &Selection) -> Vec<Axes> {
+    /// Returns the selected grid points, without those that tuning rejects on the reader's `free` axes.
+    fn points(
+        &self,
+        select: &Selection,
+        free: impl FnOnce(&TuningSpec) -> Vec<String>,
+    ) -> Vec<Axes> {
         let mut points = grid::points(self.experiment, self.size);
         points.retain(|point| select.takes(point));
-        points
+        match &self.tuner {
+            Some(tuner) => tuner.chosen(&points, &free(&tuner.spec), self.table),
+            None => points,
+        }
     }
 
     /// Returns the runs at one grid point that have metrics.
@@ -68,7 +84,7 @@ impl<'a> ExperimentRuns<'a> {
     /// Groups the grid points that a figure selects by panel and series.
     fn groups(&self, figure: &Figure) -> BTreeMap<(Option<Value>, Axes), Vec<Axes>> {
         let mut groups: BTreeMap<_, Vec<Axes>> = BTreeMap::new();
-        for point in self.points(&figure.select) {
+        for point in self.points(&figure.select, |tuning| tuning.free_in_figure(figure)) {
             let mut label = point.clone();
             if !figure.with.is_empty() {
                 // A figure over several experiments treats the experiment as an axis.
@@ -169,9 +185,22 @@ impl<'a> ExperimentRuns<'a> {
 
     /// Returns a table's rows.
     pub fn table(&self, spec: &TableSpec) -> TableRows {
+        let points = self.points(&spec.select, |tuning| {
+            tuning.free_in_selection(&spec.select)
+        });
+        self.tabulate(points, &spec.metrics)
+    }
+
+    /// Returns a table of every grid point, even those that tuning rejects.
+    #[doc(hidden)]
+    pub fn whole_table(&self, metrics: &[String]) -> TableRows {
+        self.tabulate(grid::points(self.experiment, self.size), metrics)
+    }
+
+    fn tabulate(&self, points: Vec<Axes>, metrics: &[String]) -> TableRows {
         let mut rows = Vec::new();
-        for point in self.points(&spec.select) {
-            for metric in &spec.metrics {
+        for point in points {
+            for metric in metrics {
                 let values = self
                     .runs(&point)
                     .filter_map(|run| last_value(run, metric, FigureKind::Measured))

@@ -68,6 +68,7 @@ pub(crate) fn reduce(
         }
     }
 
+    crate::tuning::collect(manifest, size, table, &mut report);
     crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);
     crate::study::collect(manifest, size, table, &mut report);

@@ -30,6 +30,7 @@ mod suspect;
 mod sweep;
 mod tally;
 mod templates;
+mod tuning;
 
 pub use citation::citation;
 pub use collect::collect;
@@ -58,6 +59,8 @@ pub use index::{
     overview_with_seeds, topics,
 };
 pub use json::json_number;
+#[doc(hidden)]
+pub use page::wider_interval;
 pub use page::{
     Numbers, Origin, StatementRow, Variant, kind_word, missing_number, numbers, seen, statement,
     symbol, verdict_word,
@@ -74,3 +77,5 @@ pub use study::StudySummary;
 pub use suspect::{SuspectRuns, find_suspects, suspect_runs};
 pub use sweep::{Sweep, SweepTable};
 pub use tally::{SeedsByPaper, Tally};
+#[doc(hidden)]
+pub use tuning::{tuned_values, tuning_warnings};

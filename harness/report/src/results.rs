@@ -70,14 +70,14 @@ impl Report {
         files
     }
 
-    /// Returns the experiment whose figure or table has this file name.
+    /// Returns the experiment whose declared figure or table has this file name.
     pub(crate) fn experiment_of(&self, stem: &str) -> Option<&str> {
         self.cells
             .iter()
             .map(|cell| cell.experiment.as_str())
             .filter(|name| {
                 stem.strip_prefix(name)
-                    .is_some_and(|rest| rest.starts_with('-'))
+                    .is_some_and(|rest| rest.starts_with('-') && !rest.contains('.'))
             })
             .max_by_key(|name| name.len())
     }

@@ -8,10 +8,11 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, FigureX};
+use harness_core::manifest::{ExperimentSpec, FigureX, Manifest};
 use harness_core::run::{Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{median_interval, median_is_bounded};
+use harness_core::tuning::{Tuner, is_pilot};
 use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
 
 pub use self::table::SweepTable;
@@ -50,9 +51,25 @@ impl Sweep {
     pub const MAX_METRICS: usize = 4;
 
     /// Adds the table to a report. Its rows follow the order in which the values were requested or declared.
-    pub fn collect(&self, spec: &ExperimentSpec, size: Size, runs: &RunTable, report: &mut Report) {
-        let axes = self.ordered_axes(spec);
+    ///
+    /// A tuned axis shows only its chosen values, unless the user has set it.
+    pub fn collect(
+        &self,
+        manifest: &Manifest,
+        spec: &ExperimentSpec,
+        size: Size,
+        runs: &RunTable,
+        report: &mut Report,
+    ) {
+        let mut axes = self.ordered_axes(spec);
         let mut points = grid::points(spec, size);
+        if let Some(tuner) = Tuner::new(manifest, spec, size) {
+            let free = tuner
+                .spec
+                .free_axes(|axis| self.axes.iter().any(|swept| swept == axis));
+            points = tuner.chosen(&points, &free, runs);
+            axes.sort_by_key(|axis| free.contains(axis));
+        }
         points.sort_by_cached_key(|point| {
             axes.iter()
                 .map(|axis| declared_position(spec, size, axis, point))
@@ -63,7 +80,7 @@ impl Sweep {
         for run in runs
             .runs()
             .iter()
-            .filter(|run| run.cell.experiment == spec.name)
+            .filter(|run| run.cell.experiment == spec.name && !is_pilot(run.cell.replicate))
         {
             by_point.entry(&run.cell.axes).or_default().push(run);
         }
@@ -124,7 +141,8 @@ fn declared_position(spec: &ExperimentSpec, size: Size, axis: &str, point: &Axes
     }
 }
 
-fn final_value(run: &Run, metric: &str) -> Option<f64> {
+/// Returns a scalar or the end of a curve; `None` if the run diverged or has no such value.
+pub(crate) fn final_value(run: &Run, metric: &str) -> Option<f64> {
     match run.outcome {
         Outcome::Diverged { .. } | Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
         _ => run

@@ -45,6 +45,7 @@ mod studies;
 mod submitting;
 mod summary;
 mod sweeps;
+mod tuning;
 mod unwritable;
 mod variants;
 mod walks;

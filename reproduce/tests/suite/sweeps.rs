@@ -110,6 +110,34 @@ fn the_table_has_the_requested_order_the_median_and_its_interval() {
 
 #[test]
 #[ignore = "needs Python"]
+fn an_inconclusive_claim_whose_interval_fails_says_why() {
+    let folder = levels();
+    folder.write(
+        "paper.toml",
+        &MANIFEST.replace(", level = 1 }, at-most", " }, each = \"level\", at-most"),
+    );
+    let printed = folder.succeed(&["halving", "--set", "level=200,300", "--replicates", "6"]);
+    let printed = lines(&printed).join(" ");
+    assert!(
+        printed.contains("C1 inconclusive") && printed.contains("6 runs are too few"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_refused_value_gets_the_option_that_permits_it() {
+    let world = World::new();
+    let sweep = ["run", "swalp/network", "--plan", "--set", "word-length=4,8"];
+    let error = world.fail(2, &sweep);
+    assert!(
+        error.contains("`--set rounding=stochastic`") && !error.contains("word-length=32?"),
+        "{error}"
+    );
+    world.succeed(&[&sweep[..], &["--set", "rounding=stochastic"]].concat());
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn compare_shows_the_estimates_of_both_runs() {
     let folder = levels();
     let run = |name, more: &[&str]| {

@@ -142,6 +142,14 @@ fn show_experiment(
     )?;
     print_section("claims", claims.map(|claim| row(&claim.id, &claim.says)))?;
 
+    if let Some(tuning) = manifest.tuning(name) {
+        output::line(&format!(
+            "{} tuned on {}, with {} more replicates as pilots",
+            tuning.axes.join(" and "),
+            tuning.metric,
+            tuning.pilots(size)
+        ))?;
+    }
     output::line(&format!(
         "{} points × {replicates} replicates at size {}\n\
          change it: {} run {slug}/{name} --set AXIS=V1,V2 --name NAME",

@@ -2,6 +2,8 @@
 
 mod study;
 
+use std::borrow::Cow;
+
 use super::finding::{DOING_NOTHING, IDENTICAL, Measured, Measurement, NOT_A_NUMBER, Sink};
 use super::group::{Group, groups};
 use super::looks::Design;
@@ -11,12 +13,13 @@ use super::reduce::{self, Labelled, recorded};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::model::{
-    Claim, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test,
+    Claim, Combine, Control, Estimand, ExperimentSpec, Manifest, Model, Statistic, Study, Test,
 };
 use crate::paper::Check;
 use crate::run::{Outcome, Run, RunTable};
 use crate::size::Size;
 use crate::statistics::median;
+use crate::tuning::Tuner;
 
 /// Measures every claim and every control of it: exactly one measurement for each planned claim,
 /// test, group, control and replicate, in this order (the claim itself before its controls).
@@ -53,11 +56,13 @@ impl Model<'_> {
                     continue;
                 };
                 let replicates = *experiment.replicates.at(size);
+                let tuner = Tuner::new(self, experiment, size);
                 let source = Source {
                     model: self,
                     checks,
                     table,
                     test,
+                    tuner: tuner.as_ref(),
                     skip_reason: Deferral::of(self, test, size).map(|deferral| deferral.stored()),
                 };
 
@@ -125,7 +130,7 @@ fn custom_check<'a>(manifest: &'a Manifest, row: &Measurement) -> Option<&'a str
 }
 
 /// Returns `None` for the claim itself, followed by each control that applies to the test.
-pub(super) fn with_controls<'a>(
+pub(crate) fn with_controls<'a>(
     claim: &'a Claim,
     test: &'a Test,
 ) -> impl Iterator<Item = Option<&'a Control>> {
@@ -152,6 +157,7 @@ struct Source<'a> {
     checks: &'a [Check],
     table: &'a RunTable,
     test: &'a Test,
+    tuner: Option<&'a Tuner<'a>>,
     /// The reason there are no runs at this size.
     skip_reason: Option<String>,
 }
@@ -172,20 +178,45 @@ impl<'a> Source<'a> {
                 continue;
             }
             let name = control.map(|control| control.name.as_str());
+            let tuned = self.tuned(group, control);
             for replicate in 0..replicates {
-                let value = self.measure(group, control, replicate);
+                let value = match &tuned {
+                    Ok(group) => self.measure(group, control, replicate),
+                    Err(reason) => reason.clone(),
+                };
                 sink(name, &group.values, replicate, value);
             }
         }
 
-        if self.is_identical(group, replicates) {
+        let tuned = self.tuned(group, None);
+        if tuned
+            .as_ref()
+            .is_ok_and(|group| self.is_identical(group, replicates))
+        {
             let count = Measured::Number(f64::from(replicates));
             sink(Some(IDENTICAL), &group.values, 0, count);
         }
 
         if experiment.has_start(self.test.statistic.metric()) {
-            let value = self.measure_idle(group, replicates);
+            let value = match tuned {
+                Ok(group) => self.measure_idle(&group, replicates),
+                Err(reason) => reason,
+            };
             sink(Some(DOING_NOTHING), &group.values, 0, value);
+        }
+    }
+
+    /// Returns a group without the candidates that tuning rejects.
+    fn tuned<'g>(
+        &self,
+        group: &'g Group,
+        control: Option<&Control>,
+    ) -> Result<Cow<'g, Group>, Measured> {
+        match self.tuner {
+            Some(tuner) => tuner
+                .tune_group(self.test, group, control, self.table)
+                .map(Cow::Owned),
+            None => Ok(Cow::Borrowed(group)),
         }
     }
 
@@ -255,7 +286,11 @@ impl<'a> Source<'a> {
     fn measure_idle(&self, group: &Group, replicates: u32) -> Measured {
         let numbers = (0..replicates).map(|replicate| {
             self.read(group, None, replicate, |runs, against| {
-                idle_statistic(self.test, runs, against, self.checks)
+                match idle_statistic(self.test, runs, against, self.checks) {
+                    // A curve that is held at 0 has no logarithm, and so meets no criterion.
+                    Err(Measured::Absent(_)) => Ok(f64::NAN),
+                    other => other,
+                }
             })
         });
         match numbers.collect::<Result<Vec<f64>, Measured>>() {
@@ -276,25 +311,51 @@ impl<'a> Source<'a> {
         let baselines: Vec<_> = group
             .against
             .iter()
-            .map(|side| self.runs(side, control, replicate))
+            .map(|side| self.baseline_runs(side, group.against.len(), control, replicate))
             .collect();
 
-        let reason = std::iter::once(&runs_of_method)
-            .chain(&baselines)
-            .filter_map(|side| side.as_ref().err())
+        let reasons = baselines.iter().filter_map(|side| side.as_ref().err());
+        let reason = runs_of_method
+            .as_ref()
+            .err()
+            .into_iter()
+            .chain(reasons)
             .min_by_key(|reason| rank(reason));
         if let Some(reason) = reason {
-            // One of several baselines may diverge; it is then simply not the best.
-            let is_tolerated = runs_of_method.is_ok()
-                && baselines.len() > 1
-                && matches!(reason, Measured::Worst(_));
-            if !is_tolerated {
-                return Err(reason.clone());
-            }
+            return Err(reason.clone());
         }
 
-        let baselines: Vec<_> = baselines.into_iter().map(Result::ok).collect();
+        let baselines: Vec<_> = baselines.into_iter().collect::<Result<_, _>>()?;
         number(&runs_of_method?, &baselines)
+    }
+
+    /// Returns the runs of one of `count` baselines.
+    ///
+    /// A diverged run is not the best of a baseline's settings, and a baseline whose runs all diverged is not the best
+    /// of several: it is `None`. Any other divergence gives the replicate the worst value.
+    fn baseline_runs(
+        &self,
+        labels: &[Axes],
+        count: usize,
+        control: Option<&Control>,
+        replicate: u32,
+    ) -> Result<Option<Vec<Labelled<'a>>>, Measured> {
+        let divergence = match self.runs(labels, control, replicate) {
+            Err(reason @ Measured::Worst(_)) => reason,
+            other => return other.map(Some),
+        };
+
+        let finished: Vec<Labelled<'a>> = labels
+            .iter()
+            .filter_map(|label| Some((label.clone(), self.run(label, control, replicate).ok()?)))
+            .collect();
+        if finished.is_empty() && count > 1 {
+            Ok(None)
+        } else if !finished.is_empty() && takes_best_setting(&self.test.statistic) {
+            Ok(Some(finished))
+        } else {
+            Err(divergence)
+        }
     }
 
     /// Returns the runs with these labels, or the lowest-ranked reason why one is unusable.
@@ -360,6 +421,24 @@ impl<'a> Source<'a> {
             | Outcome::OutOfBudget { .. } => Ok(run),
         }
     }
+}
+
+/// Returns whether a comparison's `combine` selects the best cell of each side.
+fn takes_best_setting(statistic: &Statistic) -> bool {
+    let Statistic::Compare {
+        reading,
+        larger_is_better,
+        ..
+    } = statistic
+    else {
+        return false;
+    };
+    let best = if *larger_is_better {
+        Combine::Max
+    } else {
+        Combine::Min
+    };
+    reading.combine == best
 }
 
 /// Computes the statistic with the metric held at its first value and everything else unchanged. In a

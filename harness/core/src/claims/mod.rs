@@ -6,6 +6,7 @@
 
 mod conclusion;
 mod finding;
+mod floor;
 pub(crate) mod group;
 mod inputs;
 mod judge;
@@ -33,6 +34,7 @@ pub(crate) use group::{Group, groups};
 pub use inputs::{Inputs, inputs};
 pub use judge::{judge, judge_at};
 pub use looks::{next_look, undecided};
+pub(crate) use measure::with_controls;
 pub use measure::{excuse_changed_grid, measure};
 pub use problems::problems;
 pub use statement::JudgedStatement;

@@ -1,8 +1,9 @@
 //! Reduces the usable runs of one replicate to one number.
 //!
 //! - A step that is given as a fraction of the last one means the nearest recorded step, and the earlier one on a tie.
-//! - A fit in ln(step) omits step 0 and nothing else. A non-positive value on a logarithmic axis, an infinite value or a
-//!   constant x makes the slope NaN, and NaN propagates through maxima and minima.
+//! - A fit on a logarithmic scale omits step 0, and ends where the metric has converged to 0. Any other value without a
+//!   logarithm leaves the claim untested.
+//! - An infinite value or a constant x makes the slope NaN, and NaN propagates through maxima and minima.
 //! - A metric that equals its bound has an excess of 0, even if the bound is 0.
 //! - A window with fewer than two points, an unrecorded step or a missing metric is an error.
 //! - The `spread` of several cells is max/min − 1.
@@ -11,6 +12,7 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::finding::Measured;
+use super::floor;
 use crate::axes::Axes;
 use crate::model::{At, Combine, Comparison, ENDED, Reading, Statistic};
 use crate::paper::{Check, CheckView};
@@ -22,7 +24,7 @@ use crate::value::Value;
 pub(super) type Labelled<'a> = (Axes, &'a Run);
 
 /// Computes the statistic of one replicate; NaN where it is undefined. An error is a fault of the manifest
-/// or the code.
+/// or the code, or a value that has no logarithm.
 pub(super) fn number(
     statistic: &Statistic,
     runs: &[Labelled<'_>],
@@ -40,11 +42,13 @@ pub(super) fn number(
             x_log,
             y_log,
         } => {
-            let points: Vec<_> = values_along(axis, runs, |runs| read_all(reading, runs))?
-                .into_iter()
-                .map(|(x, y)| (scale(x, *x_log), scale(y, *y_log)))
-                .collect();
-            Ok(slope_of(&points))
+            let points = values_along(axis, runs, |runs| read_all(reading, runs))?;
+            fit(&points, *x_log, *y_log).ok_or_else(|| {
+                Measured::Absent(format!(
+                    "the {} reads a value of 0 or less, which has no logarithm; narrow `where`, or use a linear scale",
+                    describe(statistic)
+                ))
+            })
         }
         Statistic::Compare {
             reading,
@@ -55,7 +59,7 @@ pub(super) fn number(
             let method = read_all(reading, runs)?;
             let baseline = best_baseline(reading, against, *larger_is_better)?;
             Ok(match comparison {
-                Comparison::Ratio => method / baseline,
+                Comparison::Ratio => floor::ratio(method, baseline),
                 Comparison::Difference => method - baseline,
             })
         }
@@ -237,8 +241,20 @@ fn scale(value: f64, log: bool) -> f64 {
     }
 }
 
-fn slope_of(points: &[(f64, f64)]) -> f64 {
-    fit_line(points).map_or(f64::NAN, |line| line.slope)
+/// Fits a slope on the given scales; `None` if all values are finite, but one has no logarithm.
+fn fit(points: &[(f64, f64)], x_log: bool, y_log: bool) -> Option<f64> {
+    let scaled: Vec<_> = points
+        .iter()
+        .map(|(x, y)| (scale(*x, x_log), scale(*y, y_log)))
+        .collect();
+    if are_finite(points) && !are_finite(&scaled) {
+        return None;
+    }
+    Some(fit_line(&scaled).map_or(f64::NAN, |line| line.slope))
+}
+
+fn are_finite(points: &[(f64, f64)]) -> bool {
+    points.iter().all(|(x, y)| x.is_finite() && y.is_finite())
 }
 
 /// Fits the slope of a [`Statistic::Slope`] to one run.
@@ -255,22 +271,43 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
         return Ok(f64::NAN);
     };
 
+    let values = curve(run, metric)?;
+    let mut steps = Vec::new();
     let mut points = Vec::new();
-    for (step, y) in in_window(curve(run, metric)?, *window) {
+    for (step, y) in in_window(values, *window) {
         let x = match against {
             Some(other) => at_step(run, other, curve(run, other)?, step)?,
-            // Step 0 has no logarithm.
-            None if *x_log && step == 0 => continue,
             None => step as f64,
         };
-        points.push((scale(x, *x_log), scale(y, *y_log)));
+        // A count of steps or passes starts at 0, which has no logarithm.
+        if *x_log && step == 0 && x <= 0.0 {
+            continue;
+        }
+        steps.push(step);
+        points.push((x, y));
     }
 
     if points.len() < 2 {
         let problem = format!("the slope of `{metric}` needs two recorded steps in its window");
         return Err(not_computable(run, &problem));
     }
-    Ok(slope_of(&points))
+    if let Some(slope) = fit(&points, *x_log, *y_log) {
+        return Ok(slope);
+    }
+
+    if *y_log && let Some(end) = floor::first_step(values) {
+        points.truncate(steps.partition_point(|step| *step < end));
+        if points.len() < 2 {
+            return Err(Measured::Absent(format!(
+                "`{metric}` converges to 0 too early to fit its slope; start `window` earlier, or record more steps"
+            )));
+        }
+    }
+    fit(&points, *x_log, *y_log).ok_or_else(|| {
+        Measured::Absent(format!(
+            "the slope of `{metric}` reads a value of 0 or less, which has no logarithm; narrow `window`, or use a linear scale"
+        ))
+    })
 }
 
 /// Returns the largest relative excess over a bound.

@@ -74,8 +74,12 @@ fn check_keys(table: &Table<'_>) {
         forbid(node, &long_keys, "cannot be combined with `test`");
     } else {
         table.demand(&["id", "says"]);
-        let one_line_keys = ["tune", "at", "differences"];
-        forbid(node, &one_line_keys, "needs a one-line `test`");
+        forbid(
+            node,
+            &["tune"],
+            "needs a one-line `test`; in a paper, move it to the [[experiment]]",
+        );
+        forbid(node, &["at", "differences"], "needs a one-line `test`");
     }
 
     if node.has("untested") {

@@ -7,9 +7,9 @@ use super::keys::{DATASET, DEFAULTS, FIGURE, TABLE};
 use super::metrics;
 use super::reader::{Node, Table, look_up};
 use super::record::record;
-use super::{annotations, axes};
+use super::{annotations, axes, tuning};
 use crate::diagnostics::Problem;
-use crate::model::{ExperimentSpec, Looks};
+use crate::model::{ExperimentSpec, Looks, TuningSpec};
 use crate::seeds::Scope;
 use crate::size::{PerSize, Size};
 
@@ -53,11 +53,13 @@ pub(super) struct ExperimentDraft<'a> {
     pub(super) axes: BTreeMap<String, Node<'a>>,
     /// Its looks, if it declares more than one.
     pub(super) looks: Option<Looks>,
+    /// What it tunes, if anything.
+    pub(super) tuning: Option<TuningSpec>,
     /// Axes that only controls set.
     pub(super) control_axes: Vec<String>,
     /// Metrics for which larger values are better.
     pub(super) larger_is_better: BTreeSet<String>,
-    /// Whether axes and cases were read without problems.
+    /// Whether axes, cases and `tune` were read without problems.
     pub(super) grid_valid: bool,
     /// Whether the metrics were read without problems.
     pub(super) metrics_valid: bool,
@@ -76,6 +78,7 @@ impl<'a> ExperimentDraft<'a> {
             depth: 1,
             axes: BTreeMap::new(),
             looks: None,
+            tuning: None,
             control_axes: Vec::new(),
             larger_is_better: BTreeSet::new(),
             grid_valid: has_grid,
@@ -154,6 +157,12 @@ pub(super) fn experiment<'a>(
         .map(|table| figure::figure(table, &spec))
         .collect();
 
+    let (tuning, tuning_valid) = if grid.valid && metrics_valid {
+        problems.track(|| tuning::read(&table, &spec, &metrics.directions))
+    } else {
+        (None, table.get("tune").is_none())
+    };
+
     let looks = annotations::looks(&table);
     if let Some(looks) = looks {
         for size in Size::ALL {
@@ -166,12 +175,18 @@ pub(super) fn experiment<'a>(
         spec,
         node,
         looks,
+        tuning,
         control_axes: table.names("control-axes"),
         depth,
         layers: std::iter::once(node).chain(table.fallbacks).collect(),
         axes: grid.axis_nodes,
-        larger_is_better: metrics.larger_is_better,
-        grid_valid: grid.valid,
+        larger_is_better: metrics
+            .directions
+            .into_iter()
+            .filter_map(|(name, is_larger)| is_larger.then_some(name))
+            .collect(),
+        // Without its `tune`, every test and figure would also be reported as ambiguous.
+        grid_valid: grid.valid && tuning_valid,
         metrics_valid,
         replicates_valid,
     }

@@ -1,6 +1,6 @@
 //! Reads metrics, which are selected by name from the paper's list or described inline.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::keys::METRIC;
 use super::reader::{Node, Table};
@@ -15,13 +15,15 @@ pub(super) const DIRECTIONS: [(&str, bool); 4] = [
     ("larger", true),
 ];
 
+/// Whether larger values are better, for each metric that declares `better`.
+pub(super) type Directions = BTreeMap<String, bool>;
+
 /// The metrics that an experiment records.
 #[derive(Default)]
 pub(super) struct Metrics {
     pub(super) declared: Declared,
     pub(super) descriptions: BTreeMap<String, String>,
-    /// Metrics for which larger values are better.
-    pub(super) larger_is_better: BTreeSet<String>,
+    pub(super) directions: Directions,
 }
 
 /// Reads `metrics` (curves) and `scalars`.
@@ -85,8 +87,8 @@ fn read_description(entry: Node<'_>, metrics: &mut Metrics) -> String {
     };
 
     let better = table.get("better").and_then(|node| node.word(&DIRECTIONS));
-    if better == Some(true) {
-        metrics.larger_is_better.insert(entry.key.to_owned());
+    if let Some(is_larger) = better {
+        metrics.directions.insert(entry.key.to_owned(), is_larger);
     }
     table.text("says")
 }

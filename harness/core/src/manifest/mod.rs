@@ -30,6 +30,7 @@ mod statement;
 mod statistic;
 mod study;
 mod test;
+mod tuning;
 mod values;
 mod variation;
 mod worker;

@@ -188,6 +188,17 @@ fn read_experiments<'a>(draft: &mut Draft<'a>, file: &Table<'a>, shared: &Shared
         if let Some(looks) = experiment.looks {
             draft.annotations.looks.insert(spec.name.clone(), looks);
         }
+        if let Some(mut tuning) = experiment.tuning.clone() {
+            tuning.tolerance = draft.annotations.native_arithmetic;
+            draft.manifest.set_tuning(&spec.name, &tuning);
+        }
+        if file.node.has("race") || file.node.has("study") {
+            forbid(
+                experiment.node,
+                &["tune"],
+                "in [[experiment]] is only for papers; a race or a study has its own tuning",
+            );
+        }
         draft.experiments.push(experiment);
     }
 }

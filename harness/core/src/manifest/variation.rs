@@ -14,7 +14,7 @@ use crate::size::Size;
 use crate::value::Value;
 
 /// Prevents pooling of cells that the paper's own grid keeps separate. If an axis had one value and now has
-/// several, it is added to each test's `each` and to each figure's series or panels.
+/// several, it is added to each test's `each` and to each figure's series or panels, unless it is tuned.
 pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
     for claim in &mut changed.claims {
         for test in &mut claim.tests {
@@ -23,10 +23,13 @@ pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
             let (Some(before), Some(after)) = (before, after) else {
                 continue;
             };
+            let tuning = original.tuning(&test.experiment);
+            let tuned =
+                tuning.map_or_else(Vec::new, |tuning| tuning.free_in_test(test, &Axes::new()));
             if claim.untested.is_none() {
-                claim.untested = lost_cells(before, after, test, size);
+                claim.untested = lost_cells(before, after, test, &tuned, size);
             }
-            separate_in_test(test, before, after, size);
+            separate_in_test(test, before, after, &tuned, size);
         }
     }
 
@@ -36,8 +39,12 @@ pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
         };
         let before = grid::points(original_spec, size);
         let after = grid::points(spec, size);
+        let tuning = original.tuning(&spec.name);
         for figure in &mut spec.figures {
-            separate_in_figure(figure, &before, &after);
+            let tuned = tuning
+                .as_ref()
+                .map_or_else(Vec::new, |tuning| tuning.free_in_figure(figure));
+            separate_in_figure(figure, &before, &after, &tuned);
         }
     }
 }
@@ -47,12 +54,18 @@ fn experiment_of<'a>(test: &Test, experiments: &'a [ExperimentSpec]) -> Option<&
 }
 
 /// Makes a test judge each value of a newly varying axis separately.
-fn separate_in_test(test: &mut Test, before: &ExperimentSpec, after: &ExperimentSpec, size: Size) {
+fn separate_in_test(
+    test: &mut Test,
+    before: &ExperimentSpec,
+    after: &ExperimentSpec,
+    tuned: &[String],
+    size: Size,
+) {
     let mixed_before = mixed_axes(before, test, size);
     for axis in mixed_axes(after, test, size) {
         let is_changed = before.axis_values(&axis, size) != after.axis_values(&axis, size);
         let is_new = !mixed_before.contains(&axis) || (is_changed && applies_to_all_cells(test));
-        if !is_new {
+        if !is_new || tuned.contains(&axis) {
             continue;
         }
 
@@ -66,10 +79,10 @@ fn separate_in_test(test: &mut Test, before: &ExperimentSpec, after: &Experiment
 }
 
 /// Gives each value of a newly varying axis its own panel or line.
-fn separate_in_figure(figure: &mut Figure, before: &[Axes], after: &[Axes]) {
+fn separate_in_figure(figure: &mut Figure, before: &[Axes], after: &[Axes], tuned: &[String]) {
     let pooled_before = pooled(before, figure);
     for axis in pooled(after, figure) {
-        if pooled_before.contains(&axis) {
+        if pooled_before.contains(&axis) || tuned.contains(&axis) {
             continue;
         }
 
@@ -107,6 +120,7 @@ fn lost_cells(
     before: &ExperimentSpec,
     after: &ExperimentSpec,
     test: &Test,
+    tuned: &[String],
     size: Size,
 ) -> Option<String> {
     let Statistic::Custom { check } = &test.statistic else {
@@ -114,6 +128,9 @@ fn lost_cells(
     };
 
     for axis in mixed_axes(before, test, size) {
+        if tuned.contains(&axis) {
+            continue;
+        }
         let old = selected_values(before, test, &axis, size);
         let new = selected_values(after, test, &axis, size);
         if old.iter().all(|value| value.as_f64().is_some()) {

@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 
 use super::{
     Annotations, Claim, Imported, Manifest, ManifestKind, Model, Race, Replicates, Rules, Scope,
-    Study,
+    Study, TuningSpec,
 };
 use crate::size::Size;
 
@@ -26,6 +26,8 @@ const RUNS: &str = "\0runs";
 const NATIVE: &str = "\0native";
 /// The names of the experiments that are `on-request`, separated by spaces.
 const ON_REQUEST: &str = "\0on-request";
+/// The prefix of the entry that holds one experiment's `tune`. The grid reads it without decoding the annotations.
+const TUNING: &str = "\0tune ";
 
 /// The number of entries that this process has decoded, for tests.
 static DECODED: AtomicUsize = AtomicUsize::new(0);
@@ -187,6 +189,16 @@ impl Manifest {
     pub(crate) fn set_on_request(&mut self, experiment: &str) {
         let names = self.units.entry(ON_REQUEST.to_owned()).or_default();
         names.extend([experiment, " "]);
+    }
+
+    /// Returns what an experiment tunes; `None` if it has no `tune`.
+    #[doc(hidden)]
+    pub fn tuning(&self, experiment: &str) -> Option<TuningSpec> {
+        decode(self, &format!("{TUNING}{experiment}"))
+    }
+
+    pub(crate) fn set_tuning(&mut self, experiment: &str, tuning: &TuningSpec) {
+        encode(self, &format!("{TUNING}{experiment}"), tuning);
     }
 
     /// Changes the optional data, together with the plain fields.

@@ -15,6 +15,7 @@ pub(crate) mod sentence;
 mod statement;
 mod statistic;
 mod study;
+mod tuning;
 mod typed;
 mod worker;
 
@@ -39,6 +40,8 @@ pub use statistic::*;
 pub(crate) use study::Replicates;
 pub(crate) use study::rules::{Checkpoint, Concern, Rules, Scale, Scoring};
 pub use study::{Field, Imported, Study};
+#[doc(hidden)]
+pub use tuning::TuningSpec;
 pub(crate) use typed::TypedClaim;
 pub use typed::{ManifestKind, Model};
 pub use worker::Worker;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::claims::{Comparison, Estimand, Measured, Statistic, Test, Verdict};
+use harness_core::claims::{Combine, Comparison, Estimand, Measured, Statistic, Test, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Cell, Outcome, Size, grid};
 
@@ -62,6 +62,38 @@ fn a_diverged_baseline_is_not_the_best() {
     assert_eq!(number(&smaller, infinite, infinite), Measured::Number(0.0));
     let larger = against_the_best(true, Comparison::Difference);
     assert_eq!(number(&larger, infinite, 2.0), Measured::Number(4.0));
+}
+
+#[test]
+fn one_diverged_setting_does_not_remove_its_baseline() {
+    // Each side now has the settings a and b, and the stronger baseline diverges at b.
+    let made = |cell: &Cell| match (n(cell) as i64, method(cell)) {
+        (1, "b") => (Outcome::Diverged { step: 1 }, scalars(&[]).1),
+        _ => scalars(&[("x", n(cell))]),
+    };
+    let value = |combine, baselines| {
+        let mut manifest = against_the_best(false, Comparison::Ratio);
+        let test = &mut manifest.claims[0].tests[0];
+        test.select = select(&[]);
+        if let Statistic::Compare {
+            reading,
+            denominators,
+            ..
+        } = &mut test.statistic
+        {
+            reading.combine = combine;
+            denominators.truncate(baselines);
+        }
+        measured(&manifest, made).remove(0).value
+    };
+
+    for baselines in [1, 2] {
+        assert_eq!(value(Combine::Min, baselines), Measured::Number(10.0));
+        assert!(matches!(
+            value(Combine::Mean, baselines),
+            Measured::Worst(_)
+        ));
+    }
 }
 
 #[test]

@@ -82,6 +82,7 @@ fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
         report.tables.remove(&format!("{name}-{}", table.id));
     }
     report.tables.remove(&format!("{name}.suspect"));
+    report.tables.remove(&format!("{name}.tuning"));
 }
 
 /// Replaces a report's data. Its records name that data by a digest, so they are written again too.

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::run::{Run, RunTable};
+use harness_core::tuning::is_pilot;
 use harness_core::{Size, grid};
 use harness_report::{frame_as_csv, tidy_frame, write_atomically};
 use polars::prelude::DataFrame;
@@ -21,7 +22,7 @@ impl Project {
     ///
     /// The columns are the axes, `replicate`, `outcome`, `step` and the metrics. A metric that is recorded once is
     /// repeated in all rows of its cell, and a cell without curves has one row with a null `step`. Cells that run only
-    /// for a claim's control are left out. No report is written.
+    /// for a claim's control or as pilots are left out. No report is written.
     pub fn frame(&self, request: &RunRequest) -> Result<DataFrame> {
         let _files = self.enter_file_scope();
         let request = request.resolved()?;
@@ -46,7 +47,9 @@ impl Project {
             .tables
             .get(&**slug)
             .map_or(&[][..], RunTable::runs);
-        let is_in_grid = |run: &&Run| points.binary_search(&run.cell.axes).is_ok();
+        let is_in_grid = |run: &&Run| {
+            points.binary_search(&run.cell.axes).is_ok() && !is_pilot(run.cell.replicate)
+        };
         Ok(tidy_frame(runs.iter().filter(is_in_grid)))
     }
 

@@ -4,7 +4,10 @@ use harness_core::axes::{AxisError, AxisProblem};
 use harness_core::diagnostics::nearest;
 use harness_core::experiment::Runner;
 use harness_core::manifest::ExperimentSpec;
-use harness_core::{Axes, Value};
+use harness_core::{Axes, Value, grid};
+
+use super::RunRequest;
+use crate::text::quoted;
 
 /// Describes the values that `axis` accepts when the other axes have the values in `point`.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {
@@ -43,18 +46,103 @@ fn further_condition(
     })
 }
 
-/// Suggests the accepted values that are nearest to a rejected name or integer; empty if there are none.
-pub(crate) fn nearest_accepted(
+/// Suggests accepted values near a rejected one, or a change of another axis that permits it; empty if there is neither.
+pub(crate) fn suggest_remedies(
+    runner: &Runner,
+    spec: &ExperimentSpec,
+    request: &RunRequest,
+    point: &Axes,
+    error: &AxisError,
+) -> String {
+    let axis = error.axis.as_deref().unwrap_or_default();
+    let nearest = nearest_accepted(runner, spec, point, error);
+    let options = permitting_options(runner, spec, request, point, error);
+
+    let mut lines = Vec::new();
+    // A lone accepted value is usually the one that the user set out to change.
+    if nearest.len() > usize::from(!options.is_empty()) {
+        lines.push(format!(
+            "\n  Did you mean {axis}={}?",
+            nearest.join(&format!(" or {axis}="))
+        ));
+    }
+    if !options.is_empty() {
+        lines.push(format!(
+            "\n  To run these values, add {}.",
+            options.join(" or ")
+        ));
+    }
+    lines.concat()
+}
+
+/// Returns the options, each of which sets one more axis, with which the experiment accepts the whole requested grid.
+fn permitting_options(
+    runner: &Runner,
+    spec: &ExperimentSpec,
+    request: &RunRequest,
+    point: &Axes,
+    error: &AxisError,
+) -> Vec<String> {
+    const MAX_OPTIONS: usize = 3;
+    let swept = request.swept_axes(spec);
+    let points = grid::points(spec, request.size);
+    let validate = |point: &Axes, axis: &str, value: &Value| {
+        (runner.validate)(
+            &point.clone().with(axis, value.clone()),
+            spec.schedule_axis(),
+        )
+    };
+    // Without a prefix, the option would also change the paper's other experiments.
+    let prefix = match request.experiment {
+        Some(_) => String::new(),
+        None => format!("{}.", spec.name),
+    };
+
+    let mut options = Vec::new();
+    for axis in spec.axis_names() {
+        if swept.is_empty() || swept.iter().any(|name| name == axis) {
+            continue;
+        }
+        let accepts = |value: &Value| {
+            points
+                .iter()
+                .all(|point| validate(point, axis, value).is_ok())
+        };
+        let mut values = spec.axis_values(axis, request.size);
+        values.retain(accepts);
+
+        // A name from outside the grid makes it another experiment, so the error itself must point to that axis.
+        if values.is_empty()
+            && mentions(&error.to_string(), axis)
+            && let Err(probed) = validate(point, axis, &Value::from("?"))
+            && let AxisProblem::UnknownValue { allowed, .. } = probed.problem
+        {
+            values.extend(allowed.into_iter().map(Value::from).find(accepts));
+        }
+        if !values.is_empty() {
+            let values: Vec<String> = values.iter().map(Value::to_string).collect();
+            options.push(format!(
+                "`--set {}`",
+                quoted(&format!("{prefix}{axis}={}", values.join(",")))
+            ));
+        }
+    }
+    options.truncate(MAX_OPTIONS);
+    options
+}
+
+/// Returns the accepted values that are nearest to a rejected name or integer.
+fn nearest_accepted(
     runner: &Runner,
     spec: &ExperimentSpec,
     point: &Axes,
     error: &AxisError,
-) -> String {
+) -> Vec<String> {
     /// The greatest distance at which an integer is still near.
     const REACH: i64 = 256;
 
     let axis = error.axis.as_deref().unwrap_or_default();
-    let suggestions: Vec<String> = match (&error.problem, point.get(axis)) {
+    match (&error.problem, point.get(axis)) {
         (AxisProblem::UnknownValue { given, allowed }, _) => {
             let name = nearest(given, allowed.iter().map(String::as_str));
             name.map(str::to_owned).into_iter().collect()
@@ -77,14 +165,6 @@ pub(crate) fn nearest_accepted(
                 .collect()
         }
         _ => Vec::new(),
-    };
-
-    match suggestions.as_slice() {
-        [] => String::new(),
-        values => format!(
-            "\n  Did you mean {axis}={}?",
-            values.join(&format!(" or {axis}="))
-        ),
     }
 }
 

@@ -14,7 +14,7 @@ use crate::own_data::{self, DataArgument};
 use crate::project::confirmation;
 use crate::project::{LoadedPaper, Project};
 use crate::request::RunRequest;
-use crate::request::axes::{accepts_files, limits_beside_file, nearest_accepted};
+use crate::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::request::restriction::{prune_references, restrict};
 use crate::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 
@@ -276,7 +276,7 @@ pub fn planned<'a>(
     let _files = project.enter_file_scope();
     let mut plan = engine
         .plan(work(selection, cells))
-        .map_err(|error| with_accepted_values(selection, error))?;
+        .map_err(|error| with_accepted_values(selection, request, error))?;
     project.supply_recorded(engine, &mut plan);
 
     if request.allow_mixed {
@@ -298,7 +298,11 @@ pub fn planned<'a>(
 
 /// Adds to an error about an axis the nearest values that it accepts, and `file:PATH` if it accepts files. Adds the
 /// limits of related axes to an error about a file.
-fn with_accepted_values(selection: &Selection, error: EngineError) -> anyhow::Error {
+fn with_accepted_values(
+    selection: &Selection,
+    request: &RunRequest,
+    error: EngineError,
+) -> anyhow::Error {
     let text = error.to_string();
     if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
         && let Some(axis) = &problem.axis
@@ -311,7 +315,7 @@ fn with_accepted_values(selection: &Selection, error: EngineError) -> anyhow::Er
     {
         let takes_files = accepts_files(runner, spec, &cell.axes, axis) && !text.contains("file:");
         let files = if takes_files { ", or `file:PATH`" } else { "" };
-        let limits = nearest_accepted(runner, spec, &cell.axes, problem)
+        let limits = suggest_remedies(runner, spec, request, &cell.axes, problem)
             + &limits_beside_file(runner, spec, &cell.axes, &problem.to_string());
         return UsageError(text + files + &limits).into();
     }

@@ -127,12 +127,12 @@ impl PaperRun {
 
     /// Returns a table with one row per cell: its id, replicate, outcome and axes.
     pub fn cells(&self) -> DataFrame {
-        cells_frame(&self.runs)
+        cells_frame(&self.runs.without_pilots())
     }
 
     /// Returns a table with one row per recorded value: `cell`, `experiment`, `metric`, `step`, `value`.
     pub fn values(&self) -> DataFrame {
-        values_frame(&self.runs)
+        values_frame(&self.runs.without_pilots())
     }
 
     /// Returns the results in the form that `harness_report` renders and exports.

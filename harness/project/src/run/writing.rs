@@ -184,7 +184,7 @@ impl ReportWriter<'_> {
         let size = request.size;
         for sweep in &variant.sweeps {
             if let Some(spec) = self.model.experiment(&sweep.experiment) {
-                sweep.collect(spec, size, self.runs, &mut results.report);
+                sweep.collect(self.model, spec, size, self.runs, &mut results.report);
             }
         }
         let results = results.typed(self.model);

@@ -403,7 +403,11 @@ impl<'a> ManifestEditor<'a> {
         if self.is_paper && request.is_sweep() && self.datasets.is_empty() {
             for spec in &mut manifest.experiments {
                 if touched.contains(&spec.name) {
-                    show_every_value(spec, &request.swept_axes(spec), size);
+                    let tuned = self
+                        .base
+                        .tuning(&spec.name)
+                        .map_or_else(Vec::new, |tuning| tuning.axes);
+                    show_every_value(spec, &request.swept_axes(spec), &tuned, size);
                 }
             }
         }

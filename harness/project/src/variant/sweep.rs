@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, pooled};
+use harness_core::manifest::{Choice, ExperimentSpec, Figure, FigureX, Manifest, pooled};
 use harness_core::{Axes, Size, grid};
 use harness_report::Sweep;
 
@@ -59,10 +59,26 @@ fn main_metrics(spec: &ExperimentSpec, lead: Option<&String>) -> Vec<String> {
 
 /// Makes an experiment's figures and tables show all values of the swept axes, each apart from the others. Adds a
 /// figure if none of the paper's can, or if the final values are easier to read.
-pub(super) fn show_every_value(spec: &mut ExperimentSpec, swept: &[String], size: Size) {
+pub(super) fn show_every_value(
+    spec: &mut ExperimentSpec,
+    swept: &[String],
+    tuned: &[String],
+    size: Size,
+) {
     let points = grid::points(spec, size);
     for table in &mut spec.tables {
         table.select.0.retain(|axis, _| !swept.contains(axis));
+        // A table shows every value of a tuned axis only if it names that axis.
+        for axis in swept.iter().filter(|axis| tuned.contains(axis)) {
+            let values: BTreeSet<_> = points
+                .iter()
+                .filter_map(|point| point.get(axis).cloned())
+                .collect();
+            table
+                .select
+                .0
+                .insert(axis.clone(), Choice::Values(Vec::from_iter(values)));
+        }
     }
     for figure in &mut spec.figures {
         figure.select.0.retain(|axis, _| !swept.contains(axis));
@@ -76,7 +92,8 @@ pub(super) fn show_every_value(spec: &mut ExperimentSpec, swept: &[String], size
     };
     spec.figures.retain(can_draw);
     if spec.figures.is_empty() {
-        spec.figures.extend(default_figure(spec, swept, &points));
+        spec.figures
+            .extend(default_figure(spec, swept, tuned, &points));
     }
     if let Some(figure) = final_values(spec, swept, &points) {
         spec.figures.retain(|other| other.id != figure.id);
@@ -162,7 +179,12 @@ fn final_values(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> Opt
 }
 
 /// Returns a figure of the first main metric: a curve over its steps, or a scalar over a numeric axis.
-fn default_figure(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> Option<Figure> {
+fn default_figure(
+    spec: &ExperimentSpec,
+    swept: &[String],
+    tuned: &[String],
+    points: &[Axes],
+) -> Option<Figure> {
     let y = main_metrics(spec, None).into_iter().next()?;
     let (x, x_label) = if spec.metrics.curves.contains(&y) {
         (FigureX::Step, "step")
@@ -186,7 +208,9 @@ fn default_figure(spec: &ExperimentSpec, swept: &[String], points: &[Axes]) -> O
         ..Figure::default()
     };
     let others = pooled(points, &figure).into_iter();
-    figure.series = others.filter(|axis| !swept.contains(axis)).collect();
+    figure.series = others
+        .filter(|axis| !swept.contains(axis) && !tuned.contains(axis))
+        .collect();
     Some(figure)
 }
 

@@ -122,6 +122,7 @@ pub fn export(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     let mut files = Files::new();
+    let table = &*table.without_pilots();
     let grids = runs::Grids::new(results.manifest, results.size);
     let is_crate = format == Format::RoCrate;
 

@@ -7,6 +7,7 @@ use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
+use harness_core::tuning::is_pilot;
 use minijinja::{Value, context};
 
 use crate::figure::{Plot, Styles};
@@ -74,6 +75,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
             Some(study) if study.is_imported() => outcomes(cells),
             _ => describe_cells(experiment, size, &cells.collect::<Vec<_>>()),
         },
+        tuning => super::tuning::choices_view(results, experiment),
         figures => figures.collect::<Value>(),
         tables => tables.collect::<Value>(),
         metrics => metrics.collect::<Value>(),
@@ -105,7 +107,8 @@ fn replicates<'a>(
     size: Size,
     cells: impl Iterator<Item = &'a CellRow>,
 ) -> u32 {
-    let matching = cells.filter(|cell| cell.experiment == experiment.name);
+    let matching =
+        cells.filter(|cell| cell.experiment == experiment.name && !is_pilot(cell.replicate));
     matching
         .map(|cell| cell.replicate + 1)
         .fold(*experiment.replicates.at(size), u32::max)
@@ -128,9 +131,13 @@ fn describe_cells(experiment: &ExperimentSpec, size: Size, cells: &[&CellRow]) -
         counted(replicates, "replicate")
     );
 
-    let control_cells = cells.len().saturating_sub(points * replicates);
+    let pilots = cells.iter().filter(|cell| is_pilot(cell.replicate)).count();
+    let control_cells = cells.len().saturating_sub(points * replicates + pilots);
     if control_cells > 0 {
         text.extend([", ", &control_cells.to_string(), " more for controls"]);
+    }
+    if pilots > 0 {
+        text.extend([", ", &counted(pilots, "pilot")]);
     }
     format!("{text}; {}", outcomes(cells.iter().copied()))
 }
@@ -225,7 +232,7 @@ fn explain_lines(
     }
 }
 
-/// Names the axes over which a figure pools its runs, after a comma; empty if there are none.
+/// Names the axes on which a figure tunes or pools its runs, after a comma; empty if there are none.
 fn describe_pooling(
     results: &TypedResults<'_>,
     experiment: &ExperimentSpec,
@@ -236,17 +243,23 @@ fn describe_pooling(
         Some(own_data) if own_data.experiment == experiment.name => own_data.tune.as_slice(),
         _ => &[],
     };
-    let mut axes: Vec<String> = pooled(&grid::points(experiment, results.size), figure)
-        .iter()
-        .filter(|name| !tuned.contains(name))
-        .map(|name| format!("`{name}`"))
-        .collect();
-    if axes.is_empty() {
-        return String::new();
-    }
+    let tuning = results.manifest.tuning(&experiment.name);
+    let free = tuning.map_or_else(Vec::new, |tuning| tuning.free_in_figure(figure));
+    let (chosen, mixed): (Vec<String>, Vec<String>) =
+        pooled(&grid::points(experiment, results.size), figure)
+            .into_iter()
+            .filter(|name| !tuned.contains(name))
+            .partition(|name| free.contains(name));
 
-    axes.sort();
-    format!(", pooled over {}", axes.join(", "))
+    let mut text = String::new();
+    for (words, axes) in [(", at the tuned ", chosen), (", pooled over ", mixed)] {
+        let mut axes: Vec<String> = axes.iter().map(|name| format!("`{name}`")).collect();
+        axes.sort();
+        if !axes.is_empty() {
+            text.extend([words, &axes.join(", ")]);
+        }
+    }
+    text
 }
 
 /// Returns the plot of a figure's rows.
@@ -319,6 +332,6 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
 }
 
 /// Formats a median with its band, as in `0.55 [0.51, 0.60]`.
-fn spread(summary: &Summary) -> String {
+pub(super) fn spread(summary: &Summary) -> String {
     join_interval([summary.median, summary.low, summary.high].map(|value| significant(value, 3)))
 }

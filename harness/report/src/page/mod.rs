@@ -11,6 +11,7 @@ mod plots;
 mod statements;
 mod suspect;
 pub(crate) mod text;
+mod tuning;
 mod variant;
 mod words;
 
@@ -31,7 +32,7 @@ pub use self::statements::StatementRow;
 pub(crate) use self::statements::is_matched;
 pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
-pub use self::variant::{Variant, missing_number};
+pub use self::variant::{Variant, missing_number, wider_interval};
 pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
 use self::experiment::{experiment_view, figure_view};
@@ -105,7 +106,10 @@ fn render_plots(
     let size = results.size;
     let claims: Vec<Value> = results
         .judged()
-        .map(|(claim, finding)| claim_view(manifest, claim, finding, size, seeds))
+        .map(|(claim, finding)| {
+            let tuning = tuning::claim_paragraphs(results, claim, finding);
+            context! { tuning, ..claim_view(manifest, claim, finding, size, seeds) }
+        })
         .collect();
     let claims = suspect::annotate(results, claims);
     let experiments: Vec<Value> = manifest
@@ -125,6 +129,8 @@ fn render_plots(
         call => command.program(),
         can_select => command.can_select(),
         root_seed => origin.root_seed,
+        tuned_values => crate::tuned_values(manifest, size, &results.report),
+        tuning_warnings => crate::tuning_warnings(manifest, size, &results.report, &results.claims),
         claims => &claims,
         experiments => &experiments,
     };

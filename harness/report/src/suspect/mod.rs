@@ -14,6 +14,7 @@ use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Test};
 use harness_core::manifest::{Annotations, ExperimentSpec, Manifest, Model};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
+use harness_core::tuning::is_pilot;
 use harness_formats::reduce::ExperimentRuns;
 
 use self::symptom::{Quantity, Reference, Symptom};
@@ -21,6 +22,7 @@ use self::values::Values;
 use crate::number::significant;
 use crate::results::Report;
 use crate::templates::code;
+use crate::tuning::Choices;
 
 /// The failed runs that enter one claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,14 +175,18 @@ impl Search<'_> {
                 continue;
             }
 
-            let failures =
-                reach::affecting(&test.statistic, &inputs.points, &self.failures[&spec.name]);
+            // The candidates that tuning has rejected do not enter the claim.
+            let read = match Choices::read(self.manifest, spec, self.size, self.report) {
+                Some(choices) => choices.read_by(test, &inputs.group),
+                None => inputs.points.clone(),
+            };
+            let failures = reach::affecting(&test.statistic, &read, &self.failures[&spec.name]);
             let mut points: Vec<_> = failures
                 .iter()
                 .map(|failure| (&failure.point, failure.description.clone()))
                 .collect();
             if self.has_diverged {
-                points.extend(describe_divergences(self.report, inputs));
+                points.extend(describe_divergences(self.report, inputs, &read));
             }
 
             for (point, description) in points {
@@ -298,7 +304,11 @@ fn is_divergence(value: &Measured) -> bool {
 }
 
 /// Describes the runs that reported their own divergence, if that gave a measurement the worst value.
-fn describe_divergences<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axes, String)> {
+fn describe_divergences<'a>(
+    report: &'a Report,
+    inputs: &Inputs,
+    read: &[Axes],
+) -> Vec<(&'a Axes, String)> {
     let is_affected = report.measurements.iter().any(|row| {
         is_divergence(&row.value)
             && row.control.is_none()
@@ -312,7 +322,8 @@ fn describe_divergences<'a>(report: &'a Report, inputs: &Inputs) -> Vec<(&'a Axe
     for cell in &report.cells {
         if matches!(cell.outcome, Outcome::Diverged { .. })
             && cell.experiment == inputs.experiment
-            && inputs.points.contains(&cell.axes)
+            && read.contains(&cell.axes)
+            && !is_pilot(cell.replicate)
         {
             replicates
                 .entry(&cell.axes)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, TableSpec};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
 use harness_core::size::Size;
 use harness_core::value::Value;
 use harness_formats::axes_text::{decode, encode, encode_value};
@@ -12,6 +12,7 @@ use harness_formats::reduce::ExperimentRuns;
 use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 
 use crate::results::{Report, file_stem};
+use crate::tuning::Choices;
 
 /// The prefix of a curve's first value in the table of [`tabulate`].
 const FIRST: &str = "first:";
@@ -31,10 +32,7 @@ pub(super) fn stem(experiment: &str) -> String {
 
 /// Tabulates the first and final values of these metrics at every grid point.
 pub(super) fn tabulate(runs: &ExperimentRuns<'_>, metrics: &[String]) -> TableRows {
-    let mut table = runs.table(&TableSpec {
-        metrics: metrics.to_vec(),
-        ..TableSpec::default()
-    });
+    let mut table = runs.whole_table(metrics);
 
     for metric in metrics {
         let rows = runs.figure(&Figure {
@@ -70,12 +68,18 @@ pub(super) fn gather(
         all.insert(point, values);
     };
 
+    let choices = Choices::read(manifest, experiment, size, report);
     for owner in &manifest.experiments {
         for figure in owner.figures.iter().filter(|figure| figure.y == metric) {
             let is_drawn = owner.name == experiment.name || figure.with.contains(&experiment.name);
             let rows = report.figures.get(&file_stem(&owner.name, &figure.id));
             if is_drawn && let Some(rows) = rows {
-                read_figure(experiment, size, figure, rows, &mut add);
+                let mut points = grid::points(experiment, size);
+                points.retain(|point| figure.select.takes(point));
+                if let Some(choices) = &choices {
+                    points = choices.chosen(&points, &choices.tuner.spec.free_in_figure(figure));
+                }
+                read_figure(experiment, points, figure, rows, &mut add);
             }
         }
     }
@@ -110,7 +114,7 @@ pub(super) fn gather(
 /// Visits the grid points that a figure shows on their own, without pooling.
 fn read_figure(
     experiment: &ExperimentSpec,
-    size: Size,
+    drawn: Vec<Axes>,
     figure: &Figure,
     rows: &[FigureRow],
     visit: &mut impl FnMut(Axes, Values),
@@ -124,8 +128,7 @@ fn read_figure(
 
     // The grid points behind each panel, series and position on the axis.
     let mut points: BTreeMap<_, Vec<Axes>> = BTreeMap::new();
-    let selected = grid::points(experiment, size).into_iter();
-    for point in selected.filter(|point| figure.select.takes(point)) {
+    for point in drawn {
         let mut label = point.clone();
         if !figure.with.is_empty() {
             label.set("experiment", experiment.name.as_str());

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
 use harness_core::statistics::median_is_bounded;
+use harness_core::tuning::is_pilot;
 use harness_formats::summaries::{Summary, TableRow};
 use serde_json::{Value, json};
 
@@ -333,7 +334,7 @@ fn read_rows(experiment: &str, side: &str, report: &Report) -> Vec<Row> {
     for cell in report
         .cells
         .iter()
-        .filter(|cell| cell.experiment == experiment)
+        .filter(|cell| cell.experiment == experiment && !is_pilot(cell.replicate))
     {
         let outcome = cell.outcome.name();
         outcomes.entry(&cell.axes).or_default().push(outcome);

@@ -17,7 +17,7 @@ fn figure(batches: &str, scale: &str) -> [String; 2] {
     let table = RunTable::new(runs(&manifest));
     let mut results = Results::of_runs(&manifest, &[], SIZE, &table, &Context::default());
     let spec = manifest.experiment("batches").expect("an experiment");
-    Sweep::default().collect(spec, SIZE, &table, &mut results.report);
+    Sweep::default().collect(&manifest, spec, SIZE, &table, &mut results.report);
 
     let origin = Origin::committed("descent", SIZE);
     let mut files = results.render(&origin).expect("the templates fit");

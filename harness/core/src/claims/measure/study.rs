@@ -26,6 +26,16 @@ impl Source<'_> {
         let confirms = design.confirms(self.test);
 
         for group in groups {
+            let group = match self.tuned(group, None) {
+                Ok(tuned) => tuned,
+                Err(reason) => {
+                    for point in group.all_points() {
+                        sink(None, point, 0, reason.clone());
+                    }
+                    continue;
+                }
+            };
+
             let mut entries = Vec::new();
             for point in group.all_points() {
                 let side = usize::from(group.points.binary_search(point).is_err());

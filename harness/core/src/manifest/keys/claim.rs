@@ -151,9 +151,11 @@ pub(in crate::manifest) static TEST: Form = Form {
         optional("at", Either(&[Words(&["last", "max", "min"]), Table(&AT)]),
             "Where a curve is read.", "{ step = 100 }").or("last").with(READINGS),
         optional("combine", Words(&["max", "min", "mean", "median", "spread"]),
-            "How several cells become one number.", "\"max\"")
+            "How several cells become one number. `min` and `max` choose in hindsight for each replicate, which favours \
+             a noisier method; to compare tuned methods, use the experiment's `tune`.", "\"max\"")
             .or("there must be one cell").with(CELLS),
-        optional("window", List(&Number), "The range of steps, as fractions of the last step.", "[0.1, 1]")
+        optional("window", List(&Number), "The range of steps, as fractions of the last step. A logarithmic fit ends \
+             early if the metric converges to 0.", "[0.1, 1]")
             .or("[0.01, 1] for a slope, [0, 1] for a bound").with(&["metric", "slope"]),
         optional("over", Name, "The numeric axis along which it is read.", "\"n\"").with(OVER_AXIS),
         optional("points", List(&Number), "The steps to read, as fractions of the last step.",

@@ -76,6 +76,11 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
             "[{ graph = \"path\", nodes = 9 }]"),
         optional("defaults", Map(&Value), "Values for the axes that a case omits.",
             "{ momentum = 0 }"),
+        optional("tune", OneOrMore(&Name), "Axes on which each combination of the other axes gets its \
+             [best value](methodology.md#tuning). A test, figure, table or sweep sees only that value, unless it names \
+             the axis. `[]` cancels an inherited `tune`.", "\"step-size\""),
+        optional("tune-on", Name, "The metric whose final value `tune` minimises, or maximises if its `better` is `higher`.",
+            "\"loss\"").or("the only metric"),
         optional("control-axes", OneOrMore(&Name), "Axes outside the grid that only controls set. Each needs \
              `#[serde(default)]` in the code.", "\"oracle\""),
         required("replicates", Sizes(&Integer(1)), "Runs per point, each with fresh randomness.",

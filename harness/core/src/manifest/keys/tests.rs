@@ -142,6 +142,8 @@ from = "paper"
 looks = 3
 looks-taken = 2
 on-request = true
+tune = "step"
+tune-on = "loss"
 chance = { accuracy = 0.5 }
 record = { points = 7 }
 axes = { step = { linear = [0, 1], points = 3 }, size = { log = [1, 10], per-decade = 2, whole = true } }

@@ -4,7 +4,7 @@ pub(super) mod narrowing;
 
 use super::experiment::{ExperimentDraft, Shared, experiment};
 use super::keys::{CONTENDER, EXPERIMENT, OWN_DATA};
-use super::reader::{Node, Table};
+use super::reader::{Node, Table, forbid};
 use super::sentence::sentence;
 use super::{annotations, axes};
 use crate::grid;
@@ -19,7 +19,14 @@ pub(super) fn read<'a>(
 ) -> Option<(OwnData, ExperimentDraft<'a>)> {
     let table = node.table(&OWN_DATA)?;
     let source = table.get("experiment")?.table(&EXPERIMENT)?;
-    let draft = experiment(source, shared, experiments);
+    let mut draft = experiment(source, shared, experiments);
+    // The comparison on a user's table has its own tuning, and inherits none.
+    draft.tuning = None;
+    forbid(
+        draft.node,
+        &["tune"],
+        "belongs in [own-data], not in its experiment",
+    );
     let spec = &draft.spec;
 
     if spec.datasets.len() != 1 || spec.question.is_empty() || spec.figures.is_empty() {

@@ -1,6 +1,6 @@
 //! Validates the claims, numbers and figure that the top of a paper's page refers to.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::grids::{Grids, Subject, size_list};
 use super::metric::{Use, metric};
@@ -11,7 +11,7 @@ use crate::grid;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
-use crate::model::{Answer, Figure, Quantity, Sentence};
+use crate::model::{Answer, Figure, Quantity, Sentence, TuningSpec};
 use crate::size::Size;
 
 /// The maximum number of lines that stay distinguishable in a lead figure.
@@ -162,8 +162,22 @@ fn check_estimate(
 
 /// Checks a reference to the value of an axis.
 fn check_axis_value(subject: Subject<'_>, name: &str, point: &Axes, location: Node<'_>) {
+    let whole_grid = subject
+        .sizes()
+        .map(|(size, points)| (size, points.iter().collect()));
+    let tuned = subject.after_tuning(whole_grid, |tuning| {
+        tuning.free_axes(|axis| point.get(axis).is_some())
+    });
+    let tuning = subject.draft.tuning.as_ref();
+    let is_tuned = tuning.is_some_and(|tuning| tuning.axes.iter().any(|axis| axis == name));
+
     let mut all = Vec::new();
-    for (size, points) in subject.sizes() {
+    for (size, points) in tuned {
+        // Each setting may choose another value, so the reference must name one setting.
+        if is_tuned {
+            all.push((size, points.into_iter().cloned().collect()));
+            continue;
+        }
         let distinct = points
             .iter()
             .map(|axes| axes.only(point.names().chain([name])))
@@ -204,6 +218,10 @@ fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
         return;
     }
 
+    if let Some(tuning) = &subject.draft.tuning {
+        return check_tuned_value(subject, tuning, name, point, location);
+    }
+
     let all: Vec<(Size, BTreeSet<Axes>)> = subject
         .sizes()
         .map(|(size, points)| {
@@ -213,6 +231,41 @@ fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
         .collect();
     let description = format!("`{name}` of experiment `{}`", spec.name);
     check_unique_match(&all, point, &description, "values", location);
+}
+
+/// Checks a reference to a table of a tuned experiment, whose rows are known only up to their free axes.
+fn check_tuned_value(
+    subject: Subject<'_>,
+    tuning: &TuningSpec,
+    name: &str,
+    point: &Axes,
+    location: Node<'_>,
+) {
+    let spec = &subject.draft.spec;
+    let description = format!("`{name}` of experiment `{}`", spec.name);
+
+    let mut rows: BTreeMap<Size, BTreeSet<Axes>> = BTreeMap::new();
+    for table in tuning.quoted_tables(spec, name, point) {
+        let free = tuning.free_in_selection(&table.select);
+        if let Some(axis) = free.iter().find(|axis| point.get(axis).is_some()) {
+            let message = format!("{description} is tabulated only at the tuned `{axis}`");
+            let note =
+                format!("remove `{axis}` from the brackets, or name it in a table's `where`");
+            return location.push(Problem::new(location.span, message).note(note));
+        }
+        for (size, points) in subject.selected(&table.select) {
+            rows.entry(size)
+                .or_default()
+                .extend(points.iter().map(|point| point.without(&free)));
+        }
+    }
+    check_unique_match(
+        &Vec::from_iter(rows),
+        point,
+        &description,
+        "values",
+        location,
+    );
 }
 
 /// Reports axis values that match nothing, or more than one item at some size.

@@ -104,10 +104,13 @@ fn check_against_experiment(
 
     by.extend(tuned.iter().map(String::as_str));
     let selected = selection::selection(subject, &figure.select, &[node.child("where")], node);
+    let drawn = subject.after_tuning(subject.selected(&figure.select), |tuning| {
+        tuning.free_in_figure(figure)
+    });
     if selected
         && x_known
         && by_valid
-        && let Some(ambiguous) = AmbiguousCells::find(subject.selected(&figure.select), &by)
+        && let Some(ambiguous) = AmbiguousCells::find(drawn, &by)
     {
         let remedy = "name them in `series` or `panels`, or fix them in `where`";
         ambiguous.report(node, node.span, "the figure draws", remedy);

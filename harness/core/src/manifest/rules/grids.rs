@@ -1,6 +1,6 @@
 //! The grid points of every experiment at every size, computed once for all checks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use crate::axes::Axes;
@@ -8,7 +8,7 @@ use crate::diagnostics::{Problem, Span};
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::experiment::ExperimentDraft;
 use crate::manifest::paper::Draft;
-use crate::model::{ExperimentSpec, Selection};
+use crate::model::{ExperimentSpec, Selection, TuningSpec};
 use crate::size::Size;
 
 /// The grid points of each experiment with a valid grid, keyed by the experiment's span.
@@ -101,6 +101,22 @@ impl<'a> Subject<'a> {
         self.sizes().map(move |(size, points)| {
             let taken = points.iter().filter(|point| select.takes(point));
             (size, taken.collect())
+        })
+    }
+
+    /// Keeps one of the points that differ only on a reader's `free` axes, as tuning will.
+    pub(super) fn after_tuning(
+        self,
+        selected: impl Iterator<Item = (Size, Vec<&'a Axes>)>,
+        free: impl FnOnce(&TuningSpec) -> Vec<String>,
+    ) -> impl Iterator<Item = (Size, Vec<&'a Axes>)> {
+        let free = self.draft.tuning.as_ref().map(free);
+        selected.map(move |(size, mut points)| {
+            if let Some(free) = &free {
+                let mut settings = BTreeSet::new();
+                points.retain(|point| settings.insert(point.without(free)));
+            }
+            (size, points)
         })
     }
 

@@ -10,7 +10,7 @@ use crate::diagnostics::Problem;
 use crate::grid;
 use crate::manifest::reader::Node;
 use crate::manifest::test::TestDraft;
-use crate::model::{At, Combine, Reading, Selection, Statistic, Test};
+use crate::model::{At, Combine, Reading, Statistic, Test};
 use crate::size::Size;
 
 /// Checks one test.
@@ -46,7 +46,7 @@ fn check_cells(draft: &TestDraft<'_>, subject: Subject<'_>) {
             axis: None,
             ..
         } => {
-            check_one_cell(subject, &test.select, *combine, &each, draft.node);
+            check_one_cell(subject, test, *combine, &each, draft.node);
         }
         Statistic::SlopeOverAxis {
             reading,
@@ -138,7 +138,7 @@ fn check_metrics(draft: &TestDraft<'_>, subject: Subject<'_>) {
 /// Checks that each group has exactly one cell, unless the test combines cells.
 fn check_one_cell(
     subject: Subject<'_>,
-    select: &Selection,
+    test: &Test,
     combine: Combine,
     by: &[&str],
     node: Node<'_>,
@@ -146,14 +146,17 @@ fn check_one_cell(
     if combine != Combine::Only {
         return;
     }
-    if let Some(ambiguous) = AmbiguousCells::find(subject.selected(select), by) {
+    let read = subject.after_tuning(subject.selected(&test.select), |tuning| {
+        tuning.free_in_test(test, &Axes::new())
+    });
+    if let Some(ambiguous) = AmbiguousCells::find(read, by) {
         report_ambiguous(&ambiguous, node);
     }
 }
 
 fn report_ambiguous(ambiguous: &AmbiguousCells, node: Node<'_>) {
     let location = node.child("combine");
-    let remedy = "fix them in `where`, range over them with `each`, \
+    let remedy = "fix them in `where`, range over them with `each`, `tune` them in the experiment, \
                   or give `combine` (max, min, mean, median, spread)";
     ambiguous.report(location, location.span, "the test reads", remedy);
 }
@@ -198,7 +201,7 @@ fn check_along_axis(
     }
 
     let by: Vec<&str> = each.into_iter().chain([axis]).collect();
-    check_one_cell(subject, &test.select, combine, &by, draft.node);
+    check_one_cell(subject, test, combine, &by, draft.node);
 }
 
 /// Checks that both sides of a comparison have cells in every group, and that the sides differ.
@@ -244,7 +247,10 @@ fn check_comparison(
         }
 
         if incomplete_sizes.is_empty() {
-            ambiguous = ambiguous.or_else(|| AmbiguousCells::find(matching.into_iter(), &each));
+            let read = subject.after_tuning(matching.into_iter(), |tuning| {
+                tuning.free_in_test(test, side)
+            });
+            ambiguous = ambiguous.or_else(|| AmbiguousCells::find(read, &each));
         } else {
             let message = format!(
                 "`{key}` selects no cells at {}",

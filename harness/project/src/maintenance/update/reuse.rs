@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::Measurement;
 use harness_core::manifest::{ExperimentSpec, Manifest, Model};
+use harness_core::tuning::FIRST_PILOT;
 use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
 
@@ -165,11 +166,16 @@ fn key(manifest: &Manifest, part: &ReportPart<'_>) -> PartKey {
     (part.reduction.clone(), cells.collect())
 }
 
-/// Returns every replicate of some grid points.
+/// Returns every replicate of some grid points, including pilots.
 fn cells(manifest: &Manifest, experiment: &ExperimentSpec, points: &[Axes]) -> Vec<Cell> {
+    let pilots = manifest
+        .tuning(&experiment.name)
+        .map_or(0, |tuning| tuning.pilots(SIZE));
+    let replicates = (0..*experiment.replicates.at(SIZE)).chain(FIRST_PILOT..FIRST_PILOT + pilots);
+
     let mut cells = Vec::new();
     for axes in points {
-        cells.extend((0..*experiment.replicates.at(SIZE)).map(|replicate| Cell {
+        cells.extend(replicates.clone().map(|replicate| Cell {
             paper: manifest.paper.slug.as_str().into(),
             experiment: experiment.name.as_str().into(),
             axes: axes.clone(),

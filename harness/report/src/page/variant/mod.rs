@@ -14,8 +14,8 @@ use harness_formats::error::ReportError;
 use minijinja::{Value, context};
 
 use self::own_data::{Paragraph, Wording};
-pub use self::reference::missing_number;
 use self::reference::{REFERENCE, claim_result, figure_table};
+pub use self::reference::{missing_number, wider_interval};
 use super::experiment::figure_view;
 use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
@@ -127,7 +127,13 @@ impl Variant {
             let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
-        let text = templates::render(environment, "variant.md", page.view(origin))?;
+        let tuning_warnings =
+            crate::tuning_warnings(&model, results.size, &results.report, &results.claims);
+        let text = templates::render(
+            environment,
+            "variant.md",
+            context! { tuning_warnings, ..page.view(origin) },
+        )?;
         files.insert(FRONT_PAGE.to_owned(), text.into_bytes());
         results.report.write_with(folder, &files)?;
 
@@ -271,6 +277,7 @@ impl<'a> Page<'a> {
             measured_under_name(manifest, claim, finding, |name| self.without_dataset(name));
 
         let mut notes: Vec<String> = part.and_then(missing_number).into_iter().collect();
+        notes.extend(part.and_then(|part| wider_interval(finding, part)));
         let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
         if test.is_some_and(|test| self.variant.on_other_data.contains(&test.experiment)) {
             notes.push("Measured on built-in data, not on yours.".to_owned());

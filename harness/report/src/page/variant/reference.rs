@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Claim, Estimand, Finding, Part, Verdict};
+use harness_core::claims::{Claim, Estimand, Finding, Part, PartState, Verdict};
 use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model};
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
@@ -160,4 +160,17 @@ pub fn missing_number(part: &Part) -> Option<String> {
     } else {
         None
     }
+}
+
+/// Explains why a claim is inconclusive although the printed interval of this part misses the criterion.
+#[doc(hidden)]
+pub fn wider_interval(finding: &Finding, part: &Part) -> Option<String> {
+    let parts = finding.parts.len();
+    (part.state == PartState::Undecided && part.margin < 0.0 && parts > 1).then(|| {
+        format!(
+            "This interval misses the criterion, but a claim with {parts} measurements is refuted only by a wider \
+             interval, for which {} runs are too few.",
+            part.n
+        )
+    })
 }

@@ -13,6 +13,7 @@ use super::{
 };
 use crate::number::significant;
 use crate::results::{Results, file_stem};
+use crate::tuning::Choices;
 
 /// The prefix of the custom statistics whose estimates are shown as ratios under a format such as `more|fewer`.
 const LOG_RATIO: &str = "log-ratio";
@@ -56,9 +57,14 @@ fn setting(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
         return None;
     }
 
-    let points = grid::points(spec, results.size);
-    let selected = points.iter().filter(|axes| has_values(axes, point));
-    let values: BTreeSet<_> = selected.filter_map(|axes| axes.get(metric)).collect();
+    let mut points = grid::points(spec, results.size);
+    points.retain(|axes| has_values(axes, point));
+    if let Some(choices) = Choices::read(results.manifest, spec, results.size, &results.report)
+        && choices.tuner.spec.axes.contains(metric)
+    {
+        points = choices.chosen(&points, &choices.tuner.spec.axes);
+    }
+    let values: BTreeSet<_> = points.iter().filter_map(|axes| axes.get(metric)).collect();
     let value = only(values.into_iter())?.as_f64()?;
     MeasuredNumber::new(value, value, value)
 }
@@ -252,7 +258,11 @@ fn look_up(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
             metric,
             point,
         } => {
-            let tables = &results.manifest.experiment(experiment)?.tables;
+            let spec = results.manifest.experiment(experiment)?;
+            let tables = match results.manifest.tuning(experiment) {
+                Some(tuning) => tuning.quoted_tables(spec, metric, point),
+                None => spec.tables.iter().collect(),
+            };
             // Several tables may show the same row.
             let row = tables.iter().find_map(|table| {
                 let stem = file_stem(experiment, &table.id);

@@ -54,7 +54,14 @@ impl Names<'_> {
         let mut test =
             self.plain_test(table, &sentence, metric, larger_is_better, subject, select)?;
 
-        let tuned = self.axes(table.get("tune"))?;
+        let tuned = match (&self.experiment.tuning, table.get("tune")) {
+            (Some(_), Some(node)) => {
+                let message = "the experiment has `tune` already; remove it from the claim";
+                return Err(Problem::new(node.key_span, message).into());
+            }
+            (Some(tuning), None) => tuning.free_in_selection(&test.select),
+            (None, node) => self.axes(node)?,
+        };
         let (pooled, is_across_tasks) = self.pool(&test, &tuned)?;
         let scale = self.scale(table, &sentence, is_across_tasks)?;
         if direction.is_none() && !is_across_tasks {

@@ -1,0 +1,109 @@
+//! The tuned values on the pages of an experiment and of its claims.
+
+use harness_core::claims::{Claim, Estimand, Finding};
+use harness_core::manifest::ExperimentSpec;
+use minijinja::{Value, context};
+
+use super::experiment::spread;
+use crate::results::TypedResults;
+use crate::templates::code;
+use crate::tuning::{Choices, claim_warnings, edge_warnings};
+
+/// Returns the template data of an experiment's choices; `None` if it has none.
+pub(super) fn choices_view(
+    results: &TypedResults<'_>,
+    experiment: &ExperimentSpec,
+) -> Option<Value> {
+    let choices = Choices::read(results.manifest, experiment, results.size, &results.report)?;
+    let spec = &choices.tuner.spec;
+    let values = |point| code(&choices.values(point).to_string());
+
+    let rows = choices.all.iter().map(|choice| {
+        let mut remarks = Vec::new();
+        if !choice.pilots().median.is_finite() {
+            remarks.push("No value worked reliably.".to_owned());
+        } else if !edge_warnings(&choices, &[*choice]).is_empty() {
+            remarks.push("At the edge of the grid.".to_owned());
+        }
+        if let Some(row) = choice.hindsight(&spec.metric) {
+            remarks.push(format!(
+                "The measured replicates favour {}, with {}.",
+                values(&row.axes),
+                spread(&row.y)
+            ));
+        }
+        Value::from_iter([
+            choices.name(*choice),
+            values(choice.point()),
+            spread(choice.pilots()),
+            choice
+                .measured(&spec.metric)
+                .map(spread)
+                .unwrap_or_default(),
+            remarks.join(" "),
+        ])
+    });
+
+    let mut warnings = edge_warnings(&choices, &choices.all);
+    for (claim, finding) in results.judged() {
+        warnings.extend(claim_warnings(&choices, claim, finding));
+    }
+    Some(context! {
+        metric => &spec.metric,
+        best => if spec.larger_is_better { "highest" } else { "lowest" },
+        pilots => spec.pilots(results.size),
+        rows => rows.collect::<Value>(),
+        file => format!("tables/{}.csv", choices.tuner.table_name()),
+        warnings,
+    })
+}
+
+/// Returns the paragraphs that say at which tuned values a claim was measured, and whether their grids suffice.
+pub(super) fn claim_paragraphs(
+    results: &TypedResults<'_>,
+    claim: &Claim,
+    finding: &Finding,
+) -> Vec<String> {
+    let mut paragraphs = Vec::new();
+    for experiment in &results.manifest.experiments {
+        let Some(choices) =
+            Choices::read(results.manifest, experiment, results.size, &results.report)
+        else {
+            continue;
+        };
+
+        let mut read = Vec::new();
+        let mut has_infinite_mean = false;
+        for test in claim
+            .tests
+            .iter()
+            .filter(|test| test.experiment == experiment.name)
+        {
+            for part in finding.parts.iter().filter(|part| part.test == test.name) {
+                let pools = choices.tuner.part_pools(test, &part.group).concat();
+                read.extend(pools.iter().filter_map(|pool| choices.among(pool)));
+                has_infinite_mean |= part.estimand == Estimand::Mean && part.estimate.is_infinite();
+            }
+        }
+        if read.is_empty() {
+            continue;
+        }
+
+        paragraphs.push(format!(
+            "[Tuning](../experiments/{}.md#tuning) chose {}. The confidence intervals concern the chosen values, \
+             which need not be the best possible ones.",
+            experiment.name,
+            choices.describe(&read)
+        ));
+        if has_infinite_mean {
+            paragraphs.push("The mean is infinite because a run diverged or missed its target at a chosen value.".to_owned());
+        }
+        let warnings = [
+            edge_warnings(&choices, &read),
+            claim_warnings(&choices, claim, finding),
+        ]
+        .concat();
+        paragraphs.extend(warnings.iter().map(|warning| format!("⚠️ {warning}")));
+    }
+    paragraphs
+}

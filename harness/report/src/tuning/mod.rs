@@ -1,0 +1,309 @@
+//! The values that tuning chose, stored as `tables/EXPERIMENT.tuning.csv` so that pages need no runs.
+//!
+//! Each choice is a block of rows whose metrics have a prefix. It starts with the winner's `pilots:`. The other rows
+//! summarise the measured replicates: of the `chosen:` candidate, of each `neighbour:` in the grid, and of the
+//! candidate that is best in `hindsight:`, if that is another one.
+
+mod suggest;
+mod warnings;
+
+use std::ops::Range;
+
+use harness_core::manifest::{ExperimentSpec, Manifest, Test, TuningSpec};
+use harness_core::statistics::{median, sorted};
+use harness_core::tuning::{Tuner, pools};
+use harness_core::{Axes, Outcome, Run, RunTable, Size, Value};
+use harness_formats::summaries::{Summary, TableRow, TableRows};
+
+pub use self::warnings::tuning_warnings;
+pub(crate) use self::warnings::{claim_warnings, edge_warnings};
+use crate::results::Report;
+use crate::templates::code;
+
+const PILOTS: &str = "pilots:";
+const CHOSEN: &str = "chosen:";
+const NEIGHBOUR: &str = "neighbour:";
+const HINDSIGHT: &str = "hindsight:";
+
+/// Adds the table of each tuned experiment. A pool with a failed or missing pilot has no rows.
+pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
+    for experiment in &manifest.experiments {
+        let Some(tuner) = Tuner::new(manifest, experiment, size) else {
+            continue;
+        };
+        let metrics = tuner.reported_metrics(&manifest.claims);
+        let measured = 0..*experiment.replicates.at(size);
+        let rows: Vec<TableRow> = tuner
+            .all_pools(&manifest.claims)
+            .iter()
+            .flat_map(|pool| choice_rows(&tuner, pool, &metrics, &measured, runs))
+            .collect();
+
+        // A control may add an axis.
+        let mut axes: Vec<String> = rows
+            .iter()
+            .flat_map(|row| row.axes.names())
+            .map(str::to_owned)
+            .collect();
+        axes.sort();
+        axes.dedup();
+        if !rows.is_empty() {
+            report
+                .tables
+                .insert(tuner.table_name(), TableRows { axes, rows });
+        }
+    }
+}
+
+fn choice_rows(
+    tuner: &Tuner<'_>,
+    pool: &[Axes],
+    metrics: &[&str],
+    measured: &Range<u32>,
+    runs: &RunTable,
+) -> Vec<TableRow> {
+    let Ok(winner) = tuner.best(pool, tuner.pilots(), runs) else {
+        return Vec::new();
+    };
+    let row = |role: &str, point: &Axes, metric: &str| {
+        let replicates = if role == PILOTS {
+            tuner.pilots()
+        } else {
+            measured.clone()
+        };
+        let finished = replicates.filter_map(|replicate| tuner.run(point, replicate, runs).ok());
+        TableRow {
+            axes: point.clone(),
+            metric: format!("{role}{metric}"),
+            y: summarise(&tuner.spec, finished, metric),
+        }
+    };
+
+    let chosen = &pool[winner];
+    let mut rows = vec![row(PILOTS, chosen, &tuner.spec.metric)];
+    for metric in metrics {
+        rows.push(row(CHOSEN, chosen, metric));
+        for axis in &tuner.spec.axes {
+            rows.extend(neighbours(pool, chosen, axis).map(|point| row(NEIGHBOUR, point, metric)));
+        }
+    }
+    if let Ok(best) = tuner.best(pool, measured.clone(), runs)
+        && best != winner
+    {
+        rows.push(row(HINDSIGHT, &pool[best], &tuner.spec.metric));
+    }
+    rows
+}
+
+/// Returns the candidates just below and above a point on a numeric axis.
+fn neighbours<'a>(pool: &'a [Axes], point: &Axes, axis: &str) -> impl Iterator<Item = &'a Axes> {
+    let axis_alone = [axis.to_owned()];
+    let line: Vec<&Axes> = pool
+        .iter()
+        .filter(|other| number(point, axis).and(number(other, axis)).is_some())
+        .filter(|other| other.without(&axis_alone) == point.without(&axis_alone))
+        .collect();
+    let below = line.iter().copied().filter(|other| *other < point).max();
+    let above = line.iter().copied().filter(|other| *other > point).min();
+    below.into_iter().chain(above)
+}
+
+fn number(point: &Axes, axis: &str) -> Option<f64> {
+    point.get(axis).and_then(Value::as_f64)
+}
+
+/// Returns the median and range of a metric's final values. A lost run counts as infinitely bad.
+fn summarise<'a>(spec: &TuningSpec, runs: impl Iterator<Item = &'a Run>, metric: &str) -> Summary {
+    let is_maximised = spec.larger_is_better && metric == spec.metric;
+    let worst = if is_maximised {
+        f64::NEG_INFINITY
+    } else {
+        f64::INFINITY
+    };
+    let values = runs.map(|run| {
+        let is_lost = matches!(
+            run.outcome,
+            Outcome::Diverged { .. } | Outcome::OutOfBudget { .. }
+        );
+        let last = crate::sweep::final_value(run, metric);
+        last.filter(|value| value.is_finite() && !is_lost)
+            .unwrap_or(worst)
+    });
+
+    let values = sorted(&values.collect::<Vec<_>>());
+    Summary {
+        n: values.len(),
+        median: median(&values),
+        low: values.first().copied().unwrap_or(f64::NAN),
+        high: values.last().copied().unwrap_or(f64::NAN),
+    }
+}
+
+/// The rows of one choice, of which there is at least one.
+#[derive(Clone, Copy)]
+pub(crate) struct Choice<'a>(&'a [TableRow]);
+
+impl<'a> Choice<'a> {
+    /// Returns the chosen grid point.
+    pub(crate) const fn point(self) -> &'a Axes {
+        &self.0[0].axes
+    }
+
+    /// Returns the final values of its pilots.
+    pub(crate) const fn pilots(self) -> &'a Summary {
+        &self.0[0].y
+    }
+
+    /// Returns the final values of its measured replicates.
+    pub(crate) fn measured(self, metric: &str) -> Option<&'a Summary> {
+        self.rows(CHOSEN, metric).first().map(|row| &row.y)
+    }
+
+    /// Returns the candidate that the measured replicates would have chosen, if it is another one.
+    pub(crate) fn hindsight(self, metric: &str) -> Option<&'a TableRow> {
+        self.rows(HINDSIGHT, metric).pop()
+    }
+
+    /// Returns its neighbours on one axis: two, or one at an edge, or none if the axis offered no numbers to choose from.
+    fn neighbours(self, axis: &str, metric: &str) -> Vec<&'a TableRow> {
+        let mut rows = self.rows(NEIGHBOUR, metric);
+        rows.retain(|row| row.axes.get(axis) != self.point().get(axis));
+        rows
+    }
+
+    fn rows(self, role: &str, metric: &str) -> Vec<&'a TableRow> {
+        self.0
+            .iter()
+            .filter(|row| row.metric.strip_prefix(role) == Some(metric))
+            .collect()
+    }
+}
+
+/// The choices of one experiment, as a report stores them.
+pub(crate) struct Choices<'a> {
+    pub(crate) tuner: Tuner<'a>,
+    pub(crate) all: Vec<Choice<'a>>,
+    size: Size,
+}
+
+impl<'a> Choices<'a> {
+    /// Returns `None` if the experiment tunes nothing, or the report has no choice.
+    pub(crate) fn read(
+        manifest: &Manifest,
+        experiment: &'a ExperimentSpec,
+        size: Size,
+        report: &'a Report,
+    ) -> Option<Self> {
+        let tuner = Tuner::new(manifest, experiment, size)?;
+        let rows = &report.tables.get(&tuner.table_name())?.rows;
+        let all = rows
+            .chunk_by(|_, row| !row.metric.starts_with(PILOTS))
+            .map(Choice)
+            .collect();
+        Some(Self { tuner, all, size })
+    }
+
+    /// Returns the choice among these candidates.
+    pub(crate) fn among(&self, pool: &[Axes]) -> Option<Choice<'a>> {
+        let is_among = |choice: &Choice<'_>| choice.0.iter().all(|row| pool.contains(&row.axes));
+        self.all.iter().copied().find(is_among)
+    }
+
+    /// Returns the choices of the experiment's own grid, without those that only controls need.
+    fn in_grid(&self) -> Vec<Choice<'a>> {
+        let pools = self.tuner.grid_pools();
+        pools.iter().filter_map(|pool| self.among(pool)).collect()
+    }
+
+    /// Returns the winner of a pool, which may have a single candidate.
+    fn winner(&self, pool: &[Axes]) -> Option<Axes> {
+        match pool {
+            [only] => Some(only.clone()),
+            _ => Some(self.among(pool)?.point().clone()),
+        }
+    }
+
+    /// Returns the points that were chosen on the `free` axes.
+    pub(crate) fn chosen(&self, points: &[Axes], free: &[String]) -> Vec<Axes> {
+        pools(points, free)
+            .iter()
+            .filter_map(|pool| self.winner(pool))
+            .collect()
+    }
+
+    /// Returns the points on which one part of a test was measured.
+    pub(crate) fn read_by(&self, test: &Test, group: &Axes) -> Vec<Axes> {
+        let sides = self.tuner.part_pools(test, group);
+        sides
+            .iter()
+            .flatten()
+            .filter_map(|pool| self.winner(pool))
+            .collect()
+    }
+
+    /// Returns a point's values on the tuned axes.
+    pub(crate) fn values(&self, point: &Axes) -> Axes {
+        point.only(self.tuner.spec.axes.iter().map(String::as_str))
+    }
+
+    /// Names a choice by the other axes that distinguish it, or else by its experiment.
+    pub(crate) fn name(&self, choice: Choice<'_>) -> String {
+        let experiment = self.tuner.experiment;
+        let setting = choice.point().without(&self.tuner.spec.axes);
+        let distinct = setting
+            .iter()
+            .filter(|(axis, value)| experiment.axis_values(axis, self.size) != [(*value).clone()])
+            .map(|(axis, _)| axis);
+        let setting = setting.only(distinct);
+        if setting.is_empty() {
+            code(&experiment.name)
+        } else {
+            code(&setting.to_string())
+        }
+    }
+
+    /// Lists choices, as in "`step-size=1` for `method=sgd`".
+    pub(crate) fn describe(&self, choices: &[Choice<'_>]) -> String {
+        let phrases = choices.iter().map(|choice| {
+            format!(
+                "{} for {}",
+                code(&self.values(choice.point()).to_string()),
+                self.name(*choice)
+            )
+        });
+        first_few(phrases.collect())
+    }
+}
+
+/// Joins the first few distinct phrases, and counts the others.
+fn first_few(phrases: Vec<String>) -> String {
+    const SHOWN: usize = 5;
+    let mut distinct = Vec::new();
+    for phrase in phrases {
+        if !distinct.contains(&phrase) {
+            distinct.push(phrase);
+        }
+    }
+    if distinct.len() > SHOWN + 1 {
+        let others = distinct.split_off(SHOWN).len();
+        distinct.push(format!("and {others} more"));
+    }
+    distinct.join("; ")
+}
+
+/// Returns a sentence of Markdown for each tuned experiment, with the values that were chosen in its grid.
+#[doc(hidden)]
+pub fn tuned_values(manifest: &Manifest, size: Size, report: &Report) -> Vec<String> {
+    let sentences = manifest.experiments.iter().filter_map(|experiment| {
+        let choices = Choices::read(manifest, experiment, size, report)?;
+        let in_grid = choices.in_grid();
+        (!in_grid.is_empty()).then(|| {
+            format!(
+                "In {}, tuning chose {}.",
+                code(&experiment.name),
+                choices.describe(&in_grid)
+            )
+        })
+    });
+    sentences.collect()
+}

@@ -15,7 +15,8 @@
 //! # let root = folder.path();
 //! # std::fs::create_dir_all(root.join("papers/my-paper"))?;
 //! # std::fs::write(root.join("papers/my-paper/paper.toml"), example_paper::PAPER.manifest)?;
-//! // `root` contains papers/my-paper/paper.toml.
+//! # std::os::unix::fs::symlink(harness_testkit::conformance::datasets_folder(), root.join("datasets"))?;
+//! // `root` contains papers/my-paper/paper.toml and the folder datasets.
 //! let config = Config::new(&[&example_paper::PAPER], BuildFacts::UNSTATED);
 //! let project = Project::open(root, config)?;
 //!

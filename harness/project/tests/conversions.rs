@@ -1,11 +1,14 @@
 //! The count of conversions belongs to the whole process, so this test has a program of its own.
 
+mod quadratic;
+
 use std::fs;
 
-use example_paper::PAPER;
 use harness_core::manifest::Model;
 use harness_project::{BuildFacts, Config, Project, RunRequest, Size};
 use harness_testkit::tempfile::tempdir;
+
+use crate::quadratic::PAPER;
 
 const STATEMENT: &str = r#"
 [[statement]]

@@ -2,6 +2,7 @@
 
 mod cleaning;
 mod native;
+mod quadratic;
 mod scaffold;
 mod staleness;
 
@@ -10,7 +11,6 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
-use example_paper::PAPER;
 use harness_core::{
     CellContext, CellError, CellResult, Experiment, Outcome, Paper, Runner, user_file,
 };
@@ -20,6 +20,8 @@ use harness_project::{
     VerifyRequest,
 };
 use harness_testkit::tempfile::{TempDir, tempdir};
+
+use crate::quadratic::PAPER;
 
 const FACTS: BuildFacts = BuildFacts {
     papers: &[PaperFacts {
@@ -32,7 +34,7 @@ const FACTS: BuildFacts = BuildFacts {
     ..BuildFacts::UNSTATED
 };
 
-/// A manifest for the example's code, with a problem that is small at every size.
+/// A manifest for the code of `quadratic`, with a problem that is small at every size.
 fn manifest(dimension: usize) -> String {
     let text = include_str!("rates.toml").replace("quick = 1e4", "quick = 300");
     text.replace("dimension = 1000", &format!("dimension = {dimension}"))

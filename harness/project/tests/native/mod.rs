@@ -4,7 +4,6 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use example_paper::PAPER;
 use harness_project::{
     Config, PaperFacts, Project, RunOutcome, RunRequest, Size, UpdateRequest, Verification,
     VerifyRequest,
@@ -12,12 +11,12 @@ use harness_project::{
 use harness_testkit::tempfile::TempDir;
 
 use crate::staleness::files;
-use crate::{FACTS, config, edited, git};
+use crate::{FACTS, PAPER, config, edited, git};
 
 const EMULATOR: &str = "qemu-x86_64";
 const TOLERANCE: &str = "native-arithmetic = { relative = 1e-9, absolute = 1e-12 }";
 
-/// The example's manifest with few steps and replicates.
+/// The paper's manifest with few steps and replicates.
 fn manifest() -> String {
     assert!(PAPER.manifest.contains(TOLERANCE));
     let text = PAPER.manifest.replace("dimension = 100", "dimension = 24");

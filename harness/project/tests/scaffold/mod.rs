@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use example_paper::PAPER;
-use harness_project::{Project, RunRequest, Size, StabilityRequest};
+use harness_project::{Config, Project, RunRequest, Size, StabilityRequest};
+use harness_testkit::conformance::datasets_folder;
 use harness_testkit::tempfile::{TempDir, tempdir};
 
-use crate::config;
+use crate::{FACTS, PAPER, config};
 
 const FILES: [&str; 5] = [
     "Cargo.toml",
@@ -36,6 +36,7 @@ fn repository() -> TempDir {
         )
         .expect("copied");
     }
+    std::os::unix::fs::symlink(datasets_folder(), folder.path().join("datasets")).expect("linked");
     fs::write(folder.path().join(LIST), "&my_paper::PAPER,").expect("written");
     let outcome = open(&folder).run(&RunRequest::new("my-paper", Size::Quick));
     assert!(outcome.expect("it runs").is_success);
@@ -43,7 +44,7 @@ fn repository() -> TempDir {
 }
 
 fn open(folder: &TempDir) -> Project {
-    Project::open(folder.path(), config()).expect("a project")
+    Project::open(folder.path(), Config::new(&[&example_paper::PAPER], FACTS)).expect("a project")
 }
 
 #[test]
@@ -63,8 +64,12 @@ fn the_example_passes_and_every_omission_is_named() {
         !text.contains("| – |") && text.contains("native arithmetic"),
         "{text}"
     );
+    assert!(
+        text.contains("tuning chose") && !text.contains('⚠'),
+        "{text}"
+    );
 
-    let statement = "[[statement]]\nsays = \"Averaging gives a far lower loss\"\nclaims = \"C3\"";
+    let statement = "[[statement]]\nsays = \"Averaging gives a lower loss than a tuned step size alone\"\nclaims = \"C3\"";
     let words = "word ".repeat(1001);
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
@@ -128,7 +133,8 @@ fn stability_leaves_no_page_stale() {
     project
         .stability(&StabilityRequest::new(2, Size::Quick))
         .expect("it runs");
-    let stale = open(&folder).render(&[], None, true).expect("it renders");
+    let project = Project::open(folder.path(), config()).expect("a project");
+    let stale = project.render(&[], None, true).expect("it renders");
     assert!(stale.is_empty(), "{stale:?}");
 }
 

@@ -5,8 +5,9 @@ use super::group::{Group, groups};
 use super::measure::with_controls;
 use crate::axes::Axes;
 use crate::encoding::Encode as _;
-use crate::model::{Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
+use crate::model::{Claim, Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
 use crate::size::Size;
+use crate::tuning::Tuner;
 
 /// The measurements of one group of a test, under at most one control.
 #[derive(Clone, Debug)]
@@ -43,8 +44,14 @@ impl Model<'_> {
                 let Some(experiment) = self.experiment(&test.experiment) else {
                     continue;
                 };
+                let tuner = Tuner::new(self, experiment, size);
                 for group in groups(experiment, test, size) {
-                    all.extend(group_inputs(claim, test, experiment, &group));
+                    for mut inputs in group_inputs(claim, test, experiment, &group) {
+                        if let Some(tuner) = &tuner {
+                            add_candidates(&mut inputs, tuner, &claim, test, &group);
+                        }
+                        all.push(inputs);
+                    }
                 }
             }
         }
@@ -108,6 +115,26 @@ fn group_inputs(
         });
     }
     all
+}
+
+/// Makes a measurement depend on every candidate among which its tuned values are chosen.
+fn add_candidates(
+    inputs: &mut Inputs,
+    tuner: &Tuner<'_>,
+    claim: &Claim,
+    test: &Test,
+    group: &Group,
+) {
+    let control = claim
+        .controls
+        .iter()
+        .find(|control| inputs.control.as_ref() == Some(&control.name));
+    let pools = tuner.group_pools(test, group, control);
+    // The series of a one-line claim share their candidates, and differ only in their group.
+    inputs
+        .reduction
+        .extend([tuner.digest_text(&pools), inputs.group.encoded()]);
+    inputs.points = pools.concat();
 }
 
 /// Returns the value that a criterion favours most, which decides the side of a comparison that is

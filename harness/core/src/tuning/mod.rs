@@ -100,6 +100,16 @@ impl<'a> Tuner<'a> {
         metrics.into_iter().collect()
     }
 
+    /// Describes how the points of some pools compete. Committed digests contain this text.
+    pub fn digest_text(&self, pools: &[Pool]) -> String {
+        let sizes: Vec<String> = pools.iter().map(|pool| pool.len().to_string()).collect();
+        format!(
+            "{} among {}",
+            self.spec.digest_text(self.size),
+            sizes.join(",")
+        )
+    }
+
     fn cell(&self, point: &Axes, replicate: u32) -> Cell {
         Cell {
             paper: self.paper.as_str().into(),

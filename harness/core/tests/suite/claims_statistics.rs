@@ -425,7 +425,10 @@ fn an_undefined_statistic_gives_the_worst_value_with_a_reason() {
     };
     // Step 0 is in the window but not on a logarithmic axis.
     assert_number(&slope(1.0), 0.0);
-    for y in [0.0, -1.0, f64::INFINITY, f64::NAN] {
+    for y in [0.0, -1.0] {
+        assert!(matches!(slope(y), Measured::Absent(why) if why.contains("no logarithm")));
+    }
+    for y in [f64::INFINITY, f64::NAN] {
         assert!(matches!(slope(y), Measured::Worst(why) if why.contains("slope of `y`")));
     }
     let extreme = |at| {

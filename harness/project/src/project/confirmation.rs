@@ -47,6 +47,13 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
                 criterion.open,
                 test.estimand.encoded()
             ));
+            if let Some(tuning) = model.tuning(&test.experiment) {
+                lines.push(format!(
+                    "{id} {}{}",
+                    test.name,
+                    tuning.digest_text(Size::Paper)
+                ));
+            }
         }
     }
 

@@ -1,7 +1,8 @@
 //! Lists the tests, figures and tables of a report, with the cells that each reads.
 
 use harness_core::encoding::Encode as _;
-use harness_core::manifest::{ExperimentSpec, Model, Selection};
+use harness_core::manifest::{ExperimentSpec, Model, Selection, TuningSpec};
+use harness_core::tuning::Tuner;
 use harness_core::{Axes, Size, grid};
 
 /// The claim, test, group and control of a series of measurements.
@@ -44,7 +45,7 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
                 .map(|source| (source, selected_points(source, &figure.select, size)));
             let overlays: Vec<_> = figure.overlays.iter().map(|line| &line.metric).collect();
             let axes = (&figure.x, &figure.y, &figure.series, &figure.panels);
-            parts.push(ReportPart {
+            let part = ReportPart {
                 name: PartName::Figure(format!("{}-{}", experiment.name, figure.id)),
                 reduction: format!(
                     "{} {} {}",
@@ -53,11 +54,14 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
                     figure.with.encoded()
                 ),
                 sources: sources.collect(),
-            });
+            };
+            parts.push(with_tuning(part, model, size, |tuning| {
+                tuning.free_in_figure(figure)
+            }));
         }
 
         for table in &experiment.tables {
-            parts.push(ReportPart {
+            let part = ReportPart {
                 name: PartName::Table(format!("{}-{}", experiment.name, table.id)),
                 reduction: format!(
                     "{} {}",
@@ -65,10 +69,39 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
                     experiment.axis_names().encoded()
                 ),
                 sources: vec![(experiment, selected_points(experiment, &table.select, size))],
+            };
+            parts.push(with_tuning(part, model, size, |tuning| {
+                tuning.free_in_selection(&table.select)
+            }));
+        }
+
+        if let Some(tuner) = Tuner::new(model, experiment, size) {
+            let pools = tuner.all_pools(&model.claims);
+            parts.push(ReportPart {
+                name: PartName::Table(tuner.table_name()),
+                reduction: tuner.reported_metrics(&model.claims).join(" ")
+                    + &tuner.digest_text(&pools),
+                sources: vec![(experiment, pools.concat())],
             });
         }
     }
     parts
+}
+
+/// Extends the reduction of a figure or table by the tuning of each experiment that it reads.
+fn with_tuning<'a>(
+    mut part: ReportPart<'a>,
+    model: &Model<'_>,
+    size: Size,
+    free: impl Fn(&TuningSpec) -> Vec<String>,
+) -> ReportPart<'a> {
+    for (experiment, _) in &part.sources {
+        if let Some(tuning) = model.tuning(&experiment.name) {
+            part.reduction
+                .extend([tuning.digest_text(size), free(&tuning).encoded()]);
+        }
+    }
+    part
 }
 
 fn selected_points(experiment: &ExperimentSpec, selection: &Selection, size: Size) -> Vec<Axes> {

@@ -38,6 +38,9 @@ pub(in crate::maintenance) fn digest(
         if let Some(spec) = stripped.experiment(&cells[0].experiment) {
             hasher.update(encode_setup(spec).as_bytes());
         }
+        if let Some(tuning) = stripped.tuning(&cells[0].experiment) {
+            hasher.update(tuning.digest_text(size).as_bytes());
+        }
         for cell in cells {
             hasher.update(&cell.id().0);
         }

@@ -3,8 +3,17 @@
 use std::borrow::Cow;
 
 use crate::cell::Cell;
-use crate::tuning::is_pilot;
 pub use harness_cell::record::{Curve, Outcome, Records, Run};
+
+/// The replicate number of the first pilot, which no count of measured replicates reaches.
+#[doc(hidden)]
+pub const FIRST_PILOT: u32 = 1 << 31;
+
+/// Returns whether a replicate only serves to choose a tuned value.
+#[doc(hidden)]
+pub const fn is_pilot(replicate: u32) -> bool {
+    replicate >= FIRST_PILOT
+}
 
 /// Finished cells, ordered by paper, experiment, axes and replicate.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -29,6 +29,7 @@ tables = [{ id = "end", title = "Final values", metrics = "loss" }]
 
 [[claim]]
 id = "C1"
+kind = "headline"
 says = "The new method has the lower loss."
 experiment = "runs"
 estimand = "median"
@@ -120,7 +121,7 @@ fn the_report_shows_the_winners_and_exports_leave_out_the_pilots() {
     folder.succeed(&["report", "--check"]);
     folder.succeed(&["verify"]);
 
-    folder.succeed(&["export", "halving", "--format", "csv", "--out", "exported"]);
+    folder.succeed(&["export", "halving", "--format", "csv", "exported"]);
     let exported = files(&folder.path().join("exported"));
     let (_, cells) = exported
         .iter()
@@ -150,6 +151,7 @@ fn a_sweep_tunes_each_value_unless_it_sets_the_tuned_axis() {
     );
 
     // Two more replicates of 15 grid points, and no more pilots.
+    folder.succeed(&["run"]);
     let more = crate::world::json(&folder.succeed(&["run", "--replicates", "9", "--json"]));
     assert_eq!(more["cells"]["ran"], 30);
 }
@@ -211,7 +213,10 @@ fn shards_give_the_report_of_a_single_run() {
     sharded.succeed(&["merge", "--plan", &plan]);
     for name in ["claims.csv", "cells.csv", "tables/runs.tuning.csv"] {
         let path = format!("reports/quick/halving/{name}");
-        assert_eq!(read(&whole, &path), read(&sharded, &path));
+        assert_eq!(
+            read(&whole, &path),
+            read(&sharded, &format!("shards/halving/{name}"))
+        );
     }
 }
 

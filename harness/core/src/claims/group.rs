@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::axes::Axes;
-use crate::grid;
+use crate::grid::product;
 use crate::model::{Claim, ExperimentSpec, Manifest, Statistic, Test};
 use crate::size::Size;
 
@@ -53,7 +53,7 @@ impl Group {
 fn points_with(points: &[Axes], values: &Axes) -> Vec<Axes> {
     points
         .iter()
-        .filter(|point| grid::has(point, values))
+        .filter(|point| product::has(point, values))
         .cloned()
         .collect()
 }
@@ -61,7 +61,7 @@ fn points_with(points: &[Axes], values: &Axes) -> Vec<Axes> {
 /// Returns the groups of a test at one size, ordered by their values.
 pub(crate) fn groups(experiment: &ExperimentSpec, test: &Test, size: Size) -> Vec<Group> {
     let mut selected: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
-    for point in grid::points(experiment, size) {
+    for point in product::points(experiment, size) {
         if test.select.takes(&point) {
             let values = point.only(test.each.iter().map(String::as_str));
             selected.entry(values).or_default().push(point);
@@ -81,7 +81,7 @@ pub(crate) fn count_parts(manifest: &Manifest, claim: &Claim, size: Size) -> usi
         let Some(experiment) = manifest.experiment(&test.experiment) else {
             continue;
         };
-        let groups: BTreeSet<Axes> = grid::points(experiment, size)
+        let groups: BTreeSet<Axes> = product::points(experiment, size)
             .into_iter()
             .filter(|point| test.select.takes(point))
             .map(|point| point.only(test.each.iter().map(String::as_str)))

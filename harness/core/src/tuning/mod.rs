@@ -16,23 +16,16 @@ use std::ops::Range;
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::claims::{Group, Measured, groups, with_controls};
-use crate::grid;
+use crate::grid::product;
 use crate::model::{
     Claim, Comparison, Control, ExperimentSpec, Manifest, Statistic, Test, TuningSpec,
 };
+pub use crate::run::{FIRST_PILOT, is_pilot};
 use crate::run::{Outcome, Run, RunTable};
 use crate::size::Size;
 
-/// The replicate number of the first pilot, which no count of measured replicates reaches.
-pub const FIRST_PILOT: u32 = 1 << 31;
-
 /// Grid points of which one is chosen, in ascending order. A pool is never empty.
 pub type Pool = Vec<Axes>;
-
-/// Returns whether a replicate only serves to choose a tuned value.
-pub const fn is_pilot(replicate: u32) -> bool {
-    replicate >= FIRST_PILOT
-}
 
 /// Divides sorted grid points into the pools that differ only on the `free` axes.
 pub fn pools(points: &[Axes], free: &[String]) -> Vec<Pool> {
@@ -69,7 +62,7 @@ impl<'a> Tuner<'a> {
             experiment,
             paper: manifest.paper.slug.clone(),
             size,
-            grid: grid::points(experiment, size),
+            grid: product::points(experiment, size),
         })
     }
 
@@ -184,7 +177,7 @@ impl<'a> Tuner<'a> {
     pub fn part_pools(&self, test: &Test, values: &Axes) -> Vec<Vec<Pool>> {
         groups(self.experiment, test, self.size)
             .iter()
-            .find(|group| grid::has(values, &group.values))
+            .find(|group| product::has(values, &group.values))
             .map_or_else(Vec::new, |group| self.labels(test, group, None))
     }
 
@@ -231,7 +224,7 @@ impl<'a> Tuner<'a> {
         let own_grid: Pool = self
             .grid
             .iter()
-            .filter(|point| grid::has(point, &setting))
+            .filter(|point| product::has(point, &setting))
             .map(|point| pool[0].overlaid(&point.only(free.iter().map(String::as_str))))
             .collect();
         if own_grid.is_empty() { pool } else { own_grid }

@@ -111,7 +111,9 @@ fn the_example_passes_and_every_omission_is_named() {
             from.map_or(to.to_owned(), |from| before.replace(from, to)),
         )
         .expect("written");
-        let problems = open(&folder).check(&[]).expect("it checks").problems;
+        let mut problems = open(&folder).check(&[]).expect("it checks").problems;
+        // The tolerance decides ties between step sizes, so its removal also outdates the report.
+        problems.retain(|problem| !(expected.contains("native") && problem.contains("is stale")));
         assert!(
             problems.len() == 1 && problems[0].contains(expected),
             "{expected}: {problems:?}"

@@ -29,6 +29,7 @@ mod study;
 mod summary;
 mod suspect;
 mod sweep;
+mod tuning;
 mod verdicts;
 mod wrap;
 

@@ -15,6 +15,7 @@ pub(crate) mod sentence;
 mod statement;
 mod statistic;
 mod study;
+mod tuning;
 mod typed;
 mod worker;
 
@@ -41,6 +42,8 @@ pub(crate) use study::rules::{Checkpoint, Concern, Rules, Scale, Scoring};
 #[doc(hidden)]
 pub use study::steps::StepLine;
 pub use study::{Field, Imported, Study};
+#[doc(hidden)]
+pub use tuning::TuningSpec;
 pub(crate) use typed::TypedClaim;
 pub use typed::{ManifestKind, Model};
 pub use worker::Worker;

@@ -80,6 +80,7 @@ fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
         report.tables.remove(&format!("{name}-{}", table.id));
     }
     report.tables.remove(&format!("{name}.suspect"));
+    report.tables.remove(&format!("{name}.tuning"));
 }
 
 /// Adds measurements to the recorded ones, replacing those of the same claims.

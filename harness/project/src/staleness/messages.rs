@@ -188,16 +188,27 @@ fn phrase(kind: &Change, names: &str) -> String {
     }
 }
 
-/// Names an input that differs between two reports; `None` for a change that says nothing about such a pair.
-pub(crate) fn differing_input(change: &Change) -> Option<String> {
-    Some(match change {
-        Change::Setup(name) => format!("the set-up of {}", code(name)),
-        Change::Results(name) => format!("the code or data of {}", code(name)),
-        Change::Measurement(name) => {
-            format!("the grid, tests, figures or tables of {}", code(name))
-        }
-        Change::Key(name) => format!("{} in the manifest", code(name)),
-        Change::File(name) => format!("the contents of {}", code(name)),
+/// Names the inputs that differ between pairs of reports, with one phrase for each kind of change.
+pub(crate) fn differing_inputs(mut changes: Vec<Change>) -> Vec<String> {
+    changes.sort();
+    changes.dedup();
+    changes
+        .chunk_by(is_same_kind)
+        .filter_map(|kind| {
+            let names: Vec<String> = kind.iter().filter_map(subject).map(code).collect();
+            differing_input(&kind[0], &names.join(", "))
+        })
+        .collect()
+}
+
+/// Returns `None` for a kind of change that says nothing about a pair of reports.
+fn differing_input(kind: &Change, names: &str) -> Option<String> {
+    Some(match kind {
+        Change::Setup(_) => format!("the set-up of {names}"),
+        Change::Results(_) => format!("the code or data of {names}"),
+        Change::Measurement(_) => format!("the grid, tests, figures or tables of {names}"),
+        Change::Key(_) => format!("{names} in the manifest"),
+        Change::File(_) => format!("the contents of {names}"),
         Change::Sources => "the source code".to_owned(),
         _ => return None,
     })

@@ -21,7 +21,7 @@ use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::inputs::Inputs;
 use crate::staleness::compare::changes;
-use crate::staleness::messages::differing_input;
+use crate::staleness::messages::differing_inputs;
 use crate::staleness::warnings::warn_of_report;
 
 /// The differences between two sets of reports.
@@ -141,11 +141,12 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
 /// Names each input that differs in some pair of reports.
 fn changed_inputs(one: &ReportSet, other: &ReportSet, keys: &[[Key; 2]]) -> Vec<String> {
     let mut differences = Vec::new();
+    let mut recorded = Vec::new();
     for [was, is] in keys {
         if was.1 != is.1 {
             differences.push("the size".to_owned());
         } else if let (Some(before), Some(now)) = (one.records.get(was), other.records.get(is)) {
-            differences.extend(changes(before, now).iter().filter_map(differing_input));
+            recorded.extend(changes(before, now));
         }
         if let (Some(before), Some(now)) = (one.inputs.get(was), other.inputs.get(is)) {
             differences.extend(Inputs::differences([
@@ -154,6 +155,14 @@ fn changed_inputs(one: &ReportSet, other: &ReportSet, keys: &[[Key; 2]]) -> Vec<
             ]));
         }
     }
+
+    // The inputs of a named run may name a file that the records name too.
+    recorded.retain(|change| {
+        let alone = differing_inputs(vec![change.clone()]);
+        !alone.iter().any(|phrase| differences.contains(phrase))
+    });
+    differences.extend(differing_inputs(recorded));
+
     let mut seen = BTreeSet::new();
     differences.retain(|input| seen.insert(input.clone()));
     differences

@@ -30,6 +30,8 @@ def assert_shows(printed, excerpt):
 
 def test_the_tutorial(capsys):
     steps = re.findall(r"(?m)^\$ just reproduce (.*)\n((?:[^$`\n].*\n)*)", TUTORIAL)
+    # No axis removes the error feedback from the whole paper, so that run needs the compiled edit.
+    steps = [(line, excerpt) for line, excerpt in steps if "Changed verdicts" not in excerpt]
     assert len(steps) == 6
     for line, excerpt in steps:
         # This test cannot compile the edit, so it uses the axis that has the same effect.

@@ -337,10 +337,14 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
         phrases.push(statement.untested.trim_end_matches('.').to_owned());
     }
     if phrases.is_empty() && !statement.measured().is_empty() {
-        if has_failed_cell(results, statement) {
-            return "not measured, because some of its cells ended in an error".to_owned();
-        }
-        return "not measured at this size".to_owned();
+        let reason = if has_failed_cell(results, statement) {
+            "not measured, because some of its cells ended in an error"
+        } else if results.size < Size::Paper {
+            "its measurements need the full size"
+        } else {
+            "not measured in this run"
+        };
+        return reason.to_owned();
     }
     phrases.join("; ")
 }

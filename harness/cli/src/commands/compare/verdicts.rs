@@ -50,7 +50,7 @@ fn conclusion_text(conclusion: &ChangedConclusion, style: Style) -> String {
         ]);
         if !statement.measured.is_empty() {
             let measured = output::one_line(&statement.measured);
-            rows.push(vec![String::new(), format!("Measured: {measured}")]);
+            rows.push(vec![String::new(), format!("Now: {measured}")]);
         }
     }
     section(&title, rows, style)

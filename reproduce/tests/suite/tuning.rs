@@ -23,7 +23,7 @@ tune = "lr"
 tune-on = "loss"
 replicates = { smoke = 2, quick = 7 }
 metrics = { loss = "the loss", twice = "twice the loss" }
-record = { every = 1 }
+record = { every = 1, from-zero = true }
 figures = [{ id = "loss", title = "Losses", x = "step", y = "loss", series = "method" }]
 tables = [{ id = "end", title = "Final values", metrics = "loss" }]
 
@@ -47,6 +47,7 @@ def runs(cell, method, lr, shift, steps):
     best, floor = {'old': (1, 10), 'new': (4, 1), 'slow': (1, 100)}[method]
     noise = 777 if cell.replicate >= 2**31 else 1 + (cell.replicate - 3) / 64
     loss = floor * noise * max(lr / best / shift, best * shift / lr)
+    cell.at(0, loss=1000, twice=2000)
     cell.at(1, loss=loss, twice=2 * loss)
 
 

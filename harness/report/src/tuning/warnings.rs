@@ -190,27 +190,7 @@ fn refinements(choices: &Choices<'_>, test: &Test, part: &Part, axis: &str) -> V
     let slack = distance(part.estimate, part.criterion.low)
         .min(distance(part.estimate, part.criterion.high));
 
-    let mut contenders = Vec::new();
-    for (side, pools) in choices
-        .tuner
-        .part_pools(test, &part.group)
-        .iter()
-        .enumerate()
-    {
-        for choice in pools.iter().filter_map(|pool| choices.among(pool)) {
-            let median = choice
-                .measured(metric)
-                .map_or(f64::NAN, |summary| summary.median);
-            // A result in rounding error cannot improve.
-            if median.is_finite() && median > 0.0 && !choices.tuner.spec.are_tied(median, 0.0) {
-                contenders.push(Contender {
-                    choice,
-                    median,
-                    is_baseline: side > 0,
-                });
-            }
-        }
-    }
+    let contenders = contenders(choices, test, part, metric);
     let baselines = contenders
         .iter()
         .filter(|contender| contender.is_baseline)
@@ -256,6 +236,37 @@ struct Contender<'a> {
     /// The final median of the ratio's metric.
     median: f64,
     is_baseline: bool,
+}
+
+/// Returns the tuned settings of a part that a finer grid could improve.
+fn contenders<'a>(
+    choices: &Choices<'a>,
+    test: &Test,
+    part: &Part,
+    metric: &str,
+) -> Vec<Contender<'a>> {
+    let mut contenders = Vec::new();
+    for (side, pools) in choices
+        .tuner
+        .part_pools(test, &part.group)
+        .iter()
+        .enumerate()
+    {
+        for choice in pools.iter().filter_map(|pool| choices.among(pool)) {
+            let median = choice
+                .measured(metric)
+                .map_or(f64::NAN, |summary| summary.median);
+            // A result in rounding error cannot improve.
+            if median.is_finite() && median > 0.0 && !choices.tuner.spec.are_tied(median, 0.0) {
+                contenders.push(Contender {
+                    choice,
+                    median,
+                    is_baseline: side > 0,
+                });
+            }
+        }
+    }
+    contenders
 }
 
 /// Returns |ln(a/b)|; infinite if that is undefined.

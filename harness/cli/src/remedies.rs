@@ -44,7 +44,7 @@ pub(crate) fn complete<'a>(text: &'a str, options: &str, launcher: Option<&str>)
     for (index, part) in text.split_inclusive('`').enumerate() {
         match part.strip_suffix('`') {
             Some(span) if index > 0 && uses_project(span, launcher) => {
-                completed.extend([span, options, "`"])
+                completed.extend([span, options, "`"]);
             }
             _ => completed.push_str(part),
         }

@@ -209,7 +209,12 @@ impl RunPlan {
             jobs,
             reasons: plan.reasons().clone(),
             estimate: plan.estimate(jobs),
-            missing_data: missing_data::find(project, engine, plan, &Vec::from_iter(plan.misses())),
+            missing_data: missing_data::find(
+                project,
+                engine,
+                plan,
+                &plan.misses().collect::<Vec<_>>(),
+            ),
         }
     }
 }

@@ -22,7 +22,7 @@ pub(crate) fn changes(recorded: &Record, current: &Record) -> Vec<Change> {
     }
     match (&recorded.files, &current.files) {
         (Some(before), Some(now)) => {
-            changes.extend(file_changes(before, now, current.omits_inputs))
+            changes.extend(file_changes(before, now, current.omits_inputs));
         }
         (None, Some(_)) => changes.push(Change::Unknown(Unknown::Files)),
         (_, None) => {}

@@ -113,7 +113,10 @@ fn folds_within_a_run_get_a_warning_whose_remedy_scores_them_all() {
         "for n in 1 2 3; do echo Fold $n/3; echo loss: $loss$n; done",
         &[],
     );
-    let messages = Vec::from_iter(run_with(&folder, &[]).split_whitespace()).join(" ");
+    let messages = run_with(&folder, &[])
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
     assert_contains(&messages, &["scores only `Fold 3`"]);
 
     let [axis, folds, pattern] = ["fold", "folds", "pattern"].map(|key| suggested(&messages, key));

@@ -75,7 +75,7 @@ fn what_a_revision_has_committed_against_the_present_reports() {
     let output = world.run(&["compare", "HEAD", "--markdown"]);
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{text}");
-    assert!(text.contains("| inconclusive | reproduced |"), "{text}");
+    assert!(text.contains("| inconclusive → reproduced. "), "{text}");
 }
 
 #[test]

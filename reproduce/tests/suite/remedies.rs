@@ -125,7 +125,7 @@ fn help_is_grouped_and_takes_a_command() {
     let help = world.succeed(&["help"]);
     assert_eq!(help, world.succeed(&["--help"]));
     let first: Vec<&str> = verbs(&help).take(6).collect();
-    assert_eq!(first, ["race", "run", "list", "search", "open", "export"]);
+    assert_eq!(first, ["run", "race", "list", "search", "open", "export"]);
     assert!(
         world
             .succeed(&words("help data fetch"))

@@ -123,7 +123,7 @@ fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
     let quick = folder.path().join("reports/quick");
     copy_folder(&quick, &folder.path().join("before"));
 
-    let diverging = EXPERIMENT.replace("scale +", "float('inf') +");
+    let diverging = EXPERIMENT.replace("scale +", "(scale if cell.replicate else float('inf')) +");
     folder.write("experiment.py", &diverging);
     let (code, run, _) = folder.run(&["run"]);
     assert_eq!(code, Some(1), "{run}");

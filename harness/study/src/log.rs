@@ -45,7 +45,7 @@ pub(super) struct Patterns {
     latest: Mutex<Option<(blake3::Hash, Arc<Output>)>>,
 }
 
-/// What one pattern has matched so far.
+/// The matches of one pattern so far.
 struct Search<'a> {
     pattern: &'a LinePattern,
     known: Shapes<Vec<Match>>,

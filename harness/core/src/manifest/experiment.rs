@@ -53,7 +53,7 @@ pub(super) struct ExperimentDraft<'a> {
     pub(super) axes: BTreeMap<String, Node<'a>>,
     /// Its looks, if it declares more than one.
     pub(super) looks: Option<Looks>,
-    /// What it tunes, if anything.
+    /// Its tuning, if it has any.
     pub(super) tuning: Option<TuningSpec>,
     /// Axes that only controls set.
     pub(super) control_axes: Vec<String>,

@@ -42,7 +42,7 @@ pub fn pools(points: &[Axes], free: &[String]) -> Vec<Pool> {
 /// A tuned experiment at one size.
 #[derive(Debug)]
 pub struct Tuner<'a> {
-    /// What is tuned, and on which metric.
+    /// The tuned axes, and the metric that ranks their values.
     pub spec: TuningSpec,
     /// The experiment.
     pub experiment: &'a ExperimentSpec,

@@ -30,7 +30,7 @@ const MESSAGE_WORDS: [&str; 14] = [
     "stopping",
 ];
 
-/// What a word means to the scanner.
+/// The meaning of a word to the scanner.
 #[derive(Clone, Copy, Default)]
 struct Meaning {
     /// The index of its counter.

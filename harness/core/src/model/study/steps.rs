@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Study;
 use crate::run::Run;
 
-/// Where a script prints the counter of a value: the key `step-line`.
+/// The line on which a script prints the counter of a value: the key `step-line`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[doc(hidden)]
 pub enum StepLine {

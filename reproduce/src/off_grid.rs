@@ -34,6 +34,12 @@ const IDENTICAL: &[Identical] = &[
         reason: "Only normalisation accepts both values, and it has no threshold.",
     },
     Identical {
+        experiment: "lpi-gd/plain-race",
+        axis: "method",
+        values: &["subset-agd", "subset-gd"],
+        reason: "A random subset's error floor is above these targets, so neither optimiser starts.",
+    },
+    Identical {
         experiment: "mspd/demo",
         axis: "method",
         values: &["journal", "mspd"],
@@ -125,6 +131,12 @@ const IDENTICAL: &[Identical] = &[
     },
     Identical {
         experiment: "sparsified-sgd/nonconvex-bound",
+        axis: "method",
+        values: &["dense", "dense-non-zeros"],
+        reason: SAME_UPDATE,
+    },
+    Identical {
+        experiment: "sparsified-sgd/plain-ball",
         axis: "method",
         values: &["dense", "dense-non-zeros"],
         reason: SAME_UPDATE,

@@ -1,0 +1,9 @@
+//! The metrics of tiny cells, recomputed from their definitions.
+//!
+//! A test draws its data and its noise from the same random streams as the cell.
+
+mod paths;
+mod problems;
+mod samplers;
+mod sampling;
+mod statistics;

@@ -1,6 +1,7 @@
 //! Closed forms, naive reference implementations and input validation.
 #![expect(clippy::float_cmp, reason = "rounded numbers are exact, to the bit")]
 
+mod measurements;
 mod reference;
 
 use harness_numerics::newton::Smooth;

@@ -1,5 +1,6 @@
 //! Tests against closed forms, reference values and naive implementations.
 
+mod measurements;
 mod reference;
 
 use co3_compression::PAPER;

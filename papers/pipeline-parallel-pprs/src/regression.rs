@@ -184,6 +184,9 @@ pub(crate) struct EqualTimeComparison {
     stages: BoundedInt<1, 100_000>,
     budget: BoundedInt<2, 1_000_000_000>,
     method: Method,
+    /// If set, all methods get the same search over step sizes instead of their own small grids.
+    /// The search halves its spacing this many times.
+    refinements: Option<BoundedInt<1, 10>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -239,17 +242,55 @@ impl Experiment for EqualTimeComparison {
             Method::Polyak => (&[], Momentum::Constant(0.0)),
         };
 
-        let [last, mean] = tune_step_size(&mut f, plan, factors, momentum, cell)?;
-        let error = match self.method {
-            Method::Pprs | Method::Unsmoothed => last,
-            Method::Subgradient | Method::Nag => last.min(mean),
-            Method::Polyak => polyak(&mut f, sweeps, cell)?,
+        let error = match (self.method, self.refinements) {
+            (Method::Polyak, _) => polyak(&mut f, sweeps, cell)?,
+            (_, Some(refinements)) => {
+                let (factor, error) = search_factor(*refinements, |factor| {
+                    let [last, mean] = tune_step_size(&mut f, plan, &[factor], momentum, cell)?;
+                    Ok(last.min(mean))
+                })?;
+                cell.scalar("step-factor", factor)?;
+                error
+            }
+            (method, None) => {
+                let [last, mean] = tune_step_size(&mut f, plan, factors, momentum, cell)?;
+                let is_baseline = matches!(method, Method::Subgradient | Method::Nag);
+                if is_baseline { last.min(mean) } else { last }
+            }
         };
 
         let initial_error = f.value(&vec![0.0; dimension]);
         cell.scalars(&[("error", error), ("share-left", error / initial_error)])?;
         Ok(Outcome::Done)
     }
+}
+
+/// Returns the multiple of a method's nominal step size with the lowest error, and that error.
+///
+/// The best multiple varies a hundredfold with the method and the depth, so a uniformly fine grid
+/// would be costly. The search tries half decades from 0.001 to 32. Each refinement then tries the
+/// winner's two neighbours at half the previous spacing.
+fn search_factor(
+    refinements: u64,
+    mut error_with: impl FnMut(f64) -> Result<f64, CellError>,
+) -> Result<(f64, f64), CellError> {
+    let mut spacing = 0.5;
+    let mut exponents: Vec<f64> = (-6..=3).map(|index| f64::from(index) * spacing).collect();
+    let mut best_exponent = 0.0;
+    let mut lowest_error = f64::INFINITY;
+
+    for _ in 0..=refinements {
+        for exponent in exponents {
+            let error = error_with(libm::exp10(exponent))?;
+            if error < lowest_error {
+                best_exponent = exponent;
+                lowest_error = error;
+            }
+        }
+        spacing /= 2.0;
+        exponents = vec![best_exponent - spacing, best_exponent + spacing];
+    }
+    Ok((libm::exp10(best_exponent), lowest_error))
 }
 
 /// Returns the errors of the last and the averaged iterate, each with its best step size.

@@ -145,6 +145,7 @@ impl LinearLoopConvergence {
     fn double_steps(&self, descent: &mut Descent<'_, LinearLoop, 4>, costs: &Costs) -> [f64; 4] {
         let half = descent.steps.max(1);
         let mut mean = [0.0; 4];
+        let mut averaged = 0.0;
         while descent.steps < 2 * half {
             if self.method == Method::Growing {
                 // Use the smallest 2ⁿ ≥ √(k + 1).
@@ -159,9 +160,12 @@ impl LinearLoopConvergence {
                 for (mean, x) in mean.iter_mut().zip(&descent.x) {
                     *mean += x / half as f64;
                 }
+                averaged += 1.0;
             }
         }
-        mean
+
+        // A tuning counts as a step, but its iterate is not averaged, so there can be fewer than `half`.
+        mean.map(|x| x * (half as f64 / averaged))
     }
 }
 

@@ -2,6 +2,7 @@
 //! gradients.
 
 mod descent;
+mod measurements;
 mod reference;
 
 use bn_gd_ols::PAPER;

@@ -1,5 +1,6 @@
 //! Tests against closed forms and a naive interpolator, and of invalid axis values.
 
+mod measurements;
 mod reference;
 
 use benign_overfitting_time_series::PAPER;

@@ -1,6 +1,7 @@
 //! Tests against reference values from another program, closed forms and naive implementations, and
 //! of invalid inputs.
 
+mod measurements;
 mod reference;
 
 use std::collections::VecDeque;

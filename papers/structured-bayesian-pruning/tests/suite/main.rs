@@ -1,5 +1,6 @@
 //! Reference values of the fact sheet, closed forms and invariants.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::elementary::{exp, ln};

@@ -1,5 +1,7 @@
 //! Compares the sparse network with a dense one, and the training loop with PyTorch.
 
+mod pruned_mnist;
+
 use std::convert::Infallible;
 
 use harness_cell::Dataset;

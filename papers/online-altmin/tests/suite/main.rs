@@ -1,5 +1,6 @@
 //! Tests against the fact sheet's reference values, finite differences and identities.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::kernels::{dot, norm};

@@ -1,0 +1,11 @@
+//! The metrics of tiny cells, recomputed from their definitions.
+//!
+//! A test draws its data and its batches from the same random streams as the cell.
+
+mod digits;
+mod images;
+mod methods;
+mod mnist;
+mod normalised;
+mod rates;
+mod statistics;

@@ -1,6 +1,7 @@
 //! Tests against the fact sheet's reference values, a naive implementation and identities, and of
 //! invalid axis values.
 
+mod measurements;
 mod reference;
 
 use harness_cell::{Axes, CheckView, Run};

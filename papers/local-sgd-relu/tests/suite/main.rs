@@ -1,5 +1,6 @@
 //! Reference values of the fact sheet, closed forms and identities.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::kernels::dot;

@@ -1,6 +1,7 @@
 //! Tests against the fact sheet's reference values, identities and independent implementations, and
 //! of invalid axis values.
 
+mod measurements;
 mod reference;
 
 use std::collections::BTreeSet;

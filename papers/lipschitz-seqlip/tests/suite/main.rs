@@ -1,5 +1,6 @@
 //! Closed-form oracles, invariants, and naive second implementations of the fast parts.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::dense::solve_square;

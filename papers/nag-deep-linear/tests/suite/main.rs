@@ -1,6 +1,7 @@
 //! Tests against closed forms, reference values and independent implementations, and of invalid
 //! axis values.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::kernels::{dot, norm};

@@ -1,3 +1,4 @@
-//! Comparisons with the authors' code.
+//! Comparisons with the authors' code, and tests of the experiments' metrics.
 
+mod measurements;
 mod reference;

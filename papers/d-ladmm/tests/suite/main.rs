@@ -1,5 +1,6 @@
 //! Reference values of the fact sheet, optimality conditions and identities.
 
+mod measurements;
 mod reference;
 
 use d_ladmm::PAPER;

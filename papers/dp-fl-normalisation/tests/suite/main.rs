@@ -1,5 +1,6 @@
 //! Tests against the fact sheet's reference values, closed forms and naive implementations.
 
+mod measurements;
 mod reference;
 
 use dp_fl_normalisation::PAPER;

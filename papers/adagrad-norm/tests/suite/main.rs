@@ -1,5 +1,6 @@
 //! Closed forms, naive second implementations, and invalid axis values.
 
+mod measurements;
 mod reference;
 
 use adagrad_norm::PAPER;

@@ -1,6 +1,7 @@
 //! Tests of reference values, the arrangements' distributions, naive implementations and invalid
 //! axis values.
 
+mod measurements;
 mod reference;
 
 use std::collections::BTreeMap;

@@ -154,6 +154,26 @@ mod tests {
         assert!((penalty - 2.0 * (0.5 - 0.001)).abs() < 1e-4, "{penalty}");
     }
 
+    /// With the residual r and c = 2xr/λ, the minimum has m = cw and w₀ = (1 − c²)w. For c near 1, the objective is
+    /// so flat that the search needs several doublings.
+    #[test]
+    fn it_continues_while_the_penalty_changes() {
+        let (x, c) = (1e-3, 0.998);
+        let task = Examples {
+            inputs: vec![x],
+            targets: vec![c * x + c * LAMBDA / (2.0 * x)],
+        };
+        let mut pretrained = [0.0; 8];
+        pretrained[0] = 1.0 - c * c;
+        let mut hidden = pretrained;
+        let mut readout = [0.0; 8];
+
+        let has_converged = minimise_penalty(&mut hidden, &mut readout, &pretrained, &task);
+
+        assert!(has_converged);
+        assert!((hidden[0] - 1.0).abs() < 1e-3, "{hidden:?}");
+    }
+
     /// A unit that was pretrained to w₀ = 1.5 must reach m·w = 2. Its cost 4/w² + (w − 1.5)² is least at w = 2.
     #[test]
     fn it_decays_towards_the_pretrained_weights() {

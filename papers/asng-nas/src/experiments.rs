@@ -287,6 +287,8 @@ fn natural_gradient_step(
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct BlockSelection {
     choice: MaskSelection,
+    /// The weight decay of the final training. It defaults to 0.01 for `rescaled`, and otherwise to 0.
+    weight_decay: Option<NonNegative>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -312,12 +314,13 @@ impl Experiment for BlockSelection {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let examples = &*cell.shared::<DistractedDigits>()?;
         let rng = &mut cell.stream("training")?;
+        let weight_decay = self.weight_decay.map(|decay| *decay as f32);
 
-        let (mask, decay) = match self.choice {
+        let (mask, default_decay) = match self.choice {
             MaskSelection::Asng => {
                 let mut error = || {
                     let mask = OneShot::new(examples, rng).run(rng);
-                    examples.error(&mask, 0.0, rng)
+                    examples.error(&mask, weight_decay.unwrap_or(0.0), rng)
                 };
                 let error = 0.5 * (error() + error());
                 cell.scalar("error", error)?;
@@ -346,6 +349,7 @@ impl Experiment for BlockSelection {
             MaskSelection::Own => (distractor_mask(examples, 0.0), 0.0),
         };
 
+        let decay = weight_decay.unwrap_or(default_decay);
         cell.scalar("error", examples.error(&mask, decay, rng))?;
         Ok(Outcome::Done)
     }

@@ -1,5 +1,6 @@
 //! Tests against the fact sheet's reference values, identities and naive implementations.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::dense::solve_square;

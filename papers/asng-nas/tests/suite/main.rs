@@ -1,5 +1,6 @@
 //! Reference values of the fact sheet, invariants, and naive second versions.
 
+mod measurements;
 mod reference;
 
 use asng_nas::PAPER;

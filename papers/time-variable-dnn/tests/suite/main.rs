@@ -1,5 +1,6 @@
 //! Tests against the fact sheet's reference values, closed forms and finite differences.
 
+mod measurements;
 mod reference;
 
 use harness_numerics::random::standard_normal;

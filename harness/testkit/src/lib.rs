@@ -3,15 +3,19 @@
 //! The tools are ordinary dependencies of this crate, so that building the command and building
 //! the tests resolve to the same features and nothing is compiled twice.
 
+mod cells;
 mod compare;
 pub mod conformance;
 mod named_values;
 pub mod one;
 mod own_data;
 mod probe;
+#[doc(hidden)]
+pub mod synthetic;
 mod tables;
 
-pub use compare::near;
+pub use cells::Cells;
+pub use compare::{Metrics, near};
 pub use conformance::{conform, conform_all};
 pub use named_values::{Identical, named_values_run};
 pub use one::run;

@@ -174,7 +174,7 @@ pub fn continues(paper: &Paper, experiment: &str, axes: &Axes, stop_after: u32, 
     );
 }
 
-fn manifest_of(paper: &Paper) -> Manifest {
+pub(crate) fn manifest_of(paper: &Paper) -> Manifest {
     match read(paper) {
         Ok(manifest) => manifest,
         Err(problems) => panic!("{problems}"),

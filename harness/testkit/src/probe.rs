@@ -23,9 +23,9 @@ use crate::tables::{Generated, replacements};
 pub(crate) type Group = BTreeMap<String, Dataset>;
 
 /// Values that are computed once. A thread waits only for the value that it needs.
-type Memo<K, V> = Mutex<BTreeMap<K, Arc<OnceLock<V>>>>;
+pub(crate) type Memo<K, V> = Mutex<BTreeMap<K, Arc<OnceLock<V>>>>;
 
-fn memoise<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -> V) -> V {
+pub(crate) fn memoise<K: Ord, V: Clone>(memo: &Memo<K, V>, key: K, make: impl FnOnce() -> V) -> V {
     let mut slots = memo.lock().unwrap_or_else(PoisonError::into_inner);
     let slot = Arc::clone(slots.entry(key).or_default());
     drop(slots);

@@ -10,9 +10,9 @@ mod plain;
 mod reference;
 mod vectors;
 
-use harness_cell::record::Records;
-use harness_cell::{Axes, Cell, CheckView, Outcome, Run};
+use harness_cell::{Axes, Outcome};
 use harness_testkit::one::{point, refuses_nonsense, run};
+use harness_testkit::synthetic;
 use mspd::PAPER;
 
 #[test]
@@ -129,35 +129,11 @@ fn a_budget_too_small_for_one_iteration_is_no_result() {
 /// A statistic of runs with these axes and scalars.
 fn statistic(name: &str, runs: &[(Axes, Vec<(&str, f64)>)]) -> f64 {
     let run = |(axes, scalars): &(Axes, Vec<(&str, f64)>)| {
-        let scalars = scalars
-            .iter()
-            .map(|(name, value)| ((*name).to_owned(), *value));
-        let records = Records {
-            scalars: scalars.collect(),
-            ..Records::default()
-        };
-        let cell = Cell {
-            paper: "mspd".into(),
-            experiment: "e".into(),
-            axes: axes.clone(),
-            replicate: 0,
-        };
-        let outcome = Outcome::Done;
-        Run {
-            cell,
-            outcome,
-            records,
-        }
+        let mut run = synthetic::run_with_scalars("", scalars);
+        run.cell.axes = axes.clone();
+        run
     };
-    let runs: Vec<Run> = runs.iter().map(run).collect();
-    let view = CheckView {
-        runs: runs
-            .iter()
-            .map(|run| (run.cell.axes.clone(), run))
-            .collect(),
-    };
-    let check = PAPER.checks.iter().find(|check| check.name == name);
-    (check.expect("registered").evaluate)(&view)
+    synthetic::statistic(&PAPER, name, &runs.iter().map(run).collect::<Vec<_>>())
 }
 
 #[test]

@@ -5,9 +5,9 @@ use lpi_gd::field::Field;
 use lpi_gd::logistic::{Label, Logistic, Rows};
 use lpi_gd::stochastic::{Sgd, Svrg, Terms};
 
-use super::cells::stream;
 use super::objective::add;
 use super::problems::Problem;
+use super::stream;
 
 /// Eight checkpoints per decade, within a budget of 3,500 calls.
 const CHECKPOINTS: [u64; 13] = [

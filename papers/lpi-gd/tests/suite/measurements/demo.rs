@@ -5,10 +5,10 @@ use harness_numerics::spectrum::symmetric_eigenvalues;
 use lpi_gd::method::accelerations::catalyst;
 use lpi_gd::methods::{Method, Rule};
 
-use super::cells::{Cells, stream};
 use super::objective::{add, dot};
 use super::problems::{SAMPLES, draw_points};
 use super::replacements::{Weighted, equally_weighted, nodes};
+use super::{cells, stream};
 
 fn features(x: &[f64]) -> Vec<f64> {
     (0..10)
@@ -68,7 +68,7 @@ fn assert_metrics(sigma: f64) {
                 "method={method} acceleration={acceleration} condition={sigma} grid=45 \
                  samples={SAMPLES}"
             );
-            Cells::default().run("demo", &axes, &[9, 300])
+            cells().run("demo", &axes, &[9, 300])
         };
         for (acceleration, rule) in [
             ("none", Rule::Gd),

@@ -1,12 +1,13 @@
 //! The error floors of the experiments `nodes` and `labels`, and the numbers that summarise them.
 
 use harness_numerics::random::uniform_below;
+use harness_testkit::Metrics;
 use libm::{log, pow};
 
-use super::cells::{Cells, Metrics, stream};
 use super::objective::{Objective, Term, sigmoid};
 use super::problems::{Function, Problem, SAMPLES, draw_cosine, draw_points, draw_weierstrass};
 use super::replacements::{Weighted, equally_weighted, nodes};
+use super::{cells, stream};
 
 const GRIDS: &str = "coarsest=5 ratio=1.3 finest=19 degree=1";
 const SIZES: [usize; 6] = [5, 7, 8, 11, 14, 19];
@@ -41,7 +42,7 @@ impl Classifiers {
     }
 
     fn run(&self, options: &str) -> Metrics {
-        Cells::default().run("nodes", &format!("{} {options}", self.axes), &[])
+        cells().run("nodes", &format!("{} {options}", self.axes), &[])
     }
 
     /// Returns the summed gap if each classifier has the parameters that `fit` gives for its field.

@@ -5,10 +5,22 @@
 //! test those.
 
 mod baselines;
-mod cells;
 mod demo;
 mod floors;
 mod objective;
 mod problems;
 mod race;
 mod replacements;
+
+use harness_testkit::Cells;
+use rand_chacha::ChaCha8Rng;
+
+/// Returns a runner whose tolerance allows for the Taylor expansion behind some error floors.
+fn cells() -> Cells {
+    Cells::new(&lpi_gd::PAPER).with_tolerance(1e-4, 0.0)
+}
+
+/// Returns the random stream that every cell gets for this label and substream name.
+fn stream(label: &str, name: &str) -> ChaCha8Rng {
+    cells().substream(label, name)
+}

@@ -3,12 +3,13 @@
 use std::f64::consts::{PI, SQRT_2, TAU};
 
 use harness_numerics::random::{shuffle, standard_normal, uniform, uniform_below, unit};
+use harness_testkit::{Cells, Metrics};
 use libm::{cos, pow, sin};
 use rand_chacha::ChaCha8Rng;
 
-use super::cells::{Cells, Metrics, stream};
 use super::objective::{Objective, Term, add, dot, sigmoid};
 use super::replacements::{Weighted, equally_weighted};
+use super::{cells, stream};
 
 pub(super) const SAMPLES: usize = 170;
 
@@ -176,12 +177,12 @@ impl Problem {
     /// Draws uniform data in one dimension.
     pub(super) fn line(loss: &str, sigma: f64) -> Self {
         let points = draw_points(1, 0, &mut stream("points", ""));
-        Self::new(Cells::default(), "uniform", points, loss, sigma)
+        Self::new(cells(), "uniform", points, loss, sigma)
     }
 
     pub(super) fn clusters() -> Self {
         let points = draw_points(1, 8, &mut stream("points", ""));
-        Self::new(Cells::default(), "clusters", points, "varied", 30.0)
+        Self::new(cells(), "clusters", points, "varied", 30.0)
     }
 
     /// Draws data whose second coordinate is a noisy label.
@@ -192,7 +193,7 @@ impl Problem {
             let label = sigmoid(2.0 * sin(3.0 * x[0] + 0.5)) + 0.3 * standard_normal(rng);
             x[1] = 0.1 + 0.8 * label.clamp(0.0, 1.0);
         }
-        Self::new(Cells::default(), "uniform", points, "coordinate", 30.0)
+        Self::new(cells(), "uniform", points, "coordinate", 30.0)
     }
 
     /// Draws a photograph with repeated colours, and uses 400 of its 450 pixels.
@@ -218,7 +219,7 @@ impl Problem {
             .map(|&[red, green, _]| vec![coordinate(red), coordinate(green)])
             .collect();
         Self::new(
-            Cells::with_dataset("china", &rows),
+            cells().with_rows("china", &rows),
             "china",
             points,
             "coordinate",

@@ -1,12 +1,13 @@
 //! The oracle calls of the deterministic methods in the experiment `race`.
 
 use harness_numerics::random::uniform_below;
+use harness_testkit::Metrics;
 use lpi_gd::method::accelerations::catalyst;
 use lpi_gd::methods::{Method, Rule};
 
-use super::cells::{Cells, Metrics, stream};
 use super::problems::Problem;
 use super::replacements::{Weighted, coreset, equally_weighted, nodes, nodes_with_mean_labels};
+use super::{cells, stream};
 
 /// Returns the m of the standard grid.
 fn standard_size(target: f64) -> usize {
@@ -282,7 +283,7 @@ fn a_table_gets_one_grid_per_class_without_its_empty_nodes() {
         .map(|i| vec![0.1 + 0.8 * f64::from(i) / 59.0, 0.1 + 0.8 * class(i)])
         .collect();
     let problem = Problem::new(
-        Cells::with_dataset("breast-cancer", &rows),
+        cells().with_rows("breast-cancer", &rows),
         "table",
         points,
         "coordinate",

@@ -1,6 +1,5 @@
 //! The comparisons at equal time that tune over a grid: the demo, and the supplementary ones on real data.
 
-use harness_cell::setup::Unshared;
 use harness_testkit::conformance::dataset;
 use harness_testkit::near;
 use mspd::gossip::Gossip;
@@ -8,7 +7,7 @@ use mspd::hinge::{Hinge, Split, Table};
 use mspd::problems::LocalFunctions;
 
 use super::naive::{PathGossip, Trajectory, root_gap};
-use super::{assert_scalars, maximum, minimum, run, run_with, stream, tables};
+use super::{assert_scalars, cells, maximum, minimum, run, run_with, stream, tables};
 use crate::method::path;
 
 #[test]
@@ -37,9 +36,7 @@ fn the_demo_reports_the_best_step_size_at_each_time() {
             };
 
             let cell = format!("demo method={method} graph=path nodes=5 delay=7 local-steps=3");
-            let curves = run_with(&cell, &times, data.clone(), &Unshared)
-                .records
-                .curves;
+            let curves = &run_with(&cell, &times, &cells(data.clone())).records.curves;
             assert_eq!(curves["error"].steps, times);
             for (index, time) in times.into_iter().enumerate() {
                 let errors: Vec<f64> = (-2..=8)

@@ -3,13 +3,6 @@
 //! Rounding decides the ties of the hard functions, so MSPD's iterates come from the form that the
 //! experiment runs. `plain.rs` tests the two forms against each other.
 
-use std::any::Any;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use harness_cell::CellError;
-use harness_cell::setup::{Made, SetupKey, Sharing};
 use harness_testkit::near;
 use mspd::gossip::Gossip;
 use mspd::hard_path::HardPath;
@@ -19,7 +12,7 @@ use mspd::problems::LocalFunctions;
 
 use super::naive::Trajectory;
 use super::plain_run::rounds_on_path;
-use super::{assert_scalars, maximum, minimum, run, run_with, stream, tables};
+use super::{assert_scalars, cells, maximum, minimum, run, run_with, stream, tables};
 use crate::method::{medians, path};
 
 struct Instance {
@@ -225,24 +218,9 @@ fn descent_may_return_its_averages_or_its_last_iterates() {
     }
 }
 
-/// Keeps every set-up, as the harness does between cells.
-#[derive(Default)]
-struct Cache(RefCell<BTreeMap<SetupKey, Made>>);
-
-impl Sharing for Cache {
-    fn get(
-        &self,
-        key: SetupKey,
-        make: &mut dyn FnMut() -> Result<Made, CellError>,
-    ) -> Result<Arc<dyn Any + Send + Sync>, CellError> {
-        let made = make()?;
-        Ok(self.0.borrow_mut().entry(key).or_insert(made).0.clone())
-    }
-}
-
 #[test]
 fn cells_reuse_only_the_costs_of_identical_runs() {
-    let cache = Cache::default();
+    let cache = cells(tables::small());
     for change in [
         "",
         "graph=star",
@@ -254,6 +232,6 @@ fn cells_reuse_only_the_costs_of_identical_runs() {
         "",
     ] {
         let cell = format!("reach graph=path nodes=6 pairs=1 method=journal {change}");
-        assert_eq!(run_with(&cell, &[], tables::small(), &cache), run(&cell));
+        assert_eq!(*run_with(&cell, &[], &cache), *run(&cell));
     }
 }

@@ -1,6 +1,5 @@
 //! The hinge loss of a table: its scaling, its partition across the nodes, and its minimum.
 
-use harness_cell::setup::Unshared;
 use harness_cell::{Dataset, Outcome};
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::random::standard_normal;
@@ -9,7 +8,7 @@ use mspd::hinge::{Hinge, Split, Table};
 use mspd::hinge_minimum::minimum;
 
 use super::problems::{assert_functions, point};
-use super::{assert_scalars, run_with, stream};
+use super::{assert_scalars, cells, run_with, stream};
 
 /// Returns rows of three features and a label. Every third row is positive, and the classes overlap.
 fn table(rows: usize) -> Dataset {
@@ -124,7 +123,7 @@ fn the_minimum_is_that_of_the_rows_and_the_ball_in_use() {
         ("ball=enclosing", &rows, enclosing),
         ("rows=14", &sample, 5.0),
     ] {
-        let scalars = run_with(&format!("{CELL} {axis}"), &[], small(), &Unshared)
+        let scalars = &run_with(&format!("{CELL} {axis}"), &[], &cells(small()))
             .records
             .scalars;
         near(
@@ -137,8 +136,8 @@ fn the_minimum_is_that_of_the_rows_and_the_ball_in_use() {
 
 #[test]
 fn the_default_limit_is_2000_rows() {
-    let [default, explicit] = ["", "rows=2000"]
-        .map(|axis| run_with(&format!("{CELL} {axis}"), &[], table(2100), &Unshared));
+    let [default, explicit] =
+        ["", "rows=2000"].map(|axis| run_with(&format!("{CELL} {axis}"), &[], &cells(table(2100))));
     assert_scalars(
         &default,
         &[("minimum", explicit.records.scalars["minimum"])],
@@ -149,7 +148,7 @@ fn the_default_limit_is_2000_rows() {
 fn the_known_minimum_of_a_shipped_table_is_not_used_for_other_problems() {
     let data = harness_testkit::conformance::dataset("breast-cancer");
     let [known, larger_ball, fewer_rows] = ["", "ball=enclosing", "rows=40"].map(|axis| {
-        run_with(&format!("{CELL} {axis}"), &[], data.clone(), &Unshared)
+        run_with(&format!("{CELL} {axis}"), &[], &cells(data.clone()))
             .records
             .scalars["minimum"]
     });
@@ -165,7 +164,7 @@ fn images_need_both_a_four_and_a_nine() {
             columns: 2,
             values: vec![0.0, first, 1.0, second],
         };
-        let outcome = run_with("check-data table=digits", &[], data, &Unshared).outcome;
-        assert_eq!(outcome == Outcome::Done, is_usable);
+        let outcome = &run_with("check-data table=digits", &[], &cells(data)).outcome;
+        assert_eq!(*outcome == Outcome::Done, is_usable);
     }
 }

@@ -31,7 +31,7 @@ fn two_depths_give_the_exponents_of_their_ratios() {
     });
 
     for (index, metric) in ["alpha", "beta", "beta-of-sum"].into_iter().enumerate() {
-        cell.assert_scalar(metric, libm::log2(shallow[index] / deep[index]));
+        cell.assert(metric, libm::log2(shallow[index] / deep[index]));
     }
 }
 
@@ -68,7 +68,7 @@ fn the_demo_reports_the_networks_that_it_trains() {
             deltas.push((depth as f64, network.delta.abs()));
             max_norms.push((depth as f64, max_norm));
         }
-        cell.assert_scalar("alpha", -PowerLaw::fit(&deltas).exponent);
-        cell.assert_scalar("beta", -PowerLaw::fit(&max_norms).exponent);
+        cell.assert("alpha", -PowerLaw::fit(&deltas).exponent);
+        cell.assert("beta", -PowerLaw::fit(&max_norms).exponent);
     }
 }

@@ -75,16 +75,16 @@ fn check(options: &str) -> Vec<f64> {
     let last = losses.len() - 1;
     let early = losses.iter().position(|&loss| loss < 0.01).unwrap_or(last);
     let metrics = networks[last].measure(training);
-    cell.assert_scalar("epochs", losses.len() as f64);
-    cell.assert_scalar("training-loss", losses[last]);
-    cell.assert_scalar("test-accuracy", accuracy(&networks[last], test));
-    cell.assert_scalar("scale", metrics.scale);
-    cell.assert_scalar("max-norm", metrics.max_norm);
-    cell.assert_scalar("early-max-norm", networks[early].measure(training).max_norm);
-    cell.assert_scalar("increment-ratio", metrics.increment_ratio);
-    cell.assert_scalar("root-sum-of-squares", metrics.total_norm);
-    cell.assert_scalar("linear-reading", metrics.linear_error);
-    cell.assert_scalar("neural-reading", metrics.neural_error);
+    cell.assert("epochs", losses.len() as f64);
+    cell.assert("training-loss", losses[last]);
+    cell.assert("test-accuracy", accuracy(&networks[last], test));
+    cell.assert("scale", metrics.scale);
+    cell.assert("max-norm", metrics.max_norm);
+    cell.assert("early-max-norm", networks[early].measure(training).max_norm);
+    cell.assert("increment-ratio", metrics.increment_ratio);
+    cell.assert("root-sum-of-squares", metrics.total_norm);
+    cell.assert("linear-reading", metrics.linear_error);
+    cell.assert("neural-reading", metrics.neural_error);
     losses
 }
 

@@ -107,12 +107,12 @@ fn check_common_metrics(cell: &TestCell, rows: &[Row]) {
         cell.assert_at(row.depth, "neural-reading", row.metrics.neural_error);
     }
 
-    cell.assert_scalar("unconverged", (rows.len() - converged(rows).len()) as f64);
-    cell.assert_scalar("alpha-of-all", alpha(rows));
-    cell.assert_scalar("beta-of-all", beta(rows));
-    cell.assert_scalar("increment-slope-of-all", slope(rows, |m| m.increment_ratio));
+    cell.assert("unconverged", (rows.len() - converged(rows).len()) as f64);
+    cell.assert("alpha-of-all", alpha(rows));
+    cell.assert("beta-of-all", beta(rows));
+    cell.assert("increment-slope-of-all", slope(rows, |m| m.increment_ratio));
     let ratio = deepest(rows, |m| m.neural_error / m.linear_error);
-    cell.assert_scalar("neural-over-linear-of-all", ratio);
+    cell.assert("neural-over-linear-of-all", ratio);
 }
 
 /// Checks all metrics of `study`.
@@ -128,18 +128,18 @@ fn check_study(cell: &TestCell, rows: &[Row]) {
     }
 
     let most_epochs = rows.iter().map(|row| row.epochs).fold(0, usize::max);
-    cell.assert_scalar("most-epochs", most_epochs as f64);
-    cell.assert_scalar("alpha-of-converged", alpha(&converged(rows)));
-    cell.assert_scalar("beta-of-converged", beta(&converged(rows)));
-    cell.assert_scalar("middle-alpha", alpha(&within(rows, 256..=2580)));
-    cell.assert_scalar("middle-beta", beta(&within(rows, 256..=2580)));
+    cell.assert("most-epochs", most_epochs as f64);
+    cell.assert("alpha-of-converged", alpha(&converged(rows)));
+    cell.assert("beta-of-converged", beta(&converged(rows)));
+    cell.assert("middle-alpha", alpha(&within(rows, 256..=2580)));
+    cell.assert("middle-beta", beta(&within(rows, 256..=2580)));
 
     // One network above the target loss voids the remaining metrics.
     let is_valid = rows.iter().all(|row| row.is_converged);
     let rows = if is_valid { rows } else { &[] };
     let shallow = within(rows, ..=256);
     let deep = within(rows, 512..);
-    cell.assert_scalar("beta-fall", beta(&shallow) - beta(&deep));
+    cell.assert("beta-fall", beta(&shallow) - beta(&deep));
     match cell.text("depths") {
         "shallow" => check_fits(cell, &shallow),
         "deep" => check_fits(cell, &deep),
@@ -149,28 +149,28 @@ fn check_study(cell: &TestCell, rows: &[Row]) {
 
 /// Checks the metrics that depend on the axis `depths`.
 fn check_fits(cell: &TestCell, rows: &[Row]) {
-    cell.assert_scalar("alpha", alpha(rows));
-    cell.assert_scalar("beta", beta(rows));
-    cell.assert_scalar("alpha-plus-beta", -slope(rows, |m| m.scale * m.max_norm));
-    cell.assert_scalar("increment-slope", slope(rows, |m| m.increment_ratio));
-    cell.assert_scalar("squares-slope", slope(rows, |m| m.total_norm));
-    cell.assert_scalar("variation-slope", slope(rows, |m| m.weight_variation));
-    cell.assert_scalar("path-slope", slope(rows, |m| m.path_variation));
-    cell.assert_scalar("bend-slope", slope(rows, |m| m.bend));
-    cell.assert_scalar("deepest-bend", deepest(rows, |m| m.bend));
+    cell.assert("alpha", alpha(rows));
+    cell.assert("beta", beta(rows));
+    cell.assert("alpha-plus-beta", -slope(rows, |m| m.scale * m.max_norm));
+    cell.assert("increment-slope", slope(rows, |m| m.increment_ratio));
+    cell.assert("squares-slope", slope(rows, |m| m.total_norm));
+    cell.assert("variation-slope", slope(rows, |m| m.weight_variation));
+    cell.assert("path-slope", slope(rows, |m| m.path_variation));
+    cell.assert("bend-slope", slope(rows, |m| m.bend));
+    cell.assert("deepest-bend", deepest(rows, |m| m.bend));
 
     let linear_slope = slope(rows, |m| m.linear_error);
-    cell.assert_scalar("linear-slope", linear_slope);
-    cell.assert_scalar("linear-rate", linear_slope / (alpha(rows) - 1.0));
+    cell.assert("linear-slope", linear_slope);
+    cell.assert("linear-rate", linear_slope / (alpha(rows) - 1.0));
     let ratio = deepest(rows, |m| m.neural_error / m.linear_error);
-    cell.assert_scalar("neural-over-linear", ratio);
+    cell.assert("neural-over-linear", ratio);
 
     let (trends, by_sign) = within(rows, 64..)
         .iter()
         .map(|row| (row.trend, row.trend_by_sign))
         .unzip();
-    cell.assert_scalar("own-trend", median(trends));
-    cell.assert_scalar("own-trend-by-sign", median(by_sign));
+    cell.assert("own-trend", median(trends));
+    cell.assert("own-trend-by-sign", median(by_sign));
 }
 
 /// Checks all metrics of `power-laws`.
@@ -183,18 +183,18 @@ fn check_power_laws(cell: &TestCell, rows: &[Row]) {
 
     let shallow = within(rows, ..=256);
     let deep = within(rows, 512..);
-    cell.assert_scalar("shallow-beta", beta(&shallow));
-    cell.assert_scalar("deep-beta", beta(&deep));
-    cell.assert_scalar("beta-of-sum", 1.0 - slope(rows, |m| m.sum_norm));
-    cell.assert_scalar("shallow-beta-of-sum", 1.0 - slope(&shallow, |m| m.sum_norm));
-    cell.assert_scalar("deep-beta-of-sum", 1.0 - slope(&deep, |m| m.sum_norm));
+    cell.assert("shallow-beta", beta(&shallow));
+    cell.assert("deep-beta", beta(&deep));
+    cell.assert("beta-of-sum", 1.0 - slope(rows, |m| m.sum_norm));
+    cell.assert("shallow-beta-of-sum", 1.0 - slope(&shallow, |m| m.sum_norm));
+    cell.assert("deep-beta-of-sum", 1.0 - slope(&deep, |m| m.sum_norm));
 
-    cell.assert_scalar("scale-fit", fit(rows, |m| m.scale).r_squared);
-    cell.assert_scalar("sum-fit", fit(rows, |m| m.sum_norm).r_squared);
-    cell.assert_scalar("max-fit", fit(rows, |m| m.max_norm).r_squared);
-    cell.assert_scalar("squares-slope", slope(rows, |m| m.total_norm));
+    cell.assert("scale-fit", fit(rows, |m| m.scale).r_squared);
+    cell.assert("sum-fit", fit(rows, |m| m.sum_norm).r_squared);
+    cell.assert("max-fit", fit(rows, |m| m.max_norm).r_squared);
+    cell.assert("squares-slope", slope(rows, |m| m.total_norm));
     let losses = rows.iter().map(|row| row.loss).collect();
-    cell.assert_scalar("median-loss", median(losses));
+    cell.assert("median-loss", median(losses));
 }
 
 /// Checks `study` on the synthetic task, and returns the expected results.
@@ -277,7 +277,7 @@ fn the_middle_fit_ends_at_2580_layers() {
         let network = Trainer::<10, 16>::new(&cell, depth, init).network();
         (depth as f64, network.measure(&samples).max_norm)
     });
-    cell.assert_scalar("middle-beta", -PowerLaw::fit(&max_norms).exponent);
+    cell.assert("middle-beta", -PowerLaw::fit(&max_norms).exponent);
 }
 
 const SMALL_NETWORKS: &str =
@@ -302,8 +302,8 @@ fn a_loss_that_overflows_ends_training_and_is_not_converged() {
     let axes = "data=synthetic activation=identity delta=shared learning-rate=1e20 tolerance=0.01 \
                 max-epochs=9 min-depth=3 max-depth=9 depth-ratio=3";
     let cell = TestCell::run("study", axes);
-    cell.assert_scalar("most-epochs", 1.0);
-    cell.assert_scalar("unconverged", 2.0);
+    cell.assert("most-epochs", 1.0);
+    cell.assert("unconverged", 2.0);
 }
 
 /// Returns the axes of a short study on other data.

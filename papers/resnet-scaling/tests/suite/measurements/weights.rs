@@ -41,7 +41,7 @@ fn the_curve_follows_one_entry_through_the_layers() {
         for (k, layer) in (1..).zip(&trained.network.layers) {
             cell.assert_at(k, "weight", layer.a[13]);
         }
-        cell.assert_scalar("training-loss", *trained.losses.last().unwrap());
+        cell.assert("training-loss", *trained.losses.last().unwrap());
     }
 }
 

@@ -3,6 +3,7 @@
 use harness_cell::{Dataset, Outcome};
 use harness_numerics::kernels::{dot, norm};
 use harness_testkit::conformance::dataset;
+use harness_testkit::synthetic::parse_axes;
 use serde::Deserialize;
 use sgd_max_margin::data::{Change, Instance};
 use sgd_max_margin::descent::{Order, Sampler};
@@ -10,7 +11,7 @@ use sgd_max_margin::losses::Loss;
 use sgd_max_margin::separator::Rows;
 
 use super::naive::{add, epoch, practical_step, relative_margin, step_limit, total_loss};
-use super::{assert_recorded, parse, run, stream};
+use super::{assert_recorded, run, stream};
 use crate::close;
 
 /// The values of the axes that a cell leaves out.
@@ -68,8 +69,7 @@ fn sign(data: &Dataset, row: usize) -> f64 {
 fn assert_metrics(axes: &str, data: &Dataset, rows: &[Vec<f64>]) {
     let checkpoints = [1, 2, 7];
     let run = run(&format!("real-data {axes}"), &checkpoints, Some(data));
-    let settings: Settings = parse(&format!("any {DEFAULTS} {axes}"))
-        .axes
+    let settings: Settings = parse_axes(&format!("{DEFAULTS} {axes}"))
         .fill_part()
         .expect("valid axes");
     let Settings {
@@ -215,7 +215,11 @@ fn divergence_and_inseparable_tables_are_reported() {
         Outcome::Diverged { .. }
     ));
 
-    let check = |data: &Dataset| run("check-data data=with-intercept", &[], Some(data)).outcome;
+    let check = |data: &Dataset| {
+        run("check-data data=with-intercept", &[], Some(data))
+            .outcome
+            .clone()
+    };
     assert_eq!(check(&data), Outcome::Done);
     // Give the first flower the features of one from another class.
     data.values.copy_within(500..504, 0);

@@ -3,6 +3,7 @@
 use harness_cell::Outcome;
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::random::standard_normal;
+use harness_testkit::synthetic::parse_axes;
 use libm::log;
 use serde::Deserialize;
 use sgd_max_margin::data::Instance;
@@ -13,7 +14,7 @@ use super::naive::{
     add, direction_gap, distance, epoch, practical_step, predicted_weights, relative_margin,
     smallest_margin, step_limit, total_loss, with_norm,
 };
-use super::{assert_recorded, datasets, parse, run, stream};
+use super::{assert_recorded, datasets, run, stream};
 use crate::close;
 
 /// The values of the axes that a cell leaves out.
@@ -171,8 +172,7 @@ fn aggregate(metric: &str, mut values: Vec<f64>) -> f64 {
 }
 
 fn assert_metrics(axes: &str, checkpoints: &[u64]) {
-    let settings: Settings = parse(&format!("any {DEFAULTS} {axes}"))
-        .axes
+    let settings: Settings = parse_axes(&format!("{DEFAULTS} {axes}"))
         .fill_part()
         .expect("valid axes");
     let sets = datasets(axes, 0);

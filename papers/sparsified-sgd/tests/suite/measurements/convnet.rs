@@ -4,8 +4,8 @@ use std::f64::consts::PI;
 
 use kit_layers::ConvNet;
 
-use super::cells::{Cells, first_rows, stream};
 use super::naive_sgd::{Sgd, random_shards};
+use super::{cells, first_rows, stream};
 
 fn to_f32(values: &[f64]) -> Vec<f32> {
     values.iter().map(|value| *value as f32).collect()
@@ -42,7 +42,7 @@ fn accuracy(network: &mut ConvNet, v: &[f64], images: &[Vec<f64>]) -> f64 {
 fn the_last_seventh_of_the_images_is_held_out_for_the_accuracy() {
     let images = first_rows("digits", 350);
     let (training, test) = images.split_at(300);
-    let cells = Cells::with_dataset("fashion-mnist", &images);
+    let cells = cells().with_rows("fashion-mnist", &images);
     let network = &mut ConvNet::new([1, 8, 8], &[2, 4, 8, 16], 10);
     let start = to_f64(&network.initial(&mut stream("start", "")));
     let k = (0.03 * start.len() as f64).round() as usize;

@@ -2,8 +2,8 @@
 
 use harness_numerics::random::{shuffle, uniform_below};
 
-use super::cells::{Cells, first_rows, stream};
 use super::vector::{add, dot, mean, scale, softmax};
+use super::{cells, first_rows, stream};
 
 fn inputs(row: &[f64]) -> Vec<f64> {
     [scale(1.0 / 16.0, &row[..64]), vec![1.0]].concat()
@@ -18,7 +18,7 @@ fn probabilities(weights: &[Vec<f64>], row: &[f64]) -> Vec<f64> {
 fn dense_sgd_is_softmax_regression_with_one_batch_from_each_node() {
     let mut rows = first_rows("digits", 60);
     let axes = "method=dense density=0.1 nodes=3 error-feedback=true step-size=0.7";
-    let metrics = Cells::with_dataset("digits", &rows).run("demo", axes, &[5]);
+    let metrics = cells().with_rows("digits", &rows).run("demo", axes, &[5]);
 
     shuffle(&mut stream("split", ""), &mut rows);
     let rng = &mut stream("batch", "");

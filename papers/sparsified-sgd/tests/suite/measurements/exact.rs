@@ -4,9 +4,9 @@ use harness_numerics::kernels::norm;
 use harness_numerics::random::uniform;
 use libm::pow;
 
-use super::cells::{Cells, stream};
 use super::naive_sgd::top_k;
 use super::vector::{add, gaussian, max, scale};
+use super::{cells, stream};
 
 /// Returns ‖v‖/‖x₀‖ after each step of top-k with error feedback, until it exceeds 10⁴.
 ///
@@ -84,7 +84,7 @@ fn limits_and_step_counts_come_from_searches_over_step_sizes() {
                 "dimension=12 sparsity={sparsity} method={method} reaching={reaching} \
                  growing={growing} clipping=0.07"
             );
-            let metrics = Cells::default().run("exact", &axes, &[]);
+            let metrics = cells().run("exact", &axes, &[]);
             metrics.assert("limit", limit);
             metrics.assert("fewest-steps", fewest as f64);
             metrics.assert(
@@ -109,7 +109,7 @@ fn the_search_includes_the_small_step_sizes_that_a_low_density_needs() {
     let fewest = 1 + counts.min().expect("a run converges");
 
     let axes = "dimension=100 sparsity=100 method=topk-ef reaching=0.9 growing=20 clipping=0.07";
-    Cells::default()
+    cells()
         .run("exact", axes, &[])
         .assert("fewest-steps", fewest as f64);
 }

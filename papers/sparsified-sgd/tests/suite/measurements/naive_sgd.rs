@@ -6,7 +6,7 @@ use harness_numerics::random::{select_front, shuffle, uniform_below};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use super::cells::stream;
+use super::stream;
 use super::vector::{add, mean, norm, scale};
 
 /// A function that returns the mean gradient at a point over some rows.

@@ -6,15 +6,16 @@
 
 use std::f64::consts::PI;
 
+use harness_testkit::{Cells, Metrics};
 use kit_tables::Labelled;
 use libm::log;
 use sparsified_sgd::cluster::Gradients;
 use sparsified_sgd::networks::FusedClassifier;
 
-use super::cells::{Cells, Metrics, first_rows, stream};
 use super::naive_sgd::{Sgd, random_shards};
 use super::residuals::Trace;
 use super::vector::{add, gaussian, max, norm, scale, softmax};
+use super::{cells, first_rows, stream};
 
 /// The number of images. The 328 for training fill five steps of eight nodes with batches of eight.
 const ROWS: usize = 410;
@@ -169,7 +170,7 @@ fn train(setting: Setting) -> Vec<Epoch> {
 }
 
 fn digit_cells() -> Cells {
-    Cells::with_dataset("digits", &first_rows("digits", ROWS))
+    cells().with_rows("digits", &first_rows("digits", ROWS))
 }
 
 fn assert_curves(metrics: &Metrics, history: &[Epoch], checkpoints: &[u64]) {
@@ -260,7 +261,7 @@ fn mnist_has_scaled_pixels_and_batches_of_sixteen() {
         ..TOP_K
     };
     assert_training(
-        &Cells::with_dataset("mnist-10k", &rows),
+        &cells().with_rows("mnist-10k", &rows),
         "images=mnist-10k",
         setting,
     );

@@ -6,10 +6,10 @@ use harness_numerics::random::{standard_normal, uniform_below};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use rand_chacha::ChaCha8Rng;
 
-use super::cells::{Cells, stream};
 use super::naive_sgd::{Sgd, random_shards};
 use super::residuals::Trace;
 use super::vector::{add, distance, dot, gaussian, max, mean, norm, normalise, scale};
+use super::{cells, stream};
 
 /// f(x) = (1/2m)‖Ax − b‖² + (λ/2)‖x‖².
 struct Ridge {
@@ -109,7 +109,7 @@ fn ball_counts_the_steps_to_the_target_distance() {
     let c = problem.strong_convexity();
     let moment = problem.second_moment(&start, &shards);
 
-    let cells = Cells::default();
+    let cells = cells();
     for (rule, precision) in [("dense", 2), ("dense", 9), ("dense", 40), ("bound", 2)] {
         for (kept, k) in [("one", 1), ("quarter", (n + 2) / 4)] {
             let epsilon = 1.0 / f64::from(precision);
@@ -161,7 +161,7 @@ fn level_is_the_late_excess_loss_and_price_its_increase_over_dense_sgd() {
         mean(&gaps)
     };
 
-    let cells = Cells::default();
+    let cells = cells();
     for alpha in [0.3, 0.7] {
         for method in [
             "topk-ef",
@@ -193,7 +193,7 @@ fn start_at_minimiser(method: &'static str) -> (Ridge, Sgd) {
 fn residuals_and_their_bound_follow_from_the_iterates() {
     for method in ["topk-ef", "topk-noef", "randk-ef", "cyclic-ef"] {
         let axes = format!("{RESIDUAL_AXES} method={method}");
-        let metrics = Cells::default().run("regression-withheld", &axes, &[10, 40]);
+        let metrics = cells().run("regression-withheld", &axes, &[10, 40]);
         let (problem, sgd) = start_at_minimiser(method);
         let trace = Trace::record(sgd, &[0.3; 40], 1, &mut |v, rows| problem.gradient(v, rows));
         trace.assert_matches(&metrics, [10, 40]);
@@ -215,7 +215,7 @@ fn residuals_and_their_bound_follow_from_the_iterates() {
 #[test]
 fn a_dropped_entry_is_not_delayed_beyond_its_own_step() {
     let axes = format!("{RESIDUAL_AXES} method=topk-noef");
-    let metrics = Cells::default().run("regression-withheld", &axes, &[40]);
+    let metrics = cells().run("regression-withheld", &axes, &[40]);
     metrics.assert("oldest", 3.0 / 14.0);
 }
 
@@ -241,7 +241,7 @@ fn delays_and_disorder_follow_from_the_messages() {
         }
 
         let axes = format!("{RESIDUAL_AXES} method={method}");
-        let metrics = Cells::default().run("regression-withheld", &axes, &[40]);
+        let metrics = cells().run("regression-withheld", &axes, &[40]);
         metrics.assert("oldest", f64::from(longest_delay) * 3.0 / 14.0);
         metrics.assert("disorder", disorder);
     }

@@ -1,8 +1,8 @@
 //! The metrics of the experiments on residuals, computed from the iterates v and x.
 
 use harness_numerics::statistics::{median, quantile};
+use harness_testkit::Metrics;
 
-use super::cells::Metrics;
 use super::naive_sgd::{Compressor, Gradient, Sgd, top_k};
 use super::vector::{add, distance, max, mean, norm, rms};
 

@@ -2,10 +2,10 @@
 
 use harness_numerics::random::uniform_below;
 
-use super::cells::{Cells, first_rows, stream};
 use super::logistic::{Logistic, draw_label, sign};
 use super::naive_sgd::{Compressor, Sgd};
 use super::vector::{add, deviation, dot, gaussian, mean, normalise};
+use super::{cells, first_rows, stream};
 
 /// Standardises the 30 features, appends `intercept`, and scales the rows to unit length.
 fn cancer_problem(table: &[Vec<f64>], intercept: &[f64]) -> Logistic {
@@ -49,7 +49,7 @@ fn nonconvex_gradient(problem: &Logistic, x: &[f64], rows: &[u32]) -> Vec<f64> {
 #[test]
 fn the_squared_gradient_is_averaged_over_the_second_half_so_far() {
     let table = first_rows("breast-cancer", 100);
-    let cells = Cells::with_dataset("breast-cancer", &table);
+    let cells = cells().with_rows("breast-cancer", &table);
     for (data, problem) in [
         ("cancer", cancer_problem(&table, &[])),
         ("random", random_problem()),
@@ -88,7 +88,7 @@ fn the_squared_gradient_is_averaged_over_the_second_half_so_far() {
 #[test]
 fn all_methods_get_the_same_bits_and_rows() {
     let table = first_rows("breast-cancer", 100);
-    let cells = Cells::with_dataset("breast-cancer", &table);
+    let cells = cells().with_rows("breast-cancer", &table);
     let problem = cancer_problem(&table, &[1.0]);
     let minimum = problem.value(&problem.minimiser());
 
@@ -141,7 +141,9 @@ fn qsgd_spreads_its_rows_by_the_mean_length_of_its_messages() {
     }
 
     let axes = "method=qsgd-1 percent=10 step-size=3 budget=6 batch=20";
-    let metrics = Cells::with_dataset("breast-cancer", &table).run("equal-bits", axes, &[]);
+    let metrics = cells()
+        .with_rows("breast-cancer", &table)
+        .run("equal-bits", axes, &[]);
     metrics.assert("rounds", sgd.steps as f64);
     metrics.assert(
         "excess-loss",

@@ -2,13 +2,14 @@
 
 use harness_numerics::random::{uniform_below, unit};
 use harness_numerics::statistics::median;
+use harness_testkit::Metrics;
 use libm::log;
 
-use super::cells::{Cells, Metrics, stream};
 use super::logistic::{Logistic, draw_label, sign};
 use super::naive_sgd::{Sgd, shards};
 use super::residuals::Trace;
 use super::vector::{deviation, dot, gaussian, mean, normalise};
+use super::{cells, stream};
 
 const DOCUMENTS: usize = 44;
 const CORPUS: &str = "documents=44 length=9";
@@ -103,7 +104,7 @@ fn assert_matches(
 /// The larger vocabulary is sparse enough for the optimised top-k step.
 #[test]
 fn each_method_is_compared_with_dense_sgd_on_the_same_samples() {
-    let cells = Cells::default();
+    let cells = cells();
     for (terms, percent, index_bits) in [(30, 9.0, 5.0), (400, 0.8, 9.0)] {
         let problem = generate_corpus(terms);
         let non_zeros = problem.rows.iter().flatten().filter(|x| **x > 0.0).count();
@@ -131,7 +132,7 @@ fn dense_sgd_gets_the_same_split_sampling_and_step_size() {
         .partition(|row| problem.labels[**row as usize] < 0.0);
     let sorted = shards([negative, positive].concat(), 8);
 
-    let cells = Cells::default();
+    let cells = cells();
     for (split, shards) in [("uniform", problem.random_shards()), ("sorted", sorted)] {
         for (draws, alpha) in [
             ("independent", 1.5),
@@ -160,7 +161,9 @@ fn run_on_dataset(name: &str, rows: &[Vec<f64>], percent: f64) -> Metrics {
     let axes = format!(
         "corpus={name} {CORPUS} terms=20 steps=200 method=topk-ef percent={percent} split=uniform"
     );
-    Cells::with_dataset(name, rows).run("text-methods", &axes, &CHECKPOINTS)
+    cells()
+        .with_rows(name, rows)
+        .run("text-methods", &axes, &CHECKPOINTS)
 }
 
 #[test]
@@ -235,7 +238,7 @@ fn residuals_are_measured_from_either_start() {
             let axes = format!(
                 "corpus=generated {CORPUS} terms=30 percent=10 every=3 method={method} {option}"
             );
-            let metrics = Cells::default().run("text-withheld", &axes, &[30, 120]);
+            let metrics = cells().run("text-withheld", &axes, &[30, 120]);
             let sgd = problem.sgd(&start, &problem.random_shards(), method, 3);
             Trace::record(sgd, &[2.0; 120], 3, &mut |v, rows| {
                 problem.gradient(v, rows)

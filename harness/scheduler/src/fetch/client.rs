@@ -9,6 +9,9 @@ use super::{FetchError, read};
 use crate::datasets::origin::is_loopback;
 use crate::datasets::{Manager, Package};
 
+/// The number of lines of a program's errors that a message quotes.
+const QUOTED_LINES: usize = 4;
+
 /// The download programs. Package clients are tried in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clients {
@@ -43,7 +46,7 @@ pub(super) fn package(
     let (programs, options, requirement) = match package.manager {
         Manager::Npm => (
             &clients.npm,
-            "pack --silent --ignore-scripts",
+            "pack --loglevel=error --ignore-scripts",
             format!("{package_name}@{version}"),
         ),
         // Wheels only: downloading a source package would run its code.
@@ -72,7 +75,11 @@ pub(super) fn package(
         };
 
         if !output.status.success() {
-            let stderr = last_lines(&output.stderr);
+            let stderr = match package.manager {
+                // npm ends with advice and the path of its log.
+                Manager::Npm => first_lines(&output.stderr),
+                Manager::Pip => last_lines(&output.stderr),
+            };
             return Err(failed(format!("{}; {stderr}", output.status)));
         }
         return only_file(folder)
@@ -145,6 +152,8 @@ fn start_curl(curl: &Path, url: &str) -> io::Result<Child> {
         .arg("--globoff")
         // Time out if the connection is not established, or stalls.
         .args(["--connect-timeout", "60", "--speed-time", "60"])
+        // Retry after errors such as HTTP 503. The limit excludes a stalled transfer, whose bytes are already in the pipe.
+        .args(["--retry", "2", "--retry-max-time", "30"])
         .args(options.split(' '))
         .arg(url)
         .stdin(Stdio::null())
@@ -161,13 +170,24 @@ fn only_file(folder: &Path) -> Option<File> {
     }
 }
 
-/// Joins the last non-empty lines into one.
+fn first_lines(output: &[u8]) -> String {
+    let mut lines = distinct_lines(output);
+    lines.truncate(QUOTED_LINES);
+    lines.join(" | ")
+}
+
 fn last_lines(output: &[u8]) -> String {
-    let text = String::from_utf8_lossy(output);
-    let lines: Vec<&str> = text
+    let lines = distinct_lines(output);
+    lines[lines.len().saturating_sub(QUOTED_LINES)..].join(" | ")
+}
+
+/// Returns the non-empty lines, without those that a retry repeats.
+fn distinct_lines(output: &[u8]) -> Vec<String> {
+    let mut lines: Vec<String> = String::from_utf8_lossy(output)
         .lines()
-        .map(str::trim)
+        .map(|line| line.trim().to_owned())
         .filter(|line| !line.is_empty())
         .collect();
-    lines[lines.len().saturating_sub(3)..].join(" | ")
+    lines.dedup();
+    lines
 }

@@ -72,20 +72,26 @@ fn a_client_is_asked_for_exactly_the_package() {
     let (asked, source) = (scratch.path().join("asked"), source.display());
     let note = format!("echo \"$@\" > {}", asked.display());
     let good = script("good", &format!("{note}\ncp {source} p-1.2.tgz"));
-    let bad = script("bad", "echo first >&2\necho 'no such package' >&2\nexit 3");
+    let bad = script("bad", "printf '%s\\n' a b c d e f f >&2\nexit 3");
     let idle = script("idle", "exit 0");
     let clients = |path: &PathBuf| Clients {
         npm: vec!["/nowhere/client".into(), path.clone()],
         pip: vec![path.clone()],
         ..Clients::default()
     };
-    for (manager, name, words) in [
-        ("npm", "@a/p", "pack --silent --ignore-scripts @a/p@1.2"),
+    for (manager, name, words, reason) in [
+        (
+            "npm",
+            "@a/p",
+            "pack --loglevel=error --ignore-scripts @a/p@1.2",
+            "exit status: 3; a | b | c | d",
+        ),
         (
             "pip",
             "p",
             "download --no-deps --only-binary :all: --no-input --disable-pip-version-check \
              --quiet --dest . p==1.2",
+            "exit status: 3; c | d | e | f",
         ),
     ] {
         let package =
@@ -97,10 +103,7 @@ fn a_client_is_asked_for_exactly_the_package() {
             .fetch_with(&clients(&bad))
             .expect_err("it fails")
             .to_string();
-        assert_says(
-            &message,
-            &[words, "exit status: 3; first | no such package"],
-        );
+        assert_says(&message, &[words, reason]);
         let message = remote
             .fetch_with(&clients(&idle))
             .expect_err("it does nothing")

@@ -88,6 +88,18 @@ fn another_digest_or_size_is_refused() {
 }
 
 #[test]
+fn a_busy_server_is_asked_again() {
+    let is_busy = std::sync::Arc::new(true.into());
+    let (_server, url) = server(Answer::Busy(is_busy, TABLE.into()));
+    let remote = RemoteDataset::new(&url, TABLE.as_bytes());
+    remote
+        .fetch_with(&Clients::default())
+        .expect("the second request succeeds");
+    let data = remote.datasets().load("far").expect("it is here now");
+    assert_eq!(data.values, [1.5, 0.0, 2.5, 1.0]);
+}
+
+#[test]
 fn a_download_that_breaks_off_is_refused() {
     let table = TABLE.as_bytes();
     let (_server, url) = server(Answer::Half(table.to_vec()));

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rawzip::path::EntryPath;
 use rawzip::{CompressionMethod, ZipArchiveWriter};
@@ -19,6 +20,8 @@ pub(crate) enum Answer {
     Half(Vec<u8>),
     /// The file without a content length.
     Unannounced(Vec<u8>),
+    /// HTTP 503 while the flag is set, which the first request clears, and then the file.
+    Busy(Arc<AtomicBool>, Vec<u8>),
     /// A redirect.
     Moved(String),
 }
@@ -65,7 +68,11 @@ fn serve(mut stream: &TcpStream, answers: &BTreeMap<String, Answer>) -> std::io:
     let path = request.split(' ').nth(1).unwrap_or_default();
     let found = |length: usize| format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n");
     let (head, body): (String, &[u8]) = match answers.get(path) {
-        Some(Answer::Whole(body)) => (found(body.len()), body),
+        Some(Answer::Busy(is_busy, _)) if is_busy.swap(false, Ordering::Relaxed) => {
+            let head = "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 4\r\n\r\n";
+            (head.to_owned(), b"busy")
+        }
+        Some(Answer::Whole(body) | Answer::Busy(_, body)) => (found(body.len()), body),
         Some(Answer::Half(body)) => (found(body.len()), &body[..body.len() / 2]),
         Some(Answer::Unannounced(body)) => {
             let head = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n";

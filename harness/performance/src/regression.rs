@@ -6,6 +6,8 @@ use serde::Serialize;
 #[derive(Serialize)]
 pub(crate) struct Regression<'a> {
     pub(crate) bench: &'a str,
+    /// The processor of both times. An instruction count has none.
+    pub(crate) cpu: Option<&'a str>,
     pub(crate) before: f64,
     pub(crate) after: f64,
     /// `after / before`, followed by the ends of its confidence interval.

@@ -267,6 +267,7 @@ fn add_if_regression<'a>(
     if change.is_regression() && !is_listed {
         regressions.push(Regression {
             bench: &row.bench,
+            cpu: Some(&row.cpu),
             // The older row may come from another machine.
             before: row.seconds / change.0[0],
             after: row.seconds,

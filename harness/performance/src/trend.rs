@@ -158,6 +158,7 @@ impl Trend {
                     let before = after * ratio;
                     regressions.push(Regression {
                         bench,
+                        cpu: None,
                         before: before.round(),
                         after,
                         change: [change; 3],

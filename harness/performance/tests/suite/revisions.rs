@@ -86,7 +86,8 @@ fn a_regression_is_listed_with_its_commits() {
         .iter()
         .find(|(name, _)| *name == "regressions.md")
         .expect("a page");
-    let row = "| toy/a | 1.00 s | 2.00 s | 2.00× [1.60, 2.50] | `aaaaaaaaaa..bbbbbbbbbb` | 1.60× |";
+    let row =
+        "| toy/a | 1.00 s | 2.00 s | 2.00× [1.60, 2.50] | `aaaaaaaaaa..bbbbbbbbbb` | 1.60× | Toy |";
     assert!(page.contains(row) && !page.contains("resized"), "{page}");
 }
 

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
-      - run: rustup show
+      - run: rustup toolchain install
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"

@@ -19,7 +19,7 @@ jobs:
         with:
           # Verdicts are compared with those of the branch that the change goes to.
           fetch-depth: 0
-      - run: rustup show
+      - run: rustup toolchain install
       # No test may be skipped, and those of pickled entries need this version.
       - uses: actions/setup-python@v6
         with:
@@ -58,7 +58,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: cargo install --locked just
       - name: the README's two commands
         run: |
@@ -71,7 +71,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: bash .ci/run lint
 
   # The repository's settings must name GitHub Actions as the source of its pages.

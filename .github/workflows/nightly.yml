@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq qemu-user
       - name: a million damaged texts, with another seed every night
         run: |
@@ -33,7 +33,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - name: the harness's tests with overflow checks
         run: |
           cat .cargo/overflow.toml >>.cargo/config.toml
@@ -44,7 +44,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: cargo build --release --workspace --all-targets
       - name: a paper in a workspace of its own
         run: bash .ci/new outside
@@ -67,7 +67,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: bash .ci/install cargo
       - run: bash .ci/install pip
 
@@ -76,7 +76,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - id: python
         uses: actions/setup-python@v6
         with:
@@ -91,7 +91,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends \
@@ -104,7 +104,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq python3-numpy
       - run: bash .ci/released
 
@@ -114,7 +114,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: sed 's/==[^;]*//' reproduce/python/tests/requirements-pytorch.txt >/tmp/newest.txt
       - run: python3 -m venv /tmp/env && /tmp/env/bin/pip install . -r /tmp/newest.txt
       - run: /tmp/env/bin/python -c 'import torch'

@@ -22,7 +22,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: rustup show
+      - run: rustup toolchain install
       - run: bash .ci/platform packages
       - name: the same program without Python
         run: |

@@ -16,7 +16,7 @@ jobs:
         with:
           # HEAD merges the pull request into its target branch, which is the first parent.
           fetch-depth: 2
-      - run: rustup show
+      - run: rustup toolchain install
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq just
       - run: just bench-compare HEAD^ core | tee "$RUNNER_TEMP/speed.txt"
         # Naming the shell sets `pipefail`.

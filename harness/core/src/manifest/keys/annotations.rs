@@ -11,7 +11,7 @@ pub(in crate::manifest) static SCOPE: Form = Form {
         optional("stand-ins", Text, "What replaces the paper's problems. A pass reads *Yes, on \
              smaller problems*.", "\"A small digit classifier stands in for CIFAR-10.\""),
         optional("as-published", Text, "Which of the paper's own experiments or constructions were \
-             run. A pass reads *Yes*.", "\"We ran Figure 1 at the published size.\""),
+             run. A pass reads *Yes* if every statement held in the authors' setting.", "\"We ran Figure 1 at the published size.\""),
         optional("not-run", Text, "Which central method or statement was not run, and what was run \
              instead. The answer is *Not tested as published*.", "\"We ran a simplified method.\""),
         optional("from", Words(&["quick", "paper", "large"]), "The smallest size at which \

@@ -10,7 +10,7 @@ use crate::model::{Concern, Scale};
 
 const SIZES: Kind = OneOrMore(&Words(&["smoke", "quick", "paper", "large"]));
 
-const SHEET: Key = optional("sheet", Text, "The criterion of the fact sheet, verbatim.", "\"slope −1 ± 0.1\"");
+const SHEET: Key = optional("sheet", Text, "The criterion in `SHEET.md`, verbatim.", "\"slope −1 ± 0.1\"");
 const TOLERANCE: Key = optional("tolerance", Text, "The reason for the tolerances.",
     "\"The fit is over four decades.\"");
 const CONTROL_LIST: Kind = List(&Table(&CONTROL));
@@ -26,7 +26,7 @@ pub(in crate::manifest) static DETAILS: Form = Form {
     keys: &[SHEET, TOLERANCE, CONTROLS],
 };
 
-/// `[[claim]]`. The fact sheet is the paper's `SHEET.md`.
+/// `[[claim]]`.
 pub(in crate::manifest) static CLAIM: Form = Form {
     title: "[[claim]]",
     description: "A statement that must pass its tests and fail under its controls. \

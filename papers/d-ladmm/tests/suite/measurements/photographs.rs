@@ -8,9 +8,9 @@ use harness_numerics::elementary::softplus;
 use harness_numerics::kernels::{dot, squared_norm};
 use harness_numerics::random::{uniform_below, unit};
 use harness_numerics::statistics::median;
-use harness_testkit::{Cells, Metrics};
+use harness_testkit::{Cells, Metrics, near};
 use kit_tables::unit_rows;
-use libm::{log10, sin};
+use libm::{exp2, log10, sin};
 use rand_chacha::ChaCha8Rng;
 
 use super::solvers::{l1_norm, misfit, objective, output, train_as_script, tune, widen};
@@ -21,9 +21,9 @@ const PATCHES: usize = 5;
 const LEFT_HALF: u32 = 0;
 const RIGHT_HALF: u32 = 320;
 
-fn colour(photograph: usize, row: u32, column: u32) -> [f64; 3] {
+fn colour(photograph: usize, brightness: f64, row: u32, column: u32) -> [f64; 3] {
     let phase = 2.0 * photograph as f64 + 0.3 * f64::from(row) + 0.17 * f64::from(column);
-    [1.0, 1.3, 2.1].map(|frequency| 120.0 + 90.0 * sin(frequency * phase))
+    [1.0, 1.3, 2.1].map(|frequency| brightness * (120.0 + 90.0 * sin(frequency * phase)))
 }
 
 /// Concatenated patches of 4 × 4 pixels.
@@ -36,12 +36,12 @@ struct Patches {
 
 impl Patches {
     /// Appends the centre of a random 6 × 6 window, with 5 % black and 5 % white pixels.
-    fn push(&mut self, photograph: usize, half: u32, rng: &mut ChaCha8Rng) {
+    fn push(&mut self, photograph: usize, brightness: f64, half: u32, rng: &mut ChaCha8Rng) {
         let (top, left) = (uniform_below(rng, 7), half + uniform_below(rng, 315));
         let offsets = [0, 1, 2, 3, 4, 5];
         let grey = |i, j| {
             dot(
-                &colour(photograph, top + i, left + j),
+                &colour(photograph, brightness, top + i, left + j),
                 &[0.299, 0.587, 0.114],
             ) / 255.0
         };
@@ -81,24 +81,30 @@ fn psnr(errors: &[f64]) -> f64 {
 struct Task {
     cells: Cells,
     problem: Problem<f32>,
+    brightness: f64,
     is_centred: bool,
 }
 
 impl Task {
     /// Creates the task with nine cosines and α = 1.
     fn new(replicate: u32) -> Self {
+        Self::with_brightness(replicate, 1.0)
+    }
+
+    fn with_brightness(replicate: u32, brightness: f64) -> Self {
         let mut cells = Cells::new(&PAPER)
             .with_replicate(replicate)
             .with_tolerance(2e-6, 2e-6);
         for (photograph, name) in ["china", "flower"].into_iter().enumerate() {
             let pixels: Vec<_> = (0..12 * 640)
-                .map(|k| colour(photograph, k / 640, k % 640).to_vec())
+                .map(|k| colour(photograph, brightness, k / 640, k % 640).to_vec())
                 .collect();
             cells = cells.with_rows(name, &pixels);
         }
         Self {
             cells,
             problem: Problem::new(16, &dictionary(4, 3), 1.0),
+            brightness,
             is_centred: false,
         }
     }
@@ -113,7 +119,7 @@ impl Task {
         let mut rng = self.cells.substream("patches", name);
         let mut patches = Patches::default();
         for index in 0..count {
-            patches.push(index % 2, half, &mut rng);
+            patches.push(index % 2, self.brightness, half, &mut rng);
         }
         if self.is_centred {
             patches.centre();
@@ -250,5 +256,33 @@ fn the_script_and_its_baseline_share_a_dictionary_and_a_weight() {
         let gap = 0.45 * l1_norm(&z) + l1_norm(&e) + dot(&l, &x) + penalties;
         task.run(&axes("released-script"))
             .assert("script-loss", gap / x.len() as f64);
+    }
+}
+
+#[test]
+fn dark_photographs_get_the_largest_penalty_of_their_grid() {
+    // The best penalty is inversely proportional to the brightness, unless there are white pixels.
+    let replicate = (0..500)
+        .find(|&replicate| {
+            let tuning = Task::new(replicate).sample("tuning", LEFT_HALF, PATCHES);
+            !tuning.noisy.contains(&1.0)
+        })
+        .expect("about one tuning set in 60 has no white pixel");
+
+    for (axes, weight, last_exponent) in [
+        ("method=ladmm", 1.0, 11),
+        ("method=ladmm dictionary=cosines", 0.45, 20),
+    ] {
+        let task = |brightness| Task {
+            problem: Problem::new(16, &dictionary(4, 3), weight),
+            ..Task::with_brightness(replicate, brightness)
+        };
+        let penalty = |task: &Task| f64::from(task.ladmm(last_exponent)[0].b1[0]);
+        let largest = exp2(f64::from(last_exponent) / 2.0);
+
+        // Start from a brightness whose best penalty lies inside the grid.
+        let dark = task(0.0625 * penalty(&task(0.0625)) / largest);
+        near(&[penalty(&dark) / largest], &[1.0], 1e-6);
+        dark.assert_layers(axes, &dark.ladmm(last_exponent));
     }
 }

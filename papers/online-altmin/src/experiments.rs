@@ -223,7 +223,7 @@ impl Experiment for UpdateDirection {
             dot(altmin, backprop) / (norm(altmin) * norm(backprop))
         });
         // `f64::min` would ignore NaN.
-        let min = cosines.reduce(|min, x| if x >= min { min } else { x });
+        let min = cosines.reduce(|min, x| if min.is_nan() || x >= min { min } else { x });
         cell.scalar("cosine", min.unwrap_or(f64::NAN))?;
         Ok(Outcome::Done)
     }

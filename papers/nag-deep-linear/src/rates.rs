@@ -42,6 +42,8 @@ impl RunStats {
 
     /// Counts the steps after which the error stays at or below 0.1/√κ, 10⁻⁵ and 10⁻⁶/√κ, where κ
     /// is the condition number. The counts are infinite if the run diverges or exceeds `max_steps`.
+    ///
+    /// The run ends 1 % below the last level, so an oscillating error may cross that level again later.
     fn measure(initial: &InitialisedNetwork, method: Method, max_steps: f64) -> Self {
         let sqrt_condition = initial.spectral_info.condition.sqrt();
         let levels = [0.1 / sqrt_condition, 1e-5, 1e-6 / sqrt_condition];

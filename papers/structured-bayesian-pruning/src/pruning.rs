@@ -108,7 +108,7 @@ pub fn strongest_by_layer(network: &Network<f64>, scores: &[f64], counts: &[usiz
 }
 
 /// Keeps the units that lie on a path of non-zero weights from an input to an output. A neuron
-/// without incoming weights outputs a constant, which the next bias can absorb.
+/// without incoming weights is not kept, because its output is constant. No bias is adjusted for it.
 pub fn connected(network: &Network<f64>, weights: &[f64]) -> Vec<bool> {
     let layers = layers(network);
     let units = layers[layers.len() - 1].start;

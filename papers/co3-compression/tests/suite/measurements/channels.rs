@@ -1,4 +1,4 @@
-//! What the server receives from the quantising methods and from the count sketch.
+//! The messages that the server receives from the quantising methods and from the count sketch.
 
 use std::ops::Range;
 

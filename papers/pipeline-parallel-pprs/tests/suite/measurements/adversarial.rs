@@ -93,7 +93,7 @@ impl Objective for Attack {
     }
 }
 
-/// What a method may try in 11 naive sweeps of 12 stages, which are 264 ticks.
+/// The settings that a method may try in 11 naive sweeps of 12 stages, which are 264 ticks.
 struct Search {
     axes: &'static str,
     step_sizes: u32,

@@ -23,7 +23,7 @@ fn accuracy<const C: usize>(network: &mut Network<C>, tests: &Examples) -> f64 {
     correct.count() as f64 / tests.classes.len() as f64
 }
 
-/// What the axes of a cell should amount to, at its smallest noise scale.
+/// The settings that the axes of a cell should give, at its smallest noise scale.
 struct Expected {
     task: Task,
     width: usize,

@@ -105,7 +105,6 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq python3-numpy
       - run: bash .ci/released
 
   # The tests and race examples under the newest PyTorch; `.ci/run` uses a pinned one.

@@ -1,12 +1,14 @@
-//! Files that an axis names as `file:PATH`. A summary of each is printed once on standard error.
+//! Files that an axis names as `file:PATH`. Within a file scope, each is parsed once, and its summary
+//! is printed once on standard error.
 
 use harness_cell::user_file;
 
 use crate::limits::{check_edge_list, check_table_file};
-use crate::memory::{check_memory, shared_file};
+use crate::memory::check_memory;
 use crate::network::{Network, NetworkOptions};
 use crate::obstacles::shell_quoted;
 use crate::options::Options;
+use crate::parsed::ParsedFiles;
 use crate::sparse::SparseRows;
 use crate::table::Table;
 use crate::text::{Text, decode};
@@ -26,17 +28,21 @@ pub struct Numbers {
 /// # Errors
 /// The problem, with its line.
 pub fn numbers(path: &str, rows: u64) -> Result<Numbers, String> {
-    check_table_file(path, &Options::default())?;
-    let bytes = shared_file(path)?;
+    static PARSED: ParsedFiles<Numbers> = ParsedFiles::new();
+    if !PARSED.contains(path) {
+        check_table_file(path, &Options::default())?;
+    }
 
     let options = Options {
         rows: usize::try_from(rows).ok(),
         ..Options::default()
     };
-    let text = decode(&*bytes, &options)?;
-    let (numbers, remarks) = numbers_in(&text.text, &options)?;
-    print_summary(path, text, describe_shape(&numbers), remarks);
-    Ok(numbers)
+    PARSED.get(path, &rows.to_string(), |bytes| {
+        let text = decode(bytes, &options)?;
+        let (numbers, remarks) = numbers_in(&text.text, &options)?;
+        print_summary(path, text, describe_shape(&numbers), remarks);
+        Ok(numbers)
+    })
 }
 
 /// Reads a numeric table from a text, and returns it with notes for the user.
@@ -76,18 +82,29 @@ pub fn path_of(file: &str) -> &str {
 /// # Errors
 /// Every problem of the file, with the options that resolve them.
 pub fn network(path: &str) -> Result<Network, String> {
-    let path_with_options = path;
-    let (path, options) = NetworkOptions::split(path_with_options);
-    let options = NetworkOptions::parse(options)?;
-    let bytes = shared_file(path)?;
-    check_edge_list(&bytes)?;
-    let text = decode(&*bytes, &Options::default())?;
+    static PARSED: ParsedFiles<Network> = ParsedFiles::new();
+    let (path, given) = NetworkOptions::split(path);
+    let options = NetworkOptions::parse(given)?;
+    PARSED.get(path, given, |bytes| {
+        parse_network(bytes, path, given, &options)
+    })
+}
 
-    let network = Network::read_with(&text.text, &options).map_err(|obstacles| {
+/// Parses an edge list. `given` is the text of its options.
+fn parse_network(
+    bytes: &[u8],
+    path: &str,
+    given: &str,
+    options: &NetworkOptions,
+) -> Result<Network, String> {
+    check_edge_list(bytes)?;
+    let text = decode(bytes, &Options::default())?;
+
+    let network = Network::read_with(&text.text, options).map_err(|obstacles| {
         if obstacles.options().is_empty() {
             return obstacles.to_string();
         }
-        let value = format!("file:{path_with_options}:{}", obstacles.options().join(":"));
+        let value = format!("file:{path}{given}:{}", obstacles.options().join(":"));
         format!("{obstacles}\n  To read it, use: {}", shell_quoted(&value))
     })?;
 
@@ -105,12 +122,14 @@ pub fn network(path: &str) -> Result<Network, String> {
 /// # Errors
 /// The problem, with its line.
 pub fn sparse_rows(path: &str) -> Result<SparseRows, String> {
-    let bytes = shared_file(path)?;
-    let text = decode(&*bytes, &Options::default())?;
-    let rows = SparseRows::read(&text.text)?;
-    let counts = format!("{} rows, indices up to {}", rows.labels.len(), rows.width);
-    print_summary(path, text, counts, Vec::new());
-    Ok(rows)
+    static PARSED: ParsedFiles<SparseRows> = ParsedFiles::new();
+    PARSED.get(path, "", |bytes| {
+        let text = decode(bytes, &Options::default())?;
+        let rows = SparseRows::read(&text.text)?;
+        let counts = format!("{} rows, indices up to {}", rows.labels.len(), rows.width);
+        print_summary(path, text, counts, Vec::new());
+        Ok(rows)
+    })
 }
 
 fn print_summary(path: &str, text: Text<'_>, counts: String, remarks: Vec<String>) {

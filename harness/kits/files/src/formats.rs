@@ -126,7 +126,7 @@ pub(crate) fn check_text(text: &str, remedy: &str) -> Result<(), String> {
         && (dense.contains("--") || dense.contains("->"))
     {
         network_remedy("Graphviz DOT", "nx_pydot.read_dot(FILE)")
-    } else if starts(&["c", "p"]) && (has_line("p edge ") || has_line("p sp ")) {
+    } else if starts(&["c", "p"]) && ["p edge ", "p sp ", "p max "].into_iter().any(has_line) {
         "is a network in DIMACS format; convert it to an edge list with \
          `awk '/^[ea] / { print $2, $3 }' FILE`"
             .to_owned()

@@ -271,6 +271,10 @@ impl Tally {
         self.count += 1;
     }
 
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
     /// Describes the occurrences, if there are any.
     pub(crate) fn describe(&self, noun: &str) -> Option<String> {
         let Self { count, first } = self;

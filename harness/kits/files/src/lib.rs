@@ -22,6 +22,7 @@ pub mod network;
 pub mod number;
 pub mod obstacles;
 pub mod options;
+mod parsed;
 pub mod plain;
 pub mod prepare;
 pub mod records;

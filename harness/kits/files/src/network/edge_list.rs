@@ -1,18 +1,17 @@
 //! Extracts the edges from the text of an edge list.
 
-use std::collections::BTreeSet;
-
 use harness_cell::user_file::excerpt;
 
 use super::line::{Line, have_integer_nodes, integer};
-use super::preamble::{skip_counts, skip_matrix_size, skip_preamble};
+use super::preamble::{
+    NodeColumns, check_column_numbers, skip_counts, skip_matrix_size, skip_preamble,
+};
 use super::separator::detect_separator;
-use super::{NetworkOptions, edge_numbers};
+use super::{NetworkOptions, edge_numbers, layouts, node_columns};
 use crate::formats;
 use crate::layout::Tally;
 use crate::limits::{check_edge_list, count_lines};
 use crate::memory::check_memory;
-use crate::number::number;
 use crate::options::Separator;
 use crate::rows::Rows;
 
@@ -28,6 +27,12 @@ pub(super) struct Edge {
 impl Edge {
     pub(super) fn is_loop(&self) -> bool {
         self.nodes[0] == self.nodes[1]
+    }
+
+    /// Names both nodes for a message.
+    pub(super) fn describe(&self) -> String {
+        let [a, b] = self.nodes.each_ref().map(|name| excerpt(name));
+        format!("`{a}` and `{b}`")
     }
 }
 
@@ -56,28 +61,53 @@ pub(super) fn read(
         Ok(())
     })?;
 
-    let has_node_columns = skip_preamble(&mut lines, &rows, options, remarks);
+    let columns = skip_preamble(&mut lines, &rows, options, remarks);
     let is_matrix_market = text.starts_with("%%MatrixMarket");
     if is_matrix_market && !lines.is_empty() {
         skip_matrix_size(&mut lines)?;
     } else if options.header.is_none() {
         skip_counts(&mut lines, remarks)?;
+        check_column_numbers(&lines)?;
     }
 
-    let may_be_numbered = !has_node_columns && !is_matrix_market;
+    let may_be_numbered = columns == NodeColumns::First && !is_matrix_market;
     if may_be_numbered && options.row_numbers == Some(true) {
         for line in &mut lines {
             line.cells.remove(0);
         }
         lines.retain(|line| !line.cells.is_empty());
     }
+    if lines.is_empty() {
+        return Err("there are no edges".to_owned());
+    }
+    layouts::check(text, &lines, separator, remarks.is_empty())?;
     check_lines(&lines, separator)?;
     if may_be_numbered && options.row_numbers.is_none() {
         edge_numbers::check_absent(&lines)?;
     }
 
     let weights = tally_weights(&lines, remarks);
+    let are_nodes_known = columns == NodeColumns::Named
+        || is_matrix_market
+        || options.ignore_weights
+        || options.row_numbers == Some(false);
+    if !weights.is_empty() && !are_nodes_known && !node_columns::are_first(&lines) {
+        return Err(unclear_columns(&lines));
+    }
     Ok((into_edges(lines), weights))
+}
+
+/// Says which layout is needed, because ignoring the later columns might give another network.
+fn unclear_columns(lines: &[Line]) -> String {
+    let line = lines.iter().find(|line| line.cells.len() > 2);
+    let line = line.unwrap_or(&lines[0]);
+    format!(
+        "line {}: cannot tell which two cells of `{}` are the nodes. If each line is one edge, name their \
+         columns `source` and `target` in a header. Otherwise, convert the file: {}",
+        line.number,
+        excerpt(&line.cells.join(" ")),
+        layouts::NEEDED
+    )
 }
 
 /// Counts the edges with data after their nodes. Data that all edges share only gets a note.
@@ -109,21 +139,8 @@ fn into_edges(lines: Vec<Line>) -> Vec<Edge> {
     edges.collect()
 }
 
-/// Refuses lines without two nodes, and other layouts that could be mistaken for weighted edges.
+/// Refuses lines without two nodes.
 fn check_lines(lines: &[Line], separator: Separator) -> Result<(), String> {
-    if lines.is_empty() {
-        return Err("there are no edges".to_owned());
-    }
-    if is_adjacency_matrix(lines) {
-        return Err(adjacency_remedy(
-            "matrix",
-            "from_numpy_array(numpy.loadtxt(FILE))",
-        ));
-    }
-    if is_adjacency_list(lines) {
-        return Err(adjacency_remedy("list", "read_adjlist(FILE)"));
-    }
-
     for line in lines {
         let number = line.number;
         let nodes = line.nodes().filter(|name| !name.is_empty()).count();
@@ -137,30 +154,4 @@ fn check_lines(lines: &[Line], separator: Separator) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-/// Returns whether the lines form a square with a zero diagonal. Each may start with a label.
-fn is_adjacency_matrix(lines: &[Line]) -> bool {
-    lines.len() > 2
-        && lines.iter().enumerate().all(|(index, line)| {
-            let labels = line.cells.len().wrapping_sub(lines.len());
-            labels <= 1 && number(&line.cells[index + labels]) == Some(0.0)
-        })
-}
-
-/// Returns whether the lines have many lengths, and each starts with another node.
-fn is_adjacency_list(lines: &[Line]) -> bool {
-    let widths: BTreeSet<usize> = lines.iter().map(|line| line.cells.len()).collect();
-    if widths.len() <= 2 {
-        return false;
-    }
-    let firsts: BTreeSet<&String> = lines.iter().map(|line| &line.cells[0]).collect();
-    firsts.len() == lines.len()
-}
-
-fn adjacency_remedy(layout: &str, reader: &str) -> String {
-    format!(
-        "looks like an adjacency {layout}; convert it to an edge list in Python with \
-         `networkx.write_edgelist(networkx.{reader}, \"net.csv\", delimiter=\",\", data=False)`"
-    )
 }

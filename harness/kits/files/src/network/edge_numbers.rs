@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use harness_cell::user_file::excerpt;
+
 use super::line::{Line, are_numbered, integer};
 use crate::layout::is_word;
 use crate::names::name_parts;
@@ -44,7 +46,11 @@ pub(super) fn check_absent(lines: &[Line]) -> Result<(), String> {
     if is_chain || third.len() < 2 || second.is_disjoint(&third) {
         return Ok(());
     }
-    Err("the first column could be nodes, or the numbers of the edges; append `:row-numbers=yes` to \
-         the path to skip it, or `:row-numbers=no` to read it as nodes"
-        .to_owned())
+
+    let [a, b, c] = [0, 1, 2].map(|index| excerpt(&lines[0].cells[index]));
+    Err(format!(
+        "the first column could be nodes, or the numbers of the edges. If each line is one edge, append \
+         `:row-numbers=yes` to the path if the first joins `{b}` and `{c}`, or `:row-numbers=no` if it \
+         joins `{a}` and `{b}`"
+    ))
 }

@@ -2,7 +2,9 @@
 
 mod edge_list;
 mod edge_numbers;
+mod layouts;
 mod line;
+mod node_columns;
 mod options;
 mod preamble;
 mod separator;
@@ -55,6 +57,10 @@ impl Network {
                 .into());
         }
         let (pairs, duplicates) = distinct_pairs(&edges, &mut remarks);
+        let first_edge = edges[0].describe();
+        if options.ignore_weights {
+            remarks.push(format!("the first edge joins {first_edge}"));
+        }
 
         // Each simplification needs its option.
         let mut obstacles = Obstacles::default();
@@ -98,12 +104,12 @@ impl Network {
         if obstacles.is_empty() {
             Ok(network)
         } else {
-            Err(obstacles.with_note(network.describe()))
+            Err(obstacles.with_note(network.describe(&first_edge)))
         }
     }
 
     /// Describes the network that the suggested options would give.
-    fn describe(&self) -> String {
+    fn describe(&self, first_edge: &str) -> String {
         let nodes = self.names.len();
         let edges = self.edges.len();
         let header = self
@@ -112,7 +118,10 @@ impl Network {
             .find(|remark| remark.contains(preamble::HEADER))
             .map(|remark| format!(" ({remark})"))
             .unwrap_or_default();
-        format!("The simple undirected network has {nodes} nodes and {edges} edges{header}.")
+        format!(
+            "The simple undirected network has {nodes} nodes and {edges} edges{header}. The first edge \
+             joins {first_edge}."
+        )
     }
 
     /// Returns the first node that no path joins to node 0.

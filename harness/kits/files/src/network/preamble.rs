@@ -36,14 +36,24 @@ const NODE_COLUMNS: [[&str; 2]; 16] = [
 /// Part of the remark that names the node columns. The parent module finds that remark by this text.
 pub(super) const HEADER: &str = "is a header; the nodes are";
 
-/// Removes titles and the header, and moves the node columns to the front. Returns whether the header
-/// identified them.
+/// How the columns of the nodes were found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum NodeColumns {
+    /// By their usual names in the header.
+    Named,
+    /// They follow a column that identifies the edges.
+    AfterIndex,
+    /// They are the first two.
+    First,
+}
+
+/// Removes titles and the header, and moves the node columns to the front.
 pub(super) fn skip_preamble(
     lines: &mut Vec<Line>,
     rows: &Rows<'_>,
     options: &NetworkOptions,
     remarks: &mut Vec<String>,
-) -> bool {
+) -> NodeColumns {
     let (title_count, named_columns) = find_start(lines, options);
     for row in rows.sample() {
         if lines[..title_count]
@@ -115,7 +125,7 @@ fn never_recur(lines: &[Line], index: usize, columns: &[usize]) -> bool {
         .all(|cell| !names.contains(&cell))
 }
 
-/// Removes the first line if it is a header, and returns whether it identified the node columns.
+/// Removes the first line if it is a header, and returns how it identified the node columns.
 ///
 /// An index is a first column that identifies the edges. The line `1,a,b` starts with one under each
 /// of the headers `edge,from,to`, `,from,to` and `from,to`. The last header omits the index.
@@ -124,9 +134,9 @@ fn skip_header(
     named_columns: Option<[usize; 2]>,
     options: &NetworkOptions,
     remarks: &mut Vec<String>,
-) -> bool {
+) -> NodeColumns {
     let [first, rest @ ..] = lines.as_slice() else {
-        return false;
+        return NodeColumns::First;
     };
     let looks_indexed = first.cells.len() > 2
         && (first.cells[0].is_empty()
@@ -139,7 +149,7 @@ fn skip_header(
             || edge_numbers::have_header(first, rest)
     });
     if !has_header {
-        return false;
+        return NodeColumns::First;
     }
 
     // The user's option overrides the guess.
@@ -165,8 +175,11 @@ fn skip_header(
         move_nodes_to_front(&mut line.cells, columns, starts_with_index);
     }
 
-    let nodes_follow_index = columns[0] > 0;
-    named_columns.is_some() || nodes_follow_index
+    match named_columns {
+        Some(_) => NodeColumns::Named,
+        None if columns[0] > 0 => NodeColumns::AfterIndex,
+        None => NodeColumns::First,
+    }
 }
 
 /// Moves the cells of the node columns to the front, and drops the index unless it is one of them.
@@ -243,6 +256,31 @@ pub(super) fn skip_counts(lines: &mut Vec<Line>, remarks: &mut Vec<String>) -> R
     remarks.push(format!("line {line} gives the numbers of nodes and edges"));
     lines.remove(0);
     Ok(())
+}
+
+/// Refuses a first line `0,1` if it is the only edge that is listed in one direction. pandas writes it above the columns of
+/// an array.
+pub(super) fn check_column_numbers(lines: &[Line]) -> Result<(), String> {
+    let [first, rest @ ..] = lines else {
+        return Ok(());
+    };
+    if first.cells != ["0", "1"] || rest.is_empty() {
+        return Ok(());
+    }
+
+    let pairs: BTreeSet<(&String, &String)> = rest
+        .iter()
+        .filter_map(|line| line.cells.first().zip(line.cells.get(1)))
+        .collect();
+    let is_listed_again = pairs.contains(&(&first.cells[0], &first.cells[1]));
+    if is_listed_again || pairs.iter().any(|&(a, b)| !pairs.contains(&(b, a))) {
+        return Ok(());
+    }
+    Err(format!(
+        "line {}: `0 1` could be an edge, or the numbers of the columns; append `:header=no` to the \
+         path to keep it, or `:header=yes` to skip it",
+        first.number
+    ))
 }
 
 /// Returns whether an edge between two integers would fit the numbering of the nodes, and be new.

@@ -133,3 +133,88 @@ fn edge_numbers_are_not_nodes() {
     let weighted_ring = "0 1 2\n1 2 3\n2 3 1\n3 4 2\n4 0 1\n";
     assert_eq!(read(weighted_ring, "weights=ignore"), Ok((5, 5)));
 }
+
+/// Returns the refusal of a text, which must offer no option.
+fn refusal_without_options(text: &str, options: &str) -> String {
+    let options = NetworkOptions::parse(options).expect("options");
+    let obstacles = Network::read_with(text, &options).expect_err(text);
+    assert!(obstacles.options().is_empty(), "{text}\n{obstacles}");
+    obstacles.to_string()
+}
+
+#[test]
+fn names_that_contain_the_separator_are_not_cut_apart() {
+    for text in [
+        "(0, 0) (1, 0) {}\n(0, 0) (0, 1) {}\n(0, 1) (1, 1) {}\n(1, 0) (1, 1) {}\n",
+        "(0, 0),(1, 0)\n(0, 0),(0, 1)\n(0, 1),(1, 1)\n(1, 0),(1, 1)\n",
+        "(0, 1)\n(1, 2)\n(2, 0)\n",
+        "Ann Lee E1 {}\nAnn Lee E2 {}\nBob Ray E1 {}\n",
+        "Ann Lee E1 {'a': 1, 'b': 2}\nAnn Lee E2 {'a': 1, 'b': 3}\n",
+    ] {
+        for options in ["", "weights=ignore"] {
+            let refused = refusal_without_options(text, options);
+            assert!(refused.contains("contain the separator"), "{refused}");
+        }
+    }
+    for text in [
+        "(0, 0)\t(1, 0)\n(1, 0)\t(1, 1)\n",
+        "\"(0, 0)\",\"(1, 0)\"\n\"(1, 0)\",\"(1, 1)\"\n",
+    ] {
+        let network = Network::read(text).expect(text);
+        assert_eq!(network.names, ["(0, 0)", "(1, 0)", "(1, 1)"]);
+    }
+}
+
+#[test]
+fn other_layouts_are_told_which_one_is_needed() {
+    for text in [
+        // Matrices: Laplacian, mixing, with self-loops, of incidence, and with labels.
+        "1 -1 0 0\n-1 2 -1 0\n0 -1 2 -1\n0 0 -1 1\n",
+        "0.5 0.5 0\n0.5 0.25 0.25\n0 0.25 0.75\n",
+        "1 1 0 0\n1 1 1 0\n0 1 1 1\n0 0 1 1\n",
+        "1 0 0\n1 1 0\n0 1 1\n0 0 1\n",
+        ",a,b,c\na,1,1,0\nb,1,1,1\nc,0,1,1\n",
+        "0,1,2,3\n0,1,0,1\n1,0,1,0\n0,1,0,1\n1,0,1,0\n",
+        // Two rows of indices.
+        "0 1 1 2 2 3\n1 0 2 1 3 2\n",
+        ",0,1,2,3,4,5\n0,0,1,1,2,2,3\n1,1,0,2,1,3,2\n",
+        // Adjacency lists: of a ring, of a tree, and with a line for each neighbour.
+        "0 1 4\n1 0 2\n2 1 3\n3 2 4\n4 3 0\n",
+        "0 1 2\n1 3 4\n2 5 6\n",
+        "0 2\n1 {}\n2 {}\n1 1\n2 {}\n2 0\n",
+        "# a\nb 1\nc 2\n# b\nc 1\n",
+        // A date or a relation before a node.
+        "2020-01-01,a,b\n2020-01-01,b,c\n2020-01-02,c,a\n",
+        "140 1 2\n140 2 3\n160 3 1\n",
+        "a pp b\na pp c\nb pd c\n",
+        ",head,relation,tail\n0,a,likes,b\n1,a,knows,c\n2,b,likes,c\n",
+        // Names with spaces.
+        "Ann Lee E1\nAnn Lee E2\nBob Ray E1\n",
+        "Boston Salem\nNew York Boston\nSalem Lynn\nSalem York\n",
+    ] {
+        let refused = refusal_without_options(text, "");
+        assert!(refused.contains("an edge list"), "{refused}");
+    }
+
+    let bipartite = refusal_without_options("% bip unweighted\n1 1\n1 2\n2 1\n", "");
+    assert!(bipartite.contains("bipartite"), "{bipartite}");
+    let from_array = refusal_without_options("0,1\n0,2\n2,0\n1,2\n2,1\n", "");
+    assert!(from_array.contains(":header=yes"), "{from_array}");
+}
+
+#[test]
+fn data_after_the_nodes_get_an_option_and_the_first_edge_is_named() {
+    for text in [
+        "1 2 3\n1 3 1\n2 3 2\n3 4 1\n",
+        "1 2 0.5\n1 3 1\n1 4 2\n",
+        "1 2 {'weight': 3}\n1 3 {'weight': 1}\n",
+        "% asym positive\n1 2 1 1082040961\n1 3 2 1082155839\n2 3 1 1082414391\n",
+        "1,2,2020-01-01\n2,3,2020-01-02\n",
+        "date,source,relation,target\n2020,1,likes,2\n2021,2,knows,3\n",
+    ] {
+        let obstacles = Network::read_with(text, &NetworkOptions::default()).expect_err(text);
+        assert_eq!(obstacles.options(), ["weights=ignore"], "{text}");
+        let message = obstacles.to_string();
+        assert!(message.ends_with("joins `1` and `2`."), "{message}");
+    }
+}

@@ -4,10 +4,11 @@
 
 use std::f64::consts::LN_10;
 
-use harness_cell::ranges::{BoundedInt, Finite, Positive};
+use harness_cell::ranges::{BoundedInt, Finite, Fraction, Positive};
 use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Outcome, Runner};
 use harness_numerics::random::unit;
 use libm::{ceil, log, log10, pow};
+use rand::Rng;
 use serde::Deserialize;
 
 use crate::descent::{Normalised, Plain, Run, Step, tuned};
@@ -124,6 +125,25 @@ struct ConvergenceAtAnyRate {
     scale_rate_most: Positive,
     decades_below: BoundedInt<0, 9>,
     decades_above: BoundedInt<0, 9>,
+    /// If omitted, it is drawn.
+    dimension: Option<Dimension>,
+    /// If omitted, it is drawn.
+    condition: Option<Positive>,
+    /// If set, the problem is a [`Problem::outlier`] with this fraction.
+    outlier_share: Option<Fraction>,
+}
+
+impl ConvergenceAtAnyRate {
+    fn draw_problem(&self, rng: &mut impl Rng) -> Problem {
+        let dimension = self.dimension.map(Dimension::size);
+        let condition = self.condition.map(|condition| *condition);
+        match (dimension, condition, self.outlier_share) {
+            (Some(dimension), Some(condition), Some(fraction)) => {
+                Problem::outlier(dimension, condition, *fraction, rng)
+            }
+            _ => Problem::any_with(dimension, condition, rng),
+        }
+    }
 }
 
 impl Experiment for ConvergenceAtAnyRate {
@@ -133,13 +153,22 @@ impl Experiment for ConvergenceAtAnyRate {
             let message = "must be at least `scale-rate-least`";
             return Err(AxisError::invalid("scale-rate-most", message));
         }
+
+        self.condition.map_or(Ok(()), check_condition)?;
+        let can_have_outlier =
+            self.dimension.is_some() && self.condition.is_some_and(|condition| *condition > 10.0);
+        if self.outlier_share.is_some() && !can_have_outlier {
+            let message = "needs a `dimension`, and a `condition` above 10";
+            return Err(AxisError::invalid("outlier-share", message));
+        }
+
         self.method
             .require_one_of(&[Normalised, Held, OneRate, Plain])
     }
 
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let mut rng = cell.stream("problem")?;
-        let problem = Problem::any(&mut rng);
+        let problem = self.draw_problem(&mut rng);
         let rate_ratio = *self.scale_rate_most / *self.scale_rate_least;
         let scale_rate = *self.scale_rate_least * pow(rate_ratio, unit(&mut rng));
         let omega = problem.omega(1.0);

@@ -82,8 +82,20 @@ impl Problem {
     /// Draws a fully random problem: d from 5 to 50, κ from 3 to 100, a random spectrum, and |u|
     /// and |w₀| from 0.1 to 10.
     pub fn any(rng: &mut impl Rng) -> Self {
-        let dimension = (5.0 * pow(10.0, unit(rng))).round() as usize;
-        let condition = pow(10.0, 0.5 + 1.5 * unit(rng));
+        Self::any_with(None, None, rng)
+    }
+
+    /// Like [`Problem::any`], but a given d or κ replaces the drawn one.
+    pub(crate) fn any_with(
+        dimension: Option<usize>,
+        condition: Option<f64>,
+        rng: &mut impl Rng,
+    ) -> Self {
+        let drawn_dimension = (5.0 * pow(10.0, unit(rng))).round() as usize;
+        let drawn_condition = pow(10.0, 0.5 + 1.5 * unit(rng));
+        let dimension = dimension.unwrap_or(drawn_dimension);
+        let condition = condition.unwrap_or(drawn_condition);
+
         let inner = (2..dimension).map(|_| pow(condition, unit(rng)));
         let mut eigenvalues: Vec<f64> = [1.0, condition].into_iter().chain(inner).collect();
         eigenvalues.sort_by(f64::total_cmp);

@@ -3,7 +3,7 @@
 //!
 //! d is the dimension, K the number of points per sweep and γ the smoothing radius.
 
-use harness_cell::ranges::BoundedInt;
+use harness_cell::ranges::{BoundedInt, OpenFraction};
 use harness_cell::{CellContext, CellResult, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, norm, vectorised_call};
 use harness_numerics::random::uniform;
@@ -41,8 +41,10 @@ impl Cone {
         }
     }
 
-    fn draw(dimension: usize, rng: &mut impl Rng) -> Self {
-        let slopes: Vec<f64> = (0..dimension).map(|_| uniform(rng, 0.5, 1.0)).collect();
+    fn draw(dimension: usize, min_slope: f64, rng: &mut impl Rng) -> Self {
+        let slopes: Vec<f64> = (0..dimension)
+            .map(|_| uniform(rng, min_slope, 1.0))
+            .collect();
         let largest = slopes.iter().copied().fold(0.0, f64::max);
         Self::new(slopes.iter().map(|slope| slope / largest).collect())
     }
@@ -130,6 +132,8 @@ pub(crate) struct TimeToAccuracy {
     /// The number of stages in the deepest pipeline.
     stages: BoundedInt<1, 1_000_000>,
     method: Method,
+    /// The lower end of the range from which the slopes are drawn. Defaults to ½.
+    least_slope: Option<OpenFraction>,
 }
 
 /// Two functions with the same ε, to separate the dependence on ε from that on d.
@@ -186,7 +190,8 @@ impl Experiment for TimeToAccuracy {
             ProblemVariant::All => (self.dimension.size(), 0.5),
             ProblemVariant::Quarter => (self.dimension.size() / 4, 0.25),
         };
-        let mut cone = Cone::draw(variables, &mut cell.stream("instance")?);
+        let min_slope = self.least_slope.map_or(0.5, |slope| *slope);
+        let mut cone = Cone::draw(variables, min_slope, &mut cell.stream("instance")?);
         let dimension = variables as f64;
         let root = dimension.sqrt();
         let accuracy = fraction * cone.depth;

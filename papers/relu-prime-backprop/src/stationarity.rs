@@ -5,7 +5,7 @@
 
 use std::array::from_fn;
 
-use harness_cell::ranges::{BoundedInt, Positive};
+use harness_cell::ranges::{BoundedInt, NonNegative, Positive};
 use harness_cell::{CellContext, CellResult, End, Experiment, Outcome};
 use harness_numerics::kernels::{axpy, dot, inlined, norm, vectorised_call};
 use harness_numerics::normal::Paired;
@@ -22,7 +22,6 @@ const UNITS: usize = 4;
 /// The number of parameters p. In order: each unit's first weight, the second weights, the biases,
 /// the output weights, and c.
 const PARAMETERS: usize = 4 * UNITS + 1;
-const POINTS: usize = 40;
 
 /// Different programs for the same loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -68,33 +67,40 @@ impl Program {
     }
 }
 
-/// The mean of |Σ vⱼ relu(wⱼ · x + bⱼ) + c − y| over 40 points x, y in the plane.
+/// The function that the labels follow, apart from their noise.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Target {
+    /// sin 2x + ½|y|.
+    #[default]
+    Sine,
+    /// xy.
+    Product,
+}
+
+impl Target {
+    fn at(self, x: f64, y: f64) -> f64 {
+        match self {
+            Self::Sine => libm::sin(2.0 * x) + 0.5 * y.abs(),
+            Self::Product => x * y,
+        }
+    }
+}
+
+/// The mean of |Σ vⱼ relu(wⱼ · x + bⱼ) + c − y| over points x in the plane with labels y.
 struct Regression {
     at_zero: KinkDerivatives,
-    points: [[f64; 3]; POINTS],
+    points: Vec<[f64; 3]>,
 }
 
 impl Regression {
-    /// Draws the points of a noisy, non-smooth function, and applies `round` to every number.
-    fn draw(program: Program, round: impl Fn(f64) -> f64, rng: &mut ChaCha8Rng) -> Self {
-        let mut normal = Paired::default();
-        let points = [(); POINTS].map(|()| {
-            let [x, y, noise] = [(); 3].map(|()| normal.draw(rng));
-            let value = libm::sin(2.0 * x) + 0.5 * y.abs() + 0.3 * noise;
-            [x, y, value].map(&round)
-        });
-        Self {
-            at_zero: program.at_zero(),
-            points,
-        }
-    }
-
     /// Returns the backpropagated gradient of the mean loss over `points`.
-    fn gradient<const N: usize>(
+    fn gradient(
         &self,
-        points: [usize; N],
+        points: impl ExactSizeIterator<Item = usize> + Clone,
         parameters: &[f64; PARAMETERS],
     ) -> [f64; PARAMETERS] {
+        let point_weight = 1.0 / points.len() as f64;
         vectorised_call(
             #[inline(always)]
             || {
@@ -106,7 +112,7 @@ impl Regression {
 
                 let mut parts = [[0.0; UNITS]; 4];
                 let mut last = 0.0;
-                for point in points {
+                for point in points.clone() {
                     let [x, y, target] = self.points[point];
                     let z: [f64; UNITS] =
                         from_fn(|unit| first[unit] * x + second[unit] * y + biases[unit]);
@@ -121,7 +127,7 @@ impl Regression {
                         if value == 0.0 { at_zero } else { derivative }
                     };
                     let error = output - target;
-                    let derivative = 1.0 / N as f64
+                    let derivative = point_weight
                         * or_at_zero(error, 1.0_f64.copysign(error), at_zero.residual)
                         * or_at_zero(output, 1.0, at_zero.output);
                     let relu_derivative = |unit: usize| {
@@ -164,7 +170,7 @@ impl Regression {
                 &direction,
                 &mut perturbed,
             );
-            *gradient = self.gradient::<POINTS>(from_fn(|point| point), &perturbed);
+            *gradient = self.gradient(0..self.points.len(), &perturbed);
         }
         min_norm_in_hull(&gradients)
     }
@@ -261,9 +267,32 @@ pub(crate) struct Stationarity {
     radius: Positive,
     /// If set, the data and initial parameters are rounded to a grid with this spacing.
     spacing: Option<Positive>,
+    /// The number of data points. Defaults to 40.
+    points: Option<BoundedInt<1, 100_000>>,
+    /// The standard deviation of the labels' noise. Defaults to 0.3.
+    noise: Option<NonNegative>,
+    #[serde(default)]
+    target: Target,
 }
 
 impl Stationarity {
+    /// Draws noisy points of the target function.
+    fn draw_regression(&self, rng: &mut ChaCha8Rng) -> Regression {
+        let count = self.points.map_or(40, BoundedInt::size);
+        let deviation = self.noise.map_or(0.3, |noise| *noise);
+
+        let mut normal = Paired::default();
+        let points = (0..count).map(|_| {
+            let [x, y, noise] = [(); 3].map(|()| normal.draw(rng));
+            let label = self.target.at(x, y) + deviation * noise;
+            [x, y, label].map(|value| self.round_to_grid(value))
+        });
+        Regression {
+            at_zero: self.program.at_zero(),
+            points: points.collect(),
+        }
+    }
+
     fn round_to_grid(&self, value: f64) -> f64 {
         self.spacing
             .map_or(value, |spacing| (value / *spacing).round() * *spacing)
@@ -274,9 +303,8 @@ impl Experiment for Stationarity {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         const BATCH: usize = 4;
 
-        let mut data = cell.stream("data")?;
-        let regression =
-            Regression::draw(self.program, |value| self.round_to_grid(value), &mut data);
+        let regression = self.draw_regression(&mut cell.stream("data")?);
+        let count = regression.points.len() as u32;
 
         let mut start = cell.stream("start")?;
         let mut normal = Paired::default();
@@ -288,9 +316,8 @@ impl Experiment for Stationarity {
         cell.run_steps(
             &mut (0.0, parameters),
             |(step, parameters)| {
-                let points =
-                    [(); BATCH].map(|()| uniform_below(&mut batches, POINTS as u32) as usize);
-                let gradient = regression.gradient(points, parameters);
+                let points = [(); BATCH].map(|()| uniform_below(&mut batches, count) as usize);
+                let gradient = regression.gradient(points.into_iter(), parameters);
                 descend(self.step_sizes.at(*step), parameters, &gradient);
                 *step += 1.0;
                 let has_diverged = parameters.iter().any(|parameter| !parameter.is_finite());
@@ -412,16 +439,16 @@ mod tests {
         for program in [Program::Plain, Program::SlopeOne, Program::Rewritten] {
             for _ in 0..2000 {
                 let parameters = [(); PARAMETERS].map(|()| half());
-                let points = [[(); 3].map(|()| half()); POINTS];
+                let point = [(); 3].map(|()| half());
                 let regression = Regression {
                     at_zero: program.at_zero(),
-                    points,
+                    points: vec![point],
                 };
-                let gradient = regression.gradient([0], &parameters);
-                program.loss(&parameters.map(|value| tape.record(value)), points[0]);
+                let gradient = regression.gradient(0..1, &parameters);
+                program.loss(&parameters.map(|value| tape.record(value)), point);
                 let mut pairs = gradient.iter().zip(tape.sweep(false));
                 let is_same = pairs.all(|(a, b)| (a - b).abs() < 1e-15);
-                assert!(is_same, "{program:?}: {parameters:?}, {points:?}");
+                assert!(is_same, "{program:?}: {parameters:?}, {point:?}");
             }
         }
     }

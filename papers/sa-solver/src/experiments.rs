@@ -19,12 +19,36 @@ use crate::methods::{Method, Sampler, SolverVariant};
 use crate::mixture::{Mixture, wasserstein};
 use crate::schedule::{FIRST as FIRST_LAMBDA, Grid, LAST as LAST_LAMBDA};
 
+/// A family of random Gaussian mixtures in one dimension.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+enum MixtureFamily {
+    #[default]
+    #[serde(rename = "mixture")]
+    Wide,
+    #[serde(rename = "narrow-mixture")]
+    Narrow,
+    #[serde(rename = "sharp-mixture")]
+    Sharp,
+}
+
+impl MixtureFamily {
+    fn draw(self, rng: &mut ChaCha8Rng) -> Mixture {
+        match self {
+            Self::Wide => Mixture::draw(4, [0.1, 0.4], rng),
+            Self::Narrow => Mixture::draw(8, [0.05, 0.3], rng),
+            Self::Sharp => Mixture::draw(8, [0.017, 0.1], rng),
+        }
+    }
+}
+
 // ── Strong error ─────────────────────────────────────────────────────────────────────────────────
 
 /// Random initial points and their reference solution, from P3C4 on a fine grid.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct ReferencePaths {
+    #[serde(default)]
+    data: MixtureFamily,
     particles: BoundedInt<1, 1_000_000>,
     noise_level: NonNegative,
     reference_steps: BoundedInt<1, 100_000>,
@@ -102,7 +126,7 @@ impl Shared for ReferencePaths {
         let particles = self.particles.size();
         let fine_steps = self.reference_steps.size();
         let mut reference = ReferenceSolution {
-            mixture: Mixture::draw(4, [0.1, 0.4], &mut setup.stream("data")?),
+            mixture: self.data.draw(&mut setup.stream("data")?),
             start: normal_vector(&mut setup.stream("start")?, 1.0, particles),
             end: Vec::new(),
             noise: Vec::new(),
@@ -178,6 +202,8 @@ enum Distribution {
     Mixture,
     /// Eight narrower Gaussians in one dimension.
     NarrowMixture,
+    /// Like `NarrowMixture`, with components three times narrower.
+    SharpMixture,
     /// A Gaussian in one dimension.
     Gaussian,
     /// A Gaussian in 16 dimensions.
@@ -229,8 +255,9 @@ impl Shared for DataSetup {
     fn make(&self, setup: &Setup<'_, '_>) -> Result<TargetDistribution, CellError> {
         let rng = &mut setup.stream("data")?;
         Ok(match self.data {
-            Distribution::Mixture => self.mixture_target(Mixture::draw(4, [0.1, 0.4], rng)),
-            Distribution::NarrowMixture => self.mixture_target(Mixture::draw(8, [0.05, 0.3], rng)),
+            Distribution::Mixture => self.mixture_target(MixtureFamily::Wide.draw(rng)),
+            Distribution::NarrowMixture => self.mixture_target(MixtureFamily::Narrow.draw(rng)),
+            Distribution::SharpMixture => self.mixture_target(MixtureFamily::Sharp.draw(rng)),
             Distribution::Gaussian => {
                 let variance = exp(uniform(rng, log(0.01), log(4.0)));
                 TargetDistribution::Gaussians(Gaussians(vec![variance]))

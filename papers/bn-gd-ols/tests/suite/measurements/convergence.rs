@@ -2,7 +2,7 @@
 
 use bn_gd_ols::PAPER;
 use bn_gd_ols::descent::{Normalised, Plain};
-use bn_gd_ols::problem::Problem;
+use bn_gd_ols::problem::{Problem, direction, scaled};
 use harness_numerics::random::unit;
 use harness_testkit::Cells;
 use libm::{log, log10, pow};
@@ -70,6 +70,36 @@ fn the_worst_learning_rate_decides_the_excess_and_the_budget_used() {
             run.assert("worst-excess", log10(max(&excesses)));
             run.assert("budget-used", max(&fractions));
         }
+    }
+}
+
+#[test]
+fn optional_axes_replace_the_drawn_problem() {
+    let cells = Cells::new(&PAPER);
+    let outlier = Problem::outlier(3, 12.0, 0.4, &mut cells.stream("problem"));
+
+    // The first two numbers are the replaced dimension and condition number.
+    let mut rng = cells.stream("problem");
+    let [_, _, exponent] = [(); 3].map(|()| unit(&mut rng));
+    let [target, start] = [(); 2].map(|()| {
+        let drawn = direction(3, &mut rng);
+        scaled(drawn, pow(10.0, 2.0 * unit(&mut rng) - 1.0))
+    });
+    let fixed = Problem {
+        eigenvalues: vec![1.0, pow(12.0, exponent), 12.0],
+        target,
+        start,
+    };
+
+    for (problem, shape) in [(fixed, ""), (outlier, " outlier-share=0.4")] {
+        let axes = format!(
+            "method=normalised scale-rate-least=1 scale-rate-most=1 decades-below=0 decades-above=0 \
+             dimension=3 condition=12{shape}"
+        );
+        let excesses = trace(&mut normalised(&problem, 1.0, 1.0), 1e-8, 100_000);
+        cells
+            .run("any-rate", &axes, &[])
+            .assert("worst-excess", log10(excesses[excesses.len() - 1]));
     }
 }
 

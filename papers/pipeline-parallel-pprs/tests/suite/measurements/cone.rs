@@ -19,9 +19,11 @@ struct NaiveCone {
 }
 
 impl NaiveCone {
-    fn draw(cells: &Cells, dimension: usize, relative_accuracy: f64) -> Self {
+    fn draw(cells: &Cells, dimension: usize, min_slope: f64, relative_accuracy: f64) -> Self {
         let rng = &mut cells.stream("instance");
-        let draws: Vec<f64> = (0..dimension).map(|_| uniform(rng, 0.5, 1.0)).collect();
+        let draws: Vec<f64> = (0..dimension)
+            .map(|_| uniform(rng, min_slope, 1.0))
+            .collect();
         let weights: Vec<f64> = draws.iter().map(|draw| draw / max(&draws)).collect();
 
         // The minimiser −a/w has unit norm.
@@ -117,15 +119,16 @@ impl Objective for NaiveCone {
 #[test]
 fn each_method_pays_for_its_sweeps_and_points() {
     let problems = [
-        ("dimension=37 variables=all", 37, 0.5),
-        ("dimension=12 variables=all", 12, 0.5),
-        ("dimension=5 variables=all", 5, 0.5),
-        ("dimension=44 variables=quarter", 11, 0.25),
-        ("dimension=20 variables=quarter", 5, 0.25),
+        ("dimension=37 variables=all", 37, 0.5, 0.5),
+        ("dimension=12 variables=all", 12, 0.5, 0.5),
+        ("dimension=5 variables=all", 5, 0.5, 0.5),
+        ("dimension=44 variables=quarter", 11, 0.5, 0.25),
+        ("dimension=20 variables=quarter", 5, 0.5, 0.25),
+        ("dimension=12 variables=all least-slope=0.7", 12, 0.7, 0.5),
     ];
-    for (replicate, (axes, dimension, relative_accuracy)) in (0..).zip(problems) {
+    for (replicate, (axes, dimension, min_slope, relative_accuracy)) in (0..).zip(problems) {
         let cells = cells(replicate);
-        let draw = || NaiveCone::draw(&cells, dimension, relative_accuracy);
+        let draw = || NaiveCone::draw(&cells, dimension, min_slope, relative_accuracy);
         let run = |method| {
             cells.run(
                 "cone",

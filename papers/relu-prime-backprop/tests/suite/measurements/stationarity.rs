@@ -74,34 +74,43 @@ fn distance_to_hull(vertices: &[Vector]) -> f64 {
 
 struct Regression<'a> {
     cells: &'a Cells,
-    points: [[f64; 3]; 40],
+    points: Vec<[f64; 3]>,
     start: Vector,
 }
 
 impl<'a> Regression<'a> {
     fn draw(cells: &'a Cells, round: fn(f64) -> f64) -> Self {
+        let label = |[x, y, noise]: [f64; 3]| sin(2.0 * x) + y.abs() / 2.0 + 0.3 * noise;
+        Self::with_labels(cells, 40, label, round)
+    }
+
+    fn with_labels(
+        cells: &'a Cells,
+        count: usize,
+        label: fn([f64; 3]) -> f64,
+        round: fn(f64) -> f64,
+    ) -> Self {
         let normals = |stream, count| -> Vec<f64> {
             let (mut rng, mut normal) = (cells.stream(stream), Paired::default());
             (0..count).map(|_| normal.draw(&mut rng)).collect()
         };
-        let (data, start) = (normals("data", 120), normals("start", 17));
+        let (data, start) = (normals("data", 3 * count), normals("start", 17));
 
-        let points = from_fn(|k| {
-            let [x, y, noise] = data.as_chunks().0[k];
-            [x, y, sin(2.0 * x) + y.abs() / 2.0 + 0.3 * noise].map(round)
-        });
+        let draws = data.as_chunks::<3>().0.iter();
+        let points = draws.map(|&[x, y, noise]| [x, y, label([x, y, noise])].map(round));
         Self {
             cells,
-            points,
+            points: points.collect(),
             start: from_fn(|i| round(0.7 * start[i])),
         }
     }
 
     fn sgd(&self, steps: u64, step_size: fn(f64) -> f64, kinks: Kinks) -> Vector {
         let mut rng = self.cells.stream("batches");
+        let count = self.points.len() as u32;
         let mut theta = self.start;
         for k in 0..steps {
-            let batch = [(); 4].map(|()| self.points[uniform_below(&mut rng, 40) as usize]);
+            let batch = [(); 4].map(|()| self.points[uniform_below(&mut rng, count) as usize]);
             axpy(
                 -step_size(k as f64),
                 &gradient(&theta, &batch, kinks),
@@ -158,6 +167,24 @@ fn stationarity_is_the_distance_to_the_hull_of_nearby_gradients() {
             );
         }
     }
+}
+
+#[test]
+fn optional_axes_change_the_points_and_their_labels() {
+    let cells = Cells::new(&PAPER);
+    let label = |[x, y, noise]: [f64; 3]| x * y + 0.1 * noise;
+    let regression = Regression::with_labels(&cells, 25, label, |value| value);
+    let theta = regression.sgd(30, |_| 0.1, PLAIN);
+
+    let axes = "program=plain step-sizes=constant radius=0.03 points=25 noise=0.1 target=product";
+    let metrics = cells.run("approach", axes, &[30]);
+    metrics.assert_at(30, "length", norm(&theta));
+    let expected = regression.stationarity(&theta, 0.03);
+    near(
+        &[metrics.value_at(30, "stationarity")],
+        &[expected],
+        1e-3 * expected,
+    );
 }
 
 #[test]

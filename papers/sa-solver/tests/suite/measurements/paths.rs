@@ -36,18 +36,18 @@ fn coarse_noise(cells: &Cells, tau: f64, steps: usize) -> Vec<Vec<f64>> {
 /// Runs the page's pseudo-code on each particle, at full order up to the last step.
 fn endpoints(
     cells: &Cells,
+    mixture: &Mixture,
     tau: f64,
     [predictor, corrector]: [usize; 2],
     steps: usize,
 ) -> Vec<f64> {
-    let mixture = Mixture::draw(4, [0.1, 0.4], &mut cells.stream("data"));
     let solver = adams(tau, Prediction::Data, predictor, corrector);
     let grid = Grid::Lambda.points(steps);
     let draws = coarse_noise(cells, tau, steps);
 
     let mut particles = normal_vector(&mut cells.stream("start"), 1.0, PARTICLES);
     for (particle, x) in particles.iter_mut().enumerate() {
-        let mut history = denoised(&mixture, grid[0], &[*x]);
+        let mut history = denoised(mixture, grid[0], &[*x]);
         for (step, draws) in grid.windows(2).zip(&draws) {
             let (s, t) = (step[0], step[1]);
             let integral = |history: &[f64], count: usize| -> f64 {
@@ -61,7 +61,7 @@ fn endpoints(
 
             let base = dot(&solver.factors(s, t), &[*x, draws[particle]]);
             *x = base + integral(&history, predictor);
-            history.extend(denoised(&mixture, t, &[*x]));
+            history.extend(denoised(mixture, t, &[*x]));
             if corrector > 0 {
                 *x = base + integral(&history, corrector);
             }
@@ -73,16 +73,25 @@ fn endpoints(
 #[test]
 fn path_errors_are_distances_from_the_fine_solution() {
     let cells = Cells::new(&PAPER);
-    for tau in [0.0, 0.05, 0.7] {
-        let reference = endpoints(&cells, tau, [3, 4], FINE_STEPS);
+    let wide = Mixture::draw(4, [0.1, 0.4], &mut cells.stream("data"));
+    let sharp = Mixture::draw(8, [0.017, 0.1], &mut cells.stream("data"));
+    for (data, mixture, tau) in [
+        ("", &wide, 0.0),
+        ("", &wide, 0.05),
+        ("", &wide, 0.7),
+        (" data=sharp-mixture", &sharp, 0.7),
+    ] {
+        let reference = endpoints(&cells, mixture, tau, [3, 4], FINE_STEPS);
         for (method, orders) in ADAMS_METHODS {
-            let pairs = reference.iter().zip(endpoints(&cells, tau, orders, 8));
+            let pairs = reference
+                .iter()
+                .zip(endpoints(&cells, mixture, tau, orders, 8));
             let mut errors: Vec<f64> = pairs.map(|(x, y)| (x - y).abs()).collect();
             errors.sort_by(f64::total_cmp);
 
             let axes = format!(
                 "method={method} noise-level={tau} particles={PARTICLES} \
-                 reference-steps={FINE_STEPS} steps=8"
+                 reference-steps={FINE_STEPS} steps=8{data}"
             );
             let metrics = cells.run("path-error", &axes, &[]);
             metrics.assert("rms-error", norm(&errors) / (PARTICLES as f64).sqrt());

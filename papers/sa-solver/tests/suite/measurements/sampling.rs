@@ -85,6 +85,7 @@ fn each_sampler_reports_its_wasserstein_distance_on_its_best_grid() {
     for (data, count, deviations) in [
         ("mixture", 4, [0.1, 0.4]),
         ("narrow-mixture", 8, [0.05, 0.3]),
+        ("sharp-mixture", 8, [0.017, 0.1]),
     ] {
         let mixture = Mixture::draw(count, deviations, &mut cells.stream("data"));
         for settings in all_settings() {

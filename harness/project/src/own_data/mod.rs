@@ -7,6 +7,8 @@
 mod copy;
 mod given;
 mod numpy;
+mod ratings;
+mod replaced;
 mod sample;
 mod table;
 mod target;
@@ -28,8 +30,9 @@ use kit_files::memory::check_memory;
 
 use self::copy::{Csv, StagedCsv};
 pub(crate) use self::given::DataArgument;
+use self::replaced::{ReplacedDataset, RowKind};
 pub(crate) use self::sample::sample_note;
-use self::table::{ReplacedDataset, RowKind, Table};
+use self::table::Table;
 pub(crate) use self::target::{arguments, own_dataset, reads, reads_any};
 use crate::error::usage_error;
 use crate::project::Project;
@@ -218,37 +221,29 @@ fn convert(available: &Datasets, given: &DataArgument) -> Result<(Csv, String), 
         return Ok((Csv::Text(counts), summary));
     }
 
-    let is_image = !holds_features(available, name);
+    let kind = RowKind::of(available, name);
     if options.text.is_some() {
         return Err(format!(
             "`{name}` holds numbers; `text` applies only to texts"
         ));
     }
-    if is_image && options.standardise {
+    if kind != RowKind::Features && options.standardise {
+        let content = if kind.has_pixels() {
+            "images"
+        } else {
+            "ratings"
+        };
         return Err(format!(
-            "`{name}` holds images, which cannot be standardised"
+            "`{name}` holds {content}, which cannot be standardised"
         ));
     }
-    if !is_image && options.white.is_some() {
+    if !kind.has_pixels() && options.white.is_some() {
         return Err(format!(
             "`{name}` holds no images; `white` applies only to images"
         ));
     }
 
-    let shipped = available
-        .check_size(name)
-        .and_then(|()| available.load(name))
-        .map_err(|error| error.to_string())?;
-    let kind = match (is_image, name.as_str()) {
-        (false, _) => RowKind::Features,
-        (true, "china" | "flower") => RowKind::Colours,
-        (true, _) => RowKind::Images,
-    };
-    let target = ReplacedDataset {
-        shipped: &shipped,
-        kind,
-    };
-
+    let target = ReplacedDataset::load(available, &meta, kind)?;
     let table = Table::read(path, options, &target).map_err(|error| given.explain(&error))?;
     table
         .fit(&target, options)

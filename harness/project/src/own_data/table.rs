@@ -1,8 +1,5 @@
 //! Reads a user's table and fits it to the dataset that it replaces.
 
-use std::collections::BTreeSet;
-
-use harness_core::Dataset;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
 use kit_files::memory::read_file;
@@ -16,96 +13,15 @@ use kit_tables::Moments;
 
 use super::copy::Csv;
 use super::given::Options;
-use super::{MAX_LABELS, MIN_FEATURES, MIN_ROWS, PARQUET, numpy, quote_labels};
+use super::replaced::{ReplacedDataset, RowKind, WHITES};
+use super::{MAX_LABELS, PARQUET, numpy, quote_labels, ratings};
 
-/// The usual pixel values of white.
-const WHITES: [f64; 4] = [1.0, 16.0, 255.0, 65535.0];
 /// Rescaled pixels count as integer levels if all are closer than this to an integer.
 const LEVEL_TOLERANCE: f64 = 0.15;
 
 /// A user's features and labels.
 #[derive(Debug)]
 pub(super) struct Table(Prepared);
-
-/// The dataset that a table replaces.
-pub(super) struct ReplacedDataset<'a> {
-    pub(super) shipped: &'a Dataset,
-    pub(super) kind: RowKind,
-}
-
-/// The kind of a dataset's rows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RowKind {
-    /// Any number of features, and a label.
-    Features,
-    /// A fixed number of pixels, and a label.
-    Images,
-    /// The red, green and blue of one pixel of a photograph, without a label.
-    Colours,
-}
-
-impl ReplacedDataset<'_> {
-    /// Returns the bits of the distinct labels.
-    fn labels(&self) -> BTreeSet<u64> {
-        let labels = (0..self.shipped.rows).map(|row| self.shipped.label(row));
-        labels.map(f64::to_bits).collect()
-    }
-
-    /// Returns the number of classes, or `None` without labels.
-    fn classes(&self) -> Option<usize> {
-        (self.kind != RowKind::Colours).then(|| self.labels().len())
-    }
-
-    /// Returns the value of each class: its name if the dataset uses the same labels, otherwise
-    /// its index.
-    fn label_values(&self, names: &[String]) -> Vec<f64> {
-        let parsed: Option<Vec<f64>> = names.iter().map(|name| name.parse().ok()).collect();
-        let shipped = self.labels().into_iter().take(names.len());
-        match parsed {
-            Some(labels) if labels.iter().map(|label| label.to_bits()).eq(shipped) => labels,
-            _ => (0..names.len()).map(|index| index as f64).collect(),
-        }
-    }
-
-    fn features(&self) -> usize {
-        self.shipped.columns - usize::from(self.kind != RowKind::Colours)
-    }
-
-    /// Returns the pixel value of white in its images.
-    fn white(&self) -> f64 {
-        let pixels =
-            (0..self.shipped.rows).flat_map(|row| &self.shipped.row(row)[..self.features()]);
-        let (_, brightest) = extremes(pixels);
-        WHITES
-            .into_iter()
-            .find(|white| brightest <= *white)
-            .unwrap_or(brightest)
-    }
-
-    /// Says what is needed if a table of this shape cannot replace it.
-    fn check_shape(&self, rows: usize, width: usize) -> Result<(), String> {
-        let name = &self.shipped.name;
-        let shipped_rows = self.shipped.rows;
-        let pixels = self.features();
-        if self.kind != RowKind::Features && (width != pixels || rows < shipped_rows) {
-            let label = if self.kind == RowKind::Images {
-                " and a label"
-            } else {
-                ""
-            };
-            return Err(format!(
-                "`{name}` holds images, so at least {shipped_rows} rows of {pixels} numbers{label} are needed"
-            ));
-        }
-
-        if rows < MIN_ROWS || width < MIN_FEATURES {
-            return Err(format!(
-                "at least {MIN_ROWS} rows of {MIN_FEATURES} are needed"
-            ));
-        }
-        Ok(())
-    }
-}
 
 /// Returns the minimum and the maximum.
 fn extremes<'a>(values: impl Iterator<Item = &'a f64>) -> (f64, f64) {
@@ -179,7 +95,7 @@ impl Table {
     pub(super) fn read(
         path: &str,
         options: &Options,
-        target: &ReplacedDataset<'_>,
+        target: &ReplacedDataset,
     ) -> Result<Self, Obstacles> {
         check_table_file(path, &options.file)?;
         let bytes = read_file(path)?;
@@ -215,7 +131,7 @@ impl Table {
     pub(super) fn parse(
         text: &str,
         options: &Options,
-        target: &ReplacedDataset<'_>,
+        target: &ReplacedDataset,
     ) -> Result<Self, Obstacles> {
         if !is_sparse(text) {
             let table = table::Table::read_grouped(text, &options.file, options.thousands)?;
@@ -230,15 +146,16 @@ impl Table {
         let rows = SparseRows::read(text)?;
         check_magnitudes(&rows, text)?;
         // The format omits trailing zeros. Images have a known width, and other tables only their own.
-        let width = match target.kind {
-            RowKind::Features => rows.width,
-            RowKind::Images | RowKind::Colours => target.features(),
+        let width = if target.kind.has_pixels() {
+            target.features
+        } else {
+            rows.width
         };
 
         let mut table = table::Table::from_sparse(&rows, width, &options.file)?;
         table.remarks.push("LIBSVM format".to_owned());
         if rows.width < width {
-            let name = &target.shipped.name;
+            let name = &target.name;
             let remark = format!("padded with zeros to the {width} columns of `{name}`");
             table.remarks.push(remark);
         }
@@ -249,8 +166,11 @@ impl Table {
     fn prepare(
         mut table: table::Table<'_>,
         options: &Options,
-        target: &ReplacedDataset<'_>,
+        target: &ReplacedDataset,
     ) -> Result<Self, Obstacles> {
+        if target.kind == RowKind::Ratings {
+            ratings::check(&table)?;
+        }
         let class_names = std::mem::take(&mut table.classes);
         let mut prepared = table.prepare(&options.preparation, target.classes())?;
 
@@ -280,7 +200,7 @@ impl Table {
     /// A shape or a pixel range that does not fit the dataset.
     pub(super) fn fit(
         mut self,
-        target: &ReplacedDataset<'_>,
+        target: &ReplacedDataset,
         options: &Options,
     ) -> Result<(Csv, String), String> {
         let rows = self.0.features.first().map_or(0, Vec::len);
@@ -290,18 +210,18 @@ impl Table {
             return Err([vec![summary, needed], self.0.remarks].concat().join("; "));
         }
 
-        if target.kind != RowKind::Features {
+        if target.kind.has_pixels() {
             self.rescale(target, options.white)?;
         }
         let Self(mut table) = self;
-        if target.kind == RowKind::Images && rows > target.shipped.rows {
+        if target.kind == RowKind::Images && rows > target.rows {
             let remark =
                 "experiments that use a fixed number of images draw them at random from all rows";
             table.remarks.push(remark.to_owned());
         }
 
         let mut names: Vec<String> = (1..=width).map(|column| format!("x{column}")).collect();
-        if target.kind != RowKind::Colours {
+        if target.kind.has_label() {
             names.push("label".to_owned());
             let values = target.label_values(&table.classes);
             let labels = table.labels.iter().map(|label| values[*label as usize]);
@@ -325,9 +245,9 @@ impl Table {
     ///
     /// # Errors
     /// The file's own range cannot be inferred.
-    fn rescale(&mut self, target: &ReplacedDataset<'_>, white: Option<f64>) -> Result<(), String> {
+    fn rescale(&mut self, target: &ReplacedDataset, white: Option<f64>) -> Result<(), String> {
         let columns = &mut self.0.features;
-        let target_white = target.white();
+        let target_white = target.white;
         let (low, high) = extremes(columns.iter().flatten());
 
         let equals = |a: f64, b: f64| a.total_cmp(&b).is_eq();
@@ -343,7 +263,7 @@ impl Table {
             return Err(format!(
                 "pixel values range from {low} to {high}, but in `{}` black is 0 and white is \
                  {target_white}; give the file's value of white with `white=VALUE`",
-                target.shipped.name
+                target.name
             ));
         }
         if equals(source_white, target_white) {

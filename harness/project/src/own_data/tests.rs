@@ -7,7 +7,8 @@ use harness_engine::Datasets;
 use harness_testkit::tempfile::tempdir;
 
 use super::given::{DataArgument, Options};
-use super::table::{ReplacedDataset, RowKind, Table};
+use super::replaced::{ReplacedDataset, RowKind};
+use super::table::Table;
 use super::texts::{counts, parse as parse_texts};
 
 fn options(text: &str) -> Options {
@@ -28,10 +29,7 @@ fn shipped() -> Dataset {
 
 fn fit_as(kind: RowKind, option: &str, text: &str) -> Result<(String, String), String> {
     let (shipped, options) = (shipped(), options(option));
-    let target = ReplacedDataset {
-        shipped: &shipped,
-        kind,
-    };
+    let target = ReplacedDataset::of(&shipped, kind);
     let given = DataArgument::parse(&format!("iris=mine.csv{option}")).expect("options");
     let table = Table::parse(text, &options, &target);
     let table = table.map_err(|error| given.explain(&error))?;
@@ -90,10 +88,7 @@ fn the_width_of_a_table_depends_neither_on_its_format_nor_on_the_replaced_datase
         columns: 10,
         values: [[0.0; 10], [1.0; 10]].concat(),
     };
-    let target = ReplacedDataset {
-        shipped: &wide,
-        kind: RowKind::Features,
-    };
+    let target = ReplacedDataset::of(&wide, RowKind::Features);
     for text in [
         rows("", "-1 1:1.5\n1 2:-2\n"),
         rows("", "-1 1:1.5 3:0\n1 2:-2\n"),
@@ -502,4 +497,53 @@ fn ten_thousand_damaged_texts() {
         format!("document,term,count,class\n{rows}"),
     ];
     damaged(10_000, &valid, |text| parse_texts(text, &options("")));
+}
+
+#[test]
+fn ratings_keep_their_four_columns_and_other_layouts_are_refused() {
+    let fit = |text: &str| fit_as(RowKind::Ratings, "", text);
+    let body = "7,1,4.5,881250949\n7,2,1,891717742\n";
+    for header in ["", "userId,movieId,rating,timestamp\n"] {
+        let (csv, _) = fit(&rows(header, body)).expect("ratings");
+        assert_eq!(csv, rows("x1,x2,x3,x4\n", body));
+    }
+    for other in [
+        "7,1,4\n7,2,1\n",
+        "7,1,881250949,4\n7,2,891717742,1\n",
+        "ann,1,4,5\nbob,2,1,6\n",
+        "7,1.5,4,5\n7,2,1,6\n",
+    ] {
+        let refused = fit(&rows("", other)).expect_err(other);
+        assert!(refused.contains("user, item, rating"), "{refused}");
+    }
+}
+
+#[test]
+fn an_absent_dataset_can_be_replaced() {
+    let folder = tempdir().expect("a folder");
+    let shipped = concat!(env!("CARGO_MANIFEST_DIR"), "/../../datasets");
+    let path = folder.path().join("mine.csv");
+    let convert = |name: &str, text: &str| {
+        let home = folder.path().join(name);
+        fs::create_dir_all(&home).expect("a folder");
+        fs::copy(
+            format!("{shipped}/{name}/meta.toml"),
+            home.join("meta.toml"),
+        )
+        .expect("copied");
+        fs::write(&path, text).expect("written");
+        let given = DataArgument::parse(&format!("{name}={}", path.display())).expect("valid");
+        super::convert(&Datasets::new(folder.path()), &given).map(|(_, summary)| summary)
+    };
+
+    let two_classes = rows("a,b,label\n", "1.5,0,-1\n0,-2,1\n");
+    let summary = convert("rcv1-sample", &two_classes).expect("two classes");
+    assert!(summary.contains("classes `-1` (0), `1`"), "{summary}");
+    assert!(convert("rcv1-sample", &(two_classes.clone() + "1,1,2\n")).is_err());
+    let ratings = convert("movielens-100k", &rows("", "7,1,4,50\n7,2,1,60\n"));
+    assert_eq!(ratings.as_deref(), Ok("8 rows of 4 numbers"));
+    for name in ["mnist", "mnist-10k"] {
+        let refused = convert(name, &two_classes).expect_err("too small");
+        assert!(refused.contains("rows of 784 numbers"), "{refused}");
+    }
 }

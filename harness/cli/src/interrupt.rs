@@ -3,6 +3,7 @@
 //! While a [`StopGuard`] exists, the first signal stops the run cleanly and the second exits at once.
 //! Otherwise the first one exits, which is safe because files are written atomically.
 
+use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicI32, AtomicUsize, Ordering};
@@ -12,14 +13,12 @@ use anyhow::Result;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGXFSZ};
 use signal_hook::iterator::Signals;
 
-const REMOVAL_ATTEMPTS: usize = 100;
-
 static STOP: AtomicBool = AtomicBool::new(false);
 /// The first signal received; 0 for none.
 static SIGNAL: AtomicI32 = AtomicI32::new(0);
 /// The number of live [`StopGuard`]s.
 static GUARDS: AtomicUsize = AtomicUsize::new(0);
-/// Folders that must not outlive the process.
+/// Folders that must not outlive the process. The lock is held while a signal is handled.
 static SCRATCH: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// While this exists, the first Ctrl-C stops the run cleanly.
@@ -49,7 +48,14 @@ pub(crate) fn is_signalled() -> bool {
 }
 
 /// Returns 128 plus the signal's number: 130 after Ctrl-C.
+///
+/// Waits for the handler, so that the process does not end before the handler's message is printed.
 pub(crate) fn exit_code() -> u8 {
+    let _handled = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
+    signal_code()
+}
+
+fn signal_code() -> u8 {
     let signal = match SIGNAL.load(Ordering::SeqCst) {
         0 => SIGINT,
         signal => signal,
@@ -97,6 +103,7 @@ fn not_ignored(signals: &[i32]) -> Vec<i32> {
 
 /// Requests a clean stop, or else removes the temporary folders and exits.
 fn handle(signal: i32) {
+    let scratch = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
     let is_first = SIGNAL
         .compare_exchange(0, signal, Ordering::SeqCst, Ordering::SeqCst)
         .is_ok();
@@ -108,16 +115,20 @@ fn handle(signal: i32) {
         return;
     }
 
-    let scratch = SCRATCH.lock().unwrap_or_else(PoisonError::into_inner);
-    for folder in scratch.iter() {
-        // Retry, since a running cell can add a file during the removal. The next command removes any leftovers.
-        for _ in 0..REMOVAL_ATTEMPTS {
-            if std::fs::remove_dir_all(folder).is_ok() || !folder.exists() {
-                break;
-            }
-        }
+    if scratch.iter().any(|folder| folder.exists()) {
+        remove_and_exit(&scratch);
     }
-
     #[expect(clippy::exit, reason = "whatever was finished is on disk")]
-    std::process::exit(exit_code().into());
+    std::process::exit(signal_code().into());
+}
+
+/// Replaces this process with a shell that removes the folders and exits. That ends all other threads first, any of
+/// which could create a folder again. If there is no shell, this returns, and the next command removes the folders.
+fn remove_and_exit(folders: &[PathBuf]) {
+    // A worker that is being killed may add a file during the first attempt.
+    const SCRIPT: &str = r#"trap '' HUP INT TERM
+        command -p rm -rf -- "$@" 2>/dev/null || command -p rm -rf -- "$@"; exit "$0""#;
+    let mut shell = Command::new("/bin/sh");
+    shell.env_clear().args(["-c", SCRIPT]);
+    drop(shell.arg(signal_code().to_string()).args(folders).exec());
 }

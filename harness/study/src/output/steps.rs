@@ -92,7 +92,7 @@ impl Output {
             .map(pair)
             .filter(|(_, pairing)| pairing.sequence.fit != Fit::Constant)
             .min_by_key(|(counter, pairing)| (rank(counter), !pairing.layout.is_inline))
-            .or_else(|| self.guess_counter(&guesses, query, entries).map(pair));
+            .or_else(|| guess_counter(&guesses, &values, query).map(pair));
 
         match chosen {
             Some((counter, pairing)) if pairing.sequence.fit != Fit::Constant => {
@@ -118,54 +118,6 @@ impl Output {
             columns.push(Counter::column(name, entries, is_declared));
         }
         columns
-    }
-
-    /// Chooses the counter that fits best, then one on the values' own lines, and then the first.
-    fn guess_counter<'a>(
-        &self,
-        counters: &[&'a Counter],
-        query: &Query<'_>,
-        entries: &[Entry],
-    ) -> Option<&'a Counter> {
-        if counters.len() <= 1 {
-            return counters.first().copied();
-        }
-
-        // All printed metrics get the same counter, because one may be read at the best step of another.
-        let curves = if self.lines.is_empty() {
-            vec![Values::new(entries, &self.lines)]
-        } else {
-            self.all_curves(query)
-        };
-        let query = Query {
-            step_line: None,
-            ..*query
-        };
-        counters.iter().copied().min_by_key(|counter| {
-            let mut fits = Vec::new();
-            let mut is_inline = false;
-            let mut is_on_most_lines = false;
-            for values in &curves {
-                let pairing = Pairing::new(counter, values, &query);
-                fits.push(pairing.sequence.fit);
-                is_inline |= pairing.layout.is_inline;
-                is_on_most_lines |= pairing.layout.is_on_most_lines();
-            }
-            fits.sort_unstable();
-
-            let is_only_in_messages = !varies(&counter.stated);
-            (is_only_in_messages, fits, !is_on_most_lines, !is_inline)
-        })
-    }
-
-    /// Returns the selected values of each column that has several.
-    fn all_curves(&self, query: &Query<'_>) -> Vec<Values<'_>> {
-        self.names()
-            .filter_map(|metric| self.select(&Query { metric, ..*query }).ok()?)
-            .map(|(_, entries)| numbers(&entries))
-            .filter(|entries| entries.len() > 1)
-            .map(|entries| Values::new(&entries, &self.lines))
-            .collect()
     }
 
     /// Describes values that no counter fits. Their numbers serve as steps, unless the log shows that they are not.
@@ -206,6 +158,35 @@ impl Output {
         steps.doubt = Some(Doubt::unknown(metric, values, &reason, advice));
         steps
     }
+}
+
+/// Chooses the counter that fits best, then one on the values' own lines, and then the first. Other metrics have no say,
+/// so listing one changes no steps. The audit notices a claim that relates metrics with different counters.
+fn guess_counter<'a>(
+    counters: &[&'a Counter],
+    values: &Values<'_>,
+    query: &Query<'_>,
+) -> Option<&'a Counter> {
+    if counters.len() <= 1 {
+        return counters.first().copied();
+    }
+
+    let query = Query {
+        step_line: None,
+        ..*query
+    };
+    counters.iter().copied().min_by_key(|counter| {
+        let Pairing {
+            sequence, layout, ..
+        } = Pairing::new(counter, values, &query);
+        let is_only_in_messages = !varies(&counter.stated);
+        (
+            is_only_in_messages,
+            sequence.fit,
+            !layout.is_on_most_lines(),
+            !layout.is_inline,
+        )
+    })
 }
 
 /// Orders counters by how usual their name is.

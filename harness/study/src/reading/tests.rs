@@ -197,3 +197,21 @@ fn runs_that_are_counted_in_different_units_are_not_compared() {
         Verdict::Reproduced
     );
 }
+
+#[test]
+fn each_metric_has_the_counter_of_its_own_line() {
+    // `a` is ahead in the second epoch, and behind in the first, which ends at step 2.
+    let logs = [
+        "epoch 1 step 1 val_loss 4;epoch 1 step 2 val_loss 3;epoch 1 acc 1~;\
+         epoch 2 step 3 val_loss 2;epoch 2 step 4 val_loss 1;epoch 2 acc 9~",
+        "epoch 1 step 1 val_loss 4;epoch 1 step 2 val_loss 3;epoch 1 acc 5~;\
+         epoch 2 step 3 val_loss 2;epoch 2 step 4 val_loss 1;epoch 2 acc 6~",
+    ];
+    let found = findings(&manifest_text("", 2), logs);
+    assert_eq!(found[0].verdict, Verdict::Reproduced);
+    assert_withheld(&found[1], "by different counters");
+    assert_eq!(
+        findings(&manifest_text("step = 'epoch'", 2), logs)[1].verdict,
+        Verdict::Reproduced
+    );
+}

@@ -212,6 +212,9 @@ impl<'a> UnclearSteps<'a> {
             let other = run.records.curves.get(best)?.values.len();
             let is_unpaired =
                 count != other && (self.is_numbered(run) || has_unknown_steps(run, best));
+            if !is_unpaired && other > 1 {
+                return self.other_counter(run, best);
+            }
             return is_unpaired.then(|| format!(
                 "a run of {setting} reports `{}` and `{best}` a different number of times, without a common counter{REMEDY}{NAME_A_COUNTER}",
                 self.metric
@@ -228,6 +231,24 @@ impl<'a> UnclearSteps<'a> {
             ));
         }
         self.other_unit(run, counted)
+    }
+
+    /// Says that a run counts the metric that chooses the step in another unit than the judged one.
+    fn other_counter(&self, run: &Run, best: &str) -> Option<String> {
+        let [own, other] = [self.metric, best].map(|metric| Study::counter_of(run, metric));
+        let length = |name: Option<&str>| {
+            let key = format!("{}{}", Study::LENGTH, name?);
+            run.records.scalars.get(&key).map(|length| length.to_bits())
+        };
+        if self.study.step.is_some() || length(own) == length(other) {
+            return None;
+        }
+        Some(format!(
+            "a run of {} reports `{}` and `{best}` by different counters{REMEDY}add `step = {:?}` to [study]",
+            run.cell.axes,
+            self.metric,
+            other.or(own)?
+        ))
     }
 
     /// Says that another run is counted in a different unit. Two libraries may call one unit `iter` and `step`, but a

@@ -236,3 +236,31 @@ fn a_killed_fetch_leaves_nothing_half_done() {
     assert_eq!(fs::read_to_string(far.join("t.csv")).expect("whole"), TABLE);
     assert!(!far.join(".incoming").exists());
 }
+
+#[test]
+fn settings_of_curl_do_not_change_a_download() {
+    let world = World::new();
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = listener.local_addr().expect("an address");
+    let far = add_far(&world, &format!("url = \"http://{address}/t.csv\""));
+    std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().expect("a request");
+        let mut lines = std::io::BufReader::new(&stream).lines();
+        lines.find(|line| line.as_ref().is_ok_and(String::is_empty));
+        let length = TABLE.len();
+        let answer = format!("HTTP/1.1 200 OK\r\nContent-Length: {length}\r\n\r\n{TABLE}");
+        stream.write_all(answer.as_bytes()).expect("it listens");
+    });
+
+    fs::write(world.path().join(".curlrc"), "-w \"\\n\"\n-i\n-v\n").expect("written");
+    let mut fetch = world.command(&["data", "fetch", "far"]);
+    let output = fetch.env("CURL_HOME", world.path()).output();
+    assert!(
+        output.as_ref().is_ok_and(|output| output.status.success()),
+        "{output:?}"
+    );
+    assert_eq!(
+        fs::read_to_string(far.join("t.csv")).expect("fetched"),
+        TABLE
+    );
+}

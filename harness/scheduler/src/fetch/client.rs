@@ -3,7 +3,8 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::Duration;
 
 use super::{FetchError, read};
 use crate::datasets::origin::is_loopback;
@@ -11,6 +12,8 @@ use crate::datasets::{Manager, Package};
 
 /// The number of lines of a program's errors that a message quotes.
 const QUOTED_LINES: usize = 4;
+/// The interval at which the size of a download is checked.
+const POLL: Duration = Duration::from_millis(10);
 
 /// The download programs. Package clients are tried in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,7 +110,13 @@ pub(super) fn file(
     let failed = |message: String| {
         FetchError::Refused(format!("dataset `{name}`: cannot fetch {url}: {message}"))
     };
-    let mut curl = start_curl(&clients.curl, url).map_err(|error| match error.kind() {
+    let io_failed = |error: io::Error| failed(error.to_string());
+    let folder = tempfile::tempdir().map_err(io_failed)?;
+    let [download, log] = ["download", "log"].map(|name| folder.path().join(name));
+    let errors = File::create(&log).map_err(io_failed)?;
+
+    let started = start_curl(&clients.curl, url, &download, errors);
+    let mut curl = started.map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => failed(format!(
             "`{}` is not installed: install it, or get the file in another way and run \
              `cargo reproduce data import {name} FILE`",
@@ -116,29 +125,35 @@ pub(super) fn file(
         _ => failed(error.to_string()),
     })?;
 
-    let content = match curl.stdout.take() {
-        Some(output) => read(output, limit).map_err(|error| failed(error.to_string()))?,
-        None => Vec::new(),
-    };
-    if content.len() as u64 > limit {
-        // Discard the rest. `curl` may have exited already.
-        let _ = curl.kill();
-        let _ = curl.wait();
-        return Ok(content);
+    let status = wait_within_limit(&mut curl, &download, limit).map_err(io_failed)?;
+    if status.is_some_and(|status| !status.success()) {
+        return Err(failed(last_lines(&fs::read(&log).map_err(io_failed)?)));
     }
+    let Ok(content) = File::open(&download) else {
+        let problem = "curl saved it elsewhere; remove `output`, `output-dir` or `remote-name` from your `.curlrc`";
+        return Err(failed(problem.to_owned()));
+    };
+    read(content, limit).map_err(io_failed)
+}
 
-    let finished = curl
-        .wait_with_output()
-        .map_err(|error| failed(error.to_string()))?;
-    if finished.status.success() {
-        Ok(content)
-    } else {
-        Err(failed(last_lines(&finished.stderr)))
+/// Waits for a download. Ends it and returns `None` if it grows beyond `limit`.
+fn wait_within_limit(curl: &mut Child, path: &Path, limit: u64) -> io::Result<Option<ExitStatus>> {
+    loop {
+        let status = curl.try_wait()?;
+        if fs::metadata(path).is_ok_and(|file| file.len() > limit) {
+            curl.kill()?;
+            curl.wait()?;
+            return Ok(None);
+        }
+        if status.is_some() {
+            return Ok(status);
+        }
+        std::thread::sleep(POLL);
     }
 }
 
-/// Starts a download to a pipe.
-fn start_curl(curl: &Path, url: &str) -> io::Result<Child> {
+/// Starts a download to a file. The user's `.curlrc` supplies proxies, but can also add text to standard output.
+fn start_curl(curl: &Path, url: &str, download: &Path, errors: File) -> io::Result<Child> {
     let options = if url.parse().is_ok_and(|uri| is_loopback(&uri)) {
         // Plain HTTP must stay on this machine, so allow neither redirects nor a proxy.
         "--proto =http --max-redirs 0 --noproxy *"
@@ -152,13 +167,15 @@ fn start_curl(curl: &Path, url: &str) -> io::Result<Child> {
         .arg("--globoff")
         // Time out if the connection is not established, or stalls.
         .args(["--connect-timeout", "60", "--speed-time", "60"])
-        // Retry after errors such as HTTP 503. The limit excludes a stalled transfer, whose bytes are already in the pipe.
+        // Retry after errors such as HTTP 503.
         .args(["--retry", "2", "--retry-max-time", "30"])
         .args(options.split(' '))
+        .args(["--no-include", "--output"])
+        .arg(download)
         .arg(url)
         .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(errors)
         .spawn()
 }
 

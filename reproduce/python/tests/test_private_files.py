@@ -146,3 +146,53 @@ def test_notes_and_errors_omit_private_paths(tmp_path, keys, code):
 def test_a_cache_that_would_be_committed_gets_a_warning(tmp_path):
     author = study(tmp_path, READ_DATA, {"data/secret": "1", ".gitignore": "data"})
     assert "add it to .gitignore" in author.run()
+
+
+@pytest.mark.parametrize("rule", ["--skip-worktree", "--assume-unchanged", "filter"])
+def test_contents_that_git_withholds_are_private(tmp_path, rule):
+    author = study(tmp_path, "cat secret.ini >/dev/null", {"secret.ini": "template"})
+    author.commit()
+    if rule == "filter":
+        author.write({".gitattributes": "*.ini filter=crypt\n"})
+    else:
+        author.git(f"update-index {rule} secret.ini")
+    author.write({"secret.ini": "password"})
+    assert_is_private(author, "secret.ini")
+
+
+def test_a_hidden_file_is_private_until_it_is_added(tmp_path):
+    files = dict.fromkeys([".secret", ".keys/secret", ".shared"], "1")
+    author = study(tmp_path, f"cat {' '.join(files)} >/dev/null", files)
+    author.git("add .shared")
+    author.run()
+    assert json.loads(author.read(RECORD))["files"].keys() == {".shared", "train.sh"}
+
+
+@pytest.mark.parametrize("has_repository", [True, False])
+def test_a_failed_run_leaves_no_absolute_path(tmp_path, has_repository):
+    author = study(tmp_path, '[ "$1$2" != old2 ] || exit 1')
+    author.edit("study/paper.toml", "{seed}", "{seed} {out}")
+    if not has_repository:
+        shutil.rmtree(author.path / ".git")
+    assert f"(cd {author.path}" in author.run("run --jobs 1", code=1)
+    assert "sh train.sh old 2" in author.published()
+    assert tmp_path.name not in author.published()
+
+
+def test_a_warning_of_git_changes_no_answer(tmp_path):
+    author = study(tmp_path, "cat level >/dev/null", {"level": "1"})
+    author.run()
+    author.commit()
+    author.git("rm level")
+    author.git("config core.fsyncObjectFiles true")
+    assert "git failed" not in author.run("check", code=1) + author.run("compare misspelt", code=2)
+
+
+def test_a_report_that_git_ignores_in_part_is_named_with_a_remedy(tmp_path):
+    author = study(tmp_path, "", ignored="*.csv")
+    assert "`!/reports/**`" in author.run() and "`!/reports/**`" in author.run("check")
+    assert "Git ignores a part" in author.share().run("check", code=1)
+
+    author.write({"study/.gitignore": "!/reports/**\n"})
+    assert "Git ignores" not in author.run()
+    author.share(name="other").run("check")

@@ -8,6 +8,7 @@ use harness_report::{Context, Report, Results};
 
 use crate::maintenance::stability::{self, TableState};
 use crate::maintenance::{confirm, recorded, requirements};
+use crate::privacy::partial;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_claims, committed_folder};
@@ -136,6 +137,14 @@ impl Checked {
         // Reports with the same doubts share one warning.
         let mut doubts: BTreeMap<Vec<Change>, Vec<Size>> = BTreeMap::new();
         for size in COMMITTED {
+            match partial::find(&committed_folder(project, size, slug)) {
+                Some(report) if report.is_unreadable => {
+                    self.problems.push(report.message);
+                    return Ok(());
+                }
+                report => self.warn(report.map(|report| report.message)),
+            }
+
             let changes = report_changes(project, paper, size, stamp)?;
             if let Some(problem) = messages::stale(project, slug, size, &changes) {
                 self.problems.push(problem);

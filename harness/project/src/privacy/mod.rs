@@ -4,6 +4,7 @@
 //! identify a patient, and the digest of a short `.env` file lets anyone test a guess of its contents. A salt would not
 //! help, because it would have to be committed as well. `docs/cache.md#private-files` has the rules.
 
+pub(crate) mod partial;
 pub(crate) mod redaction;
 mod repository;
 
@@ -126,17 +127,25 @@ impl Privacy {
         }
     }
 
-    /// Selects the names that Git would not commit. For a symbolic link, it must commit the target too.
+    /// Selects the names whose contents Git would not commit, and hidden ones that have never been added. For a symbolic
+    /// link, the target counts too.
     fn excluded<'a>(&self, top: &Path, names: &[&'a String]) -> anyhow::Result<Vec<&'a String>> {
         let resolved: Vec<[PathBuf; 2]> = names.iter().map(|name| self.resolve(name)).collect();
         let mut paths: Vec<&Path> = resolved.iter().flatten().map(PathBuf::as_path).collect();
         paths.dedup();
 
         let excluded = repository::excluded(top, &paths)?;
+        paths.retain(|path| !excluded.contains(*path));
+        let index = repository::Index::read(&paths)?;
+        let is_private = |path: &PathBuf| {
+            excluded.contains(path)
+                || index.withholds(path)
+                || self.is_hidden_path(path) && index.lacks(path)
+        };
         Ok(names
             .iter()
             .zip(&resolved)
-            .filter(|(_, paths)| paths.iter().any(|path| excluded.contains(path)))
+            .filter(|(_, paths)| paths.iter().any(is_private))
             .map(|(name, _)| *name)
             .collect())
     }
@@ -163,14 +172,18 @@ impl Privacy {
         [path.clone(), path]
     }
 
-    /// Returns whether a path or its target is hidden. The folders above the program's do not count.
+    /// Returns whether a name or its target is hidden.
     fn is_hidden(&self, name: &str) -> bool {
-        self.resolve(name).iter().any(|path| {
-            path.ancestors()
-                .take_while(|path| !self.folder.starts_with(path))
-                .filter_map(Path::file_name)
-                .any(|part| part.as_encoded_bytes().starts_with(b"."))
-        })
+        let paths = self.resolve(name);
+        paths.iter().any(|path| self.is_hidden_path(path))
+    }
+
+    /// Returns whether an absolute path is hidden. The folders above the program's do not count.
+    fn is_hidden_path(&self, path: &Path) -> bool {
+        path.ancestors()
+            .take_while(|path| !self.folder.starts_with(path))
+            .filter_map(Path::file_name)
+            .any(|part| part.as_encoded_bytes().starts_with(b"."))
     }
 
     /// Selects the absent files that were deleted, as opposed to those that this clone never had.

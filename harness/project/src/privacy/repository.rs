@@ -1,6 +1,8 @@
 //! Asks Git which paths belong to a repository. All paths are absolute, and none leads through a symbolic link.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
@@ -57,6 +59,63 @@ pub(super) fn excluded(top: &Path, paths: &[&Path]) -> Result<BTreeSet<PathBuf>>
             .map(|name| top.join(name)),
     );
     Ok(result)
+}
+
+/// What Git's index says about some existing paths.
+#[derive(Default)]
+pub(super) struct Index {
+    tracked: BTreeSet<PathBuf>,
+    /// The files whose contents Git does not commit as they are: it filters them, or was told to overlook their edits.
+    withheld: BTreeSet<PathBuf>,
+}
+
+impl Index {
+    /// Asks the innermost repository of each path.
+    pub(super) fn read(paths: &[&Path]) -> Result<Self> {
+        let mut by_top: BTreeMap<&Path, BTreeSet<&Path>> = BTreeMap::new();
+        for path in paths {
+            if let Some(top) = path.parent().and_then(git::top)
+                && path.symlink_metadata().is_ok()
+            {
+                by_top
+                    .entry(top)
+                    .or_default()
+                    .extend(path.strip_prefix(top));
+            }
+        }
+
+        let mut index = Self::default();
+        for (top, names) in by_top {
+            let filtered = git::filtered(top, &Vec::from_iter(names.iter().copied()))?;
+            let filtered = filtered.iter().map(|name| top.join(name));
+            index
+                .withheld
+                .extend(filtered.filter(|path| path.is_file()));
+
+            for line in git::list(top, "ls-files -v", &shortened(names))? {
+                let [tag, b' ', name @ ..] = line.as_os_str().as_bytes() else {
+                    continue;
+                };
+                let path = top.join(OsStr::from_bytes(name));
+                // `S` marks skip-worktree, and a lower-case letter assume-unchanged.
+                if (*tag == b'S' || tag.is_ascii_lowercase()) && path.exists() {
+                    index.withheld.insert(path.clone());
+                }
+                index.tracked.insert(path);
+            }
+        }
+        Ok(index)
+    }
+
+    pub(super) fn withholds(&self, path: &Path) -> bool {
+        self.withheld.contains(path)
+    }
+
+    /// Returns whether a path exists, but neither it nor any file below it has been added.
+    pub(super) fn lacks(&self, path: &Path) -> bool {
+        let next = self.tracked.range(path.to_owned()..).next();
+        path.symlink_metadata().is_ok() && !next.is_some_and(|file| file.starts_with(path))
+    }
 }
 
 /// Returns the name under which Git would list a path. That of a file in a submodule is the submodule's folder, which

@@ -76,9 +76,14 @@ fn call_with_input(
         .args(arguments.split(' '))
         .args(verbatim);
 
+    // These commands answer by their exit code, whatever warnings they print.
+    let is_question = arguments.starts_with("check-ignore") || arguments.contains("--quiet");
+    let is_no = |output: &Output| {
+        output.status.code() == Some(1) && (is_question || output.stderr.is_empty())
+    };
     match wait_for_output(command.stdin(input), TIMEOUT) {
         Ok(output) if output.status.success() => Ok(Some(output.stdout)),
-        Ok(output) if output.status.code() == Some(1) && output.stderr.is_empty() => Ok(None),
+        Ok(output) if is_no(&output) => Ok(None),
         Ok(output) => {
             let reason = String::from_utf8_lossy(&output.stderr);
             usage_error(format!("git failed ({}): {}", output.status, reason.trim()))
@@ -112,6 +117,25 @@ pub(crate) fn list(root: &Path, command: &str, paths: &[&Path]) -> Result<Vec<Pa
 
 /// Returns the relative paths that match one of Git's ignore rules. They need not exist.
 pub(crate) fn check_ignore(root: &Path, paths: &[&Path]) -> Result<Vec<PathBuf>> {
+    let output = call_on_paths(root, "check-ignore --no-index -z --stdin", paths)?;
+    Ok(split_paths(&output))
+}
+
+/// Returns the relative paths whose contents a filter changes before a commit, as by encrypting them. Git LFS does not
+/// count, because it commits their digest.
+pub(crate) fn filtered(root: &Path, paths: &[&Path]) -> Result<Vec<PathBuf>> {
+    const NO_FILTER: [&[u8]; 4] = [b"unspecified", b"unset", b"", b"lfs"];
+    let output = call_on_paths(root, "check-attr -z --stdin filter", paths)?;
+    let fields: Vec<&[u8]> = output.split(|byte| *byte == 0).collect();
+    let records = fields.as_chunks::<3>().0.iter();
+    Ok(records
+        .filter(|[_, _, filter]| !NO_FILTER.contains(filter))
+        .map(|[path, ..]| OsStr::from_bytes(path).into())
+        .collect())
+}
+
+/// Runs a command that reads relative paths from its input, unless there are none.
+fn call_on_paths(root: &Path, command: &str, paths: &[&Path]) -> Result<Vec<u8>> {
     if paths.is_empty() {
         return Ok(Vec::new());
     }
@@ -123,13 +147,8 @@ pub(crate) fn check_ignore(root: &Path, paths: &[&Path]) -> Result<Vec<PathBuf>>
     }
     input.rewind()?;
 
-    let output = call_with_input(
-        root,
-        "check-ignore --no-index -z",
-        &["--stdin"],
-        input.into(),
-    )?;
-    Ok(split_paths(&output.unwrap_or_default()))
+    let output = call_with_input(root, command, &[] as &[&str], input.into())?;
+    Ok(output.unwrap_or_default())
 }
 
 fn split_paths(output: &[u8]) -> Vec<PathBuf> {

@@ -64,6 +64,9 @@ pub(super) fn record_inputs(
     let is_adopted = destination.mixed.contains(&slug);
     if COMMITTED.contains(&request.size) && !project.is_release() && !is_adopted {
         record_run(project, &work, request.size, runs, folder)?;
+        if let Some(report) = crate::privacy::partial::find(folder) {
+            project.warn(&report.message);
+        }
     }
     Ok(())
 }

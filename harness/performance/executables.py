@@ -26,6 +26,8 @@ BUILD_VARIABLE = re.compile(
     r"RUST(C|FLAGS|UP_TOOLCHAIN)|CARGO_(BUILD_(?!JOBS)|ENCODED|INCREMENTAL|PROFILE|TARGET)|CC$|CFLAGS"
 )
 """The start of the environment variables that can change the compiled code."""
+RELATIVE_PATH = re.compile(rb"""(\bpath *= *["'])((?:\./)?\.\.[^"']*)""")
+"""A path in a Cargo.toml that starts in a parent folder."""
 
 
 class BuildError(Exception):
@@ -72,19 +74,71 @@ def read(path: Path) -> File | None:
     return File(path.read_bytes(), False, bool(path.stat().st_mode & stat.S_IXUSR)) if path.is_file() else None
 
 
-def files_at(root: Path, commit: str | None) -> dict[str, File]:
-    """Returns the files of a commit, or else of the working tree, without the reports."""
+def files_at(root: Path, commit: str | None, excluded: tuple[str, ...] = (":!reports",)) -> dict[str, File]:
+    """Returns the files of a commit, or else of the working tree, with its submodules and without the reports."""
+    files: dict[str, File] = {}
+    submodules: dict[str, str | None] = {}
     if commit is None:
-        listed = output(root, *GIT, "ls-files", "-zco", "--exclude-standard", "--", ".", ":!reports")
-        return {name: file for name in os.fsdecode(listed).split("\0") if (file := read(root / name))}
+        listed = output(root, *GIT, "ls-files", "-zco", "--exclude-standard", "--", ".", *excluded)
+        for name in os.fsdecode(listed).split("\0")[:-1]:
+            if file := read(root / name):
+                files[name] = file
+            elif (root / name / ".git").exists():
+                submodules[name.rstrip("/")] = None
+    else:
+        files = archived(root, commit, excluded)
+        for line in os.fsdecode(output(root, *GIT, "ls-tree", "-rz", commit)).split("\0")[:-1]:
+            mode, kind, digest, name = re.split(r"[ \t]", line, maxsplit=3)
+            if kind == "commit" and has_commit(root / name, digest):
+                submodules[name] = digest
+            elif kind == "blob" and name not in files and f":!{name.split('/')[0]}" not in excluded:
+                # An archive omits the files that are marked `export-ignore`.
+                files[name] = File(output(root, *GIT, "cat-file", "blob", digest), mode == "120000", mode == "100755")
+    for folder, revision in submodules.items():
+        files |= {f"{folder}/{name}": file for name, file in files_at(root / folder, revision, ()).items()}
+    return files
+
+
+def archived(root: Path, commit: str, excluded: tuple[str, ...]) -> dict[str, File]:
     files = {}
-    with tarfile.open(fileobj=io.BytesIO(output(root, *GIT, "archive", commit, ".", ":!reports"))) as tar:
+    with tarfile.open(fileobj=io.BytesIO(output(root, *GIT, "archive", commit, ".", *excluded))) as tar:
         for member in tar:
             if member.issym():
                 files[member.name] = File(os.fsencode(member.linkname), is_link=True)
             elif stream := tar.extractfile(member):
                 files[member.name] = File(stream.read(), False, bool(member.mode & stat.S_IXUSR))
     return files
+
+
+def has_commit(submodule: Path, commit: str) -> bool:
+    """Returns whether a submodule is checked out and has a commit. If not, says so, since a build may need it."""
+    command = [*GIT, "-C", str(submodule), "cat-file", "-e", commit]
+    if (submodule / ".git").exists() and subprocess.run(command, capture_output=True, check=False).returncode == 0:
+        return True
+    print(f"warning: the submodule {submodule} lacks {commit[:9]}; check it out, or fetch it there", file=sys.stderr)
+    return False
+
+
+def anchored(root: Path, name: str, file: File) -> File:
+    """Makes a manifest's or a link's paths absolute if they leave the workspace, so that they work in a copy."""
+
+    def anchor(path: bytes) -> bytes:
+        target = Path(os.path.normpath((root / name).parent / os.fsdecode(path)))
+        return path if target.is_relative_to(root) else os.fsencode(target)
+
+    if file.is_link:
+        return file._replace(content=anchor(file.content))
+    if Path(name).name != "Cargo.toml":
+        return file
+    return file._replace(content=RELATIVE_PATH.sub(lambda found: found[1] + anchor(found[2]), file.content))
+
+
+def outside_sources(root: Path, packages: list[dict[str, Any]]) -> list[bytes]:
+    """Returns the sources of the path dependencies outside the workspace, which all revisions use as they are now."""
+    paths = {Path(one["path"]) for package in packages for one in package["dependencies"] if one.get("path")}
+    folders = [path for path in sorted(paths) if not path.is_relative_to(root)]
+    files = [file for folder in folders for file in (folder / "Cargo.toml", *sorted(folder.glob("src/**/*.rs")))]
+    return [file.read_bytes() for file in files if file.is_file()]
 
 
 def synchronise(files: dict[str, File], source: Path) -> None:
@@ -180,7 +234,7 @@ def listed(executable: Path, folder: Path) -> dict[str, Benchmark]:
 def build(root: Path, commit: str | None, heads: list[str], target: Path, keep: Path) -> dict[str, str]:
     """Builds a revision's benchmarks, and copies them to `keep`. Returns the package's folder for each file."""
     source = target / "bench-compare"
-    synchronise(files_at(root, commit), source)
+    synchronise({name: anchored(root, name, file) for name, file in files_at(root, commit).items()}, source)
     packages = metadata(source)["packages"]
     selected = [found for head in heads for found in select(packages, head)]
     if not selected:
@@ -217,8 +271,10 @@ def matches(root: Path, pattern: str, name: str) -> bool:
 
 def benchmarks_at(root: Path, commit: str | None, *patterns: str) -> dict[str, Benchmark]:
     """Returns the matching benchmarks of a commit, or else of the working tree. A commit's executables are cached."""
-    target, heads = Path(metadata(root)["target_directory"]), sorted({pattern.split("/")[0] for pattern in patterns})
-    key = hashlib.sha256(repr([heads, build_settings(root, target)]).encode()).hexdigest()[:16]
+    workspace = metadata(root)
+    target, heads = Path(workspace["target_directory"]), sorted({pattern.split("/")[0] for pattern in patterns})
+    inputs = [heads, build_settings(root, target), *outside_sources(root, workspace["packages"])]
+    key = hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]
     keep = target / "bench-history" / (commit or "working-tree") / key
     keep.parent.mkdir(parents=True, exist_ok=True)
     with (target / "bench-history/lock").open("w") as lock:

@@ -307,3 +307,25 @@ def test_accepting_a_slowdown_changes_the_baseline_of_one_paper():
     assert not git("status --porcelain")
     commit("201")
     assert re.findall(r"Is (\S+) .* slower\? (\w+)", run("history.py all")) == [("p", "No"), ("small-score-p", "Yes")]
+
+
+@pytest.mark.usefixtures("repository")
+def test_a_copy_has_submodules_and_unexported_files_and_reaches_outside_crates(tmp_path_factory, monkeypatch):
+    monkeypatch.syspath_prepend(SCRIPT.parent)
+    executables = importlib.import_module("executables")
+    root, solver = Path.cwd(), tmp_path_factory.mktemp("solver")
+    monkeypatch.chdir(solver)
+    commit("old")
+    monkeypatch.chdir(root)
+    subprocess.run(["git", "-c", "protocol.file.allow=always", "submodule", "add", solver, "vendor"], check=True)
+    Path(".gitattributes").write_text("time export-ignore\n")
+    commit("100")
+    Path("vendor/time").write_text("new")
+
+    assert executables.files_at(root, None)["vendor/time"].content == b"new"
+    committed = executables.files_at(root, "HEAD")
+    assert (committed["vendor/time"].content, committed["time"].content) == (b"old", b"100")
+
+    manifest = executables.File(b'a = { path = "../../vendor" }\nb = { path = "../../../beside" }\n')
+    copied = executables.anchored(root, "papers/p/Cargo.toml", manifest).content.decode()
+    assert copied == f'a = {{ path = "../../vendor" }}\nb = {{ path = "{root.parent}/beside" }}\n'

@@ -34,6 +34,7 @@ jobs:
         if: github.event_name == 'push'
         with:
           path: ${{ runner.temp }}/site
+          include-hidden-files: true   # pages link to files under .ci
       - name: verdicts that move
         if: github.event_name == 'pull_request' && !cancelled()
         run: |

@@ -153,3 +153,16 @@ fn printed_commands_work() {
     }
     assert!(tried > 40, "only {tried} commands were tried");
 }
+
+#[test]
+fn nothing_that_is_published_needs_what_github_omits() {
+    let read = |name: &str| fs::read_to_string(repository().join(name)).expect("a file");
+    assert!(read(".github/workflows/ci.yml").contains("include-hidden-files: true"));
+
+    for folder in ["examples", "papers", "races", "docs"] {
+        for (name, bytes) in files(&repository().join(folder)) {
+            let has_macro = String::from_utf8_lossy(&bytes).contains("\\operatorname");
+            assert!(!has_macro, "GitHub forbids a macro in {folder}/{name}");
+        }
+    }
+}

@@ -128,6 +128,9 @@ fn run_command(
     if let Some(word) = shorthand_word {
         shorthand::check(session, word)?;
     }
+    if let Some(Command::Run(run)) = &command {
+        shorthand::check_stray(session, &run.papers)?;
+    }
     dispatch(session, command)
 }
 

@@ -100,6 +100,7 @@ impl Observer for TerminalObserver {
                 plan.misses().filter(|job| !job.is_reused()).count(),
                 plan.reasons(),
                 plan.estimate(jobs),
+                &plan.untimed_axes,
                 jobs,
             ));
         }
@@ -405,6 +406,7 @@ pub(crate) fn plan_text(
     misses: usize,
     reasons: &BTreeMap<String, usize>,
     estimate: Estimate,
+    untimed_axes: &[String],
     jobs: usize,
 ) -> String {
     let Estimate {
@@ -419,7 +421,9 @@ pub(crate) fn plan_text(
         &format!("{jobs} threads")
     };
     let wall = approximate_time(wall);
-    let qualifier = if assumed > 0 {
+    let qualifier = if !untimed_axes.is_empty() {
+        &format!(" (ignoring the change of `{}`)", untimed_axes.join("`, `"))
+    } else if assumed > 0 {
         " (estimated from recorded runs)"
     } else {
         ""

@@ -65,6 +65,45 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
     usage_error(unknown("command or paper", slug, &known))
 }
 
+/// Rejects a word that was taken for a paper, but is the rest of a list or a command after its options.
+pub(crate) fn check_stray(session: &Session, papers: &[String]) -> Result<()> {
+    let arguments = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+    let arguments: Vec<String> = arguments.collect();
+    for word in papers {
+        if let Some(problem) = stray(&arguments, word, papers.len())
+            && check(session, word).is_err()
+        {
+            return usage_error(problem);
+        }
+    }
+    Ok(())
+}
+
+/// Says what a word is, if it is none of the `papers` words that should name papers.
+fn stray(arguments: &[String], word: &str, papers: usize) -> Option<String> {
+    const LISTS: [&str; 3] = ["--set", "--case", "--cell"];
+    if commands().any(|command| command == word) {
+        return Some(format!(
+            "unexpected `{word}`; the command comes first, and its options follow it"
+        ));
+    }
+
+    // A lone word is more likely a misspelt paper.
+    if papers == 1 && word.starts_with(char::is_alphabetic) {
+        return None;
+    }
+    let index = arguments.iter().rposition(|argument| argument == word)?;
+    let [.., flag, value] = &arguments[..index] else {
+        return None;
+    };
+    let is_list = |flag: &str| LISTS.contains(&flag);
+    let has_flag = value.split_once('=').is_some_and(|(flag, _)| is_list(flag));
+    (is_list(flag) || has_flag).then(|| {
+        let list = value.trim_end_matches(',');
+        format!("unexpected `{word}`; a list has commas and no spaces, as in `{list},{word}`")
+    })
+}
+
 fn commands() -> impl Iterator<Item = String> {
     let command = Arguments::command();
     let names = command

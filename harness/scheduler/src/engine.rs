@@ -12,7 +12,7 @@ use crate::error::{EngineError, StoreError};
 use crate::execute::{Execution, Options, execute};
 use crate::explain::{Explanation, explain};
 use crate::key::{BuildFacts, PaperFacts};
-use crate::plan::{BuildInfo, Plan, Work};
+use crate::plan::{BuildInfo, DataChecks, Plan, Work};
 use crate::recorded::Recorded;
 use crate::store::{Merged, Store};
 use crate::worker::Program;
@@ -26,6 +26,7 @@ pub struct Engine<P = ()> {
     /// Whether results are written to a temporary store until the end of a run.
     uses_temporary_store: bool,
     datasets: Datasets,
+    data_checks: DataChecks,
     facts: BuildFacts,
     processor: String,
     programs: Vec<Arc<Program>>,
@@ -55,6 +56,7 @@ impl<P> Engine<P> {
             },
             uses_temporary_store: false,
             datasets: Datasets::new(datasets),
+            data_checks: DataChecks::default(),
             facts,
             processor: String::new(),
             programs: Vec::new(),
@@ -178,6 +180,12 @@ impl<P> Engine<P> {
         &self.datasets
     }
 
+    /// Returns the results of the papers' checks on these datasets.
+    #[doc(hidden)]
+    pub const fn data_checks(&self) -> &DataChecks {
+        &self.data_checks
+    }
+
     /// Looks up which cells are cached. Several papers share one plan, so that all threads stay
     /// busy until the end.
     ///
@@ -193,6 +201,7 @@ impl<P> Engine<P> {
             processor: &self.processor,
             programs: &self.programs,
             store: self.store.directory(),
+            data_checks: &self.data_checks,
         };
         let mut plan = Plan::make(work, build, &self.datasets, &self.store.index())?;
         for recorded in &self.recorded {

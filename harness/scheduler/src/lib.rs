@@ -38,6 +38,8 @@ pub use fetch::{Clients, FetchError};
 pub use key::{BuildFacts, Component, Key, KeyParts, PaperFacts};
 pub use last_run::LastRun;
 pub use parallel::{join, par_map};
+#[doc(hidden)]
+pub use plan::DataChecks;
 pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use recorded::Recorded;

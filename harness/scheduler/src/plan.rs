@@ -15,7 +15,7 @@ use harness_core::user_file::FileScope;
 use harness_core::{Cell, Paper, Size};
 
 use self::builder::PointBuilder;
-pub use self::data_check::check_data;
+pub use self::data_check::{DataChecks, check_data};
 pub(crate) use self::point::Point;
 use crate::datasets::Datasets;
 use crate::error::PlanError;
@@ -56,6 +56,7 @@ pub(crate) struct BuildInfo<'b> {
     pub(crate) processor: &'b str,
     pub(crate) programs: &'b [Arc<Program>],
     pub(crate) store: &'b Path,
+    pub(crate) data_checks: &'b DataChecks,
 }
 
 /// The cells of one or more papers, each with the location of its cached result or the means to
@@ -68,10 +69,14 @@ pub struct Plan<'a> {
     pub(crate) files: FileScope,
     /// The number of cells that start a study's script, for each reason.
     pub(crate) reasons: BTreeMap<String, usize>,
+    /// The changed axes whose effect on the time is missing from the estimate.
+    #[doc(hidden)]
+    pub untimed_axes: Vec<String>,
 }
 
 /// One planned cell.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct Job {
     /// The cell to run.
     pub cell: Cell,
@@ -86,6 +91,8 @@ pub struct Job {
     pub estimate: Option<Duration>,
     /// Whether the estimate was [assumed](Plan::assume).
     is_assumed: bool,
+    /// Whether the store has the time of a cell with the same axis values, apart from the last step.
+    is_timed: bool,
     /// Whether the result is a run of a study's table, which is read directly and never stored.
     is_imported: bool,
     /// Whether the result comes from another build or processor.
@@ -104,6 +111,12 @@ impl Job {
     #[doc(hidden)]
     pub const fn is_reused(&self) -> bool {
         self.is_hit() || self.saved.is_some()
+    }
+
+    /// Returns whether it has to run, and its estimate comes from cells with other axis values.
+    #[doc(hidden)]
+    pub const fn is_extrapolated(&self) -> bool {
+        self.estimate.is_some() && !self.is_timed && !self.is_reused()
     }
 
     /// Takes a stored result of another build or processor as this job's.
@@ -240,6 +253,7 @@ impl<'a> Plan<'a> {
             jobs: Vec::new(),
             files: FileScope::current().unwrap_or_default(),
             reasons: BTreeMap::new(),
+            untimed_axes: Vec::new(),
         }
     }
 
@@ -294,6 +308,7 @@ impl<'a> Plan<'a> {
                 location,
                 estimate,
                 is_assumed: false,
+                is_timed: location.is_some() || point.lacks_data || index.has_timed(point.work),
                 is_adopted: false,
                 saved: None,
                 is_imported: common_key.is_some(),

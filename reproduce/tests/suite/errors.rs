@@ -210,3 +210,35 @@ fn a_manifest_that_cannot_be_read_is_named_and_hides_no_other_paper() {
     fs::create_dir_all(folder.path().join("papers/other/paper.toml")).expect("made");
     folder.succeed(&["run", "halving", "--size", "smoke"]);
 }
+
+#[test]
+fn a_stray_word_is_named_with_its_cause() {
+    let world = World::new();
+    for (line, expected) in [
+        ("run mspd/demo --set nodes=3, 4", "as in `nodes=3,4`"),
+        ("run mspd --set nodes=3 4", "as in `nodes=3,4`"),
+        ("run --set=graph=path star mspd", "unexpected `star`"),
+        ("--jobs 1 run mspd/demo", "unexpected `run`; the command"),
+        ("--size smoke check", "unexpected `check`; the command"),
+        ("run mspd/demo lpi-gd", "unexpected `lpi-gd`"),
+        ("run --set nodes=3 mspdd", "did you mean `mspd`?"),
+    ] {
+        let errors = world.fail(2, &line.split(' ').collect::<Vec<_>>());
+        assert!(errors.contains(expected), "{line}: {errors}");
+    }
+}
+
+#[test]
+fn a_claim_that_other_options_remove_is_refused_with_the_cause() {
+    let world = World::new();
+    for (options, expected) in [
+        (["--set", "ripple.noise=0.3"], "the experiment `robust`"),
+        (["--experiment", "robust"], "the experiment `ripple`"),
+        (["--set", "method=constant"], "method = norm"),
+    ] {
+        let run = ["run", "adagrad-norm", "--claim", "W1", "--plan"];
+        let errors = world.fail(2, &[&run[..], &options].concat());
+        let errors = errors.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(errors.contains(expected), "{errors}");
+    }
+}

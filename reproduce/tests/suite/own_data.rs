@@ -242,3 +242,16 @@ fn an_edge_list_with_options_is_keyed_by_its_content() {
     write("a b 1\nb c 2\nc a 3\n");
     assert_eq!(ran(), first);
 }
+
+#[test]
+fn a_wrong_number_of_nodes_is_answered_with_that_of_the_file() {
+    let world = World::new();
+    let mut ring = String::new();
+    for node in 0..600 {
+        writeln!(ring, "{node} {}", (node + 1) % 600).expect("a string");
+    }
+    fs::write(world.path().join("net.txt"), ring).expect("written");
+    let run = "run mspd/stronger-rival --plan --set graph=file:net.txt";
+    let errors = world.fail(2, &run.split(' ').collect::<Vec<_>>());
+    assert!(errors.contains("Did you mean nodes=600?"), "{errors}");
+}

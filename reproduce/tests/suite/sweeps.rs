@@ -410,3 +410,22 @@ fn the_cells_of_a_named_run_do_not_become_controls_when_a_default_changes() {
     let cells = fs::read_to_string(world.path().join("out/cells.csv")).expect("a table");
     assert_eq!(cells.matches(",false\n").count(), 4, "{cells}");
 }
+
+#[test]
+fn an_estimate_names_the_changed_axes_that_it_ignores() {
+    let world = World::new();
+    let report = "reports/paper/pipeline-parallel-pprs";
+    let committed = repository().join(report);
+    copy_folder(&committed, &world.path().join(report));
+    let plan = |options: &[&str]| {
+        let run = ["run", "pipeline-parallel-pprs/cone", "--size", "full"];
+        let text = world.succeed(&[&run[..], &["--plan"], options].concat());
+        text.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    assert!(plan(&[]).ends_with("(estimated from recorded runs)"));
+    let larger = plan(&["--set", "dimension=100000"]);
+    assert!(
+        larger.ends_with("(ignoring the change of `dimension`)"),
+        "{larger}"
+    );
+}

@@ -37,7 +37,14 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
         .filter(|(_, is_stored)| !is_stored)
         .count();
     let total = plan.cells.len();
-    let text = plan_text(total, misses, &plan.reasons, plan.estimate, plan.jobs);
+    let text = plan_text(
+        total,
+        misses,
+        &plan.reasons,
+        plan.estimate,
+        &plan.untimed_axes,
+        plan.jobs,
+    );
     output::line(&output::wrapped(&text))?;
     Ok(Status::Success)
 }

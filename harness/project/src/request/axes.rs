@@ -152,6 +152,15 @@ fn nearest_accepted(
                 let probe = point.clone().with(axis, *value);
                 (runner.validate)(&probe, spec.schedule_axis()).is_ok()
             };
+            // A file fixes its own size, which the message gives. Probing the neighbours could parse it for each.
+            if names_a_file(point) {
+                let message = error.problem.to_string();
+                let words = message.split([' ', ',', ';']);
+                let numbers = words.filter_map(|word| word.parse::<i64>().ok());
+                let accepted = numbers.filter(|number| number != given).find(is_accepted);
+                return Vec::from_iter(accepted.map(|value| value.to_string()));
+            }
+
             let below = (1..=REACH)
                 .map(|distance| given.saturating_sub(distance))
                 .find(is_accepted);
@@ -176,11 +185,7 @@ pub(crate) fn limits_beside_file(
     point: &Axes,
     message: &str,
 ) -> String {
-    let has_file = point
-        .iter()
-        .filter_map(|(_, value)| value.as_text())
-        .any(|text| text.starts_with("file:"));
-    if !has_file {
+    if !names_a_file(point) {
         return String::new();
     }
 
@@ -195,6 +200,11 @@ pub(crate) fn limits_beside_file(
         }
     }
     limits.concat()
+}
+
+fn names_a_file(point: &Axes) -> bool {
+    let mut texts = point.iter().filter_map(|(_, value)| value.as_text());
+    texts.any(|text| text.starts_with("file:"))
 }
 
 /// Returns whether a message has the name of an axis as a word, perhaps in the singular.

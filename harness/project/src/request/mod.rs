@@ -1,6 +1,7 @@
 //! The request for a run.
 
 pub mod axes;
+mod claim;
 pub(crate) mod extension;
 mod loading;
 pub(crate) mod restriction;
@@ -115,10 +116,11 @@ impl RunRequest {
             return Ok(request);
         };
         let (paper, experiment) = target.split_once('/').unwrap_or_default();
-        let is_other = |other: &String| other != experiment;
-        if self.papers.len() > 1 || self.experiment.as_ref().is_some_and(is_other) {
+        let other_paper = self.papers.iter().find(|other| *other != target);
+        let other_experiment = self.experiment.as_ref().filter(|name| *name != experiment);
+        if let Some(other) = other_paper.or(other_experiment) {
             return usage_error(format!(
-                "{target}: only one experiment can be selected at a time"
+                "unexpected `{other}`: {target} selects one experiment, and nothing else can be selected with it"
             ));
         }
         request.experiment = Some(experiment.to_owned());

@@ -31,6 +31,9 @@ pub struct RunPlan {
     /// The number of cells that start a study's script, for each reason.
     #[doc(hidden)]
     pub reasons: BTreeMap<String, usize>,
+    /// The changed axes whose effect on the time is missing from the estimate.
+    #[doc(hidden)]
+    pub untimed_axes: Vec<String>,
     /// The cells that would be skipped.
     pub(crate) missing_data: Option<MissingData>,
 }
@@ -208,6 +211,7 @@ impl RunPlan {
                 .collect(),
             jobs,
             reasons: plan.reasons().clone(),
+            untimed_axes: plan.untimed_axes.clone(),
             estimate: plan.estimate(jobs),
             missing_data: missing_data::find(
                 project,

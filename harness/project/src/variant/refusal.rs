@@ -1,13 +1,12 @@
 //! Leaves out the experiments that cannot use a user's table, so that the page can say why.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Model, leave_untested};
 use harness_core::{Cell, Dataset, Paper, grid};
-use harness_engine::{Datasets, check_data};
+use harness_engine::{DataChecks, Engine};
 
 use crate::request::RunRequest;
 use crate::request::restriction::restrict;
@@ -18,7 +17,7 @@ use crate::request::selection::Selected;
 pub(crate) fn leave_out_refused(
     selected: &mut Selected,
     request: &RunRequest,
-    datasets: &Path,
+    engine: &Engine,
 ) -> Result<BTreeMap<String, String>> {
     let Selected {
         paper,
@@ -36,10 +35,10 @@ pub(crate) fn leave_out_refused(
         return Ok(refused);
     };
 
-    let table = Datasets::new(datasets).load(&own.dataset)?;
+    let table = engine.datasets().load(&own.dataset)?;
     let tables = BTreeMap::from([(own.dataset, Arc::unwrap_or_clone(table))]);
     for spec in &manifest.experiments {
-        let reason = refusal(paper, spec, cells, &tables);
+        let reason = refusal(paper, spec, cells, &tables, engine.data_checks());
         refused.extend(reason.map(|reason| (spec.name.clone(), reason)));
     }
 
@@ -57,6 +56,7 @@ fn refusal(
     spec: &ExperimentSpec,
     cells: &[Cell],
     tables: &BTreeMap<String, Dataset>,
+    checks: &DataChecks,
 ) -> Option<String> {
     let runner = paper.runner(&spec.runs)?;
     let reads_table = |cell: &&Cell| {
@@ -64,5 +64,6 @@ fn refusal(
         tables.keys().map(String::as_str).eq(read)
     };
     let mut cells = cells.iter().filter(|cell| cell.experiment == spec.name);
-    check_data(paper, spec, cells.find(reads_table)?, tables).err()
+    let cell = cells.find(reads_table)?;
+    checks.check(paper, spec, cell, tables).err()
 }

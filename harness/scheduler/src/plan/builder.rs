@@ -8,7 +8,7 @@ use harness_core::experiment::Runner;
 use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Manifest, Spacing, Study};
 use harness_core::{Cell, Paper, Value};
 
-use super::{BuildInfo, Point, Work, check_data};
+use super::{BuildInfo, DataChecks, Point, Work};
 use crate::datasets::Datasets;
 use crate::error::{MAX_CHECKPOINTS, PlanError};
 use crate::key::{
@@ -37,6 +37,7 @@ pub(super) struct PointBuilder<'a, 'b> {
     program: Option<Arc<Program>>,
     study: Option<Arc<Study>>,
     datasets: &'b Datasets,
+    data_checks: &'b DataChecks,
     data_digests: BTreeMap<Vec<&'static str>, Digest>,
     /// Whether each dataset seen so far is optional and missing.
     absent: BTreeMap<&'static str, bool>,
@@ -67,6 +68,7 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
             study: study.map(Arc::new),
             program,
             datasets,
+            data_checks: build.data_checks,
             data_digests: BTreeMap::new(),
             absent: BTreeMap::new(),
             current: None,
@@ -179,7 +181,8 @@ impl<'a, 'b> PointBuilder<'a, 'b> {
         }
 
         let group = self.datasets.group(names)?;
-        check_data(self.paper, experiment, cell, &group).map_err(|reason| {
+        let checked = self.data_checks.check(self.paper, experiment, cell, &group);
+        checked.map_err(|reason| {
             PlanError::Mismatch(format!(
                 "{}/{} cannot use the table given with --data: {reason}; nothing was run, and other \
                  experiments can be named as PAPER/EXPERIMENT",

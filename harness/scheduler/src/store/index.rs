@@ -79,14 +79,22 @@ impl Index {
 
     /// Estimates the duration of a cell of this class, or `None` if no similar cell is stored.
     pub(crate) fn estimate(&self, work: WorkClass) -> Option<Duration> {
-        let times = self.times.get_or_init(|| {
+        self.times().estimate(work)
+    }
+
+    /// Returns whether a cell has been timed that differs at most in its replicate and its last step.
+    pub(crate) fn has_timed(&self, work: WorkClass) -> bool {
+        self.times().families.contains_key(&work.family)
+    }
+
+    fn times(&self) -> &Times {
+        self.times.get_or_init(|| {
             let mut times = Times::default();
             for (work, nanoseconds) in &self.durations {
                 times.add(*work, *nanoseconds);
             }
             times
-        });
-        times.estimate(work)
+        })
     }
 }
 

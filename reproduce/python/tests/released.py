@@ -8,6 +8,7 @@ import re
 import shlex
 import shutil
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -77,6 +78,27 @@ def export_without_a_run(name, store):
     succeed(f"export {name} tables --format csv --store {store}")
     assert {file: file.read_bytes() for file in segments.iterdir()} == before
     return rows("tables/cells.csv")
+
+
+def check(code=0):
+    """Returns the warnings and problems of a check without the cache, as in a clone."""
+    checked = json.loads(succeed("check --json --store ../../empty", code))
+    return "\n".join(checked["warnings"] + checked["problems"])
+
+
+@contextmanager
+def edited(name, old, new):
+    before = Path(name).read_bytes()
+    assert old.encode() in before
+    Path(name).write_bytes(before.replace(old.encode(), new.encode()))
+    yield
+    Path(name).write_bytes(before)
+
+
+def first_value(cells, method, metric, step=None):
+    cell = next(cell["cell"] for cell in cells if cell["axis.method"] == method)
+    values = [row for row in rows("tables/values.csv") if row["cell"] == cell and row["metric"] == metric]
+    return next(float(row["value"]) for row in values if step in (None, row["step"]))
 
 
 def assert_report_is_kept(command, root, slug):

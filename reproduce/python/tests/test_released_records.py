@@ -1,38 +1,15 @@
 """The records of inputs of someone who had installed revision c86afccf."""
 
-import json
 import subprocess
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from released import PROGRAM, enter_copy, export_without_a_run, load, rows, succeed
+from released import PROGRAM, check, edited, enter_copy, export_without_a_run, first_value, load, rows, succeed
 
 
 @pytest.fixture(autouse=True)
 def disk(empty_folder, tmp_path, monkeypatch):
     enter_copy("c86afccf", tmp_path, monkeypatch)
-
-
-def check(code=0):
-    """Returns the warnings and problems of a check without the cache, as in a clone."""
-    checked = json.loads(succeed("check --json --store ../../empty", code))
-    return "\n".join(checked["warnings"] + checked["problems"])
-
-
-@contextmanager
-def edited(name, old, new):
-    before = Path(name).read_bytes()
-    assert old.encode() in before
-    Path(name).write_bytes(before.replace(old.encode(), new.encode()))
-    yield
-    Path(name).write_bytes(before)
-
-
-def first_value(cells, method, metric, step=None):
-    cell = next(cell["cell"] for cell in cells if cell["axis.method"] == method)
-    values = [row for row in rows("tables/values.csv") if row["cell"] == cell and row["metric"] == metric]
-    return next(float(row["value"]) for row in values if step in (None, row["step"]))
 
 
 def test_the_optional_keys_keep_their_digests(monkeypatch):

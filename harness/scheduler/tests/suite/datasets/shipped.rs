@@ -57,6 +57,10 @@ fn shipped_numbers_are_the_same_to_the_last_bit() {
             "30aa855cd90427ff3c4996b3f40109597c57049f8a038cc52db1efeac8ad2e26",
         ),
         (
+            "fashion-8x8",
+            "c31c3266923e7a97be119b207fb7cfe30d021b7d05b1f873030ea842fd20576d",
+        ),
+        (
             "flower",
             "7e9af69358667d5ad07e357ad5b3d663babb79c733ef1fb918e0f174dc092fcf",
         ),

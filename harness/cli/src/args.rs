@@ -508,6 +508,14 @@ pub(crate) struct StabilityArguments {
     #[arg(long, conflicts_with_all = ["seeds", "size"])]
     pub(crate) confirm: bool,
 
+    /// Run the committed [[held-out]] problems that have no current result, once and at full size
+    #[arg(long, conflicts_with_all = ["seeds", "size", "confirm"])]
+    pub(crate) held_out: bool,
+
+    /// Run only this held-out problem, even if it has a result; its first result still counts (repeatable)
+    #[arg(long, value_name = "NAME", requires = "held_out")]
+    pub(crate) rerun: Vec<String>,
+
     /// Number of parallel jobs [default: one per core]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) jobs: Option<u32>,

@@ -109,6 +109,11 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     let counts = counts.unwrap_or_else(|| conclusion.main.to_string());
     rows.push(("Does it hold?", format!("{answer}. {counts}.")));
     rows.push(("", conclusion.scope));
+    rows.extend(
+        results
+            .held_out()
+            .map(|summary| ("", summary.sentences(str::to_owned))),
+    );
     rows.extend(doubts(&results.statements()));
 
     let rows = rows.iter().filter(|(_, text)| !text.is_empty());

@@ -64,6 +64,8 @@ pub use harness_engine::{BuildFacts, Finished, PaperFacts, Progress};
 pub use harness_report::{ExportFormat, Format};
 pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;
+#[doc(hidden)]
+pub use maintenance::held_out::HeldOutOutcome;
 pub use maintenance::overview::FRONT_PAGE;
 pub use maintenance::performance;
 pub use maintenance::stability::{FragileClaim, StabilityRequest};

@@ -1,6 +1,7 @@
 //! The library used without the command line.
 
 mod cleaning;
+mod held_out;
 mod native;
 mod quadratic;
 mod scaffold;

@@ -246,7 +246,7 @@ fn folder_of(path: &Path) -> &Path {
 }
 
 /// Like [`write_atomically`], for a caller that holds the lock.
-fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
+pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportError> {
     if fs::read(path).is_ok_and(|present| present == bytes) {
         return Ok(false);
     }

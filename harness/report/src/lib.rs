@@ -14,6 +14,8 @@ mod differences;
 mod export;
 mod figure;
 mod files;
+#[doc(hidden)]
+pub mod held_out;
 mod index;
 mod json;
 mod number;

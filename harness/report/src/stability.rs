@@ -267,7 +267,7 @@ fn is_same_part(a: &Measurement, b: &Measurement) -> bool {
 }
 
 /// Encodes the replicates of one part as a field of the column `values`.
-fn encode_replicates(rows: &[&Measurement]) -> String {
+pub(crate) fn encode_replicates(rows: &[&Measurement]) -> String {
     let words: Vec<String> = (0..)
         .zip(rows)
         .map(|(position, row)| {

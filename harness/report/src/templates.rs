@@ -36,6 +36,7 @@ const TEMPLATES: &[(&str, &str)] = &[
         "paper.md",
         concat!(
             include_str!("../templates/paper-parts.md.j2"),
+            include_str!("../templates/held-out.md.j2"),
             include_str!("../templates/paper.md.j2")
         ),
     ),

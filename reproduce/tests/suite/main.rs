@@ -19,6 +19,7 @@ mod failed_runs;
 mod faults;
 mod formats;
 mod git;
+mod held_out;
 mod imports;
 mod including;
 mod installed;

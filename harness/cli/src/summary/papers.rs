@@ -97,7 +97,23 @@ pub(super) fn table_of_answers(
         let answer = short_answer(project, paper, conclusion);
         table.push(vec![paper.paper.slug.to_owned(), answer]);
     }
+    add_held_out(&mut table, &conclusions);
     Some(format!("\n{}", output::columns(&table)))
+}
+
+/// Adds a column with each paper's counts of held-out problems, if any has the key.
+fn add_held_out(table: &mut [Vec<String>], conclusions: &[(&PaperRun, Conclusion)]) {
+    let counts = conclusions.iter().map(|(paper, _)| {
+        let summary = paper.results().typed(&paper.model()).held_out();
+        summary.map(|summary| summary.counts())
+    });
+    let counts: Vec<Option<String>> = counts.collect();
+    if counts.iter().any(Option::is_some) {
+        let heading = Some("Held-out problems".to_owned());
+        for (row, text) in table.iter_mut().zip([heading].into_iter().chain(counts)) {
+            row.push(text.unwrap_or_default());
+        }
+    }
 }
 
 /// Pairs the papers with their conclusions. On a user's data, a paper without claims is left out.
@@ -169,6 +185,7 @@ fn table_of_papers(
             row.remove(ANSWER_COLUMN);
         }
     }
+    add_held_out(&mut table, conclusions);
     output::columns(&table)
 }
 

@@ -6,7 +6,7 @@ use super::claim::{self, ClaimDraft};
 use super::experiment::{self, ExperimentDraft, Shared};
 use super::keys::{CLAIM, COVERAGE, DEVIATION, EXPERIMENT, FILE, PAPER};
 use super::reader::{Node, Table, forbid};
-use super::{annotations, answers, details, own_data, race, statement, study, worker};
+use super::{annotations, answers, details, held_out, own_data, race, statement, study, worker};
 use crate::diagnostics::Problem;
 use crate::model::{
     Annotations, Covered, Deviation, Imported, Manifest, Model, PaperInfo, RESERVED, Rules,
@@ -114,6 +114,12 @@ pub(super) fn draft<'a>(
     }
 
     draft.annotations.statements = statement::statements(&file);
+    let declared = held_out::Declared {
+        manifest: &draft.manifest,
+        experiments: &draft.experiments,
+        claims: &draft.claims,
+    };
+    draft.annotations.held_out = held_out::read(&file, &declared);
     draft.annotations.published = annotations::published(&file);
     for table in file.tables("coverage", &COVERAGE) {
         draft.coverage.push(covered(&table));

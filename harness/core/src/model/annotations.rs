@@ -54,6 +54,10 @@ pub struct Annotations {
     #[doc(hidden)]
     #[serde(default)]
     pub second_numbers: (BTreeMap<String, String>, Vec<String>),
+    /// The held-out problems, to which the project adds their results; `None` if the manifest lacks the key.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub held_out: Option<super::HeldOut>,
     /// The recorded full-size results of claims that run only on request: id, statement, verdict and numbers.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -311,6 +315,7 @@ impl Manifest {
         self.paper.answers = None;
         annotations.published.clear();
         annotations.statements.clear();
+        annotations.held_out = None;
         annotations.explanation.figures.clear();
         annotations.explanation.limits.clear();
         for scope in &mut annotations.scopes {

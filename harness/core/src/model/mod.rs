@@ -7,6 +7,7 @@ mod arithmetic;
 mod claim;
 mod experiment;
 mod figure;
+mod held_out;
 mod on_request;
 mod own_data;
 mod race;
@@ -31,6 +32,11 @@ pub use arithmetic::NativeArithmetic;
 pub use claim::*;
 pub use experiment::*;
 pub use figure::*;
+#[doc(hidden)]
+pub use held_out::{
+    HeldOut, HeldOutChange, HeldOutDigests, HeldOutProblem, HeldOutRun, HeldOutTest, NewValues,
+    TestName,
+};
 pub use own_data::{Contender, OwnData, Phrase};
 pub use race::{Economy, Race};
 pub use selection::*;

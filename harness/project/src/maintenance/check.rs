@@ -7,7 +7,7 @@ use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
 
 use crate::maintenance::stability::{self, TableState};
-use crate::maintenance::{confirm, recorded, requirements};
+use crate::maintenance::{confirm, held_out, recorded, requirements};
 use crate::privacy::partial;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
@@ -178,6 +178,9 @@ impl Checked {
         }
         if are_readable {
             self.check_other_seeds(project, paper)?;
+            let messages = held_out::check::check(project, paper)?;
+            self.problems.extend(messages.problems);
+            self.warnings.extend(messages.warnings);
         }
         Ok(())
     }

@@ -3,19 +3,18 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
+use harness_core::Size;
 use harness_core::claims::{self, Measurement};
 use harness_core::manifest::{Manifest, Model};
-use harness_core::{RunTable, Size};
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
 
 use super::stability::digest::{cells, digest, without_controls};
+use super::stability::execution::run_cells;
 use super::stability::operation::render_again;
-use super::stability::{FragileClaim, STORE, StabilityRequest, missing_result};
+use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::execution::{execute, missing_data, threads};
 use crate::project::confirmation::{FOLDER, frozen_digest, table_path};
-use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::measurements;
@@ -89,7 +88,10 @@ fn confirm(
         cells: cells(&manifest, SIZE),
         root_seed,
     };
-    let runs = run_completely(project, work, threads(jobs))?;
+    let runs = run_cells(project, work, project.datasets(), jobs)?;
+    if let Some(problem) = runs.runs().iter().find_map(missing_result) {
+        bail!("{slug} is not confirmed, because {problem}");
+    }
     let measured = claims::measure(&manifest, paper.paper.checks, SIZE, &runs);
     let first_findings = claims::judge_at(&manifest, SIZE, &committed);
     let second_findings = claims::judge_at(&manifest, SIZE, &measured);
@@ -112,30 +114,6 @@ fn confirm(
             verdicts: second.verdict.name().to_owned(),
         });
     Ok(fragile.collect())
-}
-
-/// Runs cells with the store of other seeds. Fails unless each has a result.
-fn run_completely(project: &Project, work: Work<'_>, jobs: usize) -> Result<RunTable> {
-    let slug = work.paper.slug;
-    let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
-    for warning in engine.recheck_workers([work.clone()])? {
-        project.warn(&warning);
-    }
-
-    let plan = engine.plan([work])?;
-    missing_data::warn(project, &engine, &plan);
-    let notes = [format!(
-        "{slug}: {} of {} cells to run",
-        plan.misses().count(),
-        plan.jobs().len()
-    )];
-    let mut executed = execute(project, &engine, &plan, jobs, Purpose::Stability, &notes)?;
-
-    let runs = executed.execution.tables.remove(slug).unwrap_or_default();
-    if let Some(problem) = runs.runs().iter().find_map(missing_result) {
-        bail!("{slug} is not confirmed, because {problem}");
-    }
-    Ok(runs)
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.

@@ -4,6 +4,7 @@
 pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod confirm;
+pub(crate) mod held_out;
 pub(crate) mod on_request;
 pub(crate) mod overview;
 pub(crate) mod pages;

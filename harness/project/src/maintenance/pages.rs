@@ -17,9 +17,12 @@ pub(crate) fn update_other_pages(
     size: Size,
     papers: &[PaperRun],
 ) -> Result<bool> {
-    // The report of the other size links to a report that is new, and a quick one quotes the full size's statements.
-    let is_quoted =
-        |paper: &PaperRun| size == Size::Paper && !paper.conclusion().statements.is_empty();
+    // The report of the other size links to a report that is new, and a quick one quotes the full size's statements
+    // and held-out results.
+    let is_quoted = |paper: &PaperRun| {
+        let has_held_out = paper.model().annotations().held_out.is_some();
+        size == Size::Paper && (has_held_out || !paper.conclusion().statements.is_empty())
+    };
     for paper in papers
         .iter()
         .filter(|paper| paper.committed.is_empty() || is_quoted(paper))

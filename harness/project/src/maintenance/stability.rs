@@ -1,6 +1,7 @@
 //! Evaluates every claim again under other root seeds.
 
 pub(super) mod digest;
+pub(super) mod execution;
 pub(super) mod operation;
 
 use std::path::PathBuf;

@@ -65,7 +65,7 @@ impl DataArgument {
     }
 
     /// Parses an argument that names its dataset.
-    pub(super) fn parse(argument: &str) -> Result<Self> {
+    pub(crate) fn parse(argument: &str) -> Result<Self> {
         let (name, file) = argument.split_once('=').unwrap_or_default();
         Self::parse_file(name, file, argument)
     }

@@ -140,7 +140,7 @@ pub(crate) fn prepare_datasets(
 }
 
 /// Makes `entry` a link to a dataset of the project.
-fn link(target: &Path, entry: &Path) -> io::Result<()> {
+pub(crate) fn link(target: &Path, entry: &Path) -> io::Result<()> {
     // The project may have been moved since, with its store.
     if fs::read_link(entry).is_ok_and(|existing| existing != target) {
         fs::remove_file(entry)?;

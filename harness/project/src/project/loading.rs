@@ -10,7 +10,7 @@ use harness_engine::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;
-use super::{LoadedPaper, ParsedPaper, Project, confirmation, on_request};
+use super::{LoadedPaper, ParsedPaper, Project, confirmation, held_out, on_request};
 use crate::error::{UsageError, unknown, usage_error};
 
 impl Project {
@@ -89,7 +89,8 @@ impl Project {
         Ok(parsed)
     }
 
-    /// Adds what the pages show from outside the manifest: the example, a race's optional datasets and the confirmation.
+    /// Adds what the pages show from outside the manifest: the example, a race's optional datasets, the held-out
+    /// results and the confirmation.
     fn attach_other_files(&self, mut model: Model<'static>) -> Model<'static> {
         let example = self
             .manifest_file(&model.paper.slug)
@@ -101,6 +102,7 @@ impl Project {
             race.optional_datasets = self.optional_datasets(&model);
             model = model.annotate(|annotations| annotations.race = Some(race));
         }
+        model = held_out::attach(&self.root, &self.datasets(), model);
         confirmation::attach(&self.root, model)
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod edits;
 mod engine;
 pub(crate) mod featured;
 pub(crate) mod git;
+pub(crate) mod held_out;
 pub mod layout;
 mod loading;
 pub(crate) mod manifest_text;

@@ -28,7 +28,7 @@ pub(super) fn is_edited_since(path: &Path, start: Instant) -> bool {
 }
 
 /// Returns the digest that a record stores; `None` if the contents are not available.
-pub(super) fn digest(path: &Path) -> Option<String> {
+pub(crate) fn digest(path: &Path) -> Option<String> {
     let metadata = path.metadata().ok()?;
     if metadata.is_dir() {
         return Some(FOLDER_DIGEST.to_owned());

@@ -20,7 +20,7 @@ pub(crate) mod change;
 pub(crate) mod compare;
 pub(crate) mod current;
 pub(crate) mod definition;
-mod file_state;
+pub(crate) mod file_state;
 mod files;
 pub(crate) mod leaks;
 pub(crate) mod local;

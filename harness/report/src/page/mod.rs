@@ -6,6 +6,7 @@ mod example;
 mod experiment;
 mod exponents;
 mod failures;
+mod held_out;
 mod numbers;
 mod paper;
 mod plots;

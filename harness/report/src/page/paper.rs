@@ -8,6 +8,7 @@ use minijinja::{Value, context};
 
 use super::example::{example, unlink_manual};
 use super::experiment::outcomes;
+use super::held_out::held_out_view;
 use super::statements::{StatementRow, is_matched};
 use super::text::{self, symbol};
 use super::words::{describe_range, fill_in_intervals, fill_in_numbers};
@@ -104,6 +105,7 @@ fn conclusion_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> V
         reclassified => claim_links(results, &conclusion.reclassified, Sign::Hidden),
         counts => (main.total() > 0).then(|| main.to_string()),
         other_seeds,
+        held_out => results.held_out().map(|summary| held_out_view(results.manifest, &summary)),
     }
 }
 
@@ -351,6 +353,12 @@ pub(crate) fn answer(results: &TypedResults<'_>) -> String {
         }
         (None, None) => {}
     }
+
+    parts.extend(
+        results
+            .held_out()
+            .map(|summary| summary.sentences(str::to_owned)),
+    );
 
     let words: Vec<&str> = parts
         .iter()

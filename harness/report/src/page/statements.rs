@@ -205,17 +205,30 @@ impl TypedResults<'_> {
         sentences
     }
 
-    /// Returns the front page's account of the confirmation, after the number of main claims that were revised.
+    /// Returns the front page's account of the revised main claims, the confirmation and the held-out problems.
     pub(super) fn confirmation_summary(&self) -> Option<String> {
         let conclusion = self.conclusion();
         let confirmation = conclusion.confirmation()?;
-        let claims = match (conclusion.main.revised.len(), conclusion.main.total()) {
-            (0, _) => return Some(confirmation),
-            (_, 1) => "the main claim".to_owned(),
-            (revised, total) => format!("{revised} of {total} main claims"),
+        let revised = match (conclusion.main.revised.len(), conclusion.main.total()) {
+            (0, _) => None,
+            (_, 1) => Some("the main claim".to_owned()),
+            (revised, total) => Some(format!("{revised} of {total} main claims")),
         };
+        let revised = revised.map(|claims| format!("We revised {claims} after first results"));
+
+        let Some(held) = self.held_out().and_then(|summary| summary.held()) else {
+            return Some(match revised {
+                Some(revised) => format!("{revised}. {confirmation}"),
+                None => confirmation,
+            });
+        };
+        let mut sentence = confirmation.trim_end_matches('.').to_owned();
+        if let Some(revised) = revised {
+            sentence[..1].make_ascii_lowercase();
+            sentence = format!("{revised}; {sentence}");
+        }
         Some(format!(
-            "We revised {claims} after first results. {confirmation}"
+            "{sentence}, and our tests held on {held} [problems that did not shape them](evidence.md#held-out-problems)."
         ))
     }
 

@@ -7,6 +7,7 @@ use super::common::{AXIS, BASIS, METRIC_TEXT};
 use super::experiment::{DEFAULTS, EXPERIMENT};
 use super::form::Kind::{Line, List, Map, Name, OneOrMore, Table, Text, Integer};
 use super::form::{Form, optional, required};
+use super::held_out::HELD_OUT;
 use super::own_data::OWN_DATA;
 use super::race::RACE;
 use super::study::STUDY;
@@ -50,6 +51,8 @@ pub(in crate::manifest) static FILE: Form = Form {
         optional("details", Map(&Table(&DETAILS)), "Further keys of claims, by claim id.", "{ C1 = { tolerance = \"…\" } }"),
         optional("revised", Map(&OneOrMore(&Table(&REVISION))), "Revisions by claim id, as `[[revised.C1]]`. They follow \
              those in the claim itself.", "{ C1 = { change = \"…\" } }"),
+        optional("held-out", List(&Table(&HELD_OUT)), "Problems that did not shape the claims. With `[]`, the page says that \
+             there are none.", "[{ name = \"Wine\" }]"),
         optional("published", List(&Table(&PUBLISHED)), "Numbers from the paper, beside ours.",
             "[{ what = \"Accuracy\", value = \"97.8 %\" }]"),
         optional("deviation", List(&Table(&DEVIATION)), "Differences from the paper.",

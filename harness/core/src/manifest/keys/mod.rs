@@ -21,6 +21,8 @@ mod experiment;
 #[rustfmt::skip]
 mod file;
 #[rustfmt::skip]
+mod held_out;
+#[rustfmt::skip]
 mod own_data;
 #[rustfmt::skip]
 mod race;
@@ -40,6 +42,7 @@ pub(super) use self::file::{FILE, PAPER};
 pub(super) use self::form::{Form, Key, Requirement};
 #[cfg(test)]
 pub(super) use self::guide::NOTATION;
+pub(super) use self::held_out::HELD_OUT;
 pub(super) use self::own_data::{CONTENDER, OWN_DATA};
 pub(super) use self::race::{ECONOMY, RACE};
 pub use self::schema::schema;

@@ -127,6 +127,16 @@ ours = "{C1.loss}"
 note = "Rounded."
 within = [0.8, 1.2]
 
+[[held-out]]
+name = "Wine"
+tests = ["C1", "C2.slope"]
+guards = "C2.loss"
+set = { step = [1, 2], "rates.size" = 3 }
+data = { iris = "wine.csv,positive=0" }
+replicates = 10
+because = "It is convex."
+analysis = "It diverged."
+
 [[statement]]
 says = "It converges."
 central = true

@@ -49,6 +49,13 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         check_claim(draft, grids, claim);
     }
 
+    let problems = draft.node.get("held-out").map(Node::items);
+    let names = problems.into_iter().flatten().filter_map(|problem| {
+        let name = problem.get("name")?;
+        Some((name.value.as_str()?, name))
+    });
+    unique("held-out problem", names);
+
     coverage::check(draft);
     statements::check(draft);
     answers::check(draft, grids);

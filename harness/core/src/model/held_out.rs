@@ -1,0 +1,175 @@
+//! Held-out problems: their declarations, and the results that the project adds.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::value::Value;
+use crate::verdict::Verdict;
+
+/// A paper's `[[held-out]]` tables, with their recorded runs.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldOut {
+    /// In the order of the file.
+    pub problems: Vec<HeldOutProblem>,
+    /// Oldest first. A problem may have several, and need no longer be declared.
+    pub runs: Vec<HeldOutRun>,
+}
+
+/// One `[[held-out]]`.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldOutProblem {
+    /// Unique in the paper.
+    pub name: String,
+    /// The tests that decide it.
+    pub tests: BTreeSet<TestName>,
+    /// The tests that must be met for it to count as tested.
+    pub guards: BTreeSet<TestName>,
+    /// The new values of axes.
+    pub set: Vec<NewValues>,
+    /// What replaces each dataset: the name of another one, or a file with the options of `--data`.
+    pub data: BTreeMap<String, String>,
+    /// The replicates of all tested experiments; `None` for their own.
+    pub replicates: Option<u32>,
+    /// Why it is within the statement's assumptions; may be empty.
+    pub because: String,
+    /// Why it failed or has not run; may be empty.
+    pub analysis: String,
+}
+
+impl HeldOutProblem {
+    /// Returns whether a test is one of its tests or guards.
+    pub fn reads(&self, claim: &str, test: &str) -> bool {
+        let mut names = self.tests.iter().chain(&self.guards);
+        names.any(|name| name.is(claim, test))
+    }
+
+    /// Returns the new values of an experiment's axes. An entry that names the experiment overrides one that does not.
+    pub fn values_in(&self, experiment: &super::ExperimentSpec) -> BTreeMap<&str, Vec<Value>> {
+        let axes = experiment.axis_names();
+        let general = self.set.iter().filter(|new| new.experiment.is_none());
+        let general = general.filter(|new| axes.contains(&new.axis.as_str()));
+        let is_own = |new: &&NewValues| new.experiment.as_ref() == Some(&experiment.name);
+        general
+            .chain(self.set.iter().filter(is_own))
+            .map(|new| {
+                let values = new.values.iter().map(|text| Value::parse(text));
+                (new.axis.as_str(), values.collect())
+            })
+            .collect()
+    }
+
+    /// Returns whether a value of `data` is the name of a dataset, rather than a path.
+    pub fn is_dataset(replacement: &str) -> bool {
+        !replacement.contains(['.', '/', ','])
+    }
+}
+
+/// One test of one claim.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct TestName {
+    /// The claim's id.
+    pub claim: String,
+    /// The test's name.
+    pub test: String,
+}
+
+impl TestName {
+    /// Returns whether this names a test.
+    pub fn is(&self, claim: &str, test: &str) -> bool {
+        self.claim == claim && self.test == test
+    }
+}
+
+/// One entry of `set`.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewValues {
+    /// The experiment to change; `None` for every tested one that has the axis.
+    pub experiment: Option<String>,
+    /// The axis.
+    pub axis: String,
+    /// The values in their canonical text.
+    pub values: Vec<String>,
+}
+
+impl NewValues {
+    /// Returns the entry's key, as in the manifest.
+    pub fn key(&self) -> String {
+        match &self.experiment {
+            Some(experiment) => format!("{experiment}.{}", self.axis),
+            None => self.axis.clone(),
+        }
+    }
+}
+
+/// One recorded run of a problem.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldOutRun {
+    /// The problem's name.
+    pub problem: String,
+    /// The commit at which it ran.
+    pub revision: String,
+    /// The result. It is untested if a guard was not met.
+    pub result: Verdict,
+    /// What the result depends on.
+    pub digests: HeldOutDigests,
+    /// What has changed since. The run is current if nothing has.
+    pub changed: BTreeSet<HeldOutChange>,
+    /// Its guards, then its tests.
+    pub tests: Vec<HeldOutTest>,
+}
+
+/// The digests of what a result depends on.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldOutDigests {
+    /// That of the declaration, the grids, the statistics and the criteria.
+    pub definition: String,
+    /// The datasets that the cells read, by the names in the paper's code.
+    pub datasets: Vec<String>,
+    /// That of those datasets, or of what replaces them.
+    pub data: String,
+    /// That of the same tests' measurements in the full-size report, which stand in for the code.
+    pub measurements: String,
+}
+
+/// A reason why a result is outdated.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum HeldOutChange {
+    /// The manifest no longer declares the problem.
+    Undeclared,
+    /// See [`HeldOutDigests::definition`].
+    Definition,
+    /// See [`HeldOutDigests::data`].
+    Data,
+    /// The full-size report has other measurements, or has not been compared.
+    Measurements,
+}
+
+/// The result of one test in a run: that of its worst group.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldOutTest {
+    /// The test.
+    pub name: TestName,
+    /// Whether it is a guard.
+    pub is_guard: bool,
+    /// Whether the group was `met`, `missed` or `undecided`.
+    pub state: String,
+    /// The encoded axis values of the group.
+    pub group: String,
+    /// The number of groups in that state, and the number of all.
+    pub groups: [usize; 2],
+    /// The estimate with its interval.
+    pub measured: String,
+    /// The criterion.
+    pub criterion: String,
+    /// Why some replicates have no number, or the group is undecided; may be empty.
+    pub reason: String,
+}

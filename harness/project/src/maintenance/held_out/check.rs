@@ -1,0 +1,111 @@
+//! Checks that a paper's held-out problems can run, and that their results are current.
+
+use std::path::Path;
+
+use anyhow::Result;
+use harness_core::manifest::{HeldOutChange, split_files};
+use harness_report::held_out::{Entry, read_runs};
+
+use super::{SIZE, manifests, problems, summary};
+use crate::error::error_text;
+use crate::own_data::DataArgument;
+use crate::project::held_out::{FOLDER, replacing_file, table_path};
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::measurements;
+
+/// The messages of a check.
+#[derive(Default)]
+pub(in crate::maintenance) struct Messages {
+    pub(in crate::maintenance) problems: Vec<String>,
+    pub(in crate::maintenance) warnings: Vec<String>,
+}
+
+/// Checks the declarations and the table of a paper whose reports are readable.
+pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> Result<Messages> {
+    let slug = paper.slug();
+    let mut messages = Messages::default();
+    if let Err(error) = read_runs(&table_path(&project.root, slug)) {
+        let remedy = format!("restore it with `git checkout {FOLDER}/{slug}.csv`");
+        messages.problems.push(format!("{error}; {remedy}"));
+    }
+    let Some(held_out) = &paper.model.annotations().held_out else {
+        return Ok(messages);
+    };
+
+    if !problems(paper).is_empty() {
+        messages.problems.extend(manifests(project, paper).err());
+    }
+    for problem in problems(paper) {
+        let place = place(project, paper, &problem.name);
+        let has_run = held_out.runs.iter().any(|run| run.problem == problem.name);
+        for (name, replacement) in &problem.data {
+            let Some(path) = replacing_file(&project.root, replacement) else {
+                continue;
+            };
+            let missing = format!("{place}: {} does not exist", path.display());
+            match DataArgument::parse(&format!("{name}={replacement}")) {
+                Err(error) => messages
+                    .problems
+                    .push(format!("{place}: {}", error_text(&error))),
+                Ok(_) if path.exists() => {}
+                Ok(_) if has_run => messages.warnings.push(format!(
+                    "warning: {missing}, so it cannot be compared with the one that ran"
+                )),
+                Ok(_) => messages
+                    .problems
+                    .push(format!("{missing}; give the path from the project's root")),
+            }
+        }
+    }
+
+    if !held_out.runs.is_empty() {
+        let summary = summary(paper, &measurements(project, SIZE, slug)?);
+        for entry in summary.iter().flat_map(|summary| &summary.entries) {
+            messages.problems.extend(outdated(project, paper, entry));
+        }
+    }
+    Ok(messages)
+}
+
+/// Says why a problem's result is outdated, if it is.
+fn outdated(project: &Project, paper: &ParsedPaper, entry: &Entry) -> Option<String> {
+    let (slug, name) = (paper.slug(), &entry.name);
+    let cause = match entry.changes().next()? {
+        HeldOutChange::Undeclared => {
+            return Some(format!(
+                "{FOLDER}/{slug}.csv has a result of “{name}”, which {} does not declare; a result stays counted, \
+                 so restore its [[held-out]] table under that name",
+                project.manifest_name(slug)
+            ));
+        }
+        HeldOutChange::Definition => {
+            "its declaration, or a grid or criterion of its tests, has changed"
+        }
+        HeldOutChange::Data => "its data have changed",
+        HeldOutChange::Measurements => "its tests have other numbers in the full-size report",
+    };
+    Some(format!(
+        "{}: the result of “{name}” is outdated, because {cause}; undo that, or commit it and run \
+         `{} stability {slug} --held-out`",
+        place(project, paper, name),
+        project.call()
+    ))
+}
+
+/// Returns the file and line that declare a problem, or only the manifest if its name is spelt unusually.
+pub(super) fn place(project: &Project, paper: &ParsedPaper, name: &str) -> String {
+    let manifest = project.manifest_name(paper.slug());
+    let quoted = [format!("\"{name}\""), format!("'{name}'")];
+    for (file, text) in split_files(paper.paper.manifest) {
+        let lines = (1..).zip(text.lines());
+        let mut declarations = lines.skip_while(|(_, line)| !line.contains("[held-out]"));
+        let is_name = |line: &str| {
+            line.trim_start().starts_with("name") && quoted.iter().any(|text| line.contains(text))
+        };
+        if let Some((number, _)) = declarations.find(|(_, line)| is_name(line)) {
+            let path = Path::new(&manifest).with_file_name(file);
+            return format!("{}:{number}", path.display());
+        }
+    }
+    manifest
+}

@@ -1,0 +1,32 @@
+//! Runs the cells of a confirmation or of a held-out problem.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::RunTable;
+use harness_engine::Work;
+
+use super::STORE;
+use crate::execution::{execute, missing_data, threads};
+use crate::project::Project;
+use crate::project::observer::Purpose;
+
+/// Runs one paper's cells on these datasets. Their results go to a store of their own, which no report reads.
+pub(in crate::maintenance) fn run_cells(
+    project: &Project,
+    work: Work<'_>,
+    datasets: PathBuf,
+    jobs: Option<u32>,
+) -> Result<RunTable> {
+    let slug = work.paper.slug;
+    let mut engine = project.engine(project.root.join(STORE), datasets)?;
+    for warning in engine.recheck_workers([work.clone()])? {
+        project.warn(&warning);
+    }
+
+    let plan = engine.plan([work])?;
+    missing_data::warn(project, &engine, &plan);
+    // This may take hours, so it shows its progress as a run does.
+    let mut executed = execute(project, &engine, &plan, threads(jobs), Purpose::Run, &[])?;
+    Ok(executed.execution.tables.remove(slug).unwrap_or_default())
+}

@@ -1,0 +1,172 @@
+//! `stability --held-out` on a paper in Python. The library's tests cover each result and each wrong declaration.
+
+use std::fs;
+use std::process::Command;
+
+use crate::own_programs::Folder;
+use crate::world::json;
+
+const MANIFEST: &str = r#"schema = 2
+paper.title = "Rows"
+
+[worker]
+command = ["python3", "experiment.py"]
+sources = "*.py"
+
+[[experiment]]
+name = "rows"
+axes = { copies = 1 }
+datasets = "iris"
+replicates = 3
+scalars = { rows = "the rows of all copies" }
+
+[[claim]]
+id = "C1"
+kind = "headline"
+says = "There are many rows."
+experiment = "rows"
+estimand = "deterministic"
+all = [{ metric = "rows", at-least = 100 }]
+
+[[held-out]]
+name = "Two *copies*"
+tests = "C1"
+set = { copies = 2 }
+
+[[held-out]]
+name = "My table"
+tests = "C1"
+set = { copies = 3 }
+data = { iris = "mine.csv" }
+"#;
+
+/// Kills the program in the last cell, if a file outside its folder has the process id.
+const EXPERIMENT: &str = "import os
+import signal
+from pathlib import Path
+
+import worker
+
+
+def rows(cell, copies):
+    switch = Path('../kill')
+    if copies == 3 and cell.replicate == 2 and switch.exists():
+        os.kill(int(switch.read_text()), signal.SIGKILL)
+        os._exit(1)
+    lines = Path(cell.datasets['iris'], 'iris.csv').read_text().splitlines()
+    cell.once(rows=copies * (len(lines) - 1))
+
+
+worker.serve(rows)
+";
+
+fn shell(folder: &Folder, line: &str) {
+    let mut shell = Command::new("sh");
+    shell.current_dir(folder.path()).args(["-c", line]);
+    for role in ["AUTHOR", "COMMITTER"] {
+        shell.env(format!("GIT_{role}_NAME"), "test");
+        shell.env(format!("GIT_{role}_EMAIL"), "test@localhost");
+    }
+    let output = shell.output().expect("a shell starts");
+    assert!(output.status.success(), "{line}: {output:?}");
+}
+
+fn paper() -> Folder {
+    let folder = Folder::new();
+    folder.write("paper.toml", MANIFEST);
+    folder.write("experiment.py", EXPERIMENT);
+    let rows: Vec<String> = (0..10)
+        .map(|row| format!("{row}.5,{},{}", row % 3, row % 2))
+        .collect();
+    folder.write("mine.csv", &format!("x,y,class\n{}\n", rows.join("\n")));
+    folder.succeed(&["run", "--size", "full"]);
+    folder
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn committed_problems_run_and_every_answer_quotes_them() {
+    let folder = paper();
+    let (code, _, errors) = folder.run(&["stability", "--held-out"]);
+    assert_eq!(code, Some(2), "{errors}");
+    shell(&folder, errors.lines().last().expect("a remedy"));
+
+    let counts = "Held on 1 of 2 held-out problems. Failed: My table.";
+    let words = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    for arguments in [
+        &["stability", "--held-out"][..],
+        &["run"],
+        &["run", "--size", "full"],
+    ] {
+        let printed = words(folder.succeed(arguments));
+        assert!(printed.contains(counts), "{arguments:?}: {printed}");
+    }
+    let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
+    let page = page.expect("a page");
+    for text in [
+        counts,
+        "| Two \\*copies\\* | ✅&nbsp;held |",
+        "| 300",
+        "| 30",
+    ] {
+        assert!(page.contains(text), "{text}: {page}");
+    }
+    folder.succeed(&["check"]);
+    folder.succeed(&["report", "--check"]);
+
+    let printed = json(&folder.succeed(&["stability", "--held-out", "--json"]));
+    assert_eq!(printed["papers"][0]["problems"][1]["result"], "failed");
+    // The results say nothing about a variant.
+    assert!(!folder.succeed(&["run", "--seed", "7"]).contains("held-out"));
+
+    folder.write("paper.toml", &MANIFEST.replace("mine.csv", "wine"));
+    let (code, _, errors) = folder.run(&["stability", "--held-out"]);
+    assert!(
+        code == Some(2) && errors.contains("only a file can replace it"),
+        "{errors}"
+    );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_killed_run_keeps_its_results_and_resumes() {
+    let folder = paper();
+    shell(
+        &folder,
+        "git init && git add paper.toml && git commit -m problems",
+    );
+
+    // The shell writes its process id, which the program then takes over.
+    let command = folder.command(&[]);
+    let mut killed = Command::new("sh");
+    killed.current_dir(folder.path());
+    killed.envs(
+        command
+            .get_envs()
+            .filter_map(|(name, value)| Some((name, value?))),
+    );
+    killed.args([
+        "-c",
+        "echo $$ >../kill; exec \"$0\" stability --held-out --jobs 1",
+    ]);
+    let output = killed
+        .arg(command.get_program())
+        .output()
+        .expect("it starts");
+    assert_eq!(output.status.code(), None, "{output:?}");
+    fs::remove_file(folder.path().join("../kill")).expect("removed");
+
+    let table = || fs::read_to_string(folder.path().join("reports/stability/held-out/halving.csv"));
+    let before = table().expect("the first result");
+    assert_eq!(before.lines().count(), 2, "{before}");
+    let (code, _, errors) = folder.run(&["stability", "--held-out"]);
+    assert!(
+        code == Some(0) && errors.contains("“My table”: problem 1 of 1"),
+        "{errors}"
+    );
+    let after = table().expect("both results");
+    assert!(
+        after.starts_with(&before) && after.lines().count() == 3,
+        "{after}"
+    );
+}

@@ -8,6 +8,8 @@ mod compat;
 pub mod diagnostics;
 #[doc(hidden)]
 pub mod encoding;
+#[doc(hidden)]
+pub mod final_value;
 pub mod grid;
 pub mod manifest;
 pub mod model;

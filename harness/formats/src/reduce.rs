@@ -1,11 +1,13 @@
 //! Reduces an experiment's runs to the points of its figures and the rows of its tables.
 
 use std::collections::BTreeMap;
+use std::ops::Bound::{Excluded, Unbounded};
 
 use harness_core::axes::Axes;
+use harness_core::final_value::{self, Directions, has_diverged};
 use harness_core::grid;
 use harness_core::manifest::{
-    ExperimentSpec, Figure, FigureX, Manifest, Selection, TableSpec, TuningSpec,
+    ExperimentSpec, Figure, FigureX, Manifest, Model, Selection, TableSpec, TuningSpec,
 };
 use harness_core::run::{Curve, Outcome, Run, RunTable};
 use harness_core::size::Size;
@@ -22,6 +24,7 @@ pub struct ExperimentRuns<'a> {
     pub experiment: &'a ExperimentSpec,
     size: Size,
     band: Band,
+    directions: Directions,
     /// The runs that have metrics, by grid point.
     runs: BTreeMap<&'a Axes, Vec<&'a Run>>,
     tuner: Option<Tuner<'a>>,
@@ -33,6 +36,17 @@ impl<'a> ExperimentRuns<'a> {
     /// Selects the experiment's runs at one size.
     pub fn new(
         manifest: &Manifest,
+        experiment: &'a ExperimentSpec,
+        size: Size,
+        table: &'a RunTable,
+    ) -> Self {
+        Self::of_model(&Model::new(manifest), experiment, size, table)
+    }
+
+    /// See [`Self::new`].
+    #[doc(hidden)]
+    pub fn of_model(
+        manifest: &Model<'_>,
         experiment: &'a ExperimentSpec,
         size: Size,
         table: &'a RunTable,
@@ -56,6 +70,7 @@ impl<'a> ExperimentRuns<'a> {
             experiment,
             size,
             band: Band::for_replicates(replicates),
+            directions: Directions::new(manifest, &experiment.name),
             runs,
             tuner: Tuner::new(manifest, experiment, size),
             table,
@@ -79,6 +94,42 @@ impl<'a> ExperimentRuns<'a> {
     /// Returns the runs at one grid point that have metrics.
     fn runs(&self, point: &Axes) -> impl Iterator<Item = &'a Run> + '_ {
         self.runs.get(point).into_iter().flatten().copied()
+    }
+
+    /// Returns the final values of a metric at one grid point.
+    fn final_values(&self, point: &Axes, metric: &str, kind: FigureKind) -> Vec<f64> {
+        let better = self.directions.at(point, metric);
+        let values = self.runs(point).filter_map(|run| match kind {
+            FigureKind::Measured => final_value::ranked(run, metric, better),
+            FigureKind::Overlay => final_value::recorded(run, metric),
+        });
+        values.collect()
+    }
+
+    /// Returns the values by which runs are ranked at each step. A diverged run is the worst at the steps that it did
+    /// not reach.
+    fn ranked_by_step(&self, runs: &[&Run], metric: &str) -> BTreeMap<u64, Vec<f64>> {
+        let mut values: BTreeMap<u64, Vec<f64>> = BTreeMap::new();
+        let mut ends = Vec::new();
+        for run in runs {
+            let better = self.directions.at(&run.cell.axes, metric);
+            let curve = run.records.curves.get(metric);
+            for (step, value) in curve.into_iter().flat_map(Curve::points) {
+                let value = better.rank(run, value);
+                values.entry(step).or_default().push(value);
+            }
+            if has_diverged(run) {
+                let last = curve.and_then(|curve| curve.steps.last());
+                ends.push((last.map_or(Unbounded, Excluded), better.worst()));
+            }
+        }
+
+        for (after, worst) in ends {
+            for (_, values) in values.range_mut::<u64, _>((after, Unbounded::<&u64>)) {
+                values.push(worst);
+            }
+        }
+        values
     }
 
     /// Groups the grid points that a figure selects by panel and series.
@@ -137,10 +188,10 @@ impl<'a> ExperimentRuns<'a> {
         kind: FigureKind,
     ) -> Vec<(f64, Summary)> {
         let runs: Vec<&Run> = points.iter().flat_map(|point| self.runs(point)).collect();
-        let mut values = values_by_step(&runs, metric);
-        if kind == FigureKind::Measured {
-            fill_diverged(&runs, metric, &mut values);
-        }
+        let values = match kind {
+            FigureKind::Measured => self.ranked_by_step(&runs, metric),
+            FigureKind::Overlay => values_by_step(&runs, metric),
+        };
 
         let x_values = x.map(|x| values_by_step(&runs, x));
         values
@@ -168,9 +219,7 @@ impl<'a> ExperimentRuns<'a> {
         let mut values: BTreeMap<&Value, Vec<f64>> = BTreeMap::new();
         for point in points {
             if let Some(axis_value) = point.get(axis) {
-                let last = self
-                    .runs(point)
-                    .filter_map(|run| last_value(run, metric, kind));
+                let last = self.final_values(point, metric, kind);
                 values.entry(axis_value).or_default().extend(last);
             }
         }
@@ -201,10 +250,7 @@ impl<'a> ExperimentRuns<'a> {
         let mut rows = Vec::new();
         for point in points {
             for metric in metrics {
-                let values = self
-                    .runs(&point)
-                    .filter_map(|run| last_value(run, metric, FigureKind::Measured))
-                    .collect();
+                let values = self.final_values(&point, metric, FigureKind::Measured);
                 if let Some(y) = Summary::of(values, Band::Range) {
                     rows.push(TableRow {
                         axes: point.clone(),
@@ -230,32 +276,4 @@ fn values_by_step(runs: &[&Run], metric: &str) -> BTreeMap<u64, Vec<f64>> {
         values.entry(step).or_default().push(value);
     }
     values
-}
-
-/// Fills in +∞ for each diverged run at the steps that it did not reach.
-fn fill_diverged(runs: &[&Run], metric: &str, values: &mut BTreeMap<u64, Vec<f64>>) {
-    for run in runs {
-        if !matches!(run.outcome, Outcome::Diverged { .. }) {
-            continue;
-        }
-        let curve = run.records.curves.get(metric);
-        let last = curve.and_then(|curve| curve.steps.last());
-        for (step, values) in &mut *values {
-            if last.is_none_or(|last| step > last) {
-                values.push(f64::INFINITY);
-            }
-        }
-    }
-}
-
-/// A scalar, or the last value of a curve. The measured curve of a diverged run ends at +∞.
-fn last_value(run: &Run, metric: &str, kind: FigureKind) -> Option<f64> {
-    if let Some(value) = run.records.scalars.get(metric) {
-        return Some(*value);
-    }
-    let diverged = matches!(run.outcome, Outcome::Diverged { .. });
-    if diverged && kind == FigureKind::Measured {
-        return Some(f64::INFINITY);
-    }
-    run.records.curves.get(metric)?.values.last().copied()
 }

@@ -99,8 +99,8 @@ fn quantile(sorted: &[f64], q: f64) -> f64 {
     let low = sorted[below];
     let high = sorted[(below + 1).min(sorted.len() - 1)];
 
-    // Handle equal neighbours and exact ranks first, to avoid ∞ − ∞.
-    if fraction <= 0.0 || low.total_cmp(&high).is_eq() {
+    // Handle equal neighbours, exact ranks and −∞ first, to avoid ∞ − ∞.
+    if fraction <= 0.0 || low.total_cmp(&high).is_eq() || low == f64::NEG_INFINITY {
         low
     } else {
         low + fraction * (high - low)
@@ -377,6 +377,10 @@ mod tests {
         assert_eq!(
             summary(&[infinity; 4], Band::Range),
             (infinity, infinity, infinity)
+        );
+        assert_eq!(
+            summary(&[-infinity, 1.0], Band::Range),
+            (-infinity, -infinity, 1.0)
         );
         let (low, median, high) = summary(&[-f64::NAN, 1.0, 2.0], Band::Range);
         assert_eq!((low, median), (1.0, 2.0));

@@ -14,8 +14,8 @@ use crate::results::{Report, file_stem};
 /// Reduces the runs of a paper to what its report shows. Pure; the order of runs and measurements
 /// does not matter.
 ///
-/// Figures and tables read the manifest's grid, without the cells that only controls read. A run counts as
-/// +∞ after it diverges; skipped and failed runs have no numbers.
+/// Figures and tables read the manifest's grid, without the cells that only controls read. A run has the
+/// worst value after it diverges; skipped and failed runs have no numbers.
 pub fn collect(
     manifest: &Manifest,
     size: Size,
@@ -46,7 +46,7 @@ pub(crate) fn reduce(
     let sources: Vec<ExperimentRuns<'_>> = manifest
         .experiments
         .iter()
-        .map(|experiment| ExperimentRuns::new(manifest, experiment, size, table))
+        .map(|experiment| ExperimentRuns::of_model(manifest, experiment, size, table))
         .collect();
     for source in &sources {
         let experiment = source.experiment;

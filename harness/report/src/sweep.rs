@@ -7,12 +7,12 @@ mod table;
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, FigureX, Manifest};
-use harness_core::run::{Outcome, Run, RunTable};
+use harness_core::run::{Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{median_interval, median_is_bounded};
 use harness_core::tuning::{Tuner, is_pilot};
+use harness_core::{final_value, grid};
 use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
 
 pub use self::table::SweepTable;
@@ -141,26 +141,12 @@ fn declared_position(spec: &ExperimentSpec, size: Size, axis: &str, point: &Axes
     }
 }
 
-/// Returns a scalar or the end of a curve; `None` if the run diverged or has no such value.
-pub(crate) fn final_value(run: &Run, metric: &str) -> Option<f64> {
-    match run.outcome {
-        Outcome::Diverged { .. } | Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
-        _ => run
-            .records
-            .scalars
-            .get(metric)
-            .or_else(|| run.records.curves.get(metric)?.values.last())
-            .copied(),
-    }
-}
-
 /// Returns the median of a metric's final values with its confidence interval, or with its range if the runs are too
 /// few. Diverged runs and NaN are left out, because most metrics do not declare which end is their worst.
 fn estimate(runs: &[&Run], metric: &str) -> Summary {
     let values: Vec<f64> = runs
         .iter()
-        .filter_map(|run| final_value(run, metric))
-        .filter(|value| !value.is_nan())
+        .filter_map(|run| final_value::regular(run, metric))
         .collect();
 
     let interval = median_interval(&values, LEVEL);

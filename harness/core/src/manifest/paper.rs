@@ -191,6 +191,10 @@ fn read_experiments<'a>(draft: &mut Draft<'a>, file: &Table<'a>, shared: &Shared
             draft.manifest.set_on_request(&spec.name);
         }
         annotations::experiment(experiment.node, spec, &mut draft.annotations);
+        if !experiment.larger_is_better.is_empty() {
+            let maximised = &mut draft.annotations.maximised;
+            maximised.insert(spec.name.clone(), experiment.larger_is_better.clone());
+        }
         if let Some(looks) = experiment.looks {
             draft.annotations.looks.insert(spec.name.clone(), looks);
         }

@@ -78,6 +78,9 @@ pub struct Annotations {
     pub expects_failed_runs: BTreeMap<String, String>,
     /// The bits of each declared chance level, keyed by `EXPERIMENT.METRIC`.
     pub(crate) chance: BTreeMap<String, u64>,
+    /// The metrics whose higher values are better, by experiment.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) maximised: BTreeMap<String, BTreeSet<String>>,
     /// The scales that figures declare as logarithmic, as `EXPERIMENT.FIGURE.KEY`.
     pub(crate) log_scales: Vec<String>,
     /// The `[race]` table; read it with [`Model::race`](super::Model::race).

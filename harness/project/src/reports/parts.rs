@@ -1,6 +1,7 @@
 //! Lists the tests, figures and tables of a report, with the cells that each reads.
 
 use harness_core::encoding::Encode as _;
+use harness_core::final_value::Directions;
 use harness_core::manifest::{ExperimentSpec, Model, Selection, TuningSpec};
 use harness_core::tuning::Tuner;
 use harness_core::{Axes, Size, grid};
@@ -21,6 +22,9 @@ pub(crate) struct ReportPart<'a> {
     pub(crate) name: PartName,
     /// How the cells become numbers. Parts with equal reductions and equal cells have equal numbers.
     pub(crate) reduction: String,
+    /// Its metrics whose higher values are better, which decides how it ranks a diverged run. This is apart from
+    /// `reduction`, because committed digests contain that.
+    pub(crate) maximised: Vec<String>,
     /// The experiments that it reads, each with the grid points of which it reads every replicate.
     pub(crate) sources: Vec<(&'a ExperimentSpec, Vec<Axes>)>,
 }
@@ -33,11 +37,13 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
         parts.push(ReportPart {
             name: PartName::Measurements((inputs.claim, inputs.test, inputs.group, inputs.control)),
             reduction: inputs.reduction,
+            maximised: Vec::new(),
             sources: Vec::from_iter(experiment.map(|experiment| (experiment, inputs.points))),
         });
     }
 
     for experiment in &model.experiments {
+        let directions = Directions::new(model, &experiment.name);
         for figure in &experiment.figures {
             let others = figure.with.iter().filter_map(|name| model.experiment(name));
             let sources = std::iter::once(experiment)
@@ -53,6 +59,7 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
                     overlays.encoded(),
                     figure.with.encoded()
                 ),
+                maximised: maximised(&directions, &[&figure.y]),
                 sources: sources.collect(),
             };
             parts.push(with_tuning(part, model, size, |tuning| {
@@ -68,6 +75,7 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
                     table.metrics.encoded(),
                     experiment.axis_names().encoded()
                 ),
+                maximised: maximised(&directions, &table.metrics),
                 sources: vec![(experiment, selected_points(experiment, &table.select, size))],
             };
             parts.push(with_tuning(part, model, size, |tuning| {
@@ -77,15 +85,22 @@ pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>>
 
         if let Some(tuner) = Tuner::new(model, experiment, size) {
             let pools = tuner.all_pools(&model.claims);
+            let metrics = tuner.reported_metrics(&model.claims);
             parts.push(ReportPart {
                 name: PartName::Table(tuner.table_name()),
-                reduction: tuner.reported_metrics(&model.claims).join(" ")
-                    + &tuner.digest_text(&pools),
+                reduction: metrics.join(" ") + &tuner.digest_text(&pools),
+                maximised: maximised(&directions, &metrics),
                 sources: vec![(experiment, pools.concat())],
             });
         }
     }
     parts
+}
+
+fn maximised(directions: &Directions, metrics: &[impl AsRef<str>]) -> Vec<String> {
+    let metrics = metrics.iter().map(AsRef::<str>::as_ref);
+    let maximised = metrics.filter(|metric| directions.is_maximised(metric));
+    maximised.map(str::to_owned).collect()
 }
 
 /// Extends the reduction of a figure or table by the tuning of each experiment that it reads.

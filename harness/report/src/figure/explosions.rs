@@ -57,7 +57,7 @@ impl Plot {
         if !self.marks_diverged_settings && !is_lost {
             return Vec::new();
         }
-        let diverged = curve.points.iter().filter(|(_, y)| y.median > f64::MAX);
+        let diverged = curve.points.iter().filter(|(_, y)| y.median.is_infinite());
         diverged.map(|(x, _)| *x).collect()
     }
 }

@@ -46,7 +46,7 @@ impl Plot {
             });
         }
         coordinate(y, self.y_log).is_none().then(|| match y {
-            f64::INFINITY => "that diverged or are off scale".to_owned(),
+            f64::INFINITY | f64::NEG_INFINITY => "that diverged or are off scale".to_owned(),
             _ => format!("whose value is {}", describe(y)),
         })
     }

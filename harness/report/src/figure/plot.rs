@@ -121,8 +121,12 @@ impl Curve {
     pub(crate) fn divergence_points(&self) -> impl Iterator<Item = (f64, f64)> {
         let pairs = self.points.windows(2);
         pairs.filter_map(|pair| match (pair[0].1.median, pair[1].1.median) {
-            (before, f64::INFINITY) if before.is_finite() => Some((pair[0].0, before)),
-            (f64::INFINITY, after) if after.is_finite() => Some((pair[1].0, after)),
+            (before, after) if before.is_finite() && after.is_infinite() => {
+                Some((pair[0].0, before))
+            }
+            (before, after) if before.is_infinite() && after.is_finite() => {
+                Some((pair[1].0, after))
+            }
             _ => None,
         })
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
+use harness_core::final_value::{self, Better, Directions};
 use harness_core::grid;
 use harness_core::manifest::{Contender, ExperimentSpec, FigureX, Model, OwnData};
 use harness_core::run::{Outcome, Run, RunTable};
@@ -21,6 +22,7 @@ pub(crate) const LEVEL: f64 = 0.95;
 pub(crate) struct Comparison<'a> {
     pub(crate) own: &'a OwnData,
     pub(crate) spec: &'a ExperimentSpec,
+    pub(crate) directions: Directions,
     /// The axis that holds the budget or the target.
     pub(crate) along: &'a str,
     /// One for each combination of the axes that are neither tuned nor name a method.
@@ -60,19 +62,6 @@ fn median(values: impl IntoIterator<Item = f64>) -> f64 {
     summary.map_or(f64::NAN, |summary| summary.median)
 }
 
-/// Returns a scalar, or the last value of a curve; NaN if the run diverged or has none.
-fn last_value(run: &Run, metric: &str) -> f64 {
-    if matches!(run.outcome, Outcome::Diverged { .. }) {
-        return f64::NAN;
-    }
-    run.records
-        .scalars
-        .get(metric)
-        .or_else(|| run.records.curves.get(metric)?.values.last())
-        .copied()
-        .unwrap_or(f64::NAN)
-}
-
 impl Entry<'_> {
     fn cost(&self) -> f64 {
         median(self.costs.values().copied())
@@ -89,9 +78,13 @@ impl Entry<'_> {
         median_interval(&values, LEVEL)
     }
 
-    /// Returns the median of another metric.
-    pub(crate) fn median_of(&self, metric: &str) -> f64 {
-        median(self.runs.iter().map(|run| last_value(run, metric)))
+    /// Returns the median of another metric. A run without a value is the worst.
+    pub(crate) fn median_of(&self, metric: &str, better: Better) -> f64 {
+        let values = self
+            .runs
+            .iter()
+            .map(|run| final_value::regular(run, metric));
+        median(values.map(|value| value.unwrap_or(better.worst())))
     }
 
     /// Returns the number of runs, and of those without a finite value.
@@ -241,6 +234,7 @@ impl<'a> Comparison<'a> {
         (!groups.is_empty()).then_some(Self {
             own,
             spec,
+            directions: Directions::new(manifest, &spec.name),
             along,
             groups,
         })
@@ -278,11 +272,9 @@ fn tune<'a>(
     let entries = candidates.iter().filter_map(|point| {
         let runs = runs.get(point)?.clone();
         let costs = runs.iter().map(|run| {
-            let value = last_value(run, &own.metric);
-            let cost = if value.is_finite() {
-                sign * value
-            } else {
-                f64::INFINITY
+            let cost = match final_value::regular(run, &own.metric) {
+                Some(value) if value.is_finite() => sign * value,
+                _ => f64::INFINITY,
             };
             (run.cell.replicate, cost)
         });
@@ -310,7 +302,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
         cases: entries.map(|entry| entry.point.clone()).collect(),
         ..comparison.spec.clone()
     };
-    let source = ExperimentRuns::new(manifest, &spec, size, table);
+    let source = ExperimentRuns::of_model(manifest, &spec, size, table);
     for figure in &spec.figures {
         let stem = file_stem(&spec.name, &figure.id);
         report.figures.insert(stem, source.figure(figure));

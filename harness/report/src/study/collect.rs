@@ -71,7 +71,8 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
             .get_mut(&file_stem(&experiment.name, &figure.id))
         {
             if let Some(aligned) = align(&settings, &figure.y) {
-                *rows = ExperimentRuns::new(manifest, experiment, size, &aligned).figure(figure);
+                *rows =
+                    ExperimentRuns::of_model(manifest, experiment, size, &aligned).figure(figure);
             }
             *rows = curves(figure, rows, &drawn);
         }

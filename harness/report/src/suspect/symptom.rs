@@ -94,7 +94,9 @@ impl Reference {
     /// Examines a final value. `first` is the first value of its curve, if that is known.
     pub(super) fn symptom(&self, value: f64, first: Option<f64>) -> Option<Symptom> {
         if !self.is_minimised() {
-            return self.is_guessing(value, first).then_some(Symptom::AtChance);
+            // −∞ stands for a diverged run, which is reported as such.
+            let is_guessing = value.is_finite() && self.is_guessing(value, first);
+            return is_guessing.then_some(Symptom::AtChance);
         }
 
         // The floor of 1 keeps a converged run from making every other run an outlier.

@@ -1,42 +1,44 @@
 //! The values that tuning chose, stored as `tables/EXPERIMENT.tuning.csv` so that pages need no runs.
 //!
-//! Each choice is a block of rows whose metrics have a prefix. It starts with the winner's `pilots:`. The other rows
-//! summarise the measured replicates: of the `chosen:` candidate, of each `neighbour:` in the grid, and of the
-//! candidate that is best in `hindsight:`, if that is another one.
+//! Each choice is a block of rows that starts with the winner's pilots. A [`Label`] says what each row summarises.
 
+mod label;
 mod suggest;
 mod warnings;
 
 use std::ops::Range;
 
-use harness_core::manifest::{ExperimentSpec, Manifest, Test, TuningSpec};
+use harness_core::final_value::{self, Directions};
+use harness_core::manifest::{ExperimentSpec, Manifest, Model, Test};
 use harness_core::statistics::{median, sorted};
 use harness_core::tuning::{Tuner, pools};
-use harness_core::{Axes, Outcome, Run, RunTable, Size, Value};
+use harness_core::{Axes, RunTable, Size, Value};
 use harness_formats::summaries::{Summary, TableRow, TableRows};
 
+use self::label::{Label, Role};
 pub use self::warnings::tuning_warnings;
 pub(crate) use self::warnings::{claim_warnings, edge_warnings};
 use crate::results::Report;
 use crate::templates::code;
 
-const PILOTS: &str = "pilots:";
-const CHOSEN: &str = "chosen:";
-const NEIGHBOUR: &str = "neighbour:";
-const HINDSIGHT: &str = "hindsight:";
-
 /// Adds the table of each tuned experiment. A pool with a failed or missing pilot has no rows.
-pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Model<'_>, size: Size, runs: &RunTable, report: &mut Report) {
     for experiment in &manifest.experiments {
         let Some(tuner) = Tuner::new(manifest, experiment, size) else {
             continue;
         };
-        let metrics = tuner.reported_metrics(&manifest.claims);
-        let measured = 0..*experiment.replicates.at(size);
+        let source = TunedRuns {
+            tuner: &tuner,
+            runs,
+            metrics: tuner.reported_metrics(&manifest.claims),
+            measured: 0..*experiment.replicates.at(size),
+            directions: Directions::new(manifest, &experiment.name),
+        };
+        let grid_pools = tuner.grid_pools();
         let rows: Vec<TableRow> = tuner
             .all_pools(&manifest.claims)
             .iter()
-            .flat_map(|pool| choice_rows(&tuner, pool, &metrics, &measured, runs))
+            .flat_map(|pool| source.choice_rows(pool, !grid_pools.contains(pool)))
             .collect();
 
         // A control may add an axis.
@@ -55,44 +57,73 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: 
     }
 }
 
-fn choice_rows(
-    tuner: &Tuner<'_>,
-    pool: &[Axes],
-    metrics: &[&str],
-    measured: &Range<u32>,
-    runs: &RunTable,
-) -> Vec<TableRow> {
-    let Ok(winner) = tuner.best(pool, tuner.pilots(), runs) else {
-        return Vec::new();
-    };
-    let row = |role: &str, point: &Axes, metric: &str| {
-        let replicates = if role == PILOTS {
-            tuner.pilots()
-        } else {
-            measured.clone()
+/// The runs of a tuned experiment, and what its table shows of them.
+struct TunedRuns<'a> {
+    tuner: &'a Tuner<'a>,
+    runs: &'a RunTable,
+    metrics: Vec<&'a str>,
+    /// The numbers of the replicates that are no pilots.
+    measured: Range<u32>,
+    directions: Directions,
+}
+
+impl TunedRuns<'_> {
+    /// Returns the rows of the choice among some candidates.
+    fn choice_rows(&self, pool: &[Axes], is_for_claim: bool) -> Vec<TableRow> {
+        let Self { tuner, runs, .. } = *self;
+        let Ok(winner) = tuner.best(pool, tuner.pilots(), runs) else {
+            return Vec::new();
         };
-        let finished = replicates.filter_map(|replicate| tuner.run(point, replicate, runs).ok());
+        let row = |role: Role, point: &Axes, metric: &str| {
+            let label = Label {
+                is_for_claim,
+                role,
+                metric,
+            };
+            self.row(label, point)
+        };
+
+        let chosen = &pool[winner];
+        let mut rows = vec![row(Role::Pilots, chosen, &tuner.spec.metric)];
+        for metric in &self.metrics {
+            rows.push(row(Role::Chosen, chosen, metric));
+            for axis in &tuner.spec.axes {
+                let points = neighbours(pool, chosen, axis);
+                rows.extend(points.map(|point| row(Role::Neighbour, point, metric)));
+            }
+        }
+        if let Ok(best) = tuner.best(pool, self.measured.clone(), runs)
+            && best != winner
+        {
+            rows.push(row(Role::Hindsight, &pool[best], &tuner.spec.metric));
+        }
+        rows
+    }
+
+    /// Returns the median and range of a metric's final values. A lost run is the worst.
+    fn row(&self, label: Label<'_>, point: &Axes) -> TableRow {
+        let replicates = match label.role {
+            Role::Pilots => self.tuner.pilots(),
+            _ => self.measured.clone(),
+        };
+        let worst = self.directions.at(point, label.metric).worst();
+        let values: Vec<f64> = replicates
+            .filter_map(|replicate| self.tuner.run(point, replicate, self.runs).ok())
+            .map(|run| final_value::finite(run, label.metric).unwrap_or(worst))
+            .collect();
+
+        let values = sorted(&values);
         TableRow {
             axes: point.clone(),
-            metric: format!("{role}{metric}"),
-            y: summarise(&tuner.spec, finished, metric),
-        }
-    };
-
-    let chosen = &pool[winner];
-    let mut rows = vec![row(PILOTS, chosen, &tuner.spec.metric)];
-    for metric in metrics {
-        rows.push(row(CHOSEN, chosen, metric));
-        for axis in &tuner.spec.axes {
-            rows.extend(neighbours(pool, chosen, axis).map(|point| row(NEIGHBOUR, point, metric)));
+            metric: label.to_string(),
+            y: Summary {
+                n: values.len(),
+                median: median(&values),
+                low: values.first().copied().unwrap_or(f64::NAN),
+                high: values.last().copied().unwrap_or(f64::NAN),
+            },
         }
     }
-    if let Ok(best) = tuner.best(pool, measured.clone(), runs)
-        && best != winner
-    {
-        rows.push(row(HINDSIGHT, &pool[best], &tuner.spec.metric));
-    }
-    rows
 }
 
 /// Returns the candidates just below and above a point on a numeric axis.
@@ -112,33 +143,6 @@ fn number(point: &Axes, axis: &str) -> Option<f64> {
     point.get(axis).and_then(Value::as_f64)
 }
 
-/// Returns the median and range of a metric's final values. A lost run counts as infinitely bad.
-fn summarise<'a>(spec: &TuningSpec, runs: impl Iterator<Item = &'a Run>, metric: &str) -> Summary {
-    let is_maximised = spec.larger_is_better && metric == spec.metric;
-    let worst = if is_maximised {
-        f64::NEG_INFINITY
-    } else {
-        f64::INFINITY
-    };
-    let values = runs.map(|run| {
-        let is_lost = matches!(
-            run.outcome,
-            Outcome::Diverged { .. } | Outcome::OutOfBudget { .. }
-        );
-        let last = crate::sweep::final_value(run, metric);
-        last.filter(|value| value.is_finite() && !is_lost)
-            .unwrap_or(worst)
-    });
-
-    let values = sorted(&values.collect::<Vec<_>>());
-    Summary {
-        n: values.len(),
-        median: median(&values),
-        low: values.first().copied().unwrap_or(f64::NAN),
-        high: values.last().copied().unwrap_or(f64::NAN),
-    }
-}
-
 /// The rows of one choice, of which there is at least one.
 #[derive(Clone, Copy)]
 pub(crate) struct Choice<'a>(&'a [TableRow]);
@@ -156,26 +160,36 @@ impl<'a> Choice<'a> {
 
     /// Returns the final values of its measured replicates.
     pub(crate) fn measured(self, metric: &str) -> Option<&'a Summary> {
-        self.rows(CHOSEN, metric).first().map(|row| &row.y)
+        self.rows(Role::Chosen, metric).first().map(|row| &row.y)
     }
 
     /// Returns the candidate that the measured replicates would have chosen, if it is another one.
     pub(crate) fn hindsight(self, metric: &str) -> Option<&'a TableRow> {
-        self.rows(HINDSIGHT, metric).pop()
+        self.rows(Role::Hindsight, metric).pop()
     }
 
     /// Returns its neighbours on one axis: two, or one at an edge, or none if the axis offered no numbers to choose from.
     fn neighbours(self, axis: &str, metric: &str) -> Vec<&'a TableRow> {
-        let mut rows = self.rows(NEIGHBOUR, metric);
+        let mut rows = self.rows(Role::Neighbour, metric);
         rows.retain(|row| row.axes.get(axis) != self.point().get(axis));
         rows
     }
 
-    fn rows(self, role: &str, metric: &str) -> Vec<&'a TableRow> {
-        self.0
-            .iter()
-            .filter(|row| row.metric.strip_prefix(role) == Some(metric))
+    fn rows(self, role: Role, metric: &str) -> Vec<&'a TableRow> {
+        self.labelled()
+            .filter(|(label, _)| label.role == role && label.metric == metric)
+            .map(|(_, row)| row)
             .collect()
+    }
+
+    fn labelled(self) -> impl Iterator<Item = (Label<'a>, &'a TableRow)> {
+        let rows = self.0.iter();
+        rows.filter_map(|row| Some((Label::parse(&row.metric)?, row)))
+    }
+
+    /// Returns whether only a claim or its control needs this choice.
+    fn is_for_claim(self) -> bool {
+        self.labelled().any(|(label, _)| label.is_for_claim)
     }
 }
 
@@ -197,7 +211,9 @@ impl<'a> Choices<'a> {
         let tuner = Tuner::new(manifest, experiment, size)?;
         let rows = &report.tables.get(&tuner.table_name())?.rows;
         let all = rows
-            .chunk_by(|_, row| !row.metric.starts_with(PILOTS))
+            .chunk_by(|_, row| {
+                Label::parse(&row.metric).is_none_or(|label| label.role != Role::Pilots)
+            })
             .map(Choice)
             .collect();
         Some(Self { tuner, all, size })
@@ -212,7 +228,8 @@ impl<'a> Choices<'a> {
     /// Returns the choices of the experiment's own grid, without those that only controls need.
     fn in_grid(&self) -> Vec<Choice<'a>> {
         let pools = self.tuner.grid_pools();
-        pools.iter().filter_map(|pool| self.among(pool)).collect()
+        let choices = pools.iter().filter_map(|pool| self.among(pool));
+        choices.filter(|choice| !choice.is_for_claim()).collect()
     }
 
     /// Returns the winner of a pool, which may have a single candidate.

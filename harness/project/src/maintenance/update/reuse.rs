@@ -172,7 +172,8 @@ fn key(manifest: &Manifest, part: &ReportPart<'_>) -> PartKey {
         .sources
         .iter()
         .flat_map(|(experiment, points)| cells(manifest, experiment, points));
-    (part.reduction.clone(), cells.collect())
+    let reduction = format!("{} {}", part.reduction, part.maximised.join(" "));
+    (reduction, cells.collect())
 }
 
 /// Returns every replicate of some grid points, including pilots.

@@ -132,7 +132,8 @@ impl Wording<'_> {
     /// such a metric can explain the failure.
     fn remark(&self, entry: &Entry<'_>, metric: &str) -> Option<f64> {
         let is_shown = entry.value().is_finite() || self.comparison.own.criterion().is_some();
-        let value = entry.median_of(metric);
+        let better = self.comparison.directions.at(&entry.point, metric);
+        let value = entry.median_of(metric, better);
         (is_shown && value.is_finite()).then_some(value)
     }
 

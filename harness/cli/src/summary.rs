@@ -44,6 +44,7 @@ fn run_as_json(outcome: &RunOutcome) -> Value {
 
     json!({
         "schema": 1, "size": outcome.size.name(), "reports": outcome.folder.display().to_string(),
+        "tables": outcome.tables.as_ref().map(|folder| folder.display().to_string()),
         "cells": cells, "papers": papers,
     })
 }
@@ -89,7 +90,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     }
     let request = &outcome.request;
     if size == Size::Smoke && !session.verbose && !has_own_results(outcome) {
-        return Ok(output::wrapped(&smoke_line(outcome)));
+        return Ok(smoke_summary(project, outcome));
     }
 
     let mut shown = Shown::default();
@@ -119,9 +120,19 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     Ok(lines.join("\n"))
 }
 
-/// Says where the reports are.
+/// Says where the Parquet tables are, unless they could not be written.
+pub(crate) fn tables_line(outcome: &RunOutcome) -> Option<String> {
+    let folder = outcome.tables.as_ref()?;
+    let folder = match outcome.papers.as_slice() {
+        [paper] => folder.join(paper.paper.slug),
+        _ => folder.clone(),
+    };
+    Some(format!("Parquet tables: {}", folder.display()))
+}
+
+/// Says where the tables and the reports are.
 fn report_paths(project: &Project, outcome: &RunOutcome) -> Vec<String> {
-    let mut lines = Vec::new();
+    let mut lines = Vec::from_iter(tables_line(outcome));
     if let [paper] = outcome.papers.as_slice() {
         let slug = paper.paper.slug;
         if let Some(file) = project.runs_table(&outcome.request, slug) {
@@ -163,22 +174,22 @@ fn has_own_results(outcome: &RunOutcome) -> bool {
         || is_study
 }
 
-/// Returns the only line of a run at size smoke, whose verdicts mean nothing.
-fn smoke_line(outcome: &RunOutcome) -> String {
+/// Returns the short summary of a run at size smoke, whose verdicts mean nothing.
+fn smoke_summary(project: &Project, outcome: &RunOutcome) -> String {
     let summary = &outcome.summary;
     let cells = count(summary.cached + summary.ran, "cell");
-    let next = match &outcome.papers[..] {
-        [paper] if outcome.request.is_variant() => {
-            format!("Report: {}", paper.folder.join("README.md").display())
+    let line = match (summary.failed, outcome.is_success) {
+        (0, true) if outcome.papers.len() == 1 && outcome.request.is_variant() => {
+            let paths = report_paths(project, outcome).join("\n");
+            return format!("Size smoke: {cells} ran without errors.\n{paths}");
         }
-        _ => "For verdicts, use --size quick.".to_owned(),
-    };
-
-    match (summary.failed, outcome.is_success) {
-        (0, true) => format!("Size smoke: {cells} ran without errors. {next}"),
+        (0, true) => {
+            format!("Size smoke: {cells} ran without errors. For verdicts, use --size quick.")
+        }
         (0, false) => format!("Size smoke: {cells} ran, with the errors above."),
         (failed, _) => format!("Size smoke: {} failed.", count(failed, "cell")),
-    }
+    };
+    output::wrapped(&line)
 }
 
 /// Returns the core papers by rank, then the others.

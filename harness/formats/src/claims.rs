@@ -3,13 +3,14 @@
 
 use std::path::Path;
 
-use harness_core::claims::{Finding, Measured, Measurement, Part};
+use harness_core::claims::{Estimand, Finding, Measured, Measurement, Part};
 use harness_core::manifest::Manifest;
 use polars::prelude::DataFrame;
 
 use crate::axes_text::{ColumnDecoder, encode, encode_all};
 use crate::csv::{self, Row, rows};
 use crate::error::ReportError;
+use crate::frame::{FrameBuilder, INTERVAL, RANGE};
 use crate::{column, table, text};
 
 /// The header of `claims.csv`.
@@ -123,9 +124,57 @@ pub fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measureme
     rows
 }
 
-/// Builds the table `parts`.
-pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
-    let mut rows: Vec<(&Finding, &str, &Part)> = Vec::new();
+/// Builds a run's table `claims`, which has a column for each axis of the groups.
+#[doc(hidden)]
+pub fn typed_frame(measurements: &[Measurement]) -> DataFrame {
+    FrameBuilder::new(measurements)
+        .text("claim", |row| row.claim.as_str())
+        .text("ablation", |row| text(row.control.as_deref()))
+        .text("test", |row| row.test.as_str())
+        .axes(|row| &row.group)
+        .count("replicate", |row| row.replicate as usize)
+        .text("state", |row| state_columns(&row.value).0)
+        .float("value", |row| state_columns(&row.value).1)
+        .text("reason", |row| state_columns(&row.value).2)
+        .finish()
+}
+
+/// Returns a part's confidence interval; `None` if it is judged by every replicate.
+#[doc(hidden)]
+pub fn part_interval(part: &Part) -> Option<[f64; 2]> {
+    part_range(part).is_none().then_some([part.low, part.high])
+}
+
+/// Returns the range over the replicates of a part that is judged by every replicate.
+#[doc(hidden)]
+pub fn part_range(part: &Part) -> Option<[f64; 2]> {
+    let is_range = matches!(part.estimand, Estimand::Surely | Estimand::Deterministic);
+    is_range.then_some([part.low, part.high])
+}
+
+/// Builds a run's table `parts`, which has a column for each axis of the groups, and for each kind of interval.
+#[doc(hidden)]
+pub fn typed_parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
+    FrameBuilder::new(&part_rows(claims))
+        .text("claim", |(claim, ..)| claim.claim.as_str())
+        .text("verdict", |(claim, ..)| claim.verdict.name())
+        .text("ablation", |(_, control, _)| *control)
+        .text("test", |(.., part)| part.test.as_str())
+        .axes(|(.., part)| &part.group)
+        .float("estimate", |(.., part)| part.estimate)
+        .ends(INTERVAL, |(.., part)| part_interval(part))
+        .ends(RANGE, |(.., part)| part_range(part))
+        .count("replicates", |(.., part)| part.n)
+        .float("margin", |(.., part)| part.margin)
+        .text("state", |(.., part)| part.state.name())
+        .finish()
+}
+
+/// Returns every part with its claim and the name of its control, which is empty for the claim itself.
+fn part_rows<'a>(
+    claims: impl IntoIterator<Item = &'a Finding>,
+) -> Vec<(&'a Finding, &'a str, &'a Part)> {
+    let mut rows = Vec::new();
     for claim in claims {
         rows.extend(claim.parts.iter().map(|part| (claim, "", part)));
         for (name, controlled) in &claim.controls {
@@ -137,7 +186,12 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
             );
         }
     }
+    rows
+}
 
+/// Builds the table `parts`.
+pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
+    let rows = part_rows(claims);
     let claims = || rows.iter().map(|(claim, ..)| claim);
     let parts = || rows.iter().map(|(.., part)| part);
     table(vec![

@@ -13,6 +13,7 @@ use std::str::FromStr;
 
 use polars::prelude::{AnyValue, Column, DataFrame};
 
+use crate::csv_order::Examples;
 use crate::error::ReportError;
 use crate::summaries::Summary;
 
@@ -37,10 +38,24 @@ pub fn number(value: f64) -> String {
 
 /// Encodes a table that comes in one or more parts with the same columns.
 pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> Vec<u8> {
+    encode(parts.into_iter(), audience, None)
+}
+
+/// Encodes a table of an export. A few rows move to the top if the first ones would hide the type of a column.
+#[doc(hidden)]
+pub fn write_export(parts: impl IntoIterator<Item = DataFrame>) -> Vec<u8> {
+    encode(parts.into_iter(), Audience::Tool, Some(Examples::default()))
+}
+
+fn encode(
+    parts: impl Iterator<Item = DataFrame>,
+    audience: Audience,
+    mut examples: Option<Examples>,
+) -> Vec<u8> {
     let mut file = csv::Writer::from_writer(Vec::new());
-    let mut has_header = false;
+    let mut header_end = None;
     for part in parts {
-        if !has_header {
+        if header_end.is_none() {
             let names = part.columns().iter().map(|column| column.name().as_str());
             record(
                 &mut file,
@@ -49,7 +64,7 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
                     Audience::Tool => name,
                 }),
             );
-            has_header = true;
+            header_end = Some(length(&mut file));
         }
 
         let mut columns: Vec<_> = part
@@ -57,12 +72,35 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
             .iter()
             .map(|column| column_fields(column, audience))
             .collect();
+        let mut fields = Vec::new();
         for _ in 0..part.height() {
-            record(&mut file, columns.iter_mut().filter_map(Iterator::next));
+            fields.extend(columns.iter_mut().filter_map(Iterator::next));
+            if let Some(examples) = &mut examples
+                && examples.is_example(&fields)
+            {
+                let start = length(&mut file);
+                record(&mut file, fields.iter());
+                examples.push(start..length(&mut file));
+            } else {
+                record(&mut file, fields.iter());
+            }
+            fields.clear();
         }
     }
+
     // Flushing to a vector cannot fail.
-    file.into_inner().unwrap_or_default()
+    let mut bytes = file.into_inner().unwrap_or_default();
+    if let (Some(examples), Some(top)) = (examples, header_end) {
+        examples.move_to_top(&mut bytes, top);
+    }
+    bytes
+}
+
+/// Returns the number of bytes that have been written.
+fn length(file: &mut csv::Writer<Vec<u8>>) -> usize {
+    // Flushing to a vector cannot fail.
+    drop(file.flush());
+    file.get_ref().len()
 }
 
 /// Formats the values of a column.
@@ -84,7 +122,7 @@ fn column_fields(column: &Column, audience: Audience) -> impl Iterator<Item = Co
 }
 
 /// polars infers the type of a column from this many rows.
-const INFERRED_ROWS: usize = 100;
+pub(crate) const INFERRED_ROWS: usize = 100;
 
 fn is_integer(field: &str) -> bool {
     field.parse::<i128>().is_ok()
@@ -326,6 +364,27 @@ fn csv_error(path: &Path, bytes: &[u8], error: &csv::Error) -> ReportError {
 mod tests {
     use super::*;
     use crate::{column, table};
+
+    #[test]
+    fn the_first_rows_of_an_export_show_the_types_of_its_columns() {
+        let export = |rows: u64| {
+            let all = || 0..rows;
+            let name = |row| if row == 130 { "auto\n" } else { "5" };
+            let bytes = write_export([table(vec![
+                column("row", all()),
+                column("step", all().map(|row| (row >= 110).then_some(row))),
+                column("batch", all().map(name)),
+            ])]);
+            String::from_utf8(bytes).expect("text")
+        };
+
+        let text = export(140);
+        let top = "row,step,batch\n0,,5\n110,110,5\n130,130,\"auto\n\"\n1,,5\n2,,5\n";
+        assert!(text.starts_with(top), "{text}");
+        assert!(text.contains("\n109,,5\n111,111,5\n") && text.ends_with("\n139,139,5\n"));
+        assert_eq!(text.lines().count(), 142);
+        assert!(export(105).starts_with("row,step,batch\n0,,5\n1,,5\n"));
+    }
 
     #[test]
     fn formulas_are_written_as_text_and_read_back() {

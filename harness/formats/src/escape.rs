@@ -130,6 +130,12 @@ pub fn escape_literal(text: &str) -> String {
     result
 }
 
+/// Like [`escape_literal`], for text that may stand between the brackets of a link.
+#[doc(hidden)]
+pub fn escape_link_text(text: &str) -> String {
+    escape_literal(text).replace('[', r"\[").replace(']', r"\]")
+}
+
 /// Like [`escape_literal`], but keeps code spans. It suits names, and sentences that contain them.
 pub fn escape_outside_code(text: &str) -> String {
     let pieces: Vec<&str> = text.split('`').collect();

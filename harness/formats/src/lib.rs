@@ -14,8 +14,11 @@
 pub mod axes_text;
 pub mod claims;
 pub mod csv;
+mod csv_order;
 pub mod error;
 pub mod escape;
+#[doc(hidden)]
+pub mod frame;
 pub mod json;
 pub mod outcomes;
 pub mod parquet;

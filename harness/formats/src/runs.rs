@@ -10,13 +10,13 @@ use harness_core::axes::Axes;
 use harness_core::cell::Cell;
 use harness_core::grid;
 use harness_core::manifest::{Control, Manifest};
-use harness_core::run::{Run, RunTable};
+use harness_core::run::{Run, RunTable, is_pilot};
 use harness_core::size::Size;
 use harness_core::value::Value;
-use polars::prelude::{AnyValue, Column, DataFrame, DataType, Series};
+use polars::prelude::{Column, DataFrame, DataType};
 
 use crate::Files;
-use crate::csv::{self, AXIS_PREFIX, Audience};
+use crate::csv::{self, AXIS_PREFIX};
 use crate::error::ReportError;
 use crate::outcomes::{reason, step};
 use crate::{column, parquet, table};
@@ -64,7 +64,7 @@ impl<'a> Grids<'a> {
 
 /// Returns the table with one row per cell, as in [`CELLS_FILE`].
 pub fn cells_frame(runs: &RunTable) -> DataFrame {
-    cells(runs.runs(), &axis_types(points(runs.runs())), None)
+    cells(runs.runs(), &axis_types(points(runs.runs())), None, false)
 }
 
 /// Returns the table with one row per recorded value, as in [`VALUES_FILE`].
@@ -72,7 +72,7 @@ pub fn values_frame(runs: &RunTable) -> DataFrame {
     values(runs.runs())
 }
 
-/// Encodes both tables as Parquet files. With `grids`, the cells get a `control` column.
+/// Encodes both tables as Parquet files. With `grids`, the cells get a column `control`, and `pilot` if there are any.
 pub fn as_parquet(runs: &RunTable, grids: Option<&Grids<'_>>) -> Result<Files, ReportError> {
     let [cells, values] = parts(runs.runs(), grids);
     Ok(Files::from([
@@ -85,8 +85,8 @@ pub fn as_parquet(runs: &RunTable, grids: Option<&Grids<'_>>) -> Result<Files, R
 pub fn as_csv(runs: &RunTable, grids: &Grids<'_>) -> Files {
     let [cells, values] = parts(runs.runs(), Some(grids));
     Files::from([
-        ("cells.csv".to_owned(), csv::write(cells, Audience::Tool)),
-        ("values.csv".to_owned(), csv::write(values, Audience::Tool)),
+        ("cells.csv".to_owned(), csv::write_export(cells)),
+        ("values.csv".to_owned(), csv::write_export(values)),
     ])
 }
 
@@ -96,9 +96,10 @@ fn parts<'a>(
     grids: Option<&'a Grids<'a>>,
 ) -> [Box<dyn Iterator<Item = DataFrame> + 'a>; 2] {
     let axes = axis_types(points(runs));
+    let marks_pilots = grids.is_some() && runs.iter().any(|run| is_pilot(run.cell.replicate));
     let batches = || once(&[][..]).chain(batches(runs));
     [
-        Box::new(batches().map(move |runs| cells(runs, &axes, grids))),
+        Box::new(batches().map(move |runs| cells(runs, &axes, grids, marks_pilots))),
         Box::new(batches().map(values)),
     ]
 }
@@ -125,7 +126,12 @@ fn batch_length(runs: &[Run]) -> usize {
     runs.len()
 }
 
-fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>>) -> DataFrame {
+fn cells(
+    runs: &[Run],
+    axes: &BTreeMap<&str, DataType>,
+    grids: Option<&Grids<'_>>,
+    marks_pilots: bool,
+) -> DataFrame {
     let all = || runs.iter();
     let mut columns = vec![
         column("cell", all().map(|run| run.cell.id().to_string())),
@@ -148,6 +154,10 @@ fn cells(runs: &[Run], axes: &BTreeMap<&str, DataType>, grids: Option<&Grids<'_>
             "control",
             all().map(|run| grids.is_control(&run.cell)),
         ));
+    }
+    if marks_pilots {
+        let pilots = all().map(|run| is_pilot(run.cell.replicate));
+        columns.push(column("pilot", pilots));
     }
     table(columns)
 }
@@ -218,15 +228,21 @@ pub(crate) fn axis<'a>(
     kind: &DataType,
     points: impl Iterator<Item = &'a Axes>,
 ) -> Column {
-    let values = points.map(|point| match (point.get(name), kind) {
-        (None, _) => AnyValue::Null,
-        (Some(value), DataType::String) => AnyValue::StringOwned(value.to_string().into()),
-        (Some(Value::Int(integer)), DataType::Int64) => AnyValue::Int64(*integer),
-        (Some(Value::Bool(boolean)), _) => AnyValue::Boolean(*boolean),
-        (Some(number), _) => number.as_f64().map_or(AnyValue::Null, AnyValue::Float64),
-    });
-    let values: Vec<AnyValue<'_>> = values.collect();
-    Series::from_any_values_and_dtype(format!("{AXIS_PREFIX}{name}").into(), &values, kind, true)
-        .expect("values of the type that holds them all")
-        .into()
+    let label = format!("{AXIS_PREFIX}{name}");
+    let values = points.map(|point| point.get(name));
+    match kind {
+        DataType::Int64 => column(
+            &label,
+            values.map(|value| match value {
+                Some(Value::Int(integer)) => Some(*integer),
+                _ => None,
+            }),
+        ),
+        DataType::Boolean => column(
+            &label,
+            values.map(|value| value.map(|value| *value == Value::Bool(true))),
+        ),
+        DataType::Float64 => column(&label, values.map(|value| value.and_then(Value::as_f64))),
+        _ => column(&label, values.map(|value| value.map(Value::to_string))),
+    }
 }

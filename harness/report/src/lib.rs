@@ -14,6 +14,7 @@ mod differences;
 mod export;
 mod figure;
 mod files;
+mod frames;
 #[doc(hidden)]
 pub mod held_out;
 mod index;
@@ -39,6 +40,8 @@ pub use collect::collect;
 #[expect(deprecated, reason = "released names")]
 pub use compat::{CLAIMS_SCHEMA, Crate, file_stem};
 pub use differences::{Compared, Differences, Pair, differences};
+#[doc(hidden)]
+pub use export::write_runs_parquet;
 pub use export::{
     ExportFormat, Format, RoCrate, export, export_as, latex, write_export, write_parquet,
 };

@@ -2,6 +2,7 @@
 //!
 //! It is stored as `tables/EXPERIMENT.sweep.csv`, so the terminal, the page and `compare` show the same estimates.
 
+mod frame;
 mod table;
 
 use std::collections::BTreeMap;
@@ -15,6 +16,7 @@ use harness_core::tuning::{Tuner, is_pilot};
 use harness_core::{final_value, grid};
 use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
 
+pub(crate) use self::frame::frame;
 pub use self::table::SweepTable;
 use crate::results::Report;
 

@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use harness_formats::error::ReportError;
 use harness_formats::escape::{anchor, cell, comment, quote};
 pub(crate) use harness_formats::escape::{
-    code, escape_literal, escape_markdown, escape_outside_code, xml,
+    code, escape_link_text, escape_literal, escape_markdown, escape_outside_code, xml,
 };
 
 const TEMPLATES: &[(&str, &str)] = &[

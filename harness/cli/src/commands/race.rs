@@ -76,6 +76,7 @@ pub(crate) fn race(session: &Session, arguments: RaceArguments) -> Result<Status
         .iter()
         .filter_map(|entry| entry.numerical_error());
     lines.extend(exceptions.map(|message| format!("First numerical exception: {message}")));
+    lines.extend(crate::summary::tables_line(&outcome));
     lines.push(report_line(project, &race.run, paper));
 
     let value = if session.json {

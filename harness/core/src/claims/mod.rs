@@ -40,6 +40,8 @@ pub use problems::problems;
 pub use statement::JudgedStatement;
 pub use study::audit::is_audit;
 pub use study::confirm::possible_confirmations;
+#[doc(hidden)]
+pub use study::one_line::tuned_settings;
 pub use study::one_line::{chosen_settings, confirmations, describe_comparison, describe_contrast};
 pub use study::tasks::Tuning;
 pub(crate) use validate::irrefutable_tests;

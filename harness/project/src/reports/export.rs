@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use anyhow::Result;
 use chrono::{DateTime, Utc};
 use harness_core::manifest::split_files;
+use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
 use harness_engine::Work;
 use harness_report::{
@@ -63,7 +64,7 @@ impl ExportRequest {
 pub struct Exported {
     /// The file names, relative to the folder.
     pub files: Vec<String>,
-    /// The number of cells.
+    /// The number of cells, without the pilots.
     pub cells: usize,
     /// Whether the files hold only a committed report's summary of these cells.
     #[doc(hidden)]
@@ -142,7 +143,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
     if let (true, ExportFormat::Data(format)) = (has_frames, format) {
         files.extend(results.frame_files(*format)?);
     }
-    write(&request.folder, &files, table.runs().len())
+    write(&request.folder, &files, exported_cells(&table))
 }
 
 /// Exports the committed full-size report, if the cache lacks some of its runs and the format does not need them.
@@ -188,7 +189,9 @@ fn export_committed(
             export_as(&results, &RunTable::default(), format, &about)?
         }
     };
-    let exported = write(&request.folder, &files, results.report.cells.len())?;
+    let cells = results.report.cells.iter();
+    let measured = cells.filter(|row| !is_pilot(row.replicate));
+    let exported = write(&request.folder, &files, measured.count())?;
     Ok(Some(Exported {
         is_summary: true,
         ..exported
@@ -281,7 +284,7 @@ fn export_variant(
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
     let metadata = metadata(project, request, &results, origin, &context, &text)?;
     let files = export_as(&results, &table, request.format, &metadata)?;
-    write(&request.folder, &files, table.runs().len())
+    write(&request.folder, &files, exported_cells(&table))
 }
 
 /// Returns the command of a run and, for an RO-Crate, its report and its documents.
@@ -310,6 +313,12 @@ fn metadata(
     }
     metadata.command = origin.command;
     Ok(metadata)
+}
+
+/// Counts the cells of an export, which leaves out the pilots.
+fn exported_cells(table: &RunTable) -> usize {
+    let runs = table.runs().iter();
+    runs.filter(|run| !is_pilot(run.cell.replicate)).count()
 }
 
 fn write(folder: &Path, files: &Files, cells: usize) -> Result<Exported> {

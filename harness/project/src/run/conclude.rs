@@ -243,6 +243,7 @@ impl FinishedRun<'_> {
             request: (*request).clone(),
             size: request.size,
             folder: folder.clone(),
+            tables: has_tables.then(|| variant::named::tables_folder(project, request)),
             summary,
             papers,
             is_success,

@@ -48,6 +48,9 @@ pub struct RunOutcome {
     pub size: Size,
     /// The folder that holds one report per paper.
     pub folder: PathBuf,
+    /// The folder that holds one folder of Parquet tables per paper; `None` if some could not be written.
+    #[doc(hidden)]
+    pub tables: Option<PathBuf>,
     /// The numbers of cached, run, failed and skipped cells.
     pub summary: Summary,
     /// The results of each paper, sorted by slug.

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::diagnostics::listed;
-use harness_core::manifest::{Model, Study};
+use harness_core::manifest::Model;
 use harness_core::{RunTable, Size};
 use harness_engine::{Execution, join};
 use harness_report::{
-    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, code, write_parquet,
+    Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, code, write_runs_parquet,
 };
 
 use super::destination::Destination;
@@ -59,8 +59,10 @@ impl Destination<'_> {
             folder,
         };
 
-        let (tables, report) = join(|| writer.write_tables(), || writer.write_report());
-        Ok(WrittenReport { tables, ..report? })
+        let (values, report) = join(|| writer.write_values(), || writer.write_report());
+        let mut report = report?;
+        report.tables = values.and(report.tables);
+        Ok(report)
     }
 }
 
@@ -75,7 +77,7 @@ struct ReportWriter<'a> {
 }
 
 impl ReportWriter<'_> {
-    /// Measures and judges the claims, and writes the CSV files, figures and pages.
+    /// Measures and judges the claims, and writes the CSV files, figures, pages and frames.
     fn write_report(&self) -> Result<WrittenReport> {
         let Self {
             destination,
@@ -138,6 +140,10 @@ impl ReportWriter<'_> {
             )?;
         }
 
+        // By now the texts are redacted, and a variant's report has its sweeps.
+        let tables = results
+            .typed(model)
+            .write_frames(runs, &self.tables_folder());
         Ok(WrittenReport {
             folder: folder.to_owned(),
             report: results.report,
@@ -145,7 +151,7 @@ impl ReportWriter<'_> {
             answer,
             reference,
             is_kept,
-            tables: Ok(()),
+            tables,
         })
     }
 
@@ -231,16 +237,10 @@ impl ReportWriter<'_> {
     }
 
     /// Writes every recorded value into the cache.
-    fn write_tables(&self) -> Result<(), ReportError> {
-        // The user has these numbers as a table already. A named run must outlast an edit of it.
-        if self.model.study().is_some_and(Study::is_imported)
-            && self.destination.request.name.is_none()
-        {
-            return Ok(());
-        }
-
-        let folder = self.destination.tables_folder(self.selected.paper.slug);
-        write_parquet(&folder, self.runs)?;
+    fn write_values(&self) -> Result<(), ReportError> {
+        let folder = self.tables_folder();
+        let size = self.destination.request.size;
+        write_runs_parquet(&folder, self.runs, self.model, size)?;
         write_runs(
             self.destination.project,
             self.selected,
@@ -248,5 +248,11 @@ impl ReportWriter<'_> {
             self.runs,
             &folder,
         )
+    }
+
+    /// Returns the folder of the Parquet tables. It lies in the cache, because ignored files beside the pages would
+    /// contradict them after a `git checkout`.
+    fn tables_folder(&self) -> PathBuf {
+        self.destination.tables_folder(self.selected.paper.slug)
     }
 }

@@ -32,11 +32,13 @@ pub(crate) fn write_runs(
     table: &RunTable,
     folder: &Path,
 ) -> Result<(), ReportError> {
-    let Some(bytes) = list_runs(project, selected, root_seed, table) else {
-        return Ok(());
-    };
     let file = folder.join(RUNS_FILE);
-    fs::write(&file, bytes).map_err(ReportError::io("write", &file))
+    match list_runs(project, selected, root_seed, table) {
+        Some(bytes) => fs::write(&file, bytes).map_err(ReportError::io("write", &file)),
+        // An earlier run of this name started a script.
+        None if file.is_file() => fs::remove_file(&file).map_err(ReportError::io("remove", &file)),
+        None => Ok(()),
+    }
 }
 
 /// Returns the table as CSV; `None` unless the paper is a study of a script.

@@ -1,9 +1,8 @@
-//! The numbers of a report as data frames, which need no cached runs.
+//! The numbers of a committed report as data frames, with the released columns of an export. They need no cached runs.
 
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::error::ReportError;
 use harness_formats::summaries::Summary;
 use harness_formats::tidy::axis_columns;
@@ -12,6 +11,7 @@ use polars::prelude::{Column, DataFrame};
 
 use super::{Format, claim_tables};
 use crate::files::Files;
+use crate::frames::row_axes;
 use crate::results::{Results, file_stem};
 
 /// One point of a figure, or one entry of a table.
@@ -42,14 +42,10 @@ impl Results<'_> {
             for figure in &spec.figures {
                 let rows = self.report.figures.get(&file_stem(experiment, &figure.id));
                 for row in rows.into_iter().flatten() {
-                    let mut axes = decode(&row.series).unwrap_or_default();
-                    if let (Some(axis), Ok(value)) = (&figure.panels, decode_value(&row.panel)) {
-                        axes.set(axis, value);
-                    }
                     points.push(Point {
                         experiment,
                         id: &figure.id,
-                        axes,
+                        axes: row_axes(row, figure.panels.as_deref()),
                         metric: &row.metric,
                         y: row.y,
                     });
@@ -92,7 +88,7 @@ impl Results<'_> {
         for (name, frame) in self.frames() {
             let (extension, bytes) = match format {
                 Format::Parquet => ("parquet", parquet::write([frame])?),
-                Format::Csv => ("csv", csv::write([frame], csv::Audience::Tool)),
+                Format::Csv => ("csv", csv::write_export([frame])),
                 _ => continue,
             };
             files.insert(format!("{name}.{extension}"), bytes);

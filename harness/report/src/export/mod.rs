@@ -9,7 +9,9 @@ use std::path::Path;
 use std::str::FromStr;
 
 use harness_core::claims::Verdict;
+use harness_core::manifest::Manifest;
 use harness_core::run::RunTable;
+use harness_core::size::Size;
 use minijinja::{Value, context};
 use polars::prelude::DataFrame;
 
@@ -135,10 +137,7 @@ pub fn export(
     if format == Format::Csv {
         files.extend(runs::as_csv(table, &grids));
         for (name, table) in claim_tables(results) {
-            files.insert(
-                format!("{name}.csv"),
-                csv::write([table], csv::Audience::Tool),
-            );
+            files.insert(format!("{name}.csv"), csv::write_export([table]));
         }
     }
     if format == Format::Json {
@@ -210,8 +209,24 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
 /// # Errors
 /// A file or folder that cannot be written.
 pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> {
-    for (name, bytes) in runs::as_parquet(runs, None)? {
-        write_atomically(&folder.join(name), &bytes)?;
+    write_files(folder, &runs::as_parquet(runs, None)?)
+}
+
+/// Like [`write_parquet`], but marks the cells of controls and the pilots.
+#[doc(hidden)]
+pub fn write_runs_parquet(
+    folder: &Path,
+    runs: &RunTable,
+    manifest: &Manifest,
+    size: Size,
+) -> Result<(), ReportError> {
+    let grids = runs::Grids::new(manifest, size);
+    write_files(folder, &runs::as_parquet(runs, Some(&grids))?)
+}
+
+fn write_files(folder: &Path, files: &Files) -> Result<(), ReportError> {
+    for (name, bytes) in files {
+        write_atomically(&folder.join(name), bytes)?;
     }
     Ok(())
 }

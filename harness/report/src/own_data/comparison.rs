@@ -27,6 +27,8 @@ pub(crate) struct Comparison<'a> {
     pub(crate) along: &'a str,
     /// One for each combination of the axes that are neither tuned nor name a method.
     pub(crate) groups: Vec<Group<'a>>,
+    /// The runs that have metrics, by grid point.
+    runs: BTreeMap<&'a Axes, Vec<&'a Run>>,
 }
 
 /// The methods and baselines under the same conditions.
@@ -237,7 +239,13 @@ impl<'a> Comparison<'a> {
             directions: Directions::new(manifest, &spec.name),
             along,
             groups,
+            runs,
         })
+    }
+
+    /// Returns a method or baseline at every setting that was tried, including its best.
+    pub(super) fn settings(&self, best: &Entry<'a>) -> Vec<Entry<'a>> {
+        settings(self.own, best.name, &best.candidates, &self.runs)
     }
 
     /// Returns the groups that the answer is about: those at the last value of [`Self::along`] at which any method or
@@ -262,13 +270,23 @@ fn tune<'a>(
     points: &[Axes],
     runs: &BTreeMap<&Axes, Vec<&'a Run>>,
 ) -> Option<Entry<'a>> {
-    let sign = if own.is_larger_better { -1.0 } else { 1.0 };
     let candidates: Vec<Axes> = points
         .iter()
         .filter(|point| contender.has(point))
         .cloned()
         .collect();
+    let entries = settings(own, &contender.name, &candidates, runs).into_iter();
+    entries.min_by(|a, b| a.cost().total_cmp(&b.cost()))
+}
 
+/// Returns a contender at each of its grid points that has runs.
+fn settings<'a>(
+    own: &OwnData,
+    name: &'a str,
+    candidates: &[Axes],
+    runs: &BTreeMap<&Axes, Vec<&'a Run>>,
+) -> Vec<Entry<'a>> {
+    let sign = if own.is_larger_better { -1.0 } else { 1.0 };
     let entries = candidates.iter().filter_map(|point| {
         let runs = runs.get(point)?.clone();
         let costs = runs.iter().map(|run| {
@@ -279,15 +297,15 @@ fn tune<'a>(
             (run.cell.replicate, cost)
         });
         Some(Entry {
-            name: &contender.name,
+            name,
             point: point.clone(),
-            candidates: candidates.clone(),
+            candidates: candidates.to_vec(),
             costs: costs.collect(),
             runs,
             sign,
         })
     });
-    entries.min_by(|a, b| a.cost().total_cmp(&b.cost()))
+    entries.collect()
 }
 
 /// Draws the figures of the experiment from the tuned settings only.

@@ -94,15 +94,22 @@ pub(crate) fn render(
     seeds: Option<&JudgedSeeds>,
 ) -> Result<Files, ReportError> {
     let plots = plots(results.manifest, &results.report);
-    render_plots(results, origin, seeds, &plots)
+    // The title of a race may name the user's problem.
+    let escape = match results.manifest.race() {
+        Some(_) => templates::escape_link_text,
+        None => templates::escape_markdown,
+    };
+    let title = escape(&results.manifest.paper.title);
+    render_plots(results, origin, seeds, &plots, &title)
 }
 
-/// Like [`render`], with the given plots.
+/// Like [`render`], with the given plots and title, which is Markdown.
 fn render_plots(
     results: &TypedResults<'_>,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
     plots: &BTreeMap<String, Plot>,
+    title: &str,
 ) -> Result<Files, ReportError> {
     let manifest = results.manifest;
     let size = results.size;
@@ -122,7 +129,7 @@ fn render_plots(
 
     let command = Command::parse(&origin.command);
     let common = context! {
-        paper => paper_view(results, seeds),
+        paper => context! { title, ..paper_view(results, seeds) },
         size => size_view(size),
         also => origin.also.map(size_view),
         method => &origin.method,

@@ -58,7 +58,6 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
     let program = manifest.worker.as_ref();
     context! {
         slug => &paper.slug,
-        title => escape_markdown(&paper.title),
         citation => citation(paper),
         links => paper.links.iter().map(|(name, url)| link(name, url)).collect::<Value>(),
         intro => escape_markdown(annotations.intro.trim()),

@@ -11,6 +11,7 @@ mod citation;
 mod collect;
 mod comparison;
 mod figures;
+pub(crate) mod frames;
 mod leaderboard;
 mod page;
 mod resolution;

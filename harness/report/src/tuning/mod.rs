@@ -2,6 +2,7 @@
 //!
 //! Each choice is a block of rows that starts with the winner's pilots. A [`Label`] says what each row summarises.
 
+mod frame;
 mod label;
 mod suggest;
 mod warnings;
@@ -15,6 +16,7 @@ use harness_core::tuning::{Tuner, pools};
 use harness_core::{Axes, RunTable, Size, Value};
 use harness_formats::summaries::{Summary, TableRow, TableRows};
 
+pub(crate) use self::frame::frame;
 use self::label::{Label, Role};
 pub use self::warnings::tuning_warnings;
 pub(crate) use self::warnings::{claim_warnings, edge_warnings};

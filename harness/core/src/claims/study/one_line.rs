@@ -201,6 +201,20 @@ pub fn chosen_settings(
     chosen
 }
 
+/// Returns the [`chosen_settings`] of all claims that tune.
+#[doc(hidden)]
+pub fn tuned_settings(
+    model: &Model<'_>,
+    size: Size,
+    measurements: &[Measurement],
+) -> BTreeSet<Axes> {
+    model
+        .typed_claims()
+        .filter(|claim| claim.is_one_line && !claim.rules.tuned.is_empty())
+        .flat_map(|claim| chosen_settings(model, size, claim.claim, measurements))
+        .collect()
+}
+
 /// Returns the runs on new seeds that these measurements of a script's grid call for, whether or not they have run.
 pub fn confirmations(
     manifest: &Manifest,

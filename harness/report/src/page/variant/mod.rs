@@ -119,7 +119,9 @@ impl Variant {
             plots: styled_plots(&model, &results.report, known.unwrap_or_default()),
         };
 
-        let mut files = render_plots(page.results, origin, None, &page.plots)?;
+        // The title may name the user's files.
+        let title = templates::escape_link_text(&model.paper.title);
+        let mut files = render_plots(page.results, origin, None, &page.plots, &title)?;
         let environment = templates::environment()?;
         for (spec, figure) in page.shown() {
             let Some(figure) = figure else { continue };

@@ -1,0 +1,111 @@
+//! The frame `figures`, with one row per point.
+
+use harness_core::manifest::{ExperimentSpec, Figure};
+use harness_core::{Axes, Value, grid};
+use harness_formats::axes_text::{decode, decode_value};
+use harness_formats::frame::{DECILES, FrameBuilder, RANGE};
+use harness_formats::summaries::{Band, FigureRow};
+use polars::prelude::DataFrame;
+
+use crate::race;
+use crate::results::{TypedResults, file_stem};
+
+/// One point of a figure.
+pub(crate) struct FigurePoint<'a> {
+    pub(crate) experiment: &'a str,
+    pub(crate) figure: &'a str,
+    pub(crate) axes: Axes,
+    /// The meaning of the row's `low` and `high`.
+    pub(crate) band: Band,
+    pub(crate) row: &'a FigureRow,
+}
+
+impl FigurePoint<'_> {
+    fn ends(&self, band: Band) -> Option<[f64; 2]> {
+        (self.band == band).then_some([self.row.y.low, self.row.y.high])
+    }
+}
+
+/// Decodes a point's series and panel. `panels` names the axis of the panels.
+pub(crate) fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
+    let mut axes = decode(&row.series).unwrap_or_default();
+    if let (Some(axis), Ok(value)) = (panels, decode_value(&row.panel)) {
+        axes.set(axis, value);
+    }
+    axes
+}
+
+pub(super) fn frame(results: &TypedResults<'_>) -> DataFrame {
+    let mut points = race::frames::curve_points(results);
+    for spec in &results.manifest.experiments {
+        for figure in &spec.figures {
+            add_points(results, spec, figure, &mut points);
+        }
+    }
+
+    FrameBuilder::new(&points)
+        .text("experiment", |point| point.experiment)
+        .text("figure", |point| point.figure)
+        .axes(|point| &point.axes)
+        .text("metric", |point| point.row.metric.as_str())
+        .text("kind", |point| point.row.kind.name())
+        .float("x", |point| point.row.x)
+        .float("median", |point| point.row.y.median)
+        .ends(RANGE, |point| point.ends(Band::Range))
+        .ends(DECILES, |point| point.ends(Band::Deciles))
+        .count("replicates", |point| point.row.y.n)
+        .finish()
+}
+
+fn add_points<'a>(
+    results: &'a TypedResults<'_>,
+    spec: &'a ExperimentSpec,
+    figure: &'a Figure,
+    points: &mut Vec<FigurePoint<'a>>,
+) {
+    let stem = file_stem(&spec.name, &figure.id);
+    let Some(rows) = results.report.figures.get(&stem) else {
+        return;
+    };
+
+    for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
+        let axes = row_axes(&curve[0], figure.panels.as_deref());
+        let source = source(results, spec, figure, &axes);
+        let band = Band::for_replicates(*source.replicates.at(results.size));
+        points.extend(curve.iter().map(|row| FigurePoint {
+            experiment: &spec.name,
+            figure: &figure.id,
+            axes: axes.clone(),
+            band,
+            row,
+        }));
+    }
+}
+
+/// Returns the experiment whose runs a curve shows. Its replicates decide the band.
+fn source<'a>(
+    results: &'a TypedResults<'_>,
+    own: &'a ExperimentSpec,
+    figure: &Figure,
+    curve: &Axes,
+) -> &'a ExperimentSpec {
+    if figure.with.is_empty() {
+        return own;
+    }
+
+    let has_curve = |spec: &&ExperimentSpec| {
+        let name = Value::from(spec.name.as_str());
+        grid::points(spec, results.size).iter().any(|point| {
+            let has_axes = curve.iter().all(|(axis, value)| match axis {
+                "experiment" => *value == name,
+                _ => point.get(axis) == Some(value),
+            });
+            has_axes && figure.select.takes(point)
+        })
+    };
+    let others = figure.with.iter();
+    std::iter::once(own)
+        .chain(others.filter_map(|name| results.manifest.experiment(name)))
+        .find(has_curve)
+        .unwrap_or(own)
+}

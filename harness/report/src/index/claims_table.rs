@@ -1,0 +1,79 @@
+//! `reports/claims.parquet`, with one row per claim of each paper's largest report.
+
+use harness_core::claims::{Claim, Part};
+use harness_core::manifest::Model;
+use harness_core::size::Size;
+use harness_formats::axes_text::encode;
+use harness_formats::claims::{part_interval, part_range};
+use harness_formats::error::ReportError;
+use harness_formats::frame::{FrameBuilder, INTERVAL, RANGE};
+use harness_formats::parquet;
+
+use super::PaperList;
+
+struct Row<'a> {
+    model: &'a Model<'a>,
+    size: Size,
+    claim: &'a Claim,
+    verdict: &'static str,
+    /// The part whose estimate the pages show beside the verdict.
+    lead: Option<&'a Part>,
+    /// The group of that part as text, because the papers have few axes in common.
+    group: Option<String>,
+}
+
+impl PaperList<'_> {
+    /// Encodes `reports/claims.parquet`.
+    ///
+    /// # Errors
+    /// [`ReportError::Table`], which is a bug.
+    pub fn claims_table(&self) -> Result<Vec<u8>, ReportError> {
+        let mut rows = Vec::new();
+        for (model, entry) in &self.papers {
+            let Some(results) = entry.results.values().next_back() else {
+                continue;
+            };
+            for (claim, finding) in results.judged() {
+                let lead = finding
+                    .deciding(claim)
+                    .filter(|part| !part.estimate.is_nan());
+                rows.push(Row {
+                    model,
+                    size: results.size,
+                    claim,
+                    verdict: finding.verdict.name(),
+                    lead,
+                    group: lead.map(|part| encode(&part.group)),
+                });
+            }
+        }
+
+        let frame = FrameBuilder::new(&rows)
+            .text("paper", |row| row.model.paper.slug.as_str())
+            .text("size", |row| row.size.name())
+            .text("claim", |row| row.claim.id.as_str())
+            .text("kind", |row| row.claim.kind.name())
+            .text("verdict", |row| row.verdict)
+            .flag("revised", |row| {
+                row.model.annotations().is_revised(&row.claim.id)
+            })
+            .flag("superseded", |row| {
+                row.model
+                    .annotations()
+                    .superseded
+                    .contains_key(&row.claim.id)
+            })
+            .flag("withdrawn", |row| {
+                row.model
+                    .annotations()
+                    .withdrawn
+                    .contains_key(&row.claim.id)
+            })
+            .text("test", |row| row.lead.map(|part| part.test.as_str()))
+            .text("group", |row| row.group.as_deref())
+            .float("estimate", |row| row.lead.map(|part| part.estimate))
+            .ends(INTERVAL, |row| row.lead.and_then(part_interval))
+            .ends(RANGE, |row| row.lead.and_then(part_range));
+        parquet::write([frame.finish()])
+    }
+}

@@ -306,6 +306,21 @@ fn a_repeated_run_notices_an_edit_of_an_included_file() {
 }
 
 #[test]
+fn a_run_is_not_replayed_if_one_of_its_tables_has_changed() {
+    let inputs = FIRST.map(str::to_owned);
+    let folder = from_an_empty_cache(&inputs);
+    let project = open(&folder, &inputs);
+    let request = RunRequest::new("my-paper", Size::Quick);
+    let last_run = || project.last_run(&request, "").expect("a paper's own run");
+    last_run().remember(None, "the output");
+    assert!(last_run().printed().is_some());
+
+    let table = "runs/tables/quick/my-paper/parts.parquet";
+    fs::remove_file(folder.path().join(table)).expect("a table");
+    assert_eq!(last_run().printed(), None);
+}
+
+#[test]
 fn a_current_full_size_report_does_not_hide_a_stale_quick_one() {
     for has_cache in [true, false] {
         let folder = from_an_empty_cache(&FIRST.map(str::to_owned));

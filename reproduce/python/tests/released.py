@@ -24,6 +24,18 @@ def unpacked_release():
     return release
 
 
+def tables_folder(printed):
+    """Returns the folder of Parquet tables that a run has printed."""
+    [folder] = re.findall(r"(?m)^Parquet tables: (.*)$", printed)
+    return Path(folder)
+
+
+def link_tables(printed, path):
+    """Gives a run's tables the path that they have in a clone. An installed program keeps them in its cache."""
+    Path(path).parent.mkdir(parents=True)
+    Path(path).symlink_to(tables_folder(printed))
+
+
 def enter_copy(revision, tmp_path, monkeypatch):
     """Enters a copy of a release's disk in `tmp_path`, which is made unless it is there."""
     folder = tmp_path / "disk"

@@ -8,6 +8,7 @@ from typing import Any
 
 import polars
 import pytest
+from released import link_tables, succeed
 
 import reproduce
 
@@ -45,8 +46,9 @@ def test_the_guide_to_pytorch(torch: Any) -> None:
     assert "NAdam(parameters, weight_decay=0.0, lr=" in variables["result"].code["NAdam"]
 
 
-def test_reading_an_export() -> None:
-    reproduce.run("sgd-max-margin/rates", size="smoke", jobs=1).export("step-tables")
+def test_reading_the_tables_of_a_run() -> None:
+    [command] = re.findall(r"just reproduce (.* --name steps)", (DOCS / "tables.md").read_text(encoding="utf-8"))
+    link_tables(succeed(command), "runs/tables/quick/variant-steps/sgd-max-margin")
     assert run_examples("tables.md")["loss"].height > 0
 
 

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from released import PROGRAM
+from released import PROGRAM, link_tables
 
 ROOT = Path(__file__).parents[3]
 TUTORIAL = (ROOT / "docs/tutorial.md").read_text(encoding="utf-8")
@@ -38,9 +38,9 @@ def test_the_tutorial(capsys):
         edit = ["--set", "error-feedback=false"] if line.endswith("--name after") else []
         done = subprocess.run([PROGRAM, *shlex.split(line), *edit], capture_output=True, text=True, check=True)
         assert_shows(done.stdout.replace("the release", "the committed report"), excerpt)
+        if line.endswith("--name densities"):
+            link_tables(done.stdout, "runs/tables/quick/variant-densities/sparsified-sgd")
 
-    # An installed program keeps its scratch folder under reports/.
-    Path("scratch").symlink_to("reports/scratch")
     [code] = blocks(TUTORIAL, "python")
     exec(code, {})  # noqa: S102
     [table] = (block for block in blocks(TUTORIAL, "text") if block.startswith("│"))

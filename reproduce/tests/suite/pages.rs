@@ -22,6 +22,32 @@ fn report_shows_the_example_and_keeps_a_users_own_page() {
     assert_eq!(fs::read_to_string(&claims).expect("a page"), "My notes.");
 }
 
+#[test]
+fn report_maintains_the_table_of_claims_only_where_it_exists() {
+    let world = World::new();
+    world.quick_report("mspd");
+    let table = world.path().join("reports/claims.parquet");
+    world.succeed(&["report", "mspd"]);
+    assert!(!table.exists());
+
+    fs::write(&table, "").expect("a file");
+    let output = world.run(&["report", "mspd", "--check"]);
+    assert_eq!(output.status.code(), Some(1));
+    world.succeed(&["report", "mspd"]);
+    world.succeed(&["report", "mspd", "--check"]);
+
+    // Another version of polars has another name in the footer.
+    let mut bytes = fs::read(&table).expect("a table");
+    let writer = bytes.windows(6).rposition(|word| word == b"Polars");
+    bytes[writer.expect("the writer's name")] = b'Q';
+    fs::write(&table, &bytes).expect("a file");
+    world.succeed(&["report", "mspd", "--check"]);
+
+    world.edit_manifest("mspd", "kind = \"finding\"", "kind = \"self-test\"");
+    world.run(&["report", "mspd"]);
+    assert!(fs::read(&table).expect("a table") != bytes);
+}
+
 const EXPLAINED: &str = r#"
 pseudocode = "x ← x / 2"
 limits = "The rest is 2^−10 of the start."

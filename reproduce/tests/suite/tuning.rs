@@ -119,10 +119,14 @@ fn the_report_shows_the_winners_and_exports_leave_out_the_pilots() {
         ],
     );
     assert_eq!(report("tables/runs-end.csv").lines().count(), 3);
+    let table = report("tables/runs.tuning.csv");
+    let count = |label| table.matches(label).count();
+    assert_eq!([",chosen:loss,", ",claim-chosen:loss,"].map(count), [2, 1]);
     folder.succeed(&["report", "--check"]);
     folder.succeed(&["verify"]);
 
-    folder.succeed(&["export", "halving", "--format", "csv", "exported"]);
+    let told = printed(&folder, "export halving --format csv exported");
+    assert_says(&told, &["wrote 105 cells"]);
     let exported = files(&folder.path().join("exported"));
     let (_, cells) = exported
         .iter()

@@ -62,7 +62,7 @@ pub(in crate::manifest) static METRIC: Form = Form {
     description: "A metric with options.",
     keys: &[
         required("says", Text, "The description.", "\"accuracy on the test set\""),
-        optional("better", Words(&["lower", "higher", "smaller", "larger"]), "Which values are better, for `against = \"best\"`. \
+        optional("better", Words(&["lower", "higher", "smaller", "larger"]), "Which values are better. A diverged run gets the worst. \
              `smaller` means `lower`, and `larger` means `higher`.", "\"higher\"").or("lower"),
     ],
 };

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::KEY;
 use crate::axes::Axes;
+use crate::claims::group::count_parts;
 use crate::claims::{irrefutable_tests, validate_replicates};
 use crate::diagnostics::{Diagnostics, Problem};
 use crate::grid;
@@ -267,7 +268,8 @@ impl Builder<'_> {
                     let spec = model.experiment(&test.experiment)?;
                     validate_replicates(test, *spec.replicates.at(SIZE)).err()
                 });
-                let irrefutable = irrefutable_tests(&model, claim, SIZE).into_iter();
+                let parts = count_parts(&model, claim, SIZE);
+                let irrefutable = irrefutable_tests(&model, claim, SIZE, parts).into_iter();
                 let mut messages = too_few.into_iter().chain(irrefutable.map(|(text, _)| text));
                 if let Some(message) = messages.next() {
                     let location = self.node.child("replicates");

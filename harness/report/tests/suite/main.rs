@@ -18,3 +18,4 @@ mod stability;
 mod statements;
 mod sweeps;
 mod synthetic;
+mod tuning_simulation;

@@ -10,6 +10,7 @@ use harness_core::manifest::{
 };
 use harness_core::{Axes, Paper, Size};
 
+use super::cases;
 use super::sweep::show_every_value;
 use super::unknown::{only_at_larger_size, unknown_axis};
 use crate::error::{unknown, usage_error};
@@ -165,14 +166,25 @@ impl ManifestChange {
         }
     }
 
-    fn apply(&self, manifest: &mut Manifest, size: Size, experiment: &str) -> Result<()> {
+    fn apply(
+        &self,
+        manifest: &mut Manifest,
+        size: Size,
+        experiment: &str,
+        is_paper: bool,
+    ) -> Result<()> {
         let applied = match &self.kind {
             ChangeKind::Values(axis, values) => {
                 let values = values
                     .iter()
                     .map(|text| spelling::replace_value(manifest, size, axis, text));
-                let values = values.collect();
-                override_axis(manifest, size, experiment, axis, values)
+                let values: Vec<_> = values.collect();
+                let selected = is_paper.then(|| cases::select(manifest, experiment, axis, &values));
+                override_axis(manifest, size, experiment, axis, values).map(|()| {
+                    if let Some(selected) = selected.flatten() {
+                        cases::restore(manifest, experiment, axis, selected);
+                    }
+                })
             }
             ChangeKind::Case(case) => {
                 let values = case.iter().map(|(axis, text)| {
@@ -382,7 +394,7 @@ impl<'a> ManifestEditor<'a> {
 
         for name in &names {
             change.check_axis(project, self.original, &self.manifest, name)?;
-            change.apply(&mut self.manifest, self.request.size, name)?;
+            change.apply(&mut self.manifest, self.request.size, name, self.is_paper)?;
             self.touched.insert(name.clone());
         }
         Ok(!names.is_empty())

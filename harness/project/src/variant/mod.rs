@@ -6,6 +6,7 @@
 //! names a variant and records it in the store, and `named` finds it again. `edited` names its uncommitted edits.
 //! The rules for claims on a changed grid are in `harness_core::manifest`.
 
+mod cases;
 mod change;
 mod description;
 pub(crate) mod edited;

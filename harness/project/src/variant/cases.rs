@@ -1,0 +1,110 @@
+//! Applies `--set` to an axis of explicit cases without giving one method the values that belong to another.
+
+use harness_core::manifest::Manifest;
+use harness_core::{Axes, Value};
+
+/// Returns an experiment's cases at these values of an axis; `None` if every case should take every value.
+///
+/// A method keeps its own cases, and any other setting keeps its own grid of the tuned axes. A value that no case has
+/// takes those of all the others.
+pub(super) fn select(
+    manifest: &Manifest,
+    experiment: &str,
+    axis: &str,
+    values: &[Value],
+) -> Option<Vec<Axes>> {
+    let cases = &manifest.experiment(experiment)?.cases;
+    let has = |case: &Axes, value: &Value| case.get(axis) == Some(value);
+    let is_known = |value: &Value| cases.iter().any(|case| has(case, value));
+
+    let mut free = manifest
+        .tuning(experiment)
+        .map_or_else(Vec::new, |tuning| tuning.axes);
+    let has_own_grids = free
+        .iter()
+        .any(|name| cases.iter().any(|case| case.get(name).is_some()));
+    let is_method =
+        axis == "method" || (has_own_grids && values.iter().all(|value| value.as_text().is_some()));
+    let is_tuned = free.iter().any(|name| name == axis);
+    if !(is_method || (has_own_grids && !is_tuned)) || !values.iter().any(is_known) {
+        return None;
+    }
+
+    free.push(axis.to_owned());
+    let is_same_setting = |a: &Axes, b: &Axes| is_method || a.without(&free) == b.without(&free);
+    let mut selected = Vec::new();
+    for value in values {
+        for case in cases {
+            let has_own = cases
+                .iter()
+                .any(|other| has(other, value) && is_same_setting(case, other));
+            let changed = case.clone().with(axis, value.clone());
+            if (has(case, value) || !has_own) && !selected.contains(&changed) {
+                selected.push(changed);
+            }
+        }
+    }
+    Some(selected)
+}
+
+/// Replaces an experiment's cases by some that set this axis.
+pub(super) fn restore(manifest: &mut Manifest, experiment: &str, axis: &str, cases: Vec<Axes>) {
+    if let Some(spec) = manifest
+        .experiments
+        .iter_mut()
+        .find(|spec| spec.name == experiment)
+    {
+        spec.axes.remove(axis);
+        spec.cases = cases;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use harness_core::manifest::parse;
+
+    use super::*;
+
+    /// Returns the cases after `--set`, each as its method, batch and step size.
+    fn selected(axis: &str, values: &[Value]) -> Option<String> {
+        let text = r#"schema = 2
+paper.title = "Grids"
+[[experiment]]
+name = "runs"
+cases = [
+  { optimiser = "adam", batch = 1, lr = 1 }, { optimiser = "adam", batch = 8, lr = 2 },
+  { optimiser = "sgd", batch = 1, lr = 3 }, { optimiser = "sgd", batch = 1, lr = 4 },
+]
+tune = "lr"
+replicates = 6
+scalars = { loss = "the loss" }
+"#;
+        let manifest =
+            parse("grids/paper.toml", text).unwrap_or_else(|problems| panic!("{problems}"));
+        let name = |case: &Axes| {
+            ["optimiser", "batch", "lr"]
+                .map(|axis| case.get(axis).unwrap().to_string())
+                .join(" ")
+        };
+        let cases = select(&manifest, "runs", axis, values)?;
+        Some(cases.iter().map(name).collect::<Vec<_>>().join(", "))
+    }
+
+    #[test]
+    fn each_setting_keeps_its_own_grid() {
+        let cases = |axis, value: Value| selected(axis, &[value]);
+        assert_eq!(
+            cases("optimiser", "sgd".into()).unwrap(),
+            "sgd 1 3, sgd 1 4"
+        );
+        assert_eq!(
+            cases("batch", 8.into()).unwrap(),
+            "adam 8 2, sgd 8 3, sgd 8 4"
+        );
+        assert_eq!(cases("lr", 3.into()), None);
+        assert_eq!(
+            selected("optimiser", &["sgd".into(), "new".into()]).unwrap(),
+            "sgd 1 3, sgd 1 4, new 1 1, new 8 2, new 1 3, new 1 4"
+        );
+    }
+}

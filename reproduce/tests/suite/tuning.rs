@@ -164,20 +164,21 @@ fn a_sweep_tunes_each_value_unless_it_sets_the_tuned_axis() {
 #[test]
 #[ignore = "needs Python"]
 fn narrow_and_coarse_grids_get_values_to_add_and_keep_their_verdicts() {
-    for (from, to, warning) in [
+    for (grid, limit, warning) in [
         (
-            "4, 16, 64",
-            "4",
-            "edge of its grid: 4 for `method=new` (add 20 and 60)",
+            "1, 4, 16, 64",
+            "below = 1",
+            "a wider one could change the verdict of C1: add 0.06 and 0.25 for `method=old`",
         ),
         (
-            "below = 1",
-            "below = 0.15",
-            "verdict of C1: add 2 and 8 for `method=new`; 0.5 and 2 for `method=old`",
+            "0.0625, 0.25, 4, 16, 64",
+            "below = 0.07",
+            "a finer one could change the verdict of C1: add 1 for `method=old`",
         ),
     ] {
         let folder = valleys();
-        folder.write("paper.toml", &MANIFEST.replace(from, to));
+        let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", grid);
+        folder.write("paper.toml", &manifest.replace("below = 1", limit));
         assert_says(&folder.succeed(&["run"]), &["Yes", warning]);
         for page in ["README.md", "claims/C1.md", "experiments/runs.md"] {
             assert_says(
@@ -188,7 +189,7 @@ fn narrow_and_coarse_grids_get_values_to_add_and_keep_their_verdicts() {
     }
     assert_says(
         &printed(&valleys(), "run --set lr=64,128"),
-        &["at every tuned value for `method=new` (try 32 and 16)"],
+        &["diverged at every `lr`: try 16 and 32 for `method=new`"],
     );
 }
 

@@ -37,8 +37,11 @@ pub use looks::{next_look, undecided};
 pub(crate) use measure::with_controls;
 pub use measure::{excuse_changed_grid, measure};
 pub use problems::problems;
+pub(crate) use reduce::number as reduce_runs;
 pub use statement::JudgedStatement;
 pub use study::audit::is_audit;
+#[doc(hidden)]
+pub use study::candidates::{TunedPart, TunedSetting, TunedSide, tuned_parts};
 pub use study::confirm::possible_confirmations;
 #[doc(hidden)]
 pub use study::one_line::tuned_settings;

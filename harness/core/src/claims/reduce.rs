@@ -25,7 +25,7 @@ pub(super) type Labelled<'a> = (Axes, &'a Run);
 
 /// Computes the statistic of one replicate; NaN where it is undefined. An error is a fault of the manifest
 /// or the code, or a value that has no logarithm.
-pub(super) fn number(
+pub(crate) fn number(
     statistic: &Statistic,
     runs: &[Labelled<'_>],
     against: &[Option<Vec<Labelled<'_>>>],

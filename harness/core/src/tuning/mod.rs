@@ -8,11 +8,13 @@
 //! A *pool* holds the grid points that compete: those that differ only on the free axes. `docs/methodology.md` states
 //! the rules.
 
+mod quantity;
 mod rank;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+pub use self::quantity::{CANDIDATES, Quantity, combine_of};
 use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::claims::{Group, Measured, groups, with_controls};

@@ -81,6 +81,7 @@ fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
     }
     report.tables.remove(&format!("{name}.suspect"));
     report.tables.remove(&format!("{name}.tuning"));
+    report.tables.remove(&format!("{name}.candidates"));
 }
 
 /// Adds measurements to the recorded ones, replacing those of the same claims.

@@ -34,6 +34,9 @@ pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
     for size in COMMITTED {
         let path = format!("reports/{size}/{slug}/README.md");
         let page = fs::read_to_string(project.root.join(&path)).unwrap_or_default();
+        // No edit of the manifest's texts could shorten a warning.
+        let lines = page.split_inclusive('\n');
+        let page: String = lines.filter(|line| !line.starts_with("⚠️ In ")).collect();
         let words = visible_words(&page);
         let bytes = page.len();
         if words > MAX_PAGE_WORDS || bytes > MAX_PAGE_BYTES {

@@ -123,6 +123,7 @@ impl DifferenceLog {
         context: &Context,
     ) -> Option<Results<'a>> {
         fresh.report.omit_counters_absent_from(&committed);
+        fresh.report.omit_candidates_absent_from(&committed);
         let slug = &fresh.manifest.paper.slug;
         let size = fresh.size;
         let folder = format!("reports/{size}/{slug}");

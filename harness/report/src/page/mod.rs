@@ -139,9 +139,9 @@ fn render_plots(
         can_select => command.can_select(),
         root_seed => origin.root_seed,
         tuned_values => crate::tuned_values(manifest, size, &results.report),
-        tuning_warnings => crate::tuning_warnings(manifest, size, &results.report, &results.claims),
         claims => &claims,
         experiments => &experiments,
+        ..tuning::warnings_view(results)
     };
     let mut renderer = Renderer {
         results,

@@ -7,7 +7,36 @@ use minijinja::{Value, context};
 use super::experiment::spread;
 use crate::results::TypedResults;
 use crate::templates::code;
-use crate::tuning::{Choices, claim_warnings, edge_warnings};
+use crate::tuning::{Check, Choices};
+
+fn check<'a>(results: &'a TypedResults<'_>) -> Check<'a> {
+    Check::new(
+        results.manifest,
+        results.size,
+        &results.report,
+        &results.claims,
+    )
+}
+
+/// Returns the template data of all warnings: those on which the paper's answer depends, and the others.
+pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
+    let annotations = results.manifest.annotations();
+    let decides_answer = |id: &str| {
+        let mut claims = annotations.statements.iter().flat_map(|it| &it.claims);
+        annotations.statements.is_empty()
+            || claims.any(|claim| annotations.lineage(claim).contains(&id))
+    };
+
+    let (mut answer_warnings, mut tuning_warnings) = (Vec::new(), Vec::new());
+    for warning in check(results).all() {
+        if warning.claim.as_deref().is_some_and(decides_answer) {
+            answer_warnings.push(warning.text);
+        } else {
+            tuning_warnings.push(warning.text);
+        }
+    }
+    context! { answer_warnings, tuning_warnings }
+}
 
 /// Returns the template data of an experiment's choices; `None` if it has none.
 pub(super) fn choices_view(
@@ -17,12 +46,14 @@ pub(super) fn choices_view(
     let choices = Choices::read(results.manifest, experiment, results.size, &results.report)?;
     let spec = &choices.tuner.spec;
     let values = |point| code(&choices.values(point).to_string());
+    let check = check(results);
+    let at_edge = check.at_edge(experiment);
 
     let rows = choices.all.iter().map(|choice| {
         let mut remarks = Vec::new();
         if !choice.pilots().median.is_finite() {
             remarks.push("No value worked reliably.".to_owned());
-        } else if !edge_warnings(&choices, &[*choice]).is_empty() {
+        } else if at_edge.contains(choice.point()) {
             remarks.push("At the edge of the grid.".to_owned());
         }
         if let Some(row) = choice.hindsight(&spec.metric) {
@@ -44,10 +75,8 @@ pub(super) fn choices_view(
         ])
     });
 
-    let mut warnings = edge_warnings(&choices, &choices.all);
-    for (claim, finding) in results.judged() {
-        warnings.extend(claim_warnings(&choices, claim, finding));
-    }
+    let warnings = check.of_experiment(experiment).into_iter();
+    let warnings: Vec<String> = warnings.map(|warning| warning.text).collect();
     Some(context! {
         metric => &spec.metric,
         best => if spec.larger_is_better { "highest" } else { "lowest" },
@@ -98,12 +127,13 @@ pub(super) fn claim_paragraphs(
         if has_infinite_mean {
             paragraphs.push("The mean is infinite because a run diverged or missed its target at a chosen value.".to_owned());
         }
-        let warnings = [
-            edge_warnings(&choices, &read),
-            claim_warnings(&choices, claim, finding),
-        ]
-        .concat();
-        paragraphs.extend(warnings.iter().map(|warning| format!("⚠️ {warning}")));
     }
+
+    let warnings = check(results).of_claim(claim, finding);
+    paragraphs.extend(
+        warnings
+            .iter()
+            .map(|warning| format!("⚠️ {}", warning.text)),
+    );
     paragraphs
 }

@@ -2,8 +2,14 @@
 //!
 //! Each choice is a block of rows that starts with the winner's pilots. A [`Label`] says what each row summarises.
 
+mod candidates;
+mod check;
+mod comparisons;
+mod doubt;
 mod frame;
 mod label;
+mod profile;
+mod reach;
 mod suggest;
 mod warnings;
 
@@ -16,10 +22,10 @@ use harness_core::tuning::{Tuner, pools};
 use harness_core::{Axes, RunTable, Size, Value};
 use harness_formats::summaries::{Summary, TableRow, TableRows};
 
+pub(crate) use self::check::Check;
+pub use self::check::tuning_warnings;
 pub(crate) use self::frame::frame;
 use self::label::{Label, Role};
-pub use self::warnings::tuning_warnings;
-pub(crate) use self::warnings::{claim_warnings, edge_warnings};
 use crate::results::Report;
 use crate::templates::code;
 
@@ -57,6 +63,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, runs: &RunTable, report:
                 .insert(tuner.table_name(), TableRows { axes, rows });
         }
     }
+    candidates::collect(manifest, size, runs, report);
 }
 
 /// The runs of a tuned experiment, and what its table shows of them.
@@ -168,13 +175,6 @@ impl<'a> Choice<'a> {
     /// Returns the candidate that the measured replicates would have chosen, if it is another one.
     pub(crate) fn hindsight(self, metric: &str) -> Option<&'a TableRow> {
         self.rows(Role::Hindsight, metric).pop()
-    }
-
-    /// Returns its neighbours on one axis: two, or one at an edge, or none if the axis offered no numbers to choose from.
-    fn neighbours(self, axis: &str, metric: &str) -> Vec<&'a TableRow> {
-        let mut rows = self.rows(Role::Neighbour, metric);
-        rows.retain(|row| row.axes.get(axis) != self.point().get(axis));
-        rows
     }
 
     fn rows(self, role: Role, metric: &str) -> Vec<&'a TableRow> {

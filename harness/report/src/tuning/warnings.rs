@@ -1,293 +1,455 @@
-//! Warns of grids that are too narrow or too coarse. No warning changes a verdict.
+//! Words the warnings about tuning. Each ends with values or a command that settle its question.
 
-use harness_core::claims::{Claim, Comparison, Estimand, Finding, Part, Statistic, Test};
-use harness_core::manifest::Manifest;
-use harness_core::{Size, Value};
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Choice, Choices, first_few, number, suggest};
-use crate::results::{JudgedClaim, Report};
+use harness_core::claims::{At, Claim, Statistic, Test};
+use harness_core::manifest::{ExperimentSpec, Model, Study};
+use harness_core::tuning::{Quantity, is_pilot};
+use harness_core::{Axes, Outcome, Size, Value};
+
+use super::first_few;
+use super::profile::{Opening, Profile, Section};
+use crate::results::Report;
 use crate::templates::code;
 
-/// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
-/// the experiment's page.
-#[doc(hidden)]
-pub fn tuning_warnings(
-    manifest: &Manifest,
-    size: Size,
-    report: &Report,
-    findings: &[JudgedClaim],
-) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for experiment in &manifest.experiments {
-        let Some(choices) = Choices::read(manifest, experiment, size, report) else {
-            continue;
-        };
-        warnings.extend(edge_warnings(&choices, &choices.in_grid()));
-        for (claim, finding) in manifest.claims.iter().zip(findings) {
-            warnings.extend(claim_warnings(&choices, claim, finding));
-        }
-    }
-    warnings
+/// One warning.
+pub(crate) struct Warning {
+    /// The id of the claim whose verdict it concerns.
+    pub(crate) claim: Option<String>,
+    pub(super) experiment: String,
+    /// Markdown.
+    pub(crate) text: String,
 }
 
-/// Warns of choices at the edge of their grid, and of those among candidates that all failed.
-pub(crate) fn edge_warnings(choices: &Choices<'_>, selected: &[Choice<'_>]) -> Vec<String> {
-    // A smoke test is too short to show the best value.
-    if choices.size == Size::Smoke {
-        return Vec::new();
-    }
-    let experiment = code(&choices.tuner.experiment.name);
-    let (sound, lost): (Vec<Choice<'_>>, Vec<_>) = selected
-        .iter()
-        .partition(|choice| choice.pilots().median.is_finite());
+/// The subject of a warning. Its texts are Markdown.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    FailedPilots,
+    /// Every candidate lost half of its runs, in the way and along the axis that the text names.
+    Lost(String),
+    /// A test's `combine` reads only the tuned values.
+    IdleCombine,
+    /// A test reads this quantity, and not the final value.
+    OtherStep(String),
+    RuledOut,
+    Unlucky,
+    /// The best value lies at the edge of the grid of this axis.
+    Edge(String),
+    Coarse(String),
+}
 
-    let mut warnings = Vec::new();
-    for axis in &choices.tuner.spec.axes {
-        let edges: Vec<String> = sound
-            .iter()
-            .filter_map(|choice| describe_edge(choices, *choice, axis))
-            .collect();
-        if !edges.is_empty() {
-            warnings.push(format!(
-                "In {experiment}, the best {} lies at the edge of its grid: {}.",
-                code(axis),
-                first_few(edges)
-            ));
+/// One setting's share of a warning.
+pub(super) struct Remark {
+    experiment: String,
+    cause: Cause,
+    /// The setting, with the value at issue if there is one; empty for an experiment with a single setting.
+    subject: String,
+    /// Values to add to the setting's grid.
+    values: Vec<f64>,
+    /// The remedy, if it is something else.
+    remedy: String,
+}
+
+/// Joins the remarks into one warning for each experiment and cause.
+pub(super) fn sentences(
+    model: &Model<'_>,
+    claim: Option<&str>,
+    remarks: &[Remark],
+) -> Vec<Warning> {
+    let mut groups: BTreeMap<(&str, &Cause), Vec<&Remark>> = BTreeMap::new();
+    for remark in remarks {
+        groups
+            .entry((&remark.experiment, &remark.cause))
+            .or_default()
+            .push(remark);
+    }
+
+    let warning = |((experiment, cause), remarks): ((&str, &Cause), Vec<&Remark>)| {
+        let mut text = sentence(cause, claim, &remarks);
+        if model.study().is_some() {
+            // A study has one experiment, and each of its sentences starts with a plain word.
+            text[..1].make_ascii_uppercase();
+        } else {
+            text = format!("In {}, {text}", code(experiment));
         }
-    }
+        Warning {
+            claim: claim.map(str::to_owned),
+            experiment: experiment.to_owned(),
+            text,
+        }
+    };
+    groups.into_iter().map(warning).collect()
+}
 
-    if !lost.is_empty() {
-        let names = lost.iter().map(|choice| {
+fn sentence(cause: &Cause, claim: Option<&str>, remarks: &[&Remark]) -> String {
+    let subjects = first_few(remarks.iter().map(|it| it.subject.clone()).collect());
+    let remedies = first_few(remarks.iter().map(|it| it.remedy.clone()).collect());
+    let additions = additions(remarks);
+    let id = claim.unwrap_or_default();
+    let better = |fact: String| match claim {
+        Some(id) => {
+            format!("{fact}. That could change the verdict of {id}. To find out, {remedies}.")
+        }
+        None => format!("{fact}. To see it, {remedies}."),
+    };
+
+    match cause {
+        Cause::FailedPilots => format!(
+            "pilots failed, so the tuned results leave out {subjects}. Fix the error that `cells.csv` gives, or remove \
+             {remedies}."
+        ),
+        Cause::Lost(how) if additions.is_empty() => {
+            format!("at least half of the runs {how}{}.", for_setting(&subjects))
+        }
+        Cause::Lost(how) => format!("at least half of the runs {how}: try {additions}."),
+        Cause::IdleCombine => format!(
+            "the `combine` of {id} has no effect, because tuning leaves one cell. To combine all values, {remedies}."
+        ),
+        Cause::OtherStep(quantity) => better(format!(
+            "tuning chose by the final value, but {id} reads {quantity}, where other values are better: {subjects}"
+        )),
+        Cause::RuledOut => better(format!(
+            "tuning ruled out a better value because a few of its runs diverged or did not finish: {subjects}"
+        )),
+        Cause::Unlucky => better(format!(
+            "the measured replicates clearly favour another value than the pilots did: {subjects}"
+        )),
+        Cause::Edge(axis) => {
+            let effect =
+                claim.map(|id| format!(", and a wider one could change the verdict of {id}"));
             format!(
-                "{}{}",
-                choices.name(*choice),
-                smaller_values(choices, *choice)
+                "the best {axis} lies at the edge of its grid{}: add {additions}.",
+                effect.unwrap_or_default()
             )
-        });
-        warnings.push(format!(
-            "In {experiment}, at least half of the pilots diverged or had no finite {} at every tuned value for {}.",
-            code(&choices.tuner.spec.metric),
-            first_few(names.collect())
-        ));
+        }
+        Cause::Coarse(axis) => format!(
+            "the grid of {axis} is so coarse that a finer one could change the verdict of {id}: add {additions}."
+        ),
     }
-    warnings
 }
 
-/// Names a choice that lies at an edge, with the values to add.
-fn describe_edge(choices: &Choices<'_>, choice: Choice<'_>, axis: &str) -> Option<String> {
-    let spec = &choices.tuner.spec;
-    let [neighbour] = choice.neighbours(axis, &spec.metric)[..] else {
-        return None;
-    };
-
-    // If the neighbour does exactly as well, the metric has reached its limit or ignores this axis.
-    let own = choice.measured(&spec.metric)?;
-    let pairs = [
-        (own.median, neighbour.y.median),
-        (own.low, neighbour.y.low),
-        (own.high, neighbour.y.high),
-    ];
-    if pairs.into_iter().all(|(a, b)| spec.are_tied(a, b)) {
-        return None;
-    }
-
-    let edge = number(choice.point(), axis)?;
-    let values = suggest::beyond(
-        edge,
-        number(&neighbour.axes, axis)?,
-        are_integers(choices, axis),
-    );
-    (!values.is_empty()).then(|| {
-        format!(
-            "{} for {} (add {})",
-            Value::from(edge),
-            choices.name(choice),
-            listed(values)
-        )
-    })
-}
-
-/// Suggests values below the grid of a setting that always diverged, as a parenthesis; empty unless one axis is tuned.
-fn smaller_values(choices: &Choices<'_>, choice: Choice<'_>) -> String {
-    let pools = choices.tuner.grid_pools();
-    if let [axis] = &choices.tuner.spec.axes[..]
-        && let Some([first, second, ..]) = pools
-            .iter()
-            .map(Vec::as_slice)
-            .find(|pool| pool.contains(choice.point()))
-        && let Some((edge, neighbour)) = number(first, axis).zip(number(second, axis))
-        && edge > 0.0
-    {
-        return format!(
-            " (try {})",
-            listed(suggest::beyond(
-                edge,
-                neighbour,
-                are_integers(choices, axis)
-            ))
-        );
-    }
-    String::new()
-}
-
-/// Warns of each axis on which a finer grid could move one of a claim's ratios across its limit.
-pub(crate) fn claim_warnings(
-    choices: &Choices<'_>,
-    claim: &Claim,
-    finding: &Finding,
-) -> Vec<String> {
-    let experiment = &choices.tuner.experiment.name;
-    let mut warnings = Vec::new();
-    if choices.size == Size::Smoke {
-        return warnings;
-    }
-
-    for axis in &choices.tuner.spec.axes {
-        let mut remedies = Vec::new();
-        for test in claim
-            .tests
-            .iter()
-            .filter(|test| test.experiment == *experiment)
+/// Lists the values to add, as in "2 and 8 for `method=new`".
+fn additions(remarks: &[&Remark]) -> String {
+    let mut settings: Vec<(&str, BTreeSet<Value>)> = Vec::new();
+    for remark in remarks.iter().filter(|it| !it.values.is_empty()) {
+        let values = remark.values.iter().map(|value| Value::from(*value));
+        match settings
+            .iter_mut()
+            .find(|(name, _)| *name == remark.subject)
         {
-            for part in finding.parts.iter().filter(|part| part.test == test.name) {
-                remedies.extend(refinements(choices, test, part, axis));
-            }
-        }
-        if !remedies.is_empty() {
-            warnings.push(format!(
-                "In {}, the grid of {} is so coarse that a finer one could change the verdict of {}: add {}.",
-                code(experiment),
-                code(axis),
-                claim.id,
-                first_few(remedies)
-            ));
+            Some((_, known)) => known.extend(values),
+            None => settings.push((&remark.subject, values.collect())),
         }
     }
-    warnings
+
+    let phrases = settings.iter().map(|(name, values)| {
+        let values: Vec<String> = values.iter().map(ToString::to_string).collect();
+        match values.as_slice() {
+            [others @ .., last] if !others.is_empty() => {
+                format!("{} and {last}{}", others.join(", "), for_setting(name))
+            }
+            _ => values.concat() + &for_setting(name),
+        }
+    });
+    first_few(phrases.collect())
 }
 
-/// Returns the values to add for each side of a ratio whose grid is too coarse.
-///
-/// If a whole step of the grid changes the metric by a factor r, half a step may change it by √r. That matters if
-/// the estimate is nearer to its limit. Distances are logarithms of such factors.
-fn refinements(choices: &Choices<'_>, test: &Test, part: &Part, axis: &str) -> Vec<String> {
-    let Statistic::Compare {
-        reading,
-        comparison: Comparison::Ratio,
-        larger_is_better,
-        ..
-    } = &test.statistic
-    else {
-        return Vec::new();
-    };
-    if matches!(
-        part.estimand,
-        Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }
-    ) {
-        return Vec::new();
-    }
-    let metric = &reading.metric;
-    let slack = distance(part.estimate, part.criterion.low)
-        .min(distance(part.estimate, part.criterion.high));
-
-    let contenders = contenders(choices, test, part, metric);
-    let baselines = contenders
-        .iter()
-        .filter(|contender| contender.is_baseline)
-        .map(|contender| contender.median);
-    let best_baseline = baselines.reduce(if *larger_is_better {
-        f64::max
+fn for_setting(name: &str) -> String {
+    if name.is_empty() {
+        String::new()
     } else {
-        f64::min
-    });
+        format!(" for {name}")
+    }
+}
 
-    let remedies = contenders.iter().filter_map(|contender| {
-        // A weaker baseline must first catch up with the best one.
-        let lag = match best_baseline {
-            Some(best) if contender.is_baseline => distance(contender.median, best),
-            _ => 0.0,
+/// Formats a value as a manifest writes it.
+fn toml(value: &Value) -> String {
+    match value.as_text() {
+        Some(text) => serde_json::Value::from(text).to_string(),
+        None => value.to_string(),
+    }
+}
+
+/// How the runs of a candidate were lost.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Loss {
+    Diverged,
+    OutOfBudget,
+    NoValue,
+}
+
+/// Creates the remarks about one experiment.
+pub(super) struct Wording<'a> {
+    pub(super) model: &'a Model<'a>,
+    pub(super) experiment: &'a ExperimentSpec,
+    pub(super) size: Size,
+    pub(super) report: &'a Report,
+}
+
+impl Wording<'_> {
+    fn remark(&self, cause: Cause, subject: String, values: Vec<f64>, remedy: String) -> Remark {
+        Remark {
+            experiment: self.experiment.name.clone(),
+            cause,
+            subject,
+            values,
+            remedy,
+        }
+    }
+
+    /// Returns an axis's name as the manifest spells it.
+    fn axis(&self, name: &str) -> String {
+        let mut fields = self.model.study().into_iter().flat_map(|study| &study.axes);
+        code(
+            fields
+                .find(|field| field.name == name)
+                .map_or(name, |field| &field.column),
+        )
+    }
+
+    /// Returns the values of a point that distinguish its setting, which are none of the `tuned` ones.
+    fn setting(&self, point: &Axes, tuned: &[String]) -> Axes {
+        // All tasks of a study share one grid.
+        let task = self.model.study().and_then(Study::task_axis);
+        let task = Vec::from_iter(task.map(|axis| axis.name.clone()));
+        let setting = point.without(tuned).without(&task);
+        let varies = |(axis, value): &(&str, &Value)| {
+            self.experiment.axis_values(axis, self.size) != [(*value).clone()]
         };
-        let neighbours = contender.choice.neighbours(axis, metric);
-        let step = neighbours
-            .iter()
-            .map(|row| distance(row.y.median, contender.median))
-            .reduce(f64::min)?;
-        if step / 2.0 <= slack + lag {
+        setting.only(setting.iter().filter(varies).map(|(axis, _)| axis))
+    }
+
+    /// Names a profile's setting; empty if the experiment has only one.
+    fn name(&self, profile: &Profile) -> String {
+        let setting = self.setting(&profile.candidates[0].point, &profile.tuned_axes());
+        if setting.is_empty() {
+            String::new()
+        } else {
+            code(&setting.to_string())
+        }
+    }
+
+    pub(super) fn untried(&self, profile: &Profile, opening: &Opening) -> Remark {
+        let axis = self.axis(&opening.axis);
+        let cause = if opening.is_edge {
+            Cause::Edge(axis)
+        } else {
+            Cause::Coarse(axis)
+        };
+        self.remark(
+            cause,
+            self.name(profile),
+            opening.additions.clone(),
+            String::new(),
+        )
+    }
+
+    /// Describes a candidate that `ranking` puts above the chosen one. `naming` says how to judge the claim there.
+    pub(super) fn better(
+        &self,
+        profile: &Profile,
+        best: usize,
+        ranking: Option<&Quantity>,
+        naming: String,
+    ) -> Remark {
+        let subject =
+            code(&profile.tuned_values(best).to_string()) + &for_setting(&self.name(profile));
+        let earlier = ranking.and_then(|it| Some((it, it.earlier_point()?)));
+        // A study chooses on the runs and at the step that it judges, so only a divergence can mislead it.
+        let (cause, remedy) = if profile.is_ruled_out(best) || self.model.study().is_some() {
+            (Cause::RuledOut, naming)
+        } else if let Some((ranking, at)) = earlier {
+            (
+                Cause::OtherStep(code(&ranking.name)),
+                self.ending_at(at).unwrap_or(naming),
+            )
+        } else {
+            (Cause::Unlucky, naming)
+        };
+        self.remark(cause, subject, Vec::new(), remedy)
+    }
+
+    /// Says how to end the runs at the step that a test reads, so that tuning chooses there.
+    fn ending_at(&self, at: &At) -> Option<String> {
+        let (At::Step(step), Some(schedule)) = (at, &self.experiment.record) else {
             return None;
-        }
+        };
+        let option = format!("--set {}.{}={step}", self.experiment.name, schedule.until);
+        let is_fixed = self
+            .experiment
+            .axis_values(&schedule.until, self.size)
+            .len()
+            == 1;
+        is_fixed.then(|| format!("run with {}", code(&option)))
+    }
 
-        let chosen = number(contender.choice.point(), axis)?;
-        let values = neighbours
+    /// Says how to make a claim read one candidate. A test can name it only if its side has one setting.
+    pub(super) fn naming(
+        &self,
+        claim: &Claim,
+        test: &Test,
+        profile: &Profile,
+        best: usize,
+        is_alone: bool,
+    ) -> String {
+        if self.model.study().is_some() {
+            return "add `accept = \"diverged-runs\"` to the claim".to_owned();
+        }
+        let values = profile.tuned_values(best);
+        let entries: Vec<String> = values
             .iter()
-            .filter_map(|row| number(&row.axes, axis))
-            .map(|other| suggest::between(chosen, other, are_integers(choices, axis)));
-        Some(format!(
-            "{} for {}",
-            listed(values),
-            choices.name(contender.choice)
-        ))
-    });
-    remedies.collect()
-}
+            .map(|(axis, value)| format!("{axis} = {}", toml(value)))
+            .collect();
+        let entries = code(&entries.join(", "));
 
-/// A tuned setting on one side of a ratio.
-struct Contender<'a> {
-    choice: Choice<'a>,
-    /// The final median of the ratio's metric.
-    median: f64,
-    is_baseline: bool,
-}
-
-/// Returns the tuned settings of a part that a finer grid could improve.
-fn contenders<'a>(
-    choices: &Choices<'a>,
-    test: &Test,
-    part: &Part,
-    metric: &str,
-) -> Vec<Contender<'a>> {
-    let mut contenders = Vec::new();
-    for (side, pools) in choices
-        .tuner
-        .part_pools(test, &part.group)
-        .iter()
-        .enumerate()
-    {
-        for choice in pools.iter().filter_map(|pool| choices.among(pool)) {
-            let median = choice
-                .measured(metric)
-                .map_or(f64::NAN, |summary| summary.median);
-            // A result in rounding error cannot improve.
-            if median.is_finite() && median > 0.0 && !choices.tuner.spec.are_tied(median, 0.0) {
-                contenders.push(Contender {
-                    choice,
-                    median,
-                    is_baseline: side > 0,
-                });
+        if !is_alone {
+            return format!(
+                "keep only {entries}{} in `cases`",
+                for_setting(&self.name(profile))
+            );
+        }
+        let key = match &test.statistic {
+            Statistic::Compare {
+                numerator,
+                denominators,
+                ..
+            } if self.model.annotations().one_line_claims.contains(&claim.id) => {
+                let side = profile
+                    .side
+                    .checked_sub(1)
+                    .map_or(numerator, |index| &denominators[index]);
+                let side = side.overlaid(&values);
+                let words: Vec<String> = side
+                    .iter()
+                    .map(|(axis, value)| format!("{axis}={value}"))
+                    .collect();
+                return format!("name that side {} in `test`", code(&words.join(",")));
             }
+            Statistic::Compare { .. } if profile.side == 0 => "numerator",
+            Statistic::Compare { .. } => "denominator",
+            _ => "where",
+        };
+        format!("add {entries} to its `{key}`")
+    }
+
+    /// Says how to see the results of a candidate that no claim reads.
+    pub(super) fn showing(&self, profile: &Profile, best: usize) -> String {
+        let values = profile.tuned_values(best);
+        let options = values
+            .iter()
+            .map(|(axis, value)| format!("--set {}.{axis}={value}", self.experiment.name));
+        format!("run with {}", code(&options.collect::<Vec<_>>().join(" ")))
+    }
+
+    pub(super) fn idle_combine(&self, axes: &[String]) -> Remark {
+        let entries = axes.iter().map(|axis| {
+            let values = self.experiment.axis_values(axis, self.size);
+            let values: Vec<String> = values.iter().map(toml).collect();
+            format!("{axis} = [{}]", values.join(", "))
+        });
+        let entries = code(&entries.collect::<Vec<_>>().join(", "));
+        let remedy = format!("add {entries} to its `where`");
+        self.remark(Cause::IdleCombine, String::new(), Vec::new(), remedy)
+    }
+
+    /// Names the settings that have no tuned value because a pilot failed.
+    pub(super) fn failed_pilots(&self) -> Vec<Remark> {
+        let Some(tuning) = self.model.tuning(&self.experiment.name) else {
+            return Vec::new();
+        };
+        let failed = self.report.cells.iter().filter(|cell| {
+            cell.experiment == self.experiment.name
+                && is_pilot(cell.replicate)
+                && matches!(cell.outcome, Outcome::Failed { .. })
+        });
+        let points: BTreeSet<&Axes> = failed.map(|cell| &cell.axes).collect();
+
+        let remark = |point: &Axes| {
+            let setting = self.setting(point, &tuning.axes);
+            let subject = if setting.is_empty() {
+                "its only setting".to_owned()
+            } else {
+                code(&setting.to_string())
+            };
+            let values = point.only(tuning.axes.iter().map(String::as_str));
+            self.remark(
+                Cause::FailedPilots,
+                subject,
+                Vec::new(),
+                code(&values.to_string()),
+            )
+        };
+        points.into_iter().map(remark).collect()
+    }
+
+    /// Describes a setting whose candidates all lost half of their runs, with values in the direction that could help.
+    pub(super) fn lost(&self, profile: &Profile) -> Remark {
+        // Of several axes, the one with the most values is probably the step size.
+        let axes = profile.tuned_axes();
+        let sections = axes
+            .iter()
+            .filter_map(|axis| Some((axis, profile.section(profile.chosen, axis)?)));
+        let section = sections.max_by_key(|(_, section)| section.candidates.len());
+
+        let candidates = profile.candidates.iter();
+        let losses: Vec<Loss> = candidates.map(|it| self.loss(&it.point)).collect();
+        let ways = [
+            (Loss::Diverged, "diverged"),
+            (Loss::OutOfBudget, "ran out of budget"),
+            (Loss::NoValue, "had no finite result"),
+        ];
+        let ways = ways.iter().filter(|(loss, _)| losses.contains(loss));
+        let how = ways
+            .map(|(_, words)| *words)
+            .collect::<Vec<_>>()
+            .join(" or ");
+
+        let (axis, values) = match section {
+            Some((axis, section)) => (self.axis(axis), self.rescuing_values(&section)),
+            None => ("tuned value".to_owned(), Vec::new()),
+        };
+        let cause = Cause::Lost(format!("{how} at every {axis}"));
+        self.remark(cause, self.name(profile), values, String::new())
+    }
+
+    /// Returns values below those that diverge, and above those that are only too slow.
+    fn rescuing_values(&self, section: &Section<'_>) -> Vec<f64> {
+        let losses: Vec<Loss> = section
+            .candidates
+            .iter()
+            .map(|it| self.loss(&it.point))
+            .collect();
+        let grid = &section.grid;
+        match losses.iter().position(|loss| *loss == Loss::Diverged) {
+            Some(0) => grid.beyond(false),
+            Some(first) => grid.after(first - 1),
+            None if !losses.contains(&Loss::NoValue) => grid.beyond(true),
+            // An infinite result may be an overflow or a target that was never reached.
+            None => [false, true]
+                .iter()
+                .filter_map(|upwards| grid.beyond(*upwards).first().copied())
+                .collect(),
         }
     }
-    contenders
-}
 
-/// Returns |ln(a/b)|; infinite if that is undefined.
-fn distance(a: f64, b: f64) -> f64 {
-    let distance = libm::log(a / b).abs();
-    if distance.is_nan() {
-        f64::INFINITY
-    } else {
-        distance
+    /// Returns the most common way in which the runs of a candidate were lost.
+    fn loss(&self, point: &Axes) -> Loss {
+        if self.model.study().is_some() {
+            return Loss::Diverged;
+        }
+        let cells = self.report.cells.iter();
+        let cells =
+            cells.filter(|cell| cell.experiment == self.experiment.name && cell.axes == *point);
+        let count = |name: &str| {
+            cells
+                .clone()
+                .filter(|cell| cell.outcome.name() == name)
+                .count()
+        };
+        match (count("diverged"), count("out-of-budget")) {
+            (0, 0) => Loss::NoValue,
+            (diverged, slow) if diverged < slow => Loss::OutOfBudget,
+            _ => Loss::Diverged,
+        }
     }
-}
-
-fn are_integers(choices: &Choices<'_>, axis: &str) -> bool {
-    let values = choices.tuner.experiment.axis_values(axis, choices.size);
-    values.iter().all(|value| matches!(value, Value::Int(_)))
-}
-
-fn listed(values: impl IntoIterator<Item = f64>) -> String {
-    let words: Vec<String> = values
-        .into_iter()
-        .map(|value| Value::from(value).to_string())
-        .collect();
-    words.join(" and ")
 }

@@ -124,6 +124,7 @@ fn a_papers_page_has_at_most_1000_words_and_no_claim_links() {
     for page in pages.iter().map(|page| page.with_file_name("README.md")) {
         let mut text = fs::read_to_string(&page).expect("a page");
         for (open, close) in [
+            ("⚠️ In ", "\n"),
             ("<!--", "-->"),
             ("<details>", "</details>"),
             ("<picture>", "</picture>"),

@@ -18,4 +18,5 @@ mod stability;
 mod statements;
 mod sweeps;
 mod synthetic;
+mod tuning_check;
 mod tuning_simulation;

@@ -1,6 +1,7 @@
 //! Audits a study's runs and judges its one-line claims, on one problem or across tasks.
 
 pub(super) mod audit;
+pub(super) mod candidates;
 pub(super) mod confirm;
 mod contrast;
 mod folds;

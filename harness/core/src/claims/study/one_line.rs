@@ -101,7 +101,7 @@ fn plan_confirmation<'a>(
 }
 
 /// Estimates one part. The audit calls this again with other values.
-fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison {
+pub(super) fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison {
     if let Some(result) = tasks::compare(question, settings) {
         return result;
     }
@@ -119,7 +119,7 @@ fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> Comparison 
 }
 
 /// Like [`parts`], from measurements in any order.
-fn parts_of<'a>(
+pub(super) fn parts_of<'a>(
     design: &'a Design<'_>,
     claim: TypedClaim<'a>,
     measurements: &'a [Measurement],

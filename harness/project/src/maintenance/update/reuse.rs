@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::Measurement;
 use harness_core::manifest::{ExperimentSpec, Manifest, Model};
-use harness_core::tuning::FIRST_PILOT;
+use harness_core::tuning::{FIRST_PILOT, Tuner};
 use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
 
@@ -30,6 +30,8 @@ type PartKey = (String, Vec<Cell>);
 pub(super) struct ReusePlan {
     /// The kept parts, under their current names.
     kept: Report,
+    /// The tables that the committed report lacks, and that the needed cells would fill only in part.
+    omitted: Vec<String>,
     pub(super) needed: BTreeSet<Cell>,
 }
 
@@ -51,10 +53,12 @@ impl ReusePlan {
 
         let mut plan = Self {
             kept,
+            omitted: Vec::new(),
             needed: missing.clone(),
         };
         plan.keep_parts(model, committed, &missing);
         plan.keep_tables_of_failed_runs(model, committed, &missing);
+        plan.keep_tables_of_candidates(model, committed);
         plan.needed.retain(|cell| planned.contains(cell));
         plan
     }
@@ -129,6 +133,34 @@ impl ReusePlan {
         }
     }
 
+    /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read the same quantities.
+    fn keep_tables_of_candidates(&mut self, model: &Model<'_>, committed: &CommittedReport) {
+        for spec in &model.experiments {
+            let Some(tuner) = Tuner::new(model, spec, SIZE) else {
+                continue;
+            };
+            let rows = tuner.candidate_quantities(&model.claims);
+            let earlier = committed.model.experiment(&spec.name);
+            let earlier = earlier.and_then(|spec| Tuner::new(&committed.model, spec, SIZE));
+            let is_unchanged = self.kept.tables.contains_key(&tuner.table_name())
+                && earlier
+                    .is_some_and(|it| it.candidate_quantities(&committed.model.claims) == rows);
+
+            let name = tuner.candidates_table_name();
+            match committed.report.tables.get(&name) {
+                Some(table) if is_unchanged => {
+                    self.kept.tables.insert(name, table.clone());
+                }
+                None if is_unchanged => self.omitted.push(name),
+                _ => {
+                    let points: BTreeSet<Axes> = rows.into_keys().map(|(point, _)| point).collect();
+                    self.needed
+                        .extend(cells(model, spec, &Vec::from_iter(points)));
+                }
+            }
+        }
+    }
+
     /// Completes a report that was computed from the needed cells alone.
     pub(super) fn complete(self, slug: &str, mut report: Report) -> Report {
         let kept = self.kept.measurements.into_iter();
@@ -143,6 +175,7 @@ impl ReusePlan {
 
         report.figures.extend(self.kept.figures);
         report.tables.extend(self.kept.tables);
+        report.tables.retain(|name, _| !self.omitted.contains(name));
 
         let rows = self.kept.cells.into_iter().chain(report.cells);
         let rows: BTreeMap<Cell, _> = rows.map(|row| (row.cell(slug), row)).collect();

@@ -1,0 +1,111 @@
+//! The results of every candidate, stored as `tables/EXPERIMENT.candidates.csv` for the check of tuning.
+//!
+//! Each row has the median and range of the runs that finished. A candidate that lost half of its runs has no median.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use harness_core::claims::At;
+use harness_core::manifest::Manifest;
+use harness_core::statistics::median;
+use harness_core::tuning::{CANDIDATES, Quantity, Tuner};
+use harness_core::{Axes, RunTable, Size};
+use harness_formats::summaries::{Summary, TableRow, TableRows};
+
+use super::Choices;
+use super::label::Role;
+use super::profile::{Candidate, summarise};
+use crate::results::Report;
+
+/// The name of the rows that summarise the pilots.
+const PILOTS: &str = "pilots:";
+
+/// Adds the table of each experiment in which tuning has chosen a value.
+pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
+    for experiment in &manifest.experiments {
+        let Some(tuner) = Tuner::new(manifest, experiment, size) else {
+            continue;
+        };
+        let row = |point: &Axes, name: String, quantity: &Quantity, replicates: Range<u32>| {
+            let values: Vec<f64> = replicates
+                .filter_map(|replicate| tuner.run(point, replicate, runs).ok())
+                .map(|run| quantity.of(run).unwrap_or(f64::NAN))
+                .collect();
+            (!values.is_empty()).then(|| TableRow {
+                axes: point.clone(),
+                metric: name,
+                y: summarise(&values, median),
+            })
+        };
+
+        let mut rows = Vec::new();
+        for ((point, name), quantity) in tuner.candidate_quantities(&manifest.claims) {
+            if quantity == tuner.quantity(&tuner.spec.metric, &At::Last) {
+                let name = format!("{PILOTS}{name}");
+                rows.extend(row(&point, name, &quantity, tuner.pilots()));
+            }
+            let measured = 0..*experiment.replicates.at(size);
+            rows.extend(row(&point, name, &quantity, measured));
+        }
+
+        let axes: BTreeSet<&str> = rows.iter().flat_map(|row| row.axes.names()).collect();
+        let axes = axes.into_iter().map(str::to_owned).collect();
+        if !rows.is_empty() {
+            let name = tuner.candidates_table_name();
+            report.tables.insert(name, TableRows { axes, rows });
+        }
+    }
+}
+
+impl Report {
+    /// Removes the tables of candidates that an `earlier` report lacks. Version 0.9 wrote none, which is no reason to
+    /// call its reports different.
+    #[doc(hidden)]
+    pub fn omit_candidates_absent_from(&mut self, earlier: &Self) {
+        self.tables
+            .retain(|name, _| !name.ends_with(CANDIDATES) || earlier.tables.contains_key(name));
+    }
+}
+
+/// What a report knows about the candidates of one experiment, by grid point and quantity.
+pub(super) struct Candidates<'a> {
+    rows: BTreeMap<(&'a Axes, &'a str), Summary>,
+    pilots: String,
+}
+
+impl<'a> Candidates<'a> {
+    /// Reads the table of candidates. A report of version 0.9 has only the chosen ones and their neighbours.
+    pub(super) fn read(choices: &Choices<'a>, report: &'a Report) -> Self {
+        let rows = match report.tables.get(&choices.tuner.candidates_table_name()) {
+            Some(table) => table
+                .rows
+                .iter()
+                .map(|row| ((&row.axes, row.metric.as_str()), row.y))
+                .collect(),
+            None => (choices.all.iter())
+                .flat_map(|choice| choice.labelled())
+                .filter(|(label, _)| label.role != Role::Pilots)
+                .map(|(label, row)| ((&row.axes, label.metric), row.y))
+                .collect(),
+        };
+        Self {
+            rows,
+            pilots: format!("{PILOTS}{}", choices.tuner.spec.metric),
+        }
+    }
+
+    pub(super) fn get(&self, point: &Axes, name: &str) -> Option<Summary> {
+        let rows: &BTreeMap<(&Axes, &str), Summary> = &self.rows;
+        rows.get(&(point, name)).copied()
+    }
+
+    /// Returns a candidate with the quantities that rank it and that a test reads.
+    pub(super) fn candidate(&self, point: &Axes, ranking: &str, judged: &str) -> Candidate {
+        Candidate {
+            point: point.clone(),
+            score: self.get(point, ranking),
+            value: self.get(point, judged),
+            finished: self.get(point, &self.pilots).map(|pilots| pilots.n),
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! Applies the check of tuning to the claims and experiments of a report. No warning changes a verdict.
+
+use std::collections::BTreeSet;
+
+use harness_core::claims::{
+    Claim, Combine, Finding, Part, PartState, Statistic, Test, Verdict, tuned_parts,
+};
+use harness_core::manifest::{ExperimentSpec, Model};
+use harness_core::tuning::{Pool, combine_of};
+use harness_core::{Axes, Size};
+
+use super::Choices;
+use super::candidates::Candidates;
+use super::comparisons::{TunedExperiment, of_one_line};
+use super::doubt::{Comparison, Doubt, deciding_value, limits};
+use super::profile::{Profile, Ranges};
+use super::warnings::{Remark, Warning, Wording, sentences};
+use crate::results::{JudgedClaim, Report};
+
+/// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
+/// the experiment's page.
+#[doc(hidden)]
+pub fn tuning_warnings(
+    model: &Model<'_>,
+    size: Size,
+    report: &Report,
+    findings: &[JudgedClaim],
+) -> Vec<String> {
+    let warnings = Check::new(model, size, report, findings).all();
+    warnings.into_iter().map(|warning| warning.text).collect()
+}
+
+/// The check of one report.
+pub(crate) struct Check<'a> {
+    model: &'a Model<'a>,
+    size: Size,
+    report: &'a Report,
+    findings: &'a [JudgedClaim],
+}
+
+impl<'a> Check<'a> {
+    pub(crate) const fn new(
+        model: &'a Model<'a>,
+        size: Size,
+        report: &'a Report,
+        findings: &'a [JudgedClaim],
+    ) -> Self {
+        Self {
+            model,
+            size,
+            report,
+            findings,
+        }
+    }
+
+    fn judged(&self) -> impl Iterator<Item = (&'a Claim, &'a JudgedClaim)> + use<'a> {
+        self.model.claims.iter().zip(self.findings)
+    }
+
+    fn wording(&self, experiment: &'a ExperimentSpec) -> Wording<'a> {
+        Wording {
+            model: self.model,
+            experiment,
+            size: self.size,
+            report: self.report,
+        }
+    }
+
+    /// Returns `None` if the experiment has no choices, or is a smoke test, which is too short to show the best value.
+    fn tuned(&self, experiment: &'a ExperimentSpec) -> Option<TunedExperiment<'a>> {
+        let choices = Choices::read(self.model, experiment, self.size, self.report)?;
+        (self.size != Size::Smoke).then(|| TunedExperiment {
+            candidates: Candidates::read(&choices, self.report),
+            choices,
+        })
+    }
+
+    /// Returns the warnings about the claims, and then those about the experiments' own grids.
+    pub(crate) fn all(&self) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for (claim, finding) in self.judged() {
+            warnings.extend(self.of_claim(claim, finding));
+        }
+        for experiment in &self.model.experiments {
+            warnings.extend(self.of_choices(experiment, false));
+        }
+        warnings
+    }
+
+    /// Returns the warnings about one experiment, including its controls.
+    pub(crate) fn of_experiment(&self, experiment: &'a ExperimentSpec) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for (claim, finding) in self.judged() {
+            if claim
+                .tests
+                .iter()
+                .any(|test| test.experiment == experiment.name)
+            {
+                warnings.extend(self.of_claim(claim, finding));
+            }
+        }
+        warnings.retain(|warning| warning.experiment == experiment.name);
+        warnings.extend(self.of_choices(experiment, true));
+        warnings
+    }
+
+    /// Warns of whatever tuning left untried or unchosen that could change a claim's verdict.
+    pub(crate) fn of_claim(&self, claim: &Claim, finding: &Finding) -> Vec<Warning> {
+        if self.size == Size::Smoke || finding.verdict == Verdict::Untested {
+            return Vec::new();
+        }
+
+        // A claim stays refuted unless every missed part could change. One with a cause is open for another reason.
+        let is_refuted = finding.verdict == Verdict::NotReproduced;
+        let mut could_change = finding.cause().is_empty();
+        let mut remarks = Vec::new();
+        let mut doubts = Vec::new();
+        for test in &claim.tests {
+            let Some(experiment) = self.model.experiment(&test.experiment) else {
+                continue;
+            };
+            let wording = self.wording(experiment);
+            let tuned = self.tuned(experiment);
+            let one_line = match tuned {
+                Some(_) => Vec::new(),
+                None => tuned_parts(self.model, self.size, claim, &self.report.measurements),
+            };
+
+            for part in finding.parts.iter().filter(|part| part.test == test.name) {
+                let mut estimate = part.estimate;
+                let comparison = if let Some(tuned) = &tuned {
+                    remarks.extend(self.idle_combine(tuned, claim, test, part));
+                    estimate = deciding_value(&claim.id, part, &self.report.measurements);
+                    tuned.comparison(test, part, estimate)
+                } else {
+                    let own = one_line.iter().find(|it| it.group == part.group);
+                    let comparison = own.map(|it| of_one_line(it, part));
+                    let profiles = comparison.iter().flat_map(|it| &it.profiles);
+                    remarks.extend(
+                        profiles
+                            .filter(|it| it.is_lost())
+                            .map(|it| wording.lost(it)),
+                    );
+                    comparison
+                };
+                if is_refuted && part.state != PartState::Missed {
+                    continue;
+                }
+
+                let found = comparison.map_or_else(Vec::new, |comparison| {
+                    let limits = limits(part, estimate);
+                    describe_doubts(&wording, tuned.as_ref(), (claim, test), &comparison, limits)
+                });
+                could_change &= !(is_refuted && found.is_empty());
+                doubts.extend(found);
+            }
+        }
+
+        if could_change {
+            remarks.extend(doubts);
+        }
+        sentences(self.model, Some(&claim.id), &remarks)
+    }
+
+    /// Notes a `combine` that has nothing to combine, because tuning leaves one cell.
+    fn idle_combine(
+        &self,
+        tuned: &TunedExperiment<'a>,
+        claim: &Claim,
+        test: &Test,
+        part: &Part,
+    ) -> Option<Remark> {
+        let combine = combine_of(&test.statistic)?;
+        if combine == Combine::Only || self.model.annotations().one_line_claims.contains(&claim.id)
+        {
+            return None;
+        }
+        let along = match &test.statistic {
+            Statistic::SlopeOverAxis { axis, .. } => Some(axis.as_str()),
+            Statistic::Trend { axis, .. } => axis.as_deref(),
+            _ => None,
+        };
+        let has_single_cells = |pools: &Vec<Pool>| {
+            let groups: BTreeSet<Axes> = pools.iter().map(|pool| pool[0].only(along)).collect();
+            groups.len() == pools.len()
+        };
+
+        let tuner = &tuned.choices.tuner;
+        let sides = tuner.part_pools(test, &part.group);
+        let pool = sides.iter().flatten().find(|pool| pool.len() > 1)?;
+        let axes = tuned.profile(pool)?.tuned_axes();
+        let wording = self.wording(tuner.experiment);
+        sides
+            .iter()
+            .all(has_single_cells)
+            .then(|| wording.idle_combine(&axes))
+    }
+
+    /// Warns of choices that could not be made, and of doubtful ones that no claim reads.
+    fn of_choices(&self, experiment: &'a ExperimentSpec, has_controls: bool) -> Vec<Warning> {
+        let wording = self.wording(experiment);
+        let mut remarks = wording.failed_pilots();
+        let Some(tuned) = self.tuned(experiment) else {
+            return sentences(self.model, None, &remarks);
+        };
+
+        let tuner = &tuned.choices.tuner;
+        let mut read = BTreeSet::new();
+        for (claim, finding) in self
+            .judged()
+            .filter(|(_, it)| it.verdict != Verdict::Untested)
+        {
+            for test in claim
+                .tests
+                .iter()
+                .filter(|test| test.experiment == experiment.name)
+            {
+                let parts = finding.parts.iter().filter(|part| part.test == test.name);
+                if !test.statistic.reads_outcomes() {
+                    read.extend(
+                        parts.flat_map(|part| tuner.part_pools(test, &part.group).concat()),
+                    );
+                }
+            }
+        }
+
+        let pools = if has_controls {
+            tuner.all_pools(&self.model.claims)
+        } else {
+            tuner.grid_pools()
+        };
+        for pool in &pools {
+            let Some((choice, profile)) = tuned.choices.among(pool).zip(tuned.profile(pool)) else {
+                continue;
+            };
+            if !choice.pilots().median.is_finite() {
+                remarks.push(wording.lost(&profile));
+            } else if !read.contains(pool) {
+                remarks.extend(describe_unread(&wording, &profile, &read));
+            }
+        }
+        sentences(self.model, None, &remarks)
+    }
+
+    /// Returns the choices of an experiment that lie at an edge of their grid, beyond which the metric still improves.
+    pub(crate) fn at_edge(&self, experiment: &'a ExperimentSpec) -> BTreeSet<Axes> {
+        let Some(tuned) = self.tuned(experiment) else {
+            return BTreeSet::new();
+        };
+        let is_at_edge = |profile: &Profile| {
+            let openings =
+                profile.openings(profile.chosen, Ranges::of(std::slice::from_ref(profile)));
+            openings.iter().any(|opening| opening.is_edge)
+        };
+        let pools = tuned.choices.tuner.all_pools(&self.model.claims);
+        let profiles = pools.iter().filter_map(|pool| tuned.profile(pool));
+        profiles
+            .filter(is_at_edge)
+            .map(|it| it.candidates[it.chosen].point.clone())
+            .collect()
+    }
+}
+
+/// Describes the doubts that could change one part of a test.
+fn describe_doubts(
+    wording: &Wording<'_>,
+    tuned: Option<&TunedExperiment<'_>>,
+    (claim, test): (&Claim, &Test),
+    comparison: &Comparison<'_>,
+    limits: [Option<f64>; 2],
+) -> Vec<Remark> {
+    let profiles = &comparison.profiles;
+    let ranking = tuned.map(|tuned| tuned.choices.tuner.ranking_for(test));
+    let describe = |(index, doubt): (usize, Doubt)| {
+        let profile = &profiles[index];
+        match doubt {
+            Doubt::Untried(opening) => wording.untried(profile, &opening),
+            Doubt::Better(best) => {
+                let is_alone = profiles.iter().filter(|it| it.side == profile.side).count() == 1;
+                let remedy =
+                    wording.naming(claim, test, profile, best, is_alone && test.each.is_empty());
+                wording.better(profile, best, ranking.as_ref(), remedy)
+            }
+        }
+    };
+    comparison
+        .doubts(limits)
+        .into_iter()
+        .map(describe)
+        .collect()
+}
+
+/// Describes what would materially improve a choice that no claim reads.
+fn describe_unread(wording: &Wording<'_>, profile: &Profile, read: &BTreeSet<Pool>) -> Vec<Remark> {
+    let ranges = Ranges::of(std::slice::from_ref(profile));
+    let best = profile.best(ranges);
+    let openings = profile.openings(best, ranges);
+
+    let edges = openings.iter().filter(|it| it.is_edge && it.is_material);
+    let mut remarks: Vec<Remark> = edges.map(|it| wording.untried(profile, it)).collect();
+    let is_named = read.contains(std::slice::from_ref(&profile.candidates[best].point));
+    if profile.is_ruled_out(best) && !is_named {
+        remarks.push(wording.better(profile, best, None, wording.showing(profile, best)));
+    }
+    remarks
+}

@@ -1,0 +1,248 @@
+//! Brings the parts of a paper's and a study's claims into the one form that the check of tuning reads.
+
+use harness_core::Axes;
+use harness_core::claims::{
+    At, Comparison as Operation, Estimand, Part, Statistic, Test, TunedPart, TunedSide,
+};
+use harness_core::statistics::{mean, median};
+use harness_core::tuning::{Pool, Quantity, Tuner};
+
+use super::Choices;
+use super::candidates::Candidates;
+use super::doubt::{Comparison, Shift};
+use super::profile::{Candidate, Profile, summarise};
+
+/// An experiment with `tune`, as a report stores it.
+pub(super) struct TunedExperiment<'a> {
+    pub(super) choices: Choices<'a>,
+    pub(super) candidates: Candidates<'a>,
+}
+
+impl TunedExperiment<'_> {
+    /// Returns the profile of a pool in the metric that tunes; `None` if nothing was chosen there.
+    pub(super) fn profile(&self, pool: &[Axes]) -> Option<Profile> {
+        let tuner = &self.choices.tuner;
+        let last = tuner.quantity(&tuner.spec.metric, &At::Last);
+        self.profile_of(pool, 0, &last, &last)
+    }
+
+    fn profile_of(
+        &self,
+        pool: &[Axes],
+        side: usize,
+        ranking: &Quantity,
+        judged: &Quantity,
+    ) -> Option<Profile> {
+        let winner = self.choices.winner(pool)?;
+        let candidate = |point| {
+            self.candidates
+                .candidate(point, &ranking.name, &judged.name)
+        };
+        Some(Profile {
+            candidates: pool.iter().map(candidate).collect(),
+            chosen: pool.iter().position(|point| *point == winner)?,
+            is_maximised: self.is_maximised(ranking.metric(), pool, &winner),
+            reads_score: ranking == judged,
+            side,
+        })
+    }
+
+    /// Returns whether higher values of a metric are better. Unless it tunes, the winner's final value shows that.
+    fn is_maximised(&self, metric: &str, pool: &[Axes], winner: &Axes) -> bool {
+        let spec = &self.choices.tuner.spec;
+        if metric == spec.metric {
+            return spec.larger_is_better;
+        }
+        let last = |point| self.candidates.get(point, metric).map(|it| it.median);
+        let all: Vec<f64> = pool
+            .iter()
+            .filter_map(last)
+            .filter(|it| it.is_finite())
+            .collect();
+        last(winner).is_some_and(|own| own > median(&all))
+    }
+
+    /// Returns one part of a test, whose estimate is given; `None` if it counts outcomes, or a choice is missing.
+    pub(super) fn comparison<'c>(
+        &'c self,
+        test: &'c Test,
+        part: &Part,
+        estimate: f64,
+    ) -> Option<Comparison<'c>> {
+        let tuner = &self.choices.tuner;
+        let ranking = tuner.ranking_for(test);
+        let is_custom = matches!(test.statistic, Statistic::Custom { .. });
+        let judged = if is_custom {
+            ranking.clone()
+        } else {
+            tuner.judged_by(test)?
+        };
+
+        let sides: Vec<Vec<Pool>> = tuner.part_pools(test, &part.group);
+        let mut profiles = Vec::new();
+        for (side, pools) in sides.iter().enumerate() {
+            for pool in pools {
+                profiles.push(self.profile_of(pool, side, &ranking, &judged)?);
+            }
+        }
+
+        let shift = if is_custom {
+            proportional_shift(&profiles, part, estimate)
+        } else {
+            statistic_shift(tuner, test, &profiles, estimate)
+        };
+        let is_in_units = matches!(
+            test.statistic,
+            Statistic::Value(_) | Statistic::Slope { .. } | Statistic::Bound { .. }
+        );
+        Some(Comparison {
+            profiles,
+            criterion: is_in_units.then_some(part.criterion),
+            shift,
+            influence: None,
+        })
+    }
+}
+
+fn chosen_values(profiles: &[Profile]) -> Vec<f64> {
+    profiles.iter().map(|it| it.value(it.chosen)).collect()
+}
+
+/// Evaluates a test's statistic on the profiles' values.
+fn statistic_shift<'a>(
+    tuner: &'a Tuner<'a>,
+    test: &'a Test,
+    profiles: &[Profile],
+    estimate: f64,
+) -> Shift<'a> {
+    let chosen = chosen_values(profiles);
+    let points: Vec<(usize, Axes)> = profiles
+        .iter()
+        .map(|it| (it.side, it.candidates[it.chosen].point.clone()))
+        .collect();
+    // A setting without a value never moves, and any constant in its place cancels out.
+    let constant = chosen
+        .iter()
+        .copied()
+        .find(|it| !it.is_nan())
+        .unwrap_or(f64::NAN);
+
+    let statistic = move |values: &[f64]| {
+        let mut sides: Vec<Vec<(&Axes, f64)>> = Vec::new();
+        for ((side, point), value) in points.iter().zip(values) {
+            sides.resize_with(sides.len().max(side + 1), Vec::new);
+            sides[*side].push((point, if value.is_nan() { constant } else { *value }));
+        }
+        tuner.statistic_at(test, &sides)
+    };
+    let before = statistic(&chosen);
+    let is_ratio = matches!(
+        test.statistic,
+        Statistic::Compare {
+            comparison: Operation::Ratio,
+            ..
+        }
+    );
+    Box::new(move |values| {
+        if is_ratio {
+            estimate * (statistic(values) / before - 1.0)
+        } else {
+            statistic(values) - before
+        }
+    })
+}
+
+/// Takes a statistic in the paper's own code to change by the same factor as the metric that tunes, towards its limit.
+fn proportional_shift(profiles: &[Profile], part: &Part, estimate: f64) -> Shift<'static> {
+    let chosen = chosen_values(profiles);
+    let [to_low, to_high] = [part.criterion.low, part.criterion.high].map(|it| it - estimate);
+    let distance = if to_low.abs() < to_high.abs() {
+        to_low
+    } else {
+        to_high
+    };
+
+    Box::new(move |values| {
+        // An estimate on its limit is a count or a flag, which has no such factor.
+        if distance == 0.0 {
+            return 0.0;
+        }
+        let changes = values
+            .iter()
+            .zip(&chosen)
+            .map(|(new, old)| (new / old - 1.0).abs());
+        (estimate * changes.fold(0.0, f64::max)).copysign(distance)
+    })
+}
+
+/// Returns one part of a one-line claim whose own `tune` chose its settings.
+pub(super) fn of_one_line(part: &TunedPart, judged: &Part) -> Comparison<'static> {
+    let sides = || part.tasks.iter().flat_map(|task| task.iter().enumerate());
+    let profiles: Vec<Profile> = sides()
+        .map(|(side, it)| profile_of_side(side, it))
+        .collect();
+    let chosen = chosen_values(&profiles);
+    let per_task = part.tasks.first().map_or(1, Vec::len);
+    let estimand_is_median = judged.estimand == Estimand::Median;
+
+    let shift = |centre: fn(&[f64]) -> f64| -> Shift<'static> {
+        let signs: Vec<f64> = part
+            .tasks
+            .iter()
+            .map(|task| {
+                if task[0].is_higher_better == part.rises_with_lead {
+                    1.0
+                } else {
+                    -1.0
+                }
+            })
+            .collect();
+        let is_relative = part.is_relative;
+        let statistic = move |values: &[f64]| {
+            let tasks = values.chunks(per_task).zip(&signs);
+            let differences = tasks.map(|(sides, sign)| sign * difference(sides, is_relative));
+            centre(&differences.filter(|it| !it.is_nan()).collect::<Vec<_>>())
+        };
+        let before = statistic(&chosen);
+        Box::new(move |values| statistic(values) - before)
+    };
+
+    Comparison {
+        criterion: (per_task == 1).then_some(judged.criterion),
+        shift: shift(if estimand_is_median { median } else { mean }),
+        influence: estimand_is_median.then(|| shift(mean)),
+        profiles,
+    }
+}
+
+/// Returns the difference between the sides of one task, or the value of its only side.
+fn difference(sides: &[f64], is_relative: bool) -> f64 {
+    let (a, b) = (sides[0], sides.get(1).copied().unwrap_or(0.0));
+    match a - b {
+        difference if !is_relative || difference == 0.0 => difference,
+        difference if difference.is_infinite() => 200.0_f64.copysign(difference),
+        difference => 100.0 * difference / a.abs().midpoint(b.abs()),
+    }
+}
+
+fn profile_of_side(side: usize, tuned: &TunedSide) -> Profile {
+    let candidates = tuned.settings.iter().map(|setting| {
+        let score = summarise(&setting.scores, mean);
+        Candidate {
+            point: setting.point.clone(),
+            score: Some(score),
+            value: Some(summarise(&setting.values, mean)),
+            // Any divergence rules a setting out, whatever its number of seeds.
+            finished: Some(usize::from(score.n == setting.scores.len())),
+        }
+    });
+    Profile {
+        candidates: candidates.collect(),
+        chosen: tuned.chosen,
+        is_maximised: tuned
+            .is_higher_score_better
+            .unwrap_or(tuned.is_higher_better),
+        reads_score: tuned.is_higher_score_better.is_none(),
+        side,
+    }
+}

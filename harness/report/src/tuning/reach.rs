@@ -1,0 +1,272 @@
+//! Estimates how far a cost could fall between the values of a grid, or beyond its edge.
+//!
+//! The trend of the values that lead up to a gap is continued into it. Inside the grid, the trends from both sides must
+//! allow a fall, which makes the estimate exact for a V and generous for a parabola.
+
+use harness_formats::summaries::Summary;
+
+/// The distance for which a trend is continued beyond the edge: two decades.
+const HORIZON: f64 = 2.0 * std::f64::consts::LN_10;
+/// The number of pieces into which a gap is divided to find its lowest point.
+const PIECES: u32 = 16;
+
+/// The transformation of a metric into a cost: lower is better, and the metric's natural limit is infinitely far.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Scale {
+    /// The logarithm of a positive metric that is minimised.
+    Loss,
+    /// The negative logit of a positive metric that is maximised. Its ceiling is 1, 100 or ∞.
+    Score { ceiling: f64 },
+    /// The metric itself, with the sign that makes lower better.
+    Linear { sign: f64 },
+}
+
+impl Scale {
+    /// Creates the scale of a metric whose values lie between `lowest` and `highest`.
+    pub(super) fn new(is_maximised: bool, [lowest, highest]: [f64; 2]) -> Self {
+        /// The rounding error by which a gap such as f(x) − f* falls below 0.
+        const ROUNDING: f64 = 1e-12;
+
+        if lowest < -ROUNDING {
+            let sign = if is_maximised { -1.0 } else { 1.0 };
+            Self::Linear { sign }
+        } else if is_maximised {
+            let ceiling = [1.0, 100.0].into_iter().find(|ceiling| highest <= *ceiling);
+            Self::Score {
+                ceiling: ceiling.unwrap_or(f64::INFINITY),
+            }
+        } else {
+            Self::Loss
+        }
+    }
+
+    fn cost(self, value: f64) -> f64 {
+        let log = |distance: f64| libm::log(distance.max(f64::MIN_POSITIVE));
+        match self {
+            Self::Loss => log(value),
+            Self::Score { ceiling } => log(1.0 / value.max(0.0) - 1.0 / ceiling),
+            Self::Linear { sign } => sign * value,
+        }
+    }
+
+    /// Converts a summary of the metric. One without a finite centre costs +∞.
+    pub(super) fn costs(self, summary: Summary) -> Summary {
+        if !summary.median.is_finite() {
+            return Summary::of_one(f64::INFINITY);
+        }
+        let [a, b] = [summary.low, summary.high].map(|value| self.cost(value));
+        Summary {
+            n: summary.n,
+            median: self.cost(summary.median),
+            low: a.min(b),
+            high: a.max(b),
+        }
+    }
+
+    /// Returns the value whose cost is lower by `gain`.
+    pub(super) fn improved(self, value: f64, gain: f64) -> f64 {
+        let factor = libm::exp(-gain);
+        match self {
+            Self::Loss => value * factor,
+            Self::Score { ceiling } => 1.0 / (factor / value + (1.0 - factor) / ceiling),
+            Self::Linear { sign } => value - sign * gain,
+        }
+    }
+
+    /// Returns a gain as a fraction of the value, or of its distance from the limit.
+    pub(super) fn fraction(self, value: f64, gain: f64) -> f64 {
+        match self {
+            Self::Loss | Self::Score { .. } => -libm::expm1(-gain),
+            Self::Linear { .. } => gain / value.abs(),
+        }
+    }
+}
+
+/// Returns whether one candidate's costs are below another's by more than noise.
+pub(super) fn is_clearly_below(better: &Summary, worse: &Summary) -> bool {
+    // The standard error of a median. The better half of the range is the one that unstable runs do not inflate.
+    let error = |costs: &Summary| {
+        let n = costs.n as f64;
+        1.25 * (costs.median - costs.low) / (n * libm::log(n).max(0.5)).sqrt()
+    };
+    let lead = worse.median - better.median;
+
+    // Noise that the candidates share widens both ranges, but then the whole range moves by about the same amount.
+    let shifts = [lead, worse.low - better.low, worse.high - better.high];
+    let is_shifted = shifts.iter().all(|a| shifts.iter().all(|b| 2.0 * a >= *b));
+    lead > 0.0
+        && (lead.is_infinite()
+            || is_shifted
+            || lead > 2.0 * libm::hypot(error(better), error(worse)))
+}
+
+/// The fall of the cost in the last step before a gap.
+#[derive(Clone, Copy)]
+struct Trend {
+    drop: f64,
+    width: f64,
+    /// The rate at which the slope grows; `None` if the drop may be noise.
+    growth: Option<f64>,
+}
+
+impl Trend {
+    /// Returns the further fall over a distance.
+    fn fall(self, distance: f64) -> f64 {
+        match self.growth {
+            Some(rate) if rate.abs() > 1e-9 => {
+                self.drop * libm::expm1(rate * distance) / -libm::expm1(-rate * self.width)
+            }
+            _ => self.drop * distance / self.width,
+        }
+    }
+
+    /// Returns the fall into a gap from whose other side no trend comes. The cost there is higher by `rise`.
+    fn fall_alone(self, width: f64, rise: f64) -> f64 {
+        // Two ends that nearly tie are more likely on a plateau than equally far from a minimum.
+        if rise.abs() < self.drop / 20.0 {
+            return 0.0;
+        }
+        // Between equal ends, a parabola falls by an eighth of the drop, and a V by a half.
+        self.fall(width / 2.0).min(self.drop / 4.0 + rise.max(0.0))
+    }
+}
+
+/// The costs of the candidates along one axis.
+pub(super) struct Line<'a> {
+    /// Ascending, and logarithmic for a geometric grid.
+    pub(super) positions: &'a [f64],
+    /// `None` where the report has no result.
+    pub(super) costs: Vec<Option<Summary>>,
+}
+
+impl Line<'_> {
+    /// Returns the index of a candidate's neighbour; `None` at the edge.
+    pub(super) fn next(&self, index: usize, upwards: bool) -> Option<usize> {
+        let next = index.checked_add_signed(if upwards { 1 } else { -1 })?;
+        (next < self.costs.len()).then_some(next)
+    }
+
+    /// Returns the fall in the step that arrives at a candidate, with its width and whether it is clear.
+    fn step(&self, index: usize, upwards: bool) -> Option<(f64, f64, bool)> {
+        let previous = self.next(index, !upwards)?;
+        let (from, to) = (self.costs[previous]?, self.costs[index]?);
+        let drop = from.median - to.median;
+        let width = (self.positions[index] - self.positions[previous]).abs();
+        drop.is_finite()
+            .then(|| (drop, width, is_clearly_below(&to, &from)))
+    }
+
+    /// Returns the trend that arrives at a candidate; `None` without two finite costs.
+    fn trend(&self, index: usize, upwards: bool) -> Option<Trend> {
+        let (drop, width, is_clear) = self.step(index, upwards)?;
+
+        // While a step size is too small, progress is proportional to it, so the slope may grow as fast as the value.
+        let fastest = if upwards { 1.0 } else { 0.0 };
+        let growth = is_clear.then(|| {
+            let earlier = self.next(index, !upwards);
+            match earlier.and_then(|index| self.step(index, upwards)) {
+                Some((earlier_drop, earlier_width, _)) if earlier_drop > 0.0 => {
+                    let ratio = (drop / width) / (earlier_drop / earlier_width);
+                    (libm::log(ratio) / width.midpoint(earlier_width)).min(fastest)
+                }
+                _ => fastest,
+            }
+        });
+        Some(Trend {
+            drop: drop.max(0.0),
+            width,
+            growth,
+        })
+    }
+
+    /// Returns whether the cost clearly falls, or stops being infinite, on the way to a candidate.
+    pub(super) fn falls_towards(&self, index: usize, upwards: bool) -> bool {
+        let previous = self.next(index, !upwards).and_then(|it| self.costs[it]);
+        previous
+            .zip(self.costs[index])
+            .is_some_and(|(from, to)| is_clearly_below(&to, &from))
+    }
+
+    /// Returns how far below a candidate the cost could fall on one side of it.
+    pub(super) fn gain(&self, index: usize, upwards: bool) -> f64 {
+        let own = self.trend(index, upwards);
+        let Some(next) = self.next(index, upwards) else {
+            return match own {
+                Some(trend) if trend.growth.is_some() => trend.fall(HORIZON),
+                Some(trend) => trend.drop,
+                None if self.falls_towards(index, upwards) => f64::INFINITY,
+                None => 0.0,
+            };
+        };
+        let (Some(near), Some(far)) = (self.costs[index], self.costs[next]) else {
+            return 0.0;
+        };
+
+        let width = (self.positions[next] - self.positions[index]).abs();
+        let rise = far.median - near.median;
+        let gain = match (own, self.trend(next, !upwards)) {
+            // A method is often best just before it diverges.
+            (Some(own), _) if rise.is_infinite() => own.fall(width),
+            (None, _) if rise.is_infinite() => f64::INFINITY,
+            (Some(own), Some(other)) => (1..PIECES)
+                .map(|piece| width * f64::from(piece) / f64::from(PIECES))
+                .map(|x| own.fall(x).min(other.fall(width - x) - rise))
+                .fold(0.0, f64::max),
+            (Some(own), None) => own.fall_alone(width, rise),
+            (None, Some(other)) => other.fall_alone(width, -rise) - rise,
+            (None, None) => 0.0,
+        };
+        gain.max(0.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the gains below and above one of some exact costs at unit distances.
+    fn gains(costs: &[f64], index: usize) -> [f64; 2] {
+        let positions: Vec<f64> = (0..costs.len()).map(|index| index as f64).collect();
+        let line = Line {
+            positions: &positions,
+            costs: costs.iter().map(|it| Some(Summary::of_one(*it))).collect(),
+        };
+        [false, true].map(|upwards| line.gain(index, upwards))
+    }
+
+    #[track_caller]
+    fn assert_close(found: [f64; 2], expected: [f64; 2]) {
+        let is_close = |index: usize| (found[index] - expected[index]).abs() < 0.01;
+        assert!(is_close(0) && is_close(1), "{found:?}");
+    }
+
+    #[test]
+    fn the_bottom_of_a_v_is_found_and_a_plateau_has_none() {
+        let v = [0.0, 1.0, 2.0, 3.0, 4.0, 5.0, 6.0].map(|x: f64| (x - 3.25).abs());
+        assert_close(gains(&v, 3), [0.0, 0.25]);
+        assert_close(gains(&[9.0, 1.0, 1.0, 1.0, 1.0, 9.0], 2), [0.0, 0.0]);
+        assert_close(gains(&[9.0, 1.001, 1.0], 2), [0.0, 0.0]);
+    }
+
+    #[test]
+    fn a_trend_continues_to_a_divergence_and_beyond_the_edge() {
+        assert_close(gains(&[3.0, 2.0, 1.0, f64::INFINITY], 2), [0.0, 1.0]);
+        assert_close(gains(&[3.0, 2.0, 1.0], 2), [0.0, HORIZON]);
+        // The falls 1, 0.1, 0.01 … add up to little.
+        assert_close(gains(&[2.1, 1.1, 1.0], 2), [0.15, 0.011]);
+    }
+
+    #[test]
+    fn noise_is_no_trend_unless_the_candidates_share_it() {
+        let costs = |low, median, high| Summary {
+            n: 10,
+            median,
+            low,
+            high,
+        };
+        let worse = costs(-1.0, 0.0, 1.0);
+        assert!(!is_clearly_below(&costs(-0.8, -0.1, 1.2), &worse));
+        assert!(is_clearly_below(&costs(-1.1, -0.1, 0.9), &worse));
+        assert!(is_clearly_below(&costs(-3.0, -2.0, 5.0), &worse));
+    }
+}

@@ -11,6 +11,7 @@ default:
     @"{{just_executable()}}" --list --unsorted
 
 # Run `core`, `all` or a paper such as `mspd`
+[no-exit-message]
 reproduce *ARGS:
     @{{launch}} "$@"
 
@@ -23,6 +24,7 @@ test-all *ARGS:
     @bash .ci/test-all "$@"
 
 # Race an optimiser against tuned baselines
+[no-exit-message]
 race *ARGS:
     @{{launch}} race "$@"
 
@@ -35,6 +37,7 @@ bench *ARGS:
     @bash harness/performance/bench "$@"
 
 # Compare speed: `main core`, or `A..B mspd`
+[no-exit-message]
 bench-compare *ARGS:
     @python3 harness/performance/compare.py "$@"
 
@@ -43,6 +46,7 @@ bench-history *ARGS:
     @python3 harness/performance/history.py --render "env {{launch}} bench --stamp" "$@"
 
 # Find invalid manifests and stale reports
+[no-exit-message]
 check *PAPERS:
     @{{launch}} check "$@"
     @{{launch}} report --check "$@"

@@ -3,11 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::Verdict;
+use harness_core::diagnostics::listed;
 use harness_project::text::count;
 use harness_project::{Changes, PaperRun, Project, RunOutcome};
 
 use crate::output::{self, Colour};
 use crate::verdicts::Shown;
+
+/// The number of edited files that a run names.
+const MAX_EDITS: usize = 5;
 
 /// Names the report that a run is compared with.
 const fn baseline(project: &Project, paper: &PaperRun) -> &'static str {
@@ -56,6 +60,14 @@ fn difference(project: &Project, paper: &PaperRun) -> Option<String> {
         baseline(project, paper),
         groups.join("; ")
     ))
+}
+
+/// Names the edited files of the papers whose results have changed.
+pub(crate) fn edits(papers: &[PaperRun]) -> Option<String> {
+    let changes = papers.iter().filter_map(|paper| paper.changes.as_ref());
+    let paths: BTreeSet<&String> = changes.flat_map(|changes| &changes.edits).collect();
+    let names = listed(paths.into_iter().cloned(), MAX_EDITS, ", ");
+    (!names.is_empty()).then(|| highlight(&format!("Edited since the last commit: {names}")))
 }
 
 /// Returns the lines that end a run. The last one says whether its results are identical, or what has changed.

@@ -16,7 +16,7 @@ pub(crate) fn notes(project: &Project, papers: &[PaperRun]) -> Option<String> {
     let outdated = outdated.iter().map(|paper| {
         let slug = paper.paper.slug;
         format!(
-            "reports/paper/{slug} is stale, so it is not quoted. `{}` regenerates it.",
+            "reports/paper/{slug} is stale, so it is not quoted. If the change is intended, `{}` regenerates it.",
             project.refresh_command(slug)
         )
     });

@@ -108,6 +108,13 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     let counts = conclusion.statement_counts();
     let counts = counts.unwrap_or_else(|| conclusion.main.to_string());
     rows.push(("Does it hold?", format!("{answer}. {counts}.")));
+    if conclusion
+        .statements
+        .iter()
+        .any(|one| one.has_failed_substitute)
+    {
+        rows.extend(conclusion.central_note().map(|note| ("", note.to_owned())));
+    }
     rows.push(("", conclusion.scope));
     rows.extend(
         results

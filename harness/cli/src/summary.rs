@@ -106,6 +106,7 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
 
     lines.extend(crate::tuning::lines(papers));
     lines.extend(crate::suspect::warnings(papers));
+    lines.extend(crate::changes::edits(papers));
     lines.extend(crate::shipped::notes(project, papers));
     if size == Size::Smoke {
         lines.push(
@@ -235,7 +236,9 @@ fn one_paper(
         lines.extend(answer_lines(project, paper, &results));
 
         // The statements replace the list of claims.
-        if !results.statements().is_empty() && !verbose && model.study().is_none() {
+        let statements = results.statements();
+        if !statements.is_empty() && !verbose && model.study().is_none() {
+            shown.add_statements(paper, &statements);
             lines.extend(broken_claims(paper, shown));
             lines.extend(
                 results
@@ -258,7 +261,7 @@ fn one_paper(
 
 /// Formats the answer to "Does it hold?", and the table of statements.
 fn answer_lines(project: &Project, paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String> {
-    let mut answer = format!("Does it hold? {}", results.answer());
+    let mut answer = format!("Does it hold? {}", results.answer_above_statements());
     if let Some(reference) = &paper.reference {
         answer = format!("{answer} The committed answer is: {}.", reference.answer);
     }

@@ -5,15 +5,27 @@ use std::mem::take;
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
-use harness_report::{missing_number, wider_interval};
+use harness_report::{StatementRow, deciding_test, missing_number, wider_interval};
 
 use crate::output::{self, Colour};
 
 /// The claims that a command's output explains, by paper and id, so that none is explained twice.
 #[derive(Default)]
-pub(crate) struct Shown(BTreeSet<(&'static str, String)>);
+pub(crate) struct Shown {
+    claims: BTreeSet<(&'static str, String)>,
+    /// The papers whose statements were printed with their numbers. Their claims then use the same notation.
+    with_statements: BTreeSet<&'static str>,
+}
 
 impl Shown {
+    /// Remembers that a paper's statements were printed, with the claims that made them fail.
+    pub(crate) fn add_statements(&mut self, paper: &PaperRun, statements: &[StatementRow]) {
+        let slug = paper.paper.slug;
+        let causes = statements.iter().flat_map(|row| &row.causes);
+        self.claims.extend(causes.map(|id| (slug, id.clone())));
+        self.with_statements.insert(slug);
+    }
+
     /// Returns a row for each claim that is selected or has a note, and remembers those claims.
     pub(crate) fn rows(
         &mut self,
@@ -24,9 +36,9 @@ impl Shown {
             is_selected(claim, finding) || !finding.note().is_empty()
         });
         for (claim, _) in &claims {
-            self.0.insert((paper.paper.slug, claim.id.clone()));
+            self.claims.insert((paper.paper.slug, claim.id.clone()));
         }
-        rows(paper, &claims, paper.model().study().is_some())
+        self.format(paper, &claims, paper.model().study().is_some())
     }
 
     /// Returns a row for each claim whose verdict has changed, unless it has one already.
@@ -34,11 +46,45 @@ impl Shown {
         let changed = paper.changed_verdicts();
         let claims = select(paper, |claim, _| {
             changed.iter().any(|(id, ..)| *id == claim.id)
-                && !self.0.contains(&(paper.paper.slug, claim.id.clone()))
+                && !self.claims.contains(&(paper.paper.slug, claim.id.clone()))
         });
         // No list of reasons follows these rows, as it does in a study's summary.
         let is_study = false;
-        rows(paper, &claims, is_study)
+        self.format(paper, &claims, is_study)
+    }
+
+    /// Formats each claim's id, verdict and explanation.
+    fn format(
+        &self,
+        paper: &PaperRun,
+        claims: &[(&Claim, &Finding)],
+        is_study: bool,
+    ) -> Vec<Vec<String>> {
+        // A variant's claims are compared with the committed ones, in more digits.
+        let is_brief = self.with_statements.contains(paper.paper.slug)
+            && paper.reference.is_none()
+            && paper.replaced.is_empty();
+
+        let mut rows = Vec::new();
+        for (claim, finding) in claims {
+            let brief = is_brief.then(|| describe_like_statement(paper, claim, finding));
+            let sentences = brief
+                .flatten()
+                .unwrap_or_else(|| describe(paper, claim, finding, !is_study));
+            let lines = if is_study {
+                crate::study::verdict_lines(&sentences)
+            } else {
+                vec![sentences.join(" ")]
+            };
+
+            // Only a claim's first line has its id and verdict.
+            let mut id = format!("  {}", claim.id);
+            let mut verdict = output::paint(colour(finding.verdict), finding.verdict.name());
+            for line in lines {
+                rows.push(vec![take(&mut id), take(&mut verdict), line]);
+            }
+        }
+        rows
     }
 }
 
@@ -68,25 +114,18 @@ fn select(
     claims
 }
 
-/// Formats each claim's id, verdict and explanation.
-fn rows(paper: &PaperRun, claims: &[(&Claim, &Finding)], is_study: bool) -> Vec<Vec<String>> {
-    let mut rows = Vec::new();
-    for (claim, finding) in claims {
-        let sentences = describe(paper, claim, finding, !is_study);
-        let lines = if is_study {
-            crate::study::verdict_lines(&sentences)
-        } else {
-            vec![sentences.join(" ")]
-        };
-
-        // Only a claim's first line has its id and verdict.
-        let mut id = format!("  {}", claim.id);
-        let mut verdict = output::paint(colour(finding.verdict), finding.verdict.name());
-        for line in lines {
-            rows.push(vec![take(&mut id), take(&mut verdict), line]);
-        }
+/// Returns a claim's sentence and its deciding test in the notation of the statements; `None` if no test decided it.
+fn describe_like_statement(
+    paper: &PaperRun,
+    claim: &Claim,
+    finding: &Finding,
+) -> Option<Vec<String>> {
+    if !finding.reason.is_empty() {
+        return None;
     }
-    rows
+    let test = deciding_test(&paper.model(), claim, finding)?;
+    let says = output::one_line(&claim.says);
+    Some(vec![says, format!("Measured: {test}.")])
 }
 
 /// Returns the colour in which a verdict is printed.

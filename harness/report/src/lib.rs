@@ -64,12 +64,12 @@ pub use index::{
     overview_with_seeds, topics,
 };
 pub use json::json_number;
-#[doc(hidden)]
-pub use page::wider_interval;
 pub use page::{
     Numbers, Origin, StatementRow, Variant, kind_word, missing_number, numbers, seen, statement,
     symbol, verdict_word,
 };
+#[doc(hidden)]
+pub use page::{deciding_test, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, TypedResults};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};

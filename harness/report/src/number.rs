@@ -81,16 +81,21 @@ pub(crate) fn significant(value: f64, digits: i32) -> String {
     }
 }
 
-/// Rounds a measurement to the digits that its interval's half width supports: at least two, or one if the
-/// interval contains 0.
+/// Rounds a measurement to its [`supported_digits`].
 pub(crate) fn round_to_precision(value: f64, half_width: f64, max_digits: i32) -> String {
+    significant(value, supported_digits(value, half_width, max_digits))
+}
+
+/// Returns the number of digits that an interval's half width supports: at least two, or one if the interval
+/// contains 0.
+pub(crate) fn supported_digits(value: f64, half_width: f64, max_digits: i32) -> i32 {
     let digits = if half_width > 0.0 && half_width.is_finite() && value != 0.0 {
         magnitude(value) - magnitude(half_width) + 1
     } else {
         max_digits
     };
     let min_digits = if value.abs() < half_width { 1 } else { 2 };
-    significant(value, digits.clamp(min_digits, max_digits))
+    digits.clamp(min_digits, max_digits)
 }
 
 /// Returns a key for natural sorting, in which `C2` precedes `C10` and 0.5 precedes 1e2.

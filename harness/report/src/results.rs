@@ -231,7 +231,14 @@ impl TypedResults<'_> {
 
     /// See [`Results::answer`].
     pub fn answer(&self) -> String {
-        crate::page::answer(self)
+        crate::page::answer(self, Conclusion::failures)
+    }
+
+    /// Like [`Self::answer`], but leaves the failed statements to a table that follows.
+    pub fn answer_above_statements(&self) -> String {
+        crate::page::answer(self, |conclusion| {
+            conclusion.central_note().unwrap_or_default().to_owned()
+        })
     }
 
     /// See [`Results::render_with_seeds`].

@@ -120,6 +120,68 @@ fn the_last_line_tells_identical_results_from_changed_numbers_and_verdicts() {
     }
 }
 
+/// A statement that only the full size tests, and two claims that fail with C1 but are not quoted.
+const MORE_CLAIMS: &str = r#"
+[[statement]]
+says = "The large error is small"
+claims = "C2"
+measured = "large {C2.error}"
+
+[[statement]]
+says = "The error stays small"
+claims = "C3"
+measured = "at scale 1"
+
+[[claim]]
+id = "C3"
+says = "The error is below 5."
+experiment = "errors"
+all = [{ metric = "error", where = { scale = 1 }, at-most = 5, measured = "an error of {} metres" }]
+
+[[claim]]
+id = "C4"
+says = "The error is below 6."
+experiment = "errors"
+all = [{ metric = "error", where = { scale = 1 }, at-most = 6, measured = "{} metres off" }]
+"#;
+
+#[test]
+#[ignore = "needs Python"]
+fn an_edit_is_named_and_each_failure_is_stated_once() {
+    let folder = levels();
+    folder.write("paper.toml", &format!("{MANIFEST}{MORE_CLAIMS}"));
+    folder.succeed(&["run", "--size", "full"]);
+    folder.succeed(&["run"]);
+    commit(&folder);
+    let edited = "Edited since the last commit: experiment.py\n";
+
+    set_level(&folder, 30);
+    let (code, text, _) = folder.run(&["run"]);
+    assert_eq!(code, Some(1), "{text}");
+    for once in [
+        edited,
+        "The small error is small",
+        "small 30.0 [29.6, 30.4] (passes if at most 10)\n",
+        "in claim C3, an error of 30.0 [29.6, 30.4] metres (passes if at most 5)\n",
+        "Measured: 30.0 [29.6, 30.4] metres off (passes if at most 6).\n",
+        "Reason: it needs the full-size report, which is now out of date\n",
+        "If the change is intended, ",
+    ] {
+        assert_eq!(text.matches(once).count(), 1, "{once}\n{text}");
+    }
+    assert_eq!(text.matches("30.0").count(), 3, "{text}");
+    let (_, text, _) = folder.run(&["compare", "HEAD"]);
+    let named = "uncommitted edits of `experiment.py`";
+    assert!(text.contains(named), "{text}");
+
+    // An edit that changes no result is not the cause of anything.
+    set_level(&folder, 1);
+    let code = fs::read_to_string(folder.path().join("experiment.py")).expect("a file");
+    folder.write("experiment.py", &format!("{code}# A comment.\n"));
+    assert!(!folder.succeed(&["run"]).contains(edited));
+    assert!(!folder.succeed(&["compare", "HEAD"]).contains(named));
+}
+
 #[test]
 #[ignore = "needs Python"]
 fn verify_does_not_approve_a_reference_that_differs_from_git() {

@@ -126,6 +126,41 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
 
 #[test]
 #[ignore = "needs Python"]
+fn other_seeds_count_only_for_the_numbers_that_they_repeated() {
+    let folder = uniform();
+    let run = || ["full", "quick"].map(|size| folder.run(&["run", "--size", size]));
+    run();
+    folder.succeed(&["stability", "--confirm"]);
+    folder.succeed(&["stability", "--seeds", "2"]);
+    let assert_counted = |is_counted: bool| {
+        for size in ["quick", "paper"] {
+            let page = report(&folder, size, "evidence.md");
+            assert_eq!(page.contains("second full-size run"), is_counted, "{page}");
+            assert_eq!(page.contains("2 other seeds"), is_counted, "{page}");
+        }
+    };
+    assert_counted(true);
+
+    for (code, answer) in [
+        (EXPERIMENT.replace("noise=random", "noise=-random"), "No"),
+        (EXPERIMENT.to_owned(), "Yes"),
+    ] {
+        folder.write("experiment.py", &code);
+        folder.run(&["run"]);
+        let [(_, text, errors), _] = run();
+        let answer = format!("Does it hold? {answer}");
+        assert!(text.contains(&answer), "{text}");
+        assert!(report(&folder, "paper", "README.md").contains(&answer));
+
+        let is_original = code == EXPERIMENT;
+        assert_eq!(errors.contains("ignores it"), !is_original, "{errors}");
+        assert_counted(is_original);
+        folder.succeed(&["report", "--check"]);
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     let folder = uniform();
     folder.succeed(&["run", "--size", "full"]);

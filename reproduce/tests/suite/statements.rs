@@ -95,7 +95,9 @@ fn assert_contains(text: &str, parts: &[&str]) {
 fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
     let folder = levels();
     let text = folder.succeed(&["run"]);
-    assert_contains(&text, &["1 of 2 statements held, 1 failed", REASON]);
+    let answer = "1 of 2 statements held, 1 failed";
+    assert_contains(&text, &[answer, "The central statement held."]);
+    assert_eq!(text.matches("The error vanishes").count(), 1, "{text}");
     assert!(
         !text.contains("  C2") && !text.contains("reproduced"),
         "{text}"
@@ -131,13 +133,15 @@ fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
     let page = fs::read_to_string(quick.join("halving/README.md")).expect("a page");
 
     for text in [&run, &comparison, &page] {
-        assert_contains(text, &["the test “error” of claim C1 gave no finite value"]);
+        assert_contains(
+            text,
+            &["in claim C1, the test “error” gave no finite value"],
+        );
         assert!(!text.contains("not measured"), "{text}");
     }
-    for text in [&run, &comparison] {
-        let explanations = text.matches("The error is at most 10. Measured: error");
-        assert_eq!(explanations.count(), 1, "{text}");
-    }
+    assert!(!run.contains("C1  not reproduced"), "{run}");
+    let explanations = comparison.matches("The error is at most 10. Measured: error");
+    assert_eq!(explanations.count(), 1, "{comparison}");
     let lead: Vec<&str> = comparison.lines().skip(2).take(3).collect();
     let changes = [
         "the answer changed from “Partly” to “No”",
@@ -153,8 +157,50 @@ fn a_failed_statement_does_not_show_only_numbers_that_passed() {
     let manifest = MANIFEST.replace(r#"["C1", "C3"]"#, r#"["C1", "C2", "C3"]"#);
     folder.write("paper.toml", &manifest);
     folder.write("experiment.py", EXPERIMENT);
-    let parts = ["(passes if at most 10); the test “error” of claim C2 gave 1.0"];
+    let parts = ["(passes if at most 10); in claim C2, the test “error” gave 1.0"];
     assert_contains(&folder.succeed(&["run"]), &parts);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_failed_substitute_is_named_beside_an_untested_statement() {
+    let folder = Folder::new();
+    let manifest = MANIFEST.replace(
+        "basis = \"abstract\"",
+        "scope.not-run = \"We ran another.\"",
+    );
+    folder.write("paper.toml", &manifest);
+    folder.write("experiment.py", &EXPERIMENT.replace("scale +", "100 +"));
+    let answer = "Our substitute for the central statement failed.";
+    let lines = [
+        "Not tested as published. 0 of 2 statements held, 1 failed, 1 not tested.",
+        answer,
+        "not tested  Central: The error is small.",
+        "Measured instead: small 100.0 [99.6, 100.4] (passes if at most 10)",
+    ];
+    assert_contains(&folder.succeed(&["run"]), &lines);
+
+    let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
+    let parts = [answer, "not tested; our substitute failed"];
+    assert_contains(&page.expect("a page"), &parts);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn close_numbers_of_one_sentence_keep_their_gap() {
+    let folder = Folder::new();
+    let manifest = MANIFEST.replace(
+        "An error of {C3.error}.",
+        "{C1.error:%} against {C3.error:%}.",
+    );
+    folder.write("paper.toml", &manifest);
+    let error = "(0.9748 if scale == 1 else 0.9773) + (-1) ** cell.replicate / 50";
+    let code = EXPERIMENT.replace("scale + (-1) ** cell.replicate / 2", error);
+    folder.write("experiment.py", &code);
+    folder.succeed(&["run", "--size", "full"]);
+    let page = fs::read_to_string(folder.path().join("reports/paper/halving/README.md"));
+    let page = page.expect("a page").replace('\u{a0}', " ");
+    assert_contains(&page, &["97.5 % against 97.7 %."]);
 }
 
 #[test]

@@ -60,7 +60,7 @@ impl Holds {
         });
 
         match (central.map(|central| central.verdict), scope) {
-            (Some(Verdict::Untested), _) | (_, Some(Scope::NotRun(_))) => {
+            (Some(Verdict::Untested), _) | (None, Some(Scope::NotRun(_))) => {
                 Self::NotTestedAsPublished
             }
             (Some(Verdict::NotReproduced), _) => Self::No,
@@ -214,12 +214,18 @@ impl Conclusion {
         let annotations = model.annotations();
         let findings: Vec<&Finding> = findings.iter().map(Borrow::borrow).collect();
         let main = Counts::of_kinds(model, &findings, &[Kind::Headline]);
-        let statements = statement::judge(model, &findings, size);
+        let mut statements = statement::judge(model, &findings, size);
 
         let is_from_full_size = statements
             .iter()
             .any(|judged| judged.at_full_size.is_some());
         let scope = model.scope(if is_from_full_size { Size::Paper } else { size });
+        if matches!(scope, Some(Scope::NotRun(_)))
+            && let Some(central) = statements.iter_mut().find(|one| one.statement.is_central)
+        {
+            central.leave_untested();
+        }
+
         let answer = if !statements.is_empty() {
             Holds::of_statements(&statements, scope)
         } else if main.total() > 0 {
@@ -292,18 +298,21 @@ impl Conclusion {
         self.statements.iter().any(|one| one.at_full_size.is_some())
     }
 
-    /// Says that the central statement held, if it did although another one failed.
+    /// Says that the central statement held although another one failed, or that its substitute failed.
     #[doc(hidden)]
     pub fn central_note(&self) -> Option<&'static str> {
         let central = self
             .statements
             .iter()
             .find(|one| one.statement.is_central)?;
+        if central.has_failed_substitute {
+            return Some("Our substitute for the central statement failed.");
+        }
         (self.answer == Holds::Partly && central.verdict == Verdict::Reproduced)
             .then_some("The central statement held.")
     }
 
-    /// Returns sentences that name the failed statements, and say if the central one held; empty if none failed.
+    /// Returns sentences that name the failed statements, after the [`Self::central_note`]; empty if none failed.
     #[doc(hidden)]
     pub fn failures(&self) -> String {
         let mut sentences = Vec::from_iter(self.central_note().map(str::to_owned));

@@ -258,6 +258,13 @@ impl Finding {
             .collect()
     }
 
+    /// Returns whether a control must show that a test can fail: the test is met, and the claim is not refuted.
+    #[doc(hidden)]
+    pub fn needs_control(&self, test: &str) -> bool {
+        let mut parts = self.parts.iter().filter(|part| part.test == test);
+        self.verdict != Verdict::NotReproduced && parts.all(|part| part.state == PartState::Met)
+    }
+
     fn parts_of(&self, test: &Test) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(|part| part.test == test.name)
     }

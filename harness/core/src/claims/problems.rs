@@ -7,11 +7,13 @@
 //! - in a main claim with controls, a test that no control makes fail and that gives no reason in `uncontrolled`;
 //! - a main claim whose tests of curves would all be met by a method that does nothing.
 //!
+//! A claim that is not reproduced has shown that it can fail, so none of these rules applies to it.
+//!
 //! A report from an earlier version may lack a newer control or measurement, which is neither an error nor a pass.
 
 use std::borrow::Borrow;
 
-use super::finding::{Controlled, Finding, Idle, Part, Tested, Verdict};
+use super::finding::{Controlled, Finding, Idle, Part, Verdict};
 use crate::model::{Claim, Estimand, Kind, Manifest};
 use crate::size::Size;
 
@@ -57,8 +59,11 @@ fn claim_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
         ));
     }
 
+    if finding.verdict == Verdict::NotReproduced {
+        return problems;
+    }
     if claim.kind == Kind::Headline && size != Size::Smoke {
-        problems.extend(vacuity_problems(claim, &finding.tests(claim, size)));
+        problems.extend(vacuity_problems(claim, finding, size));
     }
 
     for (name, controlled) in &finding.controls {
@@ -70,13 +75,16 @@ fn claim_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
 }
 
 /// Returns the reasons why a main claim's tests could not fail.
-fn vacuity_problems(claim: &Claim, tests: &[Tested<'_>]) -> Vec<String> {
+fn vacuity_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
+    let tests = finding.tests(claim, size);
     let mut problems = Vec::new();
 
     // Controls are optional, but a claim that has some must account for every test.
     if !claim.controls.is_empty() {
-        for tested in tests {
-            if matches!(tested.controlled, Controlled::Not { reason: None }) {
+        for tested in &tests {
+            if matches!(tested.controlled, Controlled::Not { reason: None })
+                && finding.needs_control(tested.test)
+            {
                 problems.push(format!(
                     "no control makes test `{}` fail, and it gives no reason in `uncontrolled`",
                     tested.test

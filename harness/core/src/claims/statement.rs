@@ -24,6 +24,9 @@ pub struct JudgedStatement {
     pub at_full_size: Option<String>,
     /// Its verdicts in the full-size report and in the confirmation, if both tested it.
     pub runs: Option<[Verdict; 2]>,
+    /// Whether it was not tested, and the substitute that ran in its place failed.
+    #[doc(hidden)]
+    pub has_failed_substitute: bool,
 }
 
 impl JudgedStatement {
@@ -36,6 +39,15 @@ impl JudgedStatement {
     pub fn disagreement(&self) -> Option<String> {
         let [first, second] = self.runs?.map(result_name);
         (first != second).then(|| format!("first run: {first}; second run: {second}"))
+    }
+
+    /// Marks it as not tested, because its claims ran a substitute, which is no evidence for or against the paper.
+    pub(super) fn leave_untested(&mut self) {
+        self.has_failed_substitute = self.verdict == Verdict::NotReproduced;
+        self.verdict = Verdict::Untested;
+        self.is_partial = false;
+        self.is_retest_open = false;
+        self.runs = None;
     }
 }
 
@@ -208,6 +220,7 @@ fn judge_one(
         is_retest_open,
         at_full_size: None,
         runs,
+        has_failed_substitute: false,
     }
 }
 

@@ -44,6 +44,10 @@ pub struct Annotations {
     /// The statements that decide the paper's answer. If there are none, its main claims do.
     #[serde(default)]
     pub statements: Vec<Statement>,
+    /// Whether the statements lack their full-size results because that report is stale.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_full_size_stale: bool,
     /// The root seed of the run that confirms the statements.
     #[serde(default)]
     pub confirmation_seed: Option<u64>,

@@ -265,3 +265,37 @@ fn a_control_is_not_credited_with_what_the_claim_misses_itself() {
     assert!(matches!(tests[0].controlled, Controlled::By { .. }));
     assert_eq!(tests[1].controlled, Controlled::Not { reason: None });
 }
+
+#[test]
+fn a_broken_method_is_not_blamed_on_the_controls() {
+    let told = |known: Option<&str>, method_a: fn(u32) -> f64, method_b: fn(u32) -> f64| {
+        let control = Control {
+            finding: known.map(str::to_owned),
+            ..control()
+        };
+        let claim = Claim {
+            kind: Kind::Headline,
+            ..claim(vec![test(at_most(1.0), Estimand::Mean)], vec![control])
+        };
+        let manifest = manifest(10, vec![claim]);
+        let finding = found(&manifest, |cell| {
+            let value = if method(cell) == "b" {
+                method_b
+            } else {
+                method_a
+            };
+            scalars(&[("x", value(cell.replicate))])
+        });
+        problems(&manifest, &[finding], Size::Quick).len()
+    };
+    let met = |_| 0.0;
+    let missed = |_| 2.0;
+    let undecided = |replicate| f64::from(replicate % 2) * 2.0;
+
+    assert_eq!(told(None, missed, missed), 0);
+    assert_eq!(told(None, undecided, undecided), 0);
+    assert_eq!(told(None, missed, met), 0);
+    assert_eq!(told(Some("It holds."), missed, missed), 0);
+    // A claim that holds must still be able to fail.
+    assert_eq!(told(None, met, met), 2);
+}

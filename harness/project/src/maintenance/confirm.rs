@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::claims::{self, Measurement};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
 
-use super::stability::digest::{cells, digest, without_controls};
+use super::stability::digest::cells;
 use super::stability::execution::run_cells;
 use super::stability::operation::render_again;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::project::confirmation::{FOLDER, frozen_digest, table_path};
+use crate::project::confirmation::{self, FOLDER, table_digest, table_path};
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::measurements;
@@ -118,21 +118,8 @@ fn confirm(
 
 /// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
 fn deciding(project: &Project, paper: &ParsedPaper) -> Result<(Manifest, Vec<Measurement>)> {
-    let ids = paper.model.annotations().deciding_claims();
-    let mut manifest = without_controls(&paper.model);
-    manifest.claims.retain(|claim| ids.contains(&*claim.id));
-    // It is part of a table's digest, but has no effect on a confirmation.
-    manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
-
-    let mut committed = measurements(project, SIZE, paper.slug())?;
-    committed.retain(|row| row.affects_verdict() && ids.contains(&*row.claim));
-    Ok((manifest, committed))
-}
-
-/// Identifies the criteria, cells and first results that a table confirms.
-fn table_digest(whole: &Model<'_>, deciding: &Manifest, committed: &[Measurement]) -> String {
-    let frozen = frozen_digest(whole).unwrap_or_default();
-    format!("{frozen}-{}", digest(deciding, SIZE, committed))
+    let committed = measurements(project, SIZE, paper.slug())?;
+    Ok(confirmation::deciding(&paper.model, &committed))
 }
 
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.

@@ -35,9 +35,9 @@ pub(crate) fn update_other_pages(
         }
     }
 
-    // A program that cannot update the index warns only if there is something to update.
+    // A program that cannot update the index warns only if the full size, which gives its answers, has changed.
     let is_same = |paper: &PaperRun| paper.changes.as_ref().is_some_and(Changes::is_empty);
-    if project.has_uncompiled_report() && papers.iter().all(is_same) {
+    if project.has_uncompiled_report() && (size != Size::Paper || papers.iter().all(is_same)) {
         return Ok(true);
     }
 

@@ -1,6 +1,6 @@
 //! Evaluates every claim again under other root seeds.
 
-pub(super) mod digest;
+pub(crate) mod digest;
 pub(super) mod execution;
 pub(super) mod operation;
 

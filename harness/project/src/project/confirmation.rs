@@ -1,19 +1,23 @@
 //! Reads the confirmation of a paper's frozen statements: a second full-size run on a new root seed.
 //!
 //! A criterion that was revised after its results were seen may fit their noise. The second run tests it on new random
-//! numbers, which is evidence only if the criterion has not changed since. Its table therefore holds a [digest of the
-//! criteria](frozen_digest), and no page quotes a table with another digest. A digest of the whole manifest would
-//! demand a new run after every rewording.
+//! numbers, which is evidence only if the criterion and the experiment have not changed since. Its table therefore holds
+//! a [digest of them](table_digest), and no answer uses a table with another digest. A digest of the whole manifest
+//! would demand a new run after every rewording.
 //!
 //! The table stores measurements, which are judged again whenever the paper is loaded. `maintenance/confirm.rs` writes
 //! it, and `docs/methodology.md` explains how it enters the answer.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use harness_core::Size;
+use harness_core::claims::Measurement;
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::{Manifest, Model};
 use harness_report::{Context, Report, Results, Stability};
+
+use crate::maintenance::stability::digest::{digest, without_controls};
 
 /// The folder of the confirmations' tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/confirmation";
@@ -70,21 +74,44 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
     Some(digest.to_hex()[..16].to_owned())
 }
 
-/// Gives a model the verdicts and numbers of its confirmation. A table that is damaged, or that belongs to other criteria, is
-/// ignored here and named by `check`.
-pub(crate) fn attach(root: &Path, model: Model<'static>) -> Model<'static> {
-    let Ok(Some(table)) = Stability::read(&table_path(root, &model.paper.slug)) else {
-        return model;
-    };
-    if !frozen_digest(&model).is_some_and(|frozen| table.cells.starts_with(&frozen)) {
-        return model;
-    }
-    let Some(measurements) = table.seeds.first() else {
-        return model;
+/// Returns the manifest of the deciding claims, without controls, and their rows of a full-size report.
+pub(crate) fn deciding(model: &Model<'_>, rows: &[Measurement]) -> (Manifest, Vec<Measurement>) {
+    let ids = model.annotations().deciding_claims();
+    let mut manifest = without_controls(model);
+    manifest.claims.retain(|claim| ids.contains(&*claim.id));
+    // It is part of a table's digest, but has no effect on a confirmation.
+    manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
+
+    let is_deciding = |row: &&Measurement| row.affects_verdict() && ids.contains(&*row.claim);
+    (manifest, rows.iter().filter(is_deciding).cloned().collect())
+}
+
+/// Identifies the criteria, cells and first results that a table confirms.
+pub(crate) fn table_digest(whole: &Model<'_>, deciding: &Manifest, rows: &[Measurement]) -> String {
+    let frozen = frozen_digest(whole).unwrap_or_default();
+    format!("{frozen}-{}", digest(deciding, Size::Paper, rows))
+}
+
+/// Returns the measurements that confirm a full-size run; `None` if the table is missing, damaged or outdated.
+fn second_run(root: &Path, model: &Model<'_>, first: &[Measurement]) -> Option<Vec<Measurement>> {
+    let table = Stability::read(&table_path(root, &model.paper.slug)).ok()??;
+    let (manifest, rows) = deciding(model, first);
+    let is_current = table.cells == table_digest(model, &manifest, &rows);
+    table.seeds.into_iter().next().filter(|_| is_current)
+}
+
+/// Gives a model the verdicts and numbers that confirm the full-size measurements `first`, in place of any that it had.
+/// A table that is damaged or outdated is ignored here, and named by `check`.
+pub(crate) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
+    let Some(measurements) = second_run(root, &model, first) else {
+        return model.annotate(|annotations| {
+            annotations.second_run.clear();
+            annotations.second_numbers = (BTreeMap::new(), Vec::new());
+        });
     };
 
     let report = Report {
-        measurements: measurements.clone(),
+        measurements,
         ..Report::default()
     };
     let results = Results::judge(&model, Size::Paper, report, &Context::default());

@@ -9,6 +9,15 @@ use super::{Project, git};
 /// The folders with code that all Rust papers share.
 const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kits"];
 
+/// Returns the edited sources and manifest files, sorted.
+pub(crate) fn of_paper(project: &Project, model: &Model<'_>) -> Vec<String> {
+    let mut paths = of_code(project, model, []);
+    paths.extend(of_manifest(project, &model.paper.slug));
+    paths.sort();
+    paths.dedup();
+    paths
+}
+
 /// Returns the edited TOML files in a paper's folder.
 pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
     edited(project, &[folder(project, slug).join("**/*.toml")], &[])

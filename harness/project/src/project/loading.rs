@@ -4,14 +4,15 @@ use std::fs;
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::Paper;
 use harness_core::manifest::{self, Manifest, Model, Study};
+use harness_core::{Paper, Size};
 use harness_engine::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;
 use super::{LoadedPaper, ParsedPaper, Project, confirmation, held_out, on_request};
 use crate::error::{UsageError, unknown, usage_error};
+use crate::reports::committed::measurements;
 
 impl Project {
     /// Returns the outlines of the named papers, or of all, sorted by slug.
@@ -103,7 +104,29 @@ impl Project {
             model = model.annotate(|annotations| annotations.race = Some(race));
         }
         model = held_out::attach(&self.root, &self.datasets(), model);
-        confirmation::attach(&self.root, model)
+        self.with_confirmation(model)
+    }
+
+    /// Adds the confirmation of the full-size report that is on disk now.
+    fn with_confirmation(&self, model: Model<'static>) -> Model<'static> {
+        if model.annotations().confirmation_seed.is_none() {
+            return model;
+        }
+        let first = measurements(self, Size::Paper, &model.paper.slug).unwrap_or_default();
+        confirmation::attach(&self.root, model, &first)
+    }
+
+    /// Decides again whether a paper's confirmation applies, after its full-size report was replaced. Unlike
+    /// [`Self::forget`], this ignores edits of the manifest during the run.
+    pub(crate) fn renew_confirmation(&self, slug: &str) {
+        let Some(mut parsed) = self.known(slug) else {
+            return;
+        };
+        for model in [&mut parsed.model, &mut parsed.whole] {
+            *model = Arc::new(self.with_confirmation(Model::clone(model)));
+        }
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.insert(parsed.slug(), parsed);
     }
 
     fn optional_datasets(&self, manifest: &Manifest) -> Vec<String> {

@@ -36,6 +36,8 @@ pub struct Changes {
     pub is_within_tolerance: bool,
     /// The argument of `compare` that names the baseline.
     pub baseline: String,
+    /// The paper's files with uncommitted edits, if the run differs from a committed report.
+    pub edits: Vec<String>,
 }
 
 impl Changes {

@@ -15,6 +15,7 @@ use harness_report::{
     write_atomically,
 };
 
+use crate::maintenance::stability::digest::is_current;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 
@@ -27,33 +28,47 @@ pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> Pat
     project.reports(size).join(slug)
 }
 
-/// Returns the quick measurements and stability results that a report of this size refers to.
+/// Returns the quick measurements and stability results that the committed report of this size refers to.
 pub(crate) fn context(project: &Project, model: &Model<'_>, size: Size) -> Result<Context> {
+    let rows = measurements(project, size, &model.paper.slug)?;
+    context_of(project, model, size, &rows)
+}
+
+/// Like [`context`], for a report with these measurements.
+pub(crate) fn context_of(
+    project: &Project,
+    model: &Model<'_>,
+    size: Size,
+    rows: &[Measurement],
+) -> Result<Context> {
     let at_quick = match size {
         Size::Paper => measurements(project, Size::Quick, &model.paper.slug)?,
         _ => Vec::new(),
     };
+
+    // A table of other seeds is shown only beside the cells and numbers for which it was measured.
+    let current = |size, rows: &[Measurement]| -> Result<_> {
+        let seeds = judged_seeds(project, model, size)?;
+        Ok(seeds.filter(|seeds| is_current(&seeds.cells, model, size, rows)))
+    };
+    let other_seeds = match current(size, rows)? {
+        None if !at_quick.is_empty() => current(Size::Quick, &at_quick)?,
+        seeds => seeds,
+    };
     Ok(Context {
         is_changed_grid: false,
         at_quick,
-        other_seeds: other_seeds(project, model, size)?,
+        other_seeds,
     })
 }
 
-/// Returns the claims under other root seeds that a report of this size shows. The full size falls back on quick.
+/// Returns the claims under other root seeds that these results show. The full size falls back on quick.
 pub(crate) fn other_seeds(
     project: &Project,
-    model: &Model<'_>,
-    size: Size,
+    results: &TypedResults<'_>,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
-    match judged_seeds(project, model, size)? {
-        None if size == Size::Paper
-            && committed_folder(project, Size::Quick, &model.paper.slug).is_dir() =>
-        {
-            judged_seeds(project, model, Size::Quick)
-        }
-        seeds => Ok(seeds),
-    }
+    let rows = &results.report.measurements;
+    Ok(context_of(project, results.manifest, results.size, rows)?.other_seeds)
 }
 
 /// Returns the claims evaluated under other root seeds, if that was measured. The result is cached.
@@ -134,13 +149,9 @@ pub(crate) fn committed_results<'a>(
     size: Size,
 ) -> Result<Results<'a>> {
     let folder = committed_folder(project, size, &model.paper.slug);
-    let context = context(project, model, size)?;
-    Ok(Results::judge(
-        model,
-        size,
-        Report::read(&folder)?,
-        &context,
-    ))
+    let report = Report::read(&folder)?;
+    let context = context_of(project, model, size, &report.measurements)?;
+    Ok(Results::judge(model, size, report, &context))
 }
 
 /// Evaluates the measurements of a committed report, without reading its tables and figures.
@@ -165,9 +176,9 @@ pub(crate) fn write_committed(
     committed: &Path,
     folder: &Path,
 ) -> Result<Synced> {
-    let (model, size) = (results.manifest, results.size);
-    let origin = committed_origin(project, committed, &model.paper.slug, size);
-    let seeds = other_seeds(project, model, size)?;
+    let slug = &results.manifest.paper.slug;
+    let origin = committed_origin(project, committed, slug, results.size);
+    let seeds = other_seeds(project, results)?;
     Ok(results.write(folder, &origin, seeds.as_deref())?)
 }
 

@@ -24,11 +24,11 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let slug = &model.paper.slug;
     let held_out = model.annotations().held_out.as_ref();
     let has_held_out_runs = held_out.is_some_and(|all| !all.runs.is_empty());
-    if size != Size::Quick
-        || model.annotations().statements.is_empty() && !has_held_out_runs
-        || project.is_full_size_outdated(slug)
-    {
+    if size != Size::Quick || model.annotations().statements.is_empty() && !has_held_out_runs {
         return copy;
+    }
+    if project.is_full_size_outdated(slug) {
+        return copy.annotate(|annotations| annotations.is_full_size_stale = true);
     }
     let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
         return copy;

@@ -102,7 +102,7 @@ pub(crate) fn render_report(
 
     let mut files = results.report.files();
     let origin = committed_origin(project, folder, slug, size);
-    let seeds = other_seeds(project, &paper.model, size)?;
+    let seeds = other_seeds(project, &results)?;
     files.extend(results.render(&origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)

@@ -16,9 +16,10 @@ use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
 use crate::execution::{Executed, threads};
 use crate::maintenance::pages::update_other_pages;
-use crate::maintenance::recorded;
 use crate::maintenance::smoke::SmokeDigests;
+use crate::maintenance::{confirm, recorded};
 use crate::own_data;
+use crate::project::edits;
 use crate::project::provenance::cpu;
 use crate::reports::changes::{Baseline, Changes};
 use crate::reports::full_size::with_full_size;
@@ -127,6 +128,7 @@ impl FinishedRun<'_> {
         let slug = selected.paper.slug;
         let runs = self.execution.tables.remove(slug).unwrap_or_default();
         let is_own = destination.is_own(&written.folder);
+        let model = destination.with_confirmation(model, &written.report);
 
         let provenance = self.provenance(slug, &runs);
         if let Err(error) = written
@@ -254,9 +256,11 @@ impl FinishedRun<'_> {
 }
 
 /// Returns whether a repetition would print the same. Without a commit, it would be compared with this run, and so
-/// find none of this run's changes.
+/// find none of this run's changes. The edits that it names may be committed by then.
 fn would_repeat_itself(paper: &PaperRun) -> bool {
-    paper.is_own && (paper.has_commit || paper.changes.as_ref().is_none_or(Changes::is_empty))
+    let is_lasting =
+        |changes: &Changes| changes.edits.is_empty() && (paper.has_commit || changes.is_empty());
+    paper.is_own && paper.changes.as_ref().is_none_or(is_lasting)
 }
 
 /// Returns the table of each experiment that was swept or named.
@@ -293,10 +297,15 @@ fn record_full_size(
 ) -> Result<()> {
     let project = destination.project;
     let slug = &provenance.paper;
+    project.renew_confirmation(slug);
     let paper = project.parsed_one(slug)?;
     manifest_copy::write(folder, paper.paper.manifest)?;
     if project.is_release() {
         return Ok(provenance.write(folder)?);
+    }
+    // A damaged table is left to `check`.
+    if let Ok(Some(problem)) = confirm::problem(project, &paper) {
+        project.warn(&format!("{problem}; until then, the answer ignores it"));
     }
 
     recorded::stamp(project, slug, Size::Paper)?;
@@ -335,6 +344,9 @@ fn changes(
         is_different,
     )?;
     changes.is_within_tolerance = is_kept;
+    if is_different && baseline.is_committed {
+        changes.edits = edits::of_paper(destination.project, &paper.model);
+    }
     Ok(Some(changes))
 }
 

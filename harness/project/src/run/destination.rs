@@ -5,13 +5,15 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
+use harness_core::Size;
+use harness_core::manifest::Model;
 use harness_engine::Plan;
-use harness_report::{Provenance, Variant, check_place, is_same_file, lock_folder};
+use harness_report::{Provenance, Report, Variant, check_place, is_same_file, lock_folder};
 
 use crate::error::usage_error;
-use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
+use crate::project::{Project, confirmation};
 use crate::reports::inputs::Inputs;
 use crate::request::RunRequest;
 use crate::request::selection::Selection;
@@ -66,6 +68,19 @@ impl<'a> Destination<'a> {
     /// Returns whether a paper's report in this folder replaces the committed one. An incomplete report goes elsewhere.
     pub(super) fn is_own(&self, folder: &Path) -> bool {
         self.is_committed && folder.starts_with(&self.folder)
+    }
+
+    /// Keeps the confirmation in the model of a full-size run only if it belongs to that run's numbers.
+    pub(super) fn with_confirmation(
+        &self,
+        model: Model<'static>,
+        report: &Report,
+    ) -> Model<'static> {
+        if self.request.size == Size::Paper && !self.request.is_variant() {
+            confirmation::attach(&self.project.root, model, &report.measurements)
+        } else {
+            model
+        }
     }
 
     /// Notes the papers for which a plan has adopted results.

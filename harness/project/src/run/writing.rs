@@ -14,7 +14,7 @@ use harness_report::{
 use super::destination::Destination;
 use super::outcome::Reference;
 use crate::privacy::redaction::redact;
-use crate::reports::committed::{committed_origin, context, methodology_link};
+use crate::reports::committed::{committed_origin, context_of, methodology_link};
 use crate::reports::full_size::with_full_size;
 use crate::request::selection::Selected;
 use crate::staleness::messages::MAX_NAMES;
@@ -88,7 +88,10 @@ impl ReportWriter<'_> {
         } = *self;
         let paper = &self.selected.paper;
 
-        let context = self.context()?;
+        let context = Context {
+            is_changed_grid: self.selected.is_changed,
+            ..Context::default()
+        };
         let mut results = Results::measure(
             model,
             paper.checks,
@@ -123,6 +126,10 @@ impl ReportWriter<'_> {
             is_kept = true;
         }
 
+        let model = &destination.with_confirmation(model.clone().into_owned(), &results.report);
+        let context = self.context(&results.report)?.unwrap_or(context);
+        let mut results = Results::judge(model, results.size, results.report, &context);
+
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
@@ -155,19 +162,13 @@ impl ReportWriter<'_> {
         })
     }
 
-    /// Returns the other results to which the report refers.
-    fn context(&self) -> Result<Context> {
-        if self.destination.is_committed {
-            return context(
-                self.destination.project,
-                self.model,
-                self.destination.request.size,
-            );
-        }
-        Ok(Context {
-            is_changed_grid: self.selected.is_changed,
-            ..Context::default()
-        })
+    /// Returns the other results to which a committed report with these numbers refers.
+    fn context(&self, report: &Report) -> Result<Option<Context>> {
+        let Destination {
+            project, request, ..
+        } = self.destination;
+        let read = || context_of(project, self.model, request.size, &report.measurements);
+        self.destination.is_committed.then(read).transpose()
     }
 
     /// Returns the command, seed and links that the pages show.

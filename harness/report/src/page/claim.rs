@@ -105,7 +105,7 @@ pub(crate) fn claim_view(
         deviations => deviations.collect::<Value>(),
         sheet => escape_markdown(claim.sheet.trim()),
         tolerance => escape_markdown(claim.tolerance.trim()),
-        uncontrolled => tests.iter().filter_map(uncontrolled).collect::<Value>(),
+        uncontrolled => tests.iter().filter_map(|test| uncontrolled(finding, test)).collect::<Value>(),
         has_controls => !claim.controls.is_empty() || !claim.uncontrolled.is_empty(),
         controls => controls.collect::<Value>(),
         parts => parts.collect::<Value>(),
@@ -223,10 +223,13 @@ fn is_out_of_looks(
 }
 
 /// Returns the name of a test that no control makes fail, with the manifest's reason.
-fn uncontrolled(test: &Tested<'_>) -> Option<(String, String)> {
+fn uncontrolled(finding: &Finding, test: &Tested<'_>) -> Option<(String, String)> {
     let Controlled::Not { reason } = test.controlled else {
         return None;
     };
+    if reason.is_none() && !finding.needs_control(test.test) {
+        return None;
+    }
     let reason = reason.unwrap_or_default().trim_end_matches('.');
     Some((escape_markdown(test.test), escape_markdown(reason)))
 }
@@ -265,7 +268,10 @@ fn remarks(
     }
     remarks.extend(control_remarks(claim, finding, size));
 
-    let without = tests.iter().filter_map(uncontrolled).count();
+    let without = tests
+        .iter()
+        .filter_map(|test| uncontrolled(finding, test))
+        .count();
     let all = tests.len();
     if without > 0 && (!claim.controls.is_empty() || !claim.uncontrolled.is_empty()) {
         remarks.push(match all {
@@ -298,6 +304,8 @@ fn control_remarks(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> 
         };
         let name = format!("“{}”", escape_markdown(&declared.name));
         match control.verdict {
+            // The control is not the cause if the claim fails without it.
+            Verdict::NotReproduced if finding.verdict == Verdict::NotReproduced => {}
             Verdict::NotReproduced if declared.finding.is_some() => unexpected.push(name),
             Verdict::NotReproduced if finding.verdict == Verdict::Reproduced => expected.push(name),
             Verdict::Inconclusive => inconclusive.push(name),

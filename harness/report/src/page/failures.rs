@@ -1,45 +1,68 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
 use harness_core::claims::{Claim, Finding, JudgedStatement, PartState, Verdict};
-use harness_core::manifest::{Quantity, Statement};
+use harness_core::manifest::{Model, Quantity, Statement};
 
-use super::text;
-use super::words::{fill_in_intervals, has_values};
+use super::words::{estimate_and_criterion, fill_in_intervals, has_values};
 use crate::figure::axes_label;
 use crate::results::TypedResults;
 
-/// Returns a phrase for the test that decided a failed statement, unless its phrases quote a failed test. An
-/// inconclusive statement gets one only if it has no numbers, so that it does not seem unmeasured.
-pub(super) fn unquoted_cause(
+/// The claims by which a statement's row explains that it did not hold.
+#[derive(Default)]
+pub(super) struct Cause {
+    /// Their ids.
+    pub(super) claims: Vec<String>,
+    /// The phrase that the row needs besides the statement's own.
+    pub(super) phrase: Option<String>,
+}
+
+/// Describes the test that decided a failed statement, unless its phrases quote a failed test. That of an
+/// inconclusive statement is described only if it has no numbers, so that it does not seem unmeasured.
+pub(super) fn cause(
     results: &TypedResults<'_>,
     judged: &JudgedStatement,
     has_numbers: bool,
-) -> Option<String> {
+) -> Cause {
     let statement = &judged.statement;
+    let verdict = match judged.verdict {
+        _ if judged.has_failed_substitute => Verdict::NotReproduced,
+        Verdict::NotReproduced => Verdict::NotReproduced,
+        Verdict::Inconclusive if !has_numbers => Verdict::Inconclusive,
+        _ => return Cause::default(),
+    };
     // Without phrases, a statement lists the deciding test of each claim.
     if judged.at_full_size.is_some() || statement.measured().is_empty() {
-        return None;
+        return Cause::default();
     }
 
     let mut causes = standing_claims(results, statement);
-    causes.retain(|(_, finding)| finding.verdict == judged.verdict);
-    let is_explained = match judged.verdict {
-        Verdict::NotReproduced => causes
-            .iter()
-            .any(|(_, finding)| quotes_failure(results, statement, finding)),
-        Verdict::Inconclusive => has_numbers,
-        Verdict::Reproduced | Verdict::Untested => true,
-    };
-    if is_explained {
-        return None;
+    causes.retain(|(_, finding)| finding.verdict == verdict);
+    let quoted: Vec<String> = causes
+        .iter()
+        .filter(|(_, finding)| quotes_failure(results, statement, finding))
+        .map(|(claim, _)| claim.id.clone())
+        .collect();
+    if !quoted.is_empty() {
+        return Cause {
+            claims: quoted,
+            phrase: None,
+        };
     }
 
     // A claim that waits for its successor may have failed long before this run.
     let superseded = &results.manifest.annotations().superseded;
-    let (claim, finding) = causes
+    let first = causes
         .into_iter()
-        .min_by_key(|(claim, _)| superseded.contains_key(&claim.id))?;
-    describe(results, claim, finding)
+        .min_by_key(|(claim, _)| superseded.contains_key(&claim.id));
+    if let Some((claim, finding)) = first
+        && let Some(test) = deciding_test(results.manifest, claim, finding)
+    {
+        return Cause {
+            claims: vec![claim.id.clone()],
+            phrase: Some(format!("in claim {}, {test}", claim.id)),
+        };
+    }
+    Cause::default()
 }
 
 /// Returns whether one of a statement's claims reads a cell that ended in an error.
@@ -88,21 +111,16 @@ fn quotes_failure(results: &TypedResults<'_>, statement: &Statement, finding: &F
     })
 }
 
-/// Describes the deciding test of a claim, with its estimate and its criterion.
-fn describe(results: &TypedResults<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
+/// Describes the deciding test of a claim as plain text, with its estimate and its criterion.
+#[doc(hidden)]
+pub fn deciding_test(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
     let part = finding.deciding(claim)?;
-    let mut test = format!("the test “{}” of claim {}", part.test, claim.id);
-    if !part.group.is_empty() {
-        test = format!("{test} ({})", axes_label(results.manifest, &part.group));
-    }
-
-    let measured = if part.estimate.is_finite() {
-        text::measured(part)
+    let test = claim.tests.iter().find(|test| test.name == part.test)?;
+    let (estimate, criterion) = estimate_and_criterion(manifest, test, part);
+    let group = if part.group.is_empty() {
+        String::new()
     } else {
-        "no finite value, as when a run diverges or misses its target".to_owned()
+        axes_label(manifest, &part.group) + "; "
     };
-    Some(format!(
-        "{test} gave {measured} (passes if {})",
-        text::criterion(part)
-    ))
+    Some(format!("{estimate} ({group}passes if {criterion})"))
 }

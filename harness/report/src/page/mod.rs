@@ -27,6 +27,7 @@ use minijinja::{Environment, Value, context};
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
 pub(crate) use self::exponents::typeset;
+pub use self::failures::deciding_test;
 pub use self::numbers::{Numbers, numbers};
 pub(crate) use self::paper::{answer, answer_sign, describe_sources};
 pub(crate) use self::plots::plots;

@@ -1,7 +1,7 @@
 //! The template data for a paper as a whole.
 
 use harness_core::Size;
-use harness_core::claims::{Basis, Counts, Holds, Kind, Verdict};
+use harness_core::claims::{Basis, Conclusion, Counts, Holds, Kind, Verdict};
 use harness_core::manifest::{Answers, Manifest, NativeArithmetic, PaperInfo, Published};
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
@@ -339,13 +339,13 @@ pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
     })
 }
 
-/// Returns the answer to "Does it hold?" as one line of plain text.
-pub(crate) fn answer(results: &TypedResults<'_>) -> String {
+/// Returns the answer to "Does it hold?" as one line of plain text. `remark` follows the counts of the statements.
+pub(crate) fn answer(results: &TypedResults<'_>, remark: fn(&Conclusion) -> String) -> String {
     let conclusion = results.conclusion();
     let mut parts = vec![conclusion.headline() + ".", conclusion.scope.clone()];
     match (conclusion.statement_counts(), answers(results)) {
         // The rows of the statements have the numbers.
-        (Some(counts), _) => parts.insert(1, format!("{counts}. {}", conclusion.failures())),
+        (Some(counts), _) => parts.insert(1, format!("{counts}. {}", remark(&conclusion))),
         (None, Some(all)) => {
             let says = all.holds.says.iter();
             parts.extend(says.filter_map(|sentence| fill_in_numbers(results, sentence)));

@@ -6,7 +6,7 @@ use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::{Annotations, Model, Published, Statement};
 
-use super::failures::{has_failed_cell, unquoted_cause};
+use super::failures::{cause, has_failed_cell};
 use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
@@ -33,6 +33,9 @@ pub struct StatementRow {
     /// The numbers that only the full-size report has, if the result is that report's.
     #[doc(hidden)]
     pub shipped: Option<String>,
+    /// The ids of the claims whose numbers in this row explain that it did not hold.
+    #[doc(hidden)]
+    pub causes: Vec<String>,
 }
 
 impl Results<'_> {
@@ -66,12 +69,15 @@ impl TypedResults<'_> {
         }
 
         let at_full_size = judged.at_full_size.clone();
-        let phrases = phrases(self, &judged.statement, judged.verdict != Verdict::Untested);
+        let is_tested = judged.verdict != Verdict::Untested || judged.has_failed_substitute;
+        let phrases = phrases(self, &judged.statement, is_tested);
         let shipped = only_at_full_size(&judged, &phrases);
         let mut own: Vec<String> = phrases.into_iter().flatten().collect();
-        own.extend(unquoted_cause(self, &judged, !own.is_empty()));
+        let cause = cause(self, &judged, !own.is_empty());
+        own.extend(cause.phrase);
         StatementRow {
             shipped,
+            causes: cause.claims,
             measured: at_full_size
                 .unwrap_or_else(|| measured(self, &judged.statement, own.clone())),
             own,
@@ -264,6 +270,9 @@ fn qualifier(judged: &JudgedStatement) -> String {
     if judged.is_retest_open {
         text.push_str("; a second test was inconclusive");
     }
+    if judged.has_failed_substitute {
+        text.push_str("; our substitute failed");
+    }
     text
 }
 
@@ -352,6 +361,8 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
     if phrases.is_empty() && !statement.measured().is_empty() {
         let reason = if has_failed_cell(results, statement) {
             "not measured, because some of its cells ended in an error"
+        } else if results.manifest.annotations().is_full_size_stale {
+            "it needs the full-size report, which is now out of date"
         } else if results.size < Size::Paper {
             "its measurements need the full size"
         } else {

@@ -128,7 +128,7 @@ pub(crate) fn measured(part: &Part) -> String {
 }
 
 /// Formats the estimate with its interval, if it has one.
-fn value(part: &Part) -> String {
+pub(super) fn value(part: &Part) -> String {
     let limits = [part.criterion.low, part.criterion.high];
     let mut decimal_place = decimal_place_for(part.estimate, part.low, part.high, limits);
     // An interval that seems to touch an open limit would not decide.

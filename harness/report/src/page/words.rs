@@ -1,5 +1,7 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
+mod close_numbers;
+mod plain_text;
 mod references;
 
 use std::ops::RangeInclusive;
@@ -9,6 +11,7 @@ use harness_core::claims::{
 };
 use harness_core::manifest::{Format, Model, Piece, Sentence};
 
+pub(super) use self::plain_text::estimate_and_criterion;
 pub(super) use self::references::{criteria_note, fill_in_intervals, first_number, has_values};
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
@@ -16,6 +19,8 @@ use crate::figure::axes_label;
 use crate::number::{magnitude, round_to_precision, rounded, significant, with_limits};
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
+/// The maximum number of digits of a measured number in a sentence.
+const DIGITS: i32 = 3;
 /// The maximum number of digits of a ratio in a sentence.
 const FACTOR_DIGITS: i32 = 2;
 /// The maximum number of digits of a limit from the manifest.
@@ -149,12 +154,18 @@ fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
     }
 
     let number = format_estimate(manifest, part, &Format::Plain);
-    if let Statistic::Value(reading) = &test.statistic
-        && let Some(unit) = manifest.units.get(&reading.metric)
-    {
-        return format!("{number} {}", escape_markdown(unit));
+    match unit(manifest, test) {
+        Some(unit) => format!("{number} {}", escape_markdown(unit)),
+        None => number,
     }
-    number
+}
+
+/// Returns the unit of a test that reads one metric, if the manifest gives it.
+fn unit<'a>(manifest: &'a Model<'_>, test: &Test) -> Option<&'a String> {
+    match &test.statistic {
+        Statistic::Value(reading) => manifest.units.get(&reading.metric),
+        _ => None,
+    }
 }
 
 /// Formats a part's estimate, with its confidence interval if it has one.
@@ -323,7 +334,7 @@ impl MeasuredNumber {
 pub(super) fn format_number(format: &Format, number: MeasuredNumber) -> Option<String> {
     let max_digits = match format {
         Format::Compared { .. } => FACTOR_DIGITS,
-        Format::Plain | Format::Percent => 3,
+        Format::Plain | Format::Percent => DIGITS,
     };
     format_with(format, number, |number| number.text(max_digits))
 }

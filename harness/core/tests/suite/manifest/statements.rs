@@ -388,3 +388,18 @@ fn mistakes_are_named() {
         assert!(problems.to_string().contains(message), "{problems}");
     }
 }
+
+#[test]
+fn a_substitute_decides_no_central_statement() {
+    let manifest = manifest(&[("as-published", "not-run")]);
+    for own in [PASS, OPEN, FAIL, ABSENT] {
+        let conclusion = conclude(&manifest, [own, PASS, PASS, PASS]);
+        assert_eq!(conclusion.answer, Holds::NotTestedAsPublished);
+        assert_eq!(
+            conclusion.statement_counts().as_deref(),
+            Some("2 of 3 statements held, 1 not tested")
+        );
+        let note = (own == FAIL).then_some("Our substitute for the central statement failed.");
+        assert_eq!(conclusion.failures(), note.unwrap_or_default());
+    }
+}

@@ -8,7 +8,7 @@ use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Cell, Size, grid};
 
 /// Returns the manifest without controls, which do not affect verdicts.
-pub(in crate::maintenance) fn without_controls(manifest: &Manifest) -> Manifest {
+pub(crate) fn without_controls(manifest: &Manifest) -> Manifest {
     let mut stripped = manifest.clone();
     for claim in &mut stripped.claims {
         claim.controls.clear();
@@ -27,11 +27,7 @@ pub(in crate::maintenance) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell
 
 /// Returns a digest of the cells and their committed measurements. A source change that alters none of
 /// these is assumed to alter nothing under other seeds.
-pub(in crate::maintenance) fn digest(
-    stripped: &Manifest,
-    size: Size,
-    committed: &[Measurement],
-) -> String {
+pub(crate) fn digest(stripped: &Manifest, size: Size, committed: &[Measurement]) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v3");
     hasher.update(&first_seed(stripped).to_le_bytes());
     for cells in cells(stripped, size).chunk_by(|a, b| a.experiment == b.experiment) {
@@ -60,7 +56,7 @@ pub(in crate::maintenance) fn digest(
 }
 
 /// Returns whether a table's digest, in either format, matches a manifest and its committed measurements.
-pub(super) fn is_current(
+pub(crate) fn is_current(
     stored: &str,
     manifest: &Manifest,
     size: Size,

@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_engine::{Engine, Plan, Work};
-use harness_report::{Report, Results};
+use harness_report::{Context, Report, Results};
 
 use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};
@@ -20,8 +21,8 @@ use crate::execution::{execute, missing_data, threads};
 use crate::maintenance::overview::overview;
 use crate::maintenance::smoke::{Drift, listed};
 use crate::project::observer::Purpose;
-use crate::project::{ParsedPaper, Project, experiment};
-use crate::reports::committed::{context, write_committed};
+use crate::project::{ParsedPaper, Project, confirmation, experiment};
+use crate::reports::committed::{context_of, write_committed};
 use crate::reports::render::render_report;
 use crate::run::RunPlan;
 use crate::staleness::change::Change;
@@ -239,11 +240,14 @@ impl Update {
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
-        let context = context(project, model, SIZE)?;
-        let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &context);
-        let results = Results::judge(model, SIZE, reuse.complete(slug, partial.report), &context);
+        let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &Context::default());
+        let report = reuse.complete(slug, partial.report);
+        let model = &confirmation::attach(&project.root, Model::clone(model), &report.measurements);
+        let context = context_of(project, model, SIZE, &report.measurements)?;
+        let results = Results::judge(model, SIZE, report, &context);
         let results = results.typed(model);
         write_committed(project, &results, &folder, &folder)?;
+        project.renew_confirmation(slug);
 
         let seconds = experiment_seconds(&committed, &results.report, &stale, durations);
         let mut provenance = committed.provenance;

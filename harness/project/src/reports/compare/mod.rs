@@ -10,18 +10,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_report::{Differences, Pair, SweepTable, differences};
+use harness_core::diagnostics::listed;
+use harness_report::{Differences, Pair, SweepTable, code, differences};
 
 pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
 pub use self::verdicts::{ChangedClaim, ChangedConclusion};
 use self::verdicts::{changed_claims, changed_conclusion};
-use crate::project::Project;
 use crate::project::layout::COMMITTED;
+use crate::project::{Project, edits};
 use crate::reports::inputs::Inputs;
 use crate::staleness::compare::changes;
-use crate::staleness::messages::differing_inputs;
+use crate::staleness::messages::{MAX_NAMES, differing_inputs};
 use crate::staleness::warnings::warn_of_report;
 
 /// The differences between two sets of reports.
@@ -76,18 +77,44 @@ impl Project {
         let _files = self.enter_file_scope();
         let first = ReportSet::find(self, baseline)?;
         let sides = others.iter().map(|name| ReportSet::find(self, name));
-        let mut sides: Vec<ReportSet> = sides.collect::<Result<_>>()?;
+        let sides: Vec<ReportSet> = sides.collect::<Result<_>>()?;
         if sides.is_empty() {
             let mut present = ReportSet::find(self, &self.root.join("reports").to_string_lossy())?;
             "the current reports".clone_into(&mut present.label);
-            sides.push(present);
             for paper in self.papers() {
                 for size in COMMITTED {
                     warn_of_report(self, paper.slug, size);
                 }
             }
+
+            let mut comparison = compare(&first, &present);
+            if baseline == "HEAD" {
+                comparison
+                    .inputs
+                    .extend(self.edits_behind(&first, &present));
+            }
+            return Ok(vec![comparison]);
         }
         Ok(sides.iter().map(|other| compare(&first, other)).collect())
+    }
+
+    /// Names the uncommitted edits of the papers whose results differ from those in Git's `HEAD`.
+    fn edits_behind(&self, head: &ReportSet, present: &ReportSet) -> Option<String> {
+        let mut paths = BTreeSet::new();
+        for (pair, [(slug, _), _]) in pairs(head, present) {
+            let [was, is] = [pair.was, pair.is].map(|side| {
+                let report = side.report.as_ref();
+                (&side.verdicts, report.map(|report| &report.cells))
+            });
+            if was != is
+                && let Ok(paper) = self.parsed_one(&slug)
+            {
+                paths.extend(edits::of_paper(self, &paper.model));
+            }
+        }
+
+        let names = listed(paths.iter().map(|path| code(path)), MAX_NAMES, ", ");
+        (!paths.is_empty()).then(|| format!("uncommitted edits of {names}"))
     }
 }
 

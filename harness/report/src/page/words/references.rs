@@ -8,9 +8,8 @@ use harness_core::claims::{Criterion, Estimand, Part, Statistic};
 use harness_core::grid;
 use harness_core::manifest::{Format, Piece, Quantity, Sentence, Shown};
 
-use super::{
-    MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_number, format_with, with_interval,
-};
+use super::close_numbers::format_among;
+use super::{MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_with, with_interval};
 use crate::number::significant;
 use crate::results::{Results, file_stem};
 use crate::tuning::Choices;
@@ -22,13 +21,13 @@ const LOG_RATIO: &str = "log-ratio";
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
-        Piece::Number(shown) => shown_text(results, shown),
+        Piece::Number(shown) => shown_text(results, sentence, shown),
     });
     pieces.collect()
 }
 
 /// Formats a measured number to the digits that its interval allows, and a setting in full.
-fn shown_text(results: &Results<'_>, shown: &Shown) -> Option<String> {
+fn shown_text(results: &Results<'_>, sentence: &Sentence, shown: &Shown) -> Option<String> {
     if shown.over.is_none()
         && let Some(number) = setting(results, &shown.quantity)
     {
@@ -39,7 +38,14 @@ fn shown_text(results: &Results<'_>, shown: &Shown) -> Option<String> {
             significant(number.value, WRITTEN_DIGITS)
         });
     }
-    format_number(&shown.format, evaluate(results, shown)?)
+
+    let others = sentence.0.iter().filter_map(|piece| match piece {
+        Piece::Number(other) if other != shown && other.format == shown.format => {
+            evaluate(results, other)
+        }
+        _ => None,
+    });
+    format_among(&shown.format, evaluate(results, shown)?, others)
 }
 
 /// Returns the value of the axis that a quantity names, if all the selected grid points share it.
@@ -92,7 +98,7 @@ pub(in crate::page) fn fill_in_intervals(
                 text.extend([unit, &take(&mut pending), rest]);
             }
             Piece::Number(shown) => {
-                let plain = shown_text(results, shown)?;
+                let plain = shown_text(results, sentence, shown)?;
                 let number = interval(results, shown).unwrap_or(plain);
                 let (estimate, limits) = match number.find(" [") {
                     Some(start) if number.ends_with(']') => number.split_at(start),

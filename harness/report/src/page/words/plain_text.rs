@@ -1,0 +1,48 @@
+//! Describes one part of a claim as plain text, for the rows of statements and the terminal.
+
+use harness_core::claims::{Estimand, Part, Test};
+use harness_core::manifest::Model;
+
+use super::{
+    MeasuredNumber, format_criterion, format_estimate, format_number, format_of, unit, with_number,
+};
+use crate::page::text;
+
+const NOT_FINITE: &str = "no finite value, as when a run diverges or misses its target";
+
+/// Returns what was measured and the criterion: in the test's own phrase, or else with its name and unit.
+pub(in crate::page) fn estimate_and_criterion(
+    manifest: &Model<'_>,
+    test: &Test,
+    part: &Part,
+) -> (String, String) {
+    let gave = |value: &str| format!("the test “{}” gave {value}", test.name);
+    // The other estimands are about single runs, which a phrase does not say.
+    let is_one_number = matches!(
+        part.estimand,
+        Estimand::Mean | Estimand::Median | Estimand::Deterministic
+    );
+    let phrase = test.measured.as_ref().filter(|_| is_one_number);
+
+    let Some(phrase) = phrase else {
+        let value = match unit(manifest, test) {
+            _ if !part.estimate.is_finite() => NOT_FINITE.to_owned(),
+            _ if !is_one_number => text::measured(part),
+            Some(unit) => format!("{} {unit}", text::value(part)),
+            None => text::value(part),
+        };
+        return (gave(&value), text::criterion(part));
+    };
+
+    let criterion = format_criterion(format_of(phrase), &part.criterion);
+    let value = match MeasuredNumber::of(part) {
+        Some(number) if format_number(format_of(phrase), number).is_some() => {
+            let estimate = with_number(phrase, |format| format_estimate(manifest, part, format));
+            return (estimate, criterion);
+        }
+        Some(_) => text::value(part),
+        None => NOT_FINITE.to_owned(),
+    };
+    // The phrase cannot hold this value, so the criterion names the quantity.
+    (gave(&value), with_number(phrase, |_| criterion.clone()))
+}

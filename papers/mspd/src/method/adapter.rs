@@ -29,7 +29,7 @@ impl<'a, F: LocalFunctions> PlainMspd<'a, F> {
         // With a trait object, faer's operations are compiled once for all problems.
         let f = self.functions;
         let g: Subgradients<'a> = Box::new(move |x| subgradients(f, x));
-        plain::rounds(&self.w, g, f.dimension(), f.radius(), self.schedule, 0.0)
+        plain::rounds(&self.w, g, f.dimension(), f.radius(), self.schedule)
     }
 
     /// Yields the solution after each round, and records X in `iterates`.

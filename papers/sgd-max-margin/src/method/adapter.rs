@@ -2,7 +2,7 @@
 
 use faer::{Col, Mat};
 
-use crate::method::plain;
+use crate::method::plain::{logistic_derivative, train, train_epoch};
 use crate::problems::sampler::Sampler;
 use crate::problems::separator::Rows;
 
@@ -19,14 +19,17 @@ pub(crate) fn train_plain(
     let x = Mat::from_fn(rows.count(), rows.dimension, |i, j| y[i] * rows.row(i)[j]);
     let batch_size = sampler.batch;
     let eta = batch_size as f64 * step;
-    let draw_epoch = || sampler.next_epoch().iter().map(|&i| i as usize).collect();
+    let mut draw_epoch =
+        || -> Vec<usize> { sampler.next_epoch().iter().map(|&i| i as usize).collect() };
 
-    // A run from the origin includes the first line of the pseudo-code.
+    // `train` starts at 0, so a run from any other point calls its loop's body.
     let w = if w.iter().all(|&entry| entry == 0.0) {
-        plain::train(&x, &y, eta, batch_size, epochs, draw_epoch)
+        train(&x, &y, eta, batch_size, epochs, draw_epoch)
     } else {
-        let w = w.iter().copied().collect();
-        plain::train_from(w, &x, &y, eta, batch_size, epochs, draw_epoch)
+        (0..epochs).fold(w.iter().copied().collect::<Col<f64>>(), |w, _| {
+            let order = draw_epoch();
+            train_epoch(&x, &y, logistic_derivative, eta, batch_size, &order, w)
+        })
     };
     w.iter().copied().collect()
 }

@@ -19,7 +19,7 @@ pub use crate::compat::{
 
 use crate::experiments::grids::Floors;
 use crate::experiments::setting::Setting;
-use crate::experiments::{demo, race, weights};
+use crate::experiments::{demo, plain_weights, race, weights};
 use crate::problems::data::DataCheck;
 use crate::problems::tasks::Family;
 use crate::supplementary::bounds;
@@ -58,6 +58,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Setting, race::Race>("race").sharing::<weights::FixedData>(),
         Runner::with_setup::<Setting, race::PlainRace>("plain-race")
             .sharing::<weights::FixedData>(),
+        Runner::of::<plain_weights::PlainWeights>("plain-weights"),
         Runner::with_setup::<Setting, race::Stochastic>("stochastic"),
         Runner::with_setup::<Family, Floors<Family>>("nodes"),
         Runner::of::<DataCheck>("check-data"),

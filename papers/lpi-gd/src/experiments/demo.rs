@@ -69,7 +69,7 @@ impl Acceleration {
         match self {
             Self::None => Box::new(plain::iterates(g, PARAMETERS, l, 0.0)),
             Self::Nesterov => {
-                let beta = (l.sqrt() - mu.sqrt()) / (l.sqrt() + mu.sqrt());
+                let beta = plain::momentum(l / mu);
                 Box::new(plain::iterates(g, PARAMETERS, l, beta))
             }
             Self::SimilarTriangles => Box::new(similar_triangles_iterates(g, PARAMETERS, [l, mu])),

@@ -171,11 +171,11 @@ impl Instance {
     }
 
     /// Like [`Instance::descend`], for the best of several runs. `advance(run, count)` must take
-    /// `count` steps and return θ.
+    /// `count` steps and return θ, or `None` to abandon that run.
     pub(crate) fn fewest_calls<R>(
         &self,
         runs: impl IntoIterator<Item = R>,
-        advance: impl Fn(&mut R, u64) -> Vec<f64>,
+        advance: impl Fn(&mut R, u64) -> Option<Vec<f64>>,
         calls_per_step: u64,
         target: f64,
         cell: &CellContext<'_>,
@@ -189,7 +189,11 @@ impl Instance {
                 cell.check_stop()?;
                 let count = until_next_test(steps);
                 steps += count;
-                Ok((calls_per_step * steps, advance(run, count)))
+                Ok(match advance(run, count) {
+                    Some(theta) => (calls_per_step * steps, theta),
+                    // An abandoned run exceeds every budget.
+                    None => (u64::MAX, Vec::new()),
+                })
             })?;
             best = calls.or(best);
         }

@@ -4,6 +4,7 @@ pub(crate) mod demo;
 pub(crate) mod grids;
 pub(crate) mod instance;
 mod optimiser;
+pub(crate) mod plain_weights;
 pub(crate) mod pursuit;
 pub(crate) mod race;
 pub(crate) mod setting;

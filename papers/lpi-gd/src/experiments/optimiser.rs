@@ -3,7 +3,7 @@
 use harness_cell::CellContext;
 
 use crate::experiments::instance::{Calls, Instance};
-use crate::experiments::pursuit::Pursuit;
+use crate::experiments::pursuit::{Progress, Pursuit};
 use crate::fast::catalyst::{self, Catalyst};
 use crate::fast::optimisers::{Method, Rule};
 use crate::method::adapter::{Iterates, Surrogate};
@@ -38,9 +38,13 @@ impl Optimiser {
         if let Form::Plain = form
             && let Some(runs) = self.plain_runs(surrogate)
         {
-            let advance = |run: &mut Iterates<'_>, count: u64| {
-                run.nth(count as usize - 1)
-                    .expect("a plain form never ends")
+            // An edited plain form may never arrive, and would be slow to use up its budget.
+            let progress = Progress::new(instance.loss.condition);
+            let runs = runs.into_iter().map(|run| (run, progress));
+            let advance = |(run, progress): &mut (Iterates<'_>, Progress), count: u64| {
+                let theta = run.nth(count as usize - 1)?;
+                let has_stalled = progress.has_stalled(count, || instance.mean.excess(&theta));
+                (!has_stalled).then_some(theta)
             };
             return instance.fewest_calls(runs, advance, calls_per_step, target, cell);
         }
@@ -60,7 +64,7 @@ impl Optimiser {
                     for _ in 0..count {
                         run.step(|theta, out| sum.gradient(theta, out));
                     }
-                    run.iterate.clone()
+                    Some(run.iterate.clone())
                 };
                 instance.fewest_calls(runs, advance, calls_per_step, target, cell)
             }

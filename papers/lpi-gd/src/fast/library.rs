@@ -139,7 +139,7 @@ impl LpiGd {
             .zip(self.weights.iter().copied())
     }
 
-    /// Takes `steps` steps from θ = 0 and returns θ. [`Rule::Gd`] is plain LPI-GD, [`Rule::Agd`] adds
+    /// Takes `steps` steps from θ = 0 and returns θ. [`Rule::Gd`] is LPI-GD, [`Rule::Agd`] adds
     /// Nesterov momentum, and [`Rule::Stm`] is the method of similar triangles.
     ///
     /// `constants` holds the smoothness L and the strong convexity μ of the mean loss.

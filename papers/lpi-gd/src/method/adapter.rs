@@ -14,6 +14,16 @@ use crate::problems::points::Points;
 /// A run that yields θ after each step.
 pub(crate) type Iterates<'a> = Box<dyn Iterator<Item = Vec<f64>> + 'a>;
 
+/// Returns the nodes and their weights ω, as the plain form computes them.
+pub(crate) fn plain_weights(samples: &Points, m: usize, q: usize) -> Vec<(Vec<f64>, f64)> {
+    let samples = Mat::from_fn(samples.count(), samples.dimension(), |i, j| {
+        samples.get(i)[j]
+    });
+    let (nodes, omega) = plain::grid_weights(&samples, m, q);
+    let nodes = nodes.row_iter().map(|y| y.iter().copied().collect());
+    nodes.zip(omega.iter().copied()).collect()
+}
+
 /// The loss Σ ω_y f(y; ·) over the points that replace the data. Its methods start the plain forms.
 pub(crate) struct Surrogate<'a> {
     pub(crate) loss: &'a Logistic,
@@ -36,8 +46,7 @@ impl Surrogate<'_> {
     /// Starts LPI-AGD. It takes the fewest steps, so the plain form also sums over the nodes.
     pub(crate) fn nesterov(&self) -> Iterates<'_> {
         let [l, mu] = self.constants;
-        let root_sigma = (l / mu).sqrt();
-        let beta = (root_sigma - 1.0) / (root_sigma + 1.0);
+        let beta = plain::momentum(l / mu);
         let g = self.plain_gradient();
         Box::new(plain::iterates(g, self.parameters(), l, beta).map(|theta| to_vec(&theta)))
     }

@@ -1,8 +1,9 @@
 //! The pseudo-code of the paper's page as plain Rust. Numbered comments quote its lines.
 //!
-//! Its lines 7 to 10 take the steps in the experiments `condition`, `accelerations` and `catalyst`, so
-//! an edit there can change the verdicts. Only the demo and the tests call [`grid_weights`], whose
-//! last bits depend on the processor. For many samples, use [`LpiGd`](super::LpiGd).
+//! `iterates` takes the steps in the experiments `condition`, `accelerations` and `catalyst`,
+//! where LPI-AGD also calls [`interpolated_gradient`]. An edit of either can change the paper's rates.
+//! Those runs use optimised weights, because the last bits of [`grid_weights`] depend on the
+//! processor; it decides only the self-test K7. For many samples, use [`LpiGd`](super::LpiGd).
 
 use std::iter::repeat_with;
 
@@ -28,12 +29,7 @@ pub fn grid_weights(samples: &Mat<f64>, m: usize, q: usize) -> (Mat<f64>, Col<f6
         // 3: u[y] ← (y − x)/h for each node y
         let u = (&y - &ones * x) / h;
         // 4: K ← diag(Πⱼ max(0, 1 − u[y,j]²))
-        let kernel = |u: RowRef<'_, f64>| u.iter().map(|u| (1.0 - u * u).max(0.0)).product::<f64>();
-        let k = u
-            .row_iter()
-            .map(kernel)
-            .collect::<Col<f64>>()
-            .into_diagonal();
+        let k = Col::from_fn(u.nrows(), |y| kernel(u.row(y))).into_diagonal();
         // 5: V[y] ← monomials of u[y] up to total degree q
         let v = stack(&u.row_iter().map(|u| monomials(u, q)).collect::<Vec<_>>());
         // 6: ω ← ω + (first row of (VᵀKV)⁻¹VᵀK) / n
@@ -78,6 +74,11 @@ pub(crate) fn iterates(
     })
 }
 
+/// Returns Nesterov's momentum β for the condition number σ.
+pub(crate) fn momentum(sigma: f64) -> f64 {
+    (sigma.sqrt() - 1.0) / (sigma.sqrt() + 1.0)
+}
+
 /// Descends along `g`, the [`interpolated_gradient`], for p parameters, the smoothness L and the
 /// momentum β.
 pub fn minimise(
@@ -105,6 +106,11 @@ fn grid(m: usize, d: usize) -> Mat<f64> {
     let digit = |node: usize, axis: usize| node / m.pow((d - 1 - axis) as u32) % m;
     let coordinate = |node, axis| (digit(node, axis) + 1) as f64 / m as f64;
     Mat::from_fn(m.pow(d as u32), d, coordinate)
+}
+
+/// Returns Πⱼ max(0, 1 − uⱼ²).
+fn kernel(u: RowRef<'_, f64>) -> f64 {
+    u.iter().map(|u| (1.0 - u * u).max(0.0)).product()
 }
 
 /// Returns the monomials of u up to total degree q, starting with 1.

@@ -12,7 +12,7 @@ use super::range::extent;
 use super::simplify::{
     cut_outliers, divide_by_prediction, merge_equal_overlays, merge_equal_panels,
 };
-use super::style::Styles;
+use super::style::{Styles, twin};
 use crate::number::natural_order;
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
@@ -39,11 +39,18 @@ impl Plot {
 
         let encoded_series: Vec<&str> = series.iter().map(|(_, text)| *text).collect();
         let mut panels = group_into_panels(manifest, figure, rows, &encoded_series);
+        let titles: Vec<String> = panels.iter().map(|panel| panel.title.clone()).collect();
+        let is_over_cost =
+            matches!(figure.x, FigureX::Metric(_)) && !figure.is_over_scalar(experiment);
         for panel in &mut panels {
+            if is_over_cost && x_log {
+                remove_starts_at_zero(panel);
+            }
             merge_equal_overlays(panel, figure.overlays.len());
             let numbers = figure.overlays.len()..;
             let lines: Vec<Curve> = numbers
                 .zip(&figure.lines)
+                .filter(|(_, line)| is_drawn_in(line, &panel.title, &titles))
                 .map(|(number, line)| reference(line, number, panel, x_log))
                 .collect();
             panel.curves.extend(lines);
@@ -82,9 +89,58 @@ impl Plot {
             ..Self::default()
         };
 
+        pair_series(&mut plot, figure);
         cut_outliers(&mut plot);
         divide_by_prediction(&mut plot);
         plot
+    }
+}
+
+/// Removes the start of each run if it has cost nothing yet. No reader expects it on a logarithmic axis.
+fn remove_starts_at_zero(panel: &mut Panel) {
+    for curve in &mut panel.curves {
+        if matches!(curve.points[..], [(0.0, _), (next, _), ..] if next > 0.0) {
+            curve.points.remove(0);
+        }
+    }
+}
+
+/// Returns whether a panel has a reference line. A label that starts with a panel's title belongs to that panel.
+fn is_drawn_in(line: &ReferenceLine, title: &str, titles: &[String]) -> bool {
+    match line.label.split_once(": ") {
+        Some((start, _)) if titles.iter().any(|other| other == start) => start == title,
+        _ => true,
+    }
+}
+
+/// If each of several methods has the same two options, gives both the method's colour and dashes the second.
+/// Predictions and bounds are dashed too, so a figure that has any keeps one colour for each series.
+fn pair_series(plot: &mut Plot, figure: &Figure) {
+    let [method, option] = figure.series.as_slice() else {
+        return;
+    };
+    let count = |axis: &str| {
+        let values = plot.series.iter().map(|series| series.axes.get(axis));
+        values.collect::<BTreeSet<_>>().len()
+    };
+    let methods = count(method);
+    let is_paired = methods > 1 && count(option) == 2 && plot.series.len() == 2 * methods;
+    if !is_paired || !plot.overlays.is_empty() {
+        return;
+    }
+
+    let solid = plot.series[0].axes.get(option).cloned();
+    let is_solid = |series: &Series| series.axes.get(option) == solid.as_ref();
+    let all = plot.series.clone();
+    for (index, series) in plot.series.iter_mut().enumerate() {
+        let mut partners = all.iter().filter(|other| is_solid(other));
+        if !is_solid(series)
+            && let Some(partner) =
+                partners.find(|other| other.axes.get(method) == series.axes.get(method))
+        {
+            series.look = twin(partner.look);
+            plot.dashed.push(index);
+        }
     }
 }
 

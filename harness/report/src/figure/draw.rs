@@ -22,7 +22,7 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
         ..Scene::default()
     };
 
-    scene.lines(8.0, 4.0 + LINE_HEIGHT, "start", &layout.y_name);
+    scene.lines(8.0, layout.y_name_baseline, "start", &layout.y_name);
     for label in layout.legend.iter().chain(&layout.end_labels) {
         draw_sample(&mut scene, plot, label.entry, label.x, label.y - 5.0);
         for (index, words) in label.name.iter().enumerate() {
@@ -154,7 +154,7 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
             scene,
             &pieces(curve, frame, distance),
             style,
-            plot.weight(curve.series),
+            stroke(plot, curve.series),
         );
         let path = divergence_marks(plot, curve, frame, &mut crosses);
         scene.path(format!("cross {}", colour(style)), path);
@@ -173,7 +173,7 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
 }
 
 /// Draws a curve's median and its markers.
-fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, weight: Weight) {
+fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, stroke: &str) {
     let mut path = String::new();
     for piece in pieces {
         if let [point] = piece.as_slice() {
@@ -183,7 +183,7 @@ fn draw_median(scene: &mut Scene, pieces: &[Vec<Point>], style: usize, weight: W
             path.push_str(&line(piece.iter().map(|point| (point.x, point.y))));
         }
     }
-    scene.styled_path(format!("line {}", colour(style)), stroke(weight), path);
+    scene.styled_path(format!("line {}", colour(style)), stroke, path);
 
     let points: Vec<&Point> = pieces.iter().flatten().collect();
     let every = points.len().div_ceil(MARKERS).max(1);
@@ -221,9 +221,11 @@ fn divergence_marks(
     path
 }
 
-/// Returns the CSS declarations of a line of this weight.
-const fn stroke(weight: Weight) -> &'static str {
-    match weight {
+/// Returns the CSS declarations of a series' line.
+fn stroke(plot: &Plot, series: Option<usize>) -> &'static str {
+    let is_dashed = series.is_some_and(|index| plot.dashed.contains(&index));
+    match plot.weight(series) {
+        Weight::Normal if is_dashed => "stroke-dasharray:4 3",
         Weight::Muted => "stroke-width:1.2",
         Weight::Normal => "",
         Weight::Emphasised => "stroke-width:3.2",
@@ -309,7 +311,7 @@ fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y:
     match entry {
         LegendEntry::Series(series) => {
             let style = plot.series[series].look;
-            let stroke = stroke(plot.weight(Some(series)));
+            let stroke = stroke(plot, Some(series));
             scene.styled_path(format!("line {}", colour(style)), stroke, piece);
             scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
         }

@@ -23,6 +23,8 @@ pub(crate) struct Layout {
     pub(crate) height: f64,
     /// The lines of the vertical axis label, shown above the panels.
     pub(crate) y_name: Vec<String>,
+    /// The baseline of its first line.
+    pub(crate) y_name_baseline: f64,
     /// The lines of the horizontal axis label, shown below the panels.
     pub(crate) x_name: Vec<String>,
     pub(crate) legend: Vec<PlacedLabel>,
@@ -102,12 +104,20 @@ impl Layout {
             .into_iter()
             .partition(|entry| label_width.is_some() && matches!(entry, LegendEntry::Series(_)));
 
-        let mut top = MARGIN + LINE_HEIGHT * y_name.len() as f64;
+        // A plane's legend is long, so it goes above the label instead of between the label and its axis.
+        let name_height = LINE_HEIGHT * y_name.len() as f64;
+        let (above_legend, below_legend) = if plot.has_equal_scales() {
+            (0.0, name_height + 4.0)
+        } else {
+            (name_height, 0.0)
+        };
+        let mut top = MARGIN + above_legend;
         let legend = flow(plot, &legend, top, width);
         if let Some(last) = legend.last() {
             top = last.y + LINE_HEIGHT * last.name.len().saturating_sub(1) as f64;
         }
-        top += 12.0;
+        let name_top = if plot.has_equal_scales() { top } else { 0.0 };
+        top += below_legend + 12.0;
 
         // A study's last tick label can be a long step count.
         let right_margin = label_width.unwrap_or(if plot.has_legend_above { 32.0 } else { 16.0 });
@@ -134,6 +144,7 @@ impl Layout {
             width,
             height: libm::ceil(bottom + LINE_HEIGHT * x_name.len() as f64 + 4.0),
             y_name,
+            y_name_baseline: name_top + 4.0 + LINE_HEIGHT,
             x_name,
             legend,
             end_labels,
@@ -314,6 +325,8 @@ impl PanelGrid {
             count,
             columns,
             height: match (columns, is_wide) {
+                // A plane keeps its angles, so more width alone would only add empty space.
+                (_, true) if plot.has_equal_scales() => 480.0,
                 (1, _) if count <= 1 => 270.0,
                 (1, _) | (_, true) => 230.0,
                 (_, false) => 170.0,

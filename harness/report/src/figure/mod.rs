@@ -64,12 +64,6 @@ pub(crate) fn svg(
     plot: &Plot,
     width: f64,
 ) -> Result<String, ReportError> {
-    // A plane keeps its angles, so more width would only add empty space.
-    let width = if plot.has_equal_scales() {
-        width.min(WIDTH)
-    } else {
-        width
-    };
     let layout = layout::Layout::new(plot, width);
 
     // The width in pixels within which only extreme points are kept, raised until the file is small enough.

@@ -62,6 +62,9 @@ pub(crate) struct Plot {
     /// The indices of the series that stand out from the others.
     #[serde(skip)]
     pub(crate) emphasised: Vec<usize>,
+    /// The indices of the series that are dashed, because they have the colour of another.
+    #[serde(skip)]
+    pub(crate) dashed: Vec<usize>,
 }
 
 /// The name and style that a series has in every panel.

@@ -79,6 +79,11 @@ fn choose_style(assigned: &BTreeMap<String, usize>, taken: &BTreeSet<usize>) -> 
         .unwrap_or_default()
 }
 
+/// Returns the style with the same colour and another marker.
+pub(super) const fn twin(style: usize) -> usize {
+    style + COLOURS
+}
+
 /// Returns the CSS class of a style's colour.
 pub(crate) fn colour(style: usize) -> String {
     format!("c{}", style % COLOURS)

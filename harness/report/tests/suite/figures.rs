@@ -124,6 +124,46 @@ fn reference_lines_names_and_units_are_drawn() {
 }
 
 #[test]
+fn a_line_that_names_a_panel_is_drawn_only_there() {
+    let mut manifest = paper();
+    manifest.experiments[0].figures[0].lines = vec![ReferenceLine {
+        coefficient: 0.1,
+        exponent: 0.0,
+        label: "data = iris: the target".into(),
+    }];
+    let lines = |panels: &[&str]| {
+        let svg = drawn(&manifest, falling(panels, 2, 30));
+        svg.matches("class=\"law").count()
+    };
+    // One more is in the legend.
+    assert_eq!(lines(&["iris", "wine"]), 2);
+    assert_eq!(lines(&["digits", "wine"]), 3);
+}
+
+#[test]
+fn two_options_of_a_method_share_its_colour() {
+    let mut manifest = paper();
+    let figure = &mut manifest.experiments[0].figures[0];
+    figure.series = vec!["method".into(), "options".into()];
+    figure.overlays.clear();
+    figure.lines.clear();
+
+    let mut rows = falling(&["iris"], 4, 30);
+    for (index, row) in rows.iter_mut().enumerate() {
+        let mut axes = harness_core::Axes::new();
+        axes.set("method", ["a", "b"][index / 60]);
+        axes.set("options", ["best", "standard"][index / 30 % 2]);
+        row.series = harness_formats::axes_text::encode(&axes);
+    }
+    let svg = drawn(&manifest, rows);
+    let lines = svg.split("class=\"line ").skip(1);
+    let colours: std::collections::BTreeSet<&str> = lines.map(|line| &line[..2]).collect();
+    assert_eq!(colours.len(), 2, "{svg}");
+    // Two series are dashed, in the panel and beside their names.
+    assert_eq!(svg.matches("style=\"stroke-dasharray").count(), 4, "{svg}");
+}
+
+#[test]
 fn limits_are_the_ends_of_the_axes() {
     let mut manifest = paper();
     let rows = || falling(&["iris"], 2, 30);

@@ -27,6 +27,10 @@ const FEW_CLAIMS: usize = 5;
 const ON_YOUR_DATA: &str =
     "These claims are worded for the built-in data, and were judged on yours:";
 
+/// Introduces the claims of a run with `--set` or `--case`.
+const ON_YOUR_SETTINGS: &str =
+    "These claims are worded for the default settings, and were judged on yours:";
+
 /// A run with at most this many papers prints numbers and the path of the report for each.
 const FEW_PAPERS: usize = 5;
 
@@ -319,6 +323,8 @@ fn claim_lines(
     if !rows.is_empty() {
         if !paper.replaced.is_empty() {
             lines.push(output::wrapped(ON_YOUR_DATA));
+        } else if paper.model().annotations().has_other_settings {
+            lines.push(output::wrapped(ON_YOUR_SETTINGS));
         }
         lines.push(output::columns(&rows));
     }

@@ -40,6 +40,10 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
             lines.push(output::wrapped(&format!("Changed: {changed}.")));
         }
 
+        if let Some(note) = paper.model().annotations().notes.get(&spec.name) {
+            lines.push(output::wrapped(&output::one_line(note)));
+        }
+
         let (text, count) = fitted(table, verbose);
         let metrics = table.metrics[..count].iter().filter_map(|name| {
             let description = output::one_line(spec.descriptions.get(name)?);

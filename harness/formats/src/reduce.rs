@@ -164,6 +164,9 @@ impl<'a> ExperimentRuns<'a> {
                 let line = match &figure.x {
                     FigureX::Axis(axis) => self.over_axis(points, axis, metric, *kind),
                     FigureX::Step => self.over_steps(points, None, metric, *kind),
+                    FigureX::Metric(x) if figure.is_over_scalar(self.experiment) => {
+                        self.over_scalar(points, x, metric, *kind)
+                    }
                     FigureX::Metric(x) => self.over_steps(points, Some(x), metric, *kind),
                 };
                 rows.extend(line.into_iter().map(|(x, y)| FigureRow {
@@ -206,6 +209,25 @@ impl<'a> ExperimentRuns<'a> {
                 Some((x, Summary::of(values, self.band)?))
             })
             .collect()
+    }
+
+    /// Summarises a metric's last value at each grid point, against the median of the scalar `x`.
+    fn over_scalar(
+        &self,
+        points: &[Axes],
+        x: &str,
+        metric: &str,
+        kind: FigureKind,
+    ) -> Vec<(f64, Summary)> {
+        let summarise = |point: &Axes| {
+            let scalars = self.runs(point).map(|run| run.records.scalars.get(x));
+            let x = Summary::of(scalars.flatten().copied().collect(), Band::Range)?.median;
+            let values = self.final_values(point, metric, kind);
+            Some((x, Summary::of(values, self.band)?))
+        };
+        let mut line: Vec<_> = points.iter().filter_map(summarise).collect();
+        line.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+        line
     }
 
     /// Summarises a metric's last value at each value of a numeric axis.

@@ -119,6 +119,9 @@ fn show_experiment(
         "{slug}/{name}: {}\n",
         spec.question
     )))?;
+    if let Some(note) = manifest.annotations().notes.get(name.as_str()) {
+        output::line(&(output::wrapped(&output::one_line(note)) + "\n"))?;
+    }
     let rows: Vec<_> = axes
         .iter()
         .flat_map(|axis| axis_rows(manifest, name, axis))

@@ -162,8 +162,11 @@ pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
     }
 }
 
-/// Reads an experiment's `chance`, and notes the scales that its figures declare.
+/// Reads an experiment's `note` and `chance`, and the scales that its figures declare.
 pub(super) fn experiment(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annotations) {
+    if let Some(note) = node.get("note").and_then(Node::text) {
+        into.notes.insert(spec.name.clone(), note.trim().to_owned());
+    }
     if let Some(levels) = node.get("chance") {
         chance_levels(levels, spec, into);
     }

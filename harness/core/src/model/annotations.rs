@@ -35,6 +35,14 @@ pub struct Annotations {
     pub native_arithmetic: Option<super::NativeArithmetic>,
     /// The description of each axis, keyed by `AXIS` or `EXPERIMENT.AXIS`.
     pub axis_help: BTreeMap<String, String>,
+    /// The `note` of each experiment that has one, by name.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub notes: BTreeMap<String, String>,
+    /// Whether a run changed the data or the values of axes, which the paper's claims may name.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_other_settings: bool,
     /// Numbers from the paper, each with the corresponding measurement.
     pub published: Vec<Published>,
     /// Changes made after results were seen, by claim id, oldest first.

@@ -1,5 +1,6 @@
 //! Figures and tables of an experiment.
 
+use super::ExperimentSpec;
 use super::selection::Selection;
 
 /// One figure, an element of `figures`. Shows the median over replicates with a quantile band.
@@ -41,13 +42,21 @@ pub struct Figure {
     pub caption: String,
 }
 
+impl Figure {
+    /// Returns whether `x` is one of the experiment's scalars, so that each grid point is one point of a line.
+    #[doc(hidden)]
+    pub fn is_over_scalar(&self, experiment: &ExperimentSpec) -> bool {
+        matches!(&self.x, FigureX::Metric(name) if experiment.metrics.scalars.contains(name))
+    }
+}
+
 /// The quantity on the horizontal axis of a figure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum FigureX {
     /// `x = "step"`.
     #[default]
     Step,
-    /// `x = "some-metric"`: the median of another metric recorded at the same steps.
+    /// `x = "some-metric"`: the median of another metric recorded at the same steps, or of a scalar.
     Metric(String),
     /// `x = "axis:name"`: a numeric axis; the vertical value is the last one recorded.
     Axis(String),

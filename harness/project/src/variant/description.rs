@@ -64,6 +64,8 @@ pub(crate) fn mark_as_variant(
     if is_paper {
         name_files(manifest, request.size, data);
         clear_history(manifest, original);
+        let has_other_settings = request.is_sweep() || !data.is_empty();
+        manifest.edit(|_, annotations| annotations.has_other_settings = has_other_settings);
     }
 }
 

@@ -1,4 +1,6 @@
-//! A paper's `EXAMPLE.md`, prepared for its page.
+//! A paper's `EXAMPLE.md` and the links to its code, prepared for its page.
+
+use std::collections::BTreeSet;
 
 const MANUAL_FROM_PAPER: &str = "](../../docs/";
 const MANUAL_FROM_REPORT: &str = "](../../../docs/";
@@ -50,9 +52,41 @@ pub(super) fn unlink_manual(example: &str) -> String {
     text
 }
 
+/// Links the code spans that name the file `algorithm`, or another of its type beside it, from a committed report.
+/// Returns `None` unless the text names `algorithm` itself.
+pub(super) fn link_sources(text: &str, algorithm: &str) -> Option<String> {
+    let (folder, name) = algorithm.rsplit_once('/')?;
+    let (_, extension) = name.rsplit_once('.')?;
+    let folder = folder.replace(' ', "%20");
+
+    // Every second part is a code span.
+    let spans: BTreeSet<&str> = text.split('`').skip(1).step_by(2).collect();
+    let is_source = |span: &&str| {
+        !span.contains([' ', '/'])
+            && span
+                .rsplit_once('.')
+                .is_some_and(|(_, end)| end == extension)
+    };
+    let files: Vec<&str> = spans.into_iter().filter(is_source).collect();
+    files.contains(&name).then(|| {
+        files.iter().fold(text.to_owned(), |text, file| {
+            let span = format!("`{file}`");
+            text.replacen(&span, &format!("[{span}](../../../{folder}/{file})"), 1)
+        })
+    })
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{example, unlink_manual};
+    use super::{example, link_sources, unlink_manual};
+
+    #[test]
+    fn source_files_are_linked_where_they_are_first_named() {
+        let linked = link_sources("`a.rs` calls `b.rs` and `f`; edit `a.rs`.", "p/src/a.rs");
+        let expected = "[`a.rs`](../../../p/src/a.rs) calls [`b.rs`](../../../p/src/b.rs) and `f`; edit `a.rs`.";
+        assert_eq!(linked.as_deref(), Some(expected));
+        assert_eq!(link_sources("a.rs calls `b.rs`.", "p/src/a.rs"), None);
+    }
 
     #[test]
     fn links_to_the_manual_follow_the_page() {

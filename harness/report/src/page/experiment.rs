@@ -66,6 +66,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
         rerun => super::commands::for_experiments(results, &[experiment]),
         question => escape_markdown(experiment.question.trim()),
         analysis => escape_markdown(&experiment.analysis),
+        note => note(results.manifest, experiment),
         // Axes that take one value, and those that take several.
         fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
         axes,
@@ -81,6 +82,12 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
         metrics => metrics.collect::<Value>(),
         claims => claims.map(|claim| &claim.id).collect::<Value>(),
     }
+}
+
+/// Returns an experiment's note as Markdown.
+pub(super) fn note(model: &Model<'_>, experiment: &ExperimentSpec) -> Option<String> {
+    let note = model.annotations().notes.get(&experiment.name)?;
+    Some(escape_markdown(note))
 }
 
 /// Returns the cases, unless the lists of axis values already describe them.
@@ -238,6 +245,11 @@ fn describe_pooling(
     experiment: &ExperimentSpec,
     figure: &Figure,
 ) -> String {
+    // Every grid point is drawn by itself.
+    if figure.is_over_scalar(experiment) {
+        return String::new();
+    }
+
     // The figure of `[own-data]` shows only the best value of a tuned axis.
     let tuned = match &results.manifest.annotations().own_data {
         Some(own_data) if own_data.experiment == experiment.name => own_data.tune.as_slice(),

@@ -139,6 +139,7 @@ fn render_plots(
         call => command.program(),
         can_select => command.can_select(),
         root_seed => origin.root_seed,
+        has_other_settings => manifest.annotations().has_other_settings,
         tuned_values => crate::tuned_values(manifest, size, &results.report),
         claims => &claims,
         experiments => &experiments,

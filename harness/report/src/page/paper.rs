@@ -6,7 +6,7 @@ use harness_core::manifest::{Answers, Manifest, NativeArithmetic, PaperInfo, Pub
 use harness_core::run::Outcome;
 use minijinja::{Value, context};
 
-use super::example::{example, unlink_manual};
+use super::example::{example, link_sources, unlink_manual};
 use super::experiment::outcomes;
 use super::held_out::held_out_view;
 use super::statements::{StatementRow, is_matched};
@@ -251,6 +251,7 @@ fn statements_view(results: &TypedResults<'_>) -> Value {
         .map(|(index, row)| statement_view(results, index, &row));
 
     let explanation = &annotations.explanation;
+    let symbols = escape_markdown(explanation.symbols.trim());
     let limits = explanation.limits();
     let limits = limits
         .iter()
@@ -260,7 +261,8 @@ fn statements_view(results: &TypedResults<'_>) -> Value {
         statements => statements.collect::<Value>(),
         pseudocode => &explanation.pseudocode,
         algorithm => &explanation.algorithm,
-        symbols => escape_markdown(explanation.symbols.trim()),
+        linked_symbols => link_sources(&symbols, &explanation.algorithm),
+        symbols,
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         caveats => results.limitations().join(" "),
         confirmation => results.confirmation_summary(),

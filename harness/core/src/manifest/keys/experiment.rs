@@ -64,11 +64,13 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         required("name", Name, "Unique in the paper.", "\"rates\""),
         optional("runs", Name, "The code that it runs.", "\"study\"")
             .or("its own name"),
-        optional("like", Name, "Inherits an earlier experiment's keys except `name`, `question`, `analysis` and \
+        optional("like", Name, "Inherits an earlier experiment's keys except `name`, `question`, `analysis`, `note` and \
              `on-request`; `axes` and `defaults` are merged per axis.", "\"tanh\""),
         optional("question", Text, "The question that it answers.", "\"How fast does the loss fall?\""),
         optional("analysis", Text, "A paragraph written after seeing the results.",
             "\"As fast as it should.\""),
+        optional("note", Text, "A caveat that is printed with its results at any setting, such as which code ran.",
+            "\"The baseline runs optimised code.\""),
         optional("axes", Either(&[Map(&AXIS), List(&Either(&[Name, Map(&AXIS)]))]), "The product grid: values by \
              axis, or a list of such tables and names from `[axes]`.",
             "[\"nodes\", { steps = { smoke = 10, quick = 1e4 } }]"),
@@ -125,8 +127,8 @@ pub(in crate::manifest) static FIGURE: Form = Form {
     keys: &[
         required("id", Name, "Unique in the experiment; part of the file name.", "\"loss\""),
         required("title", Text, "The title.", "\"The loss falls\""),
-        required("x", Text, "\"step\", a metric recorded at the same steps, or \"axis:NAME\" (the \
-             last value is drawn against the axis).", "\"step\""),
+        required("x", Text, "\"step\", a metric recorded at the same steps, \"axis:NAME\" or a scalar. The \
+             last two draw the last value of `y`.", "\"step\""),
         required("y", Name, "The metric drawn.", "\"loss\""),
         optional("x-label", Text, "The x-axis label.", "\"epoch\"").or("the name of `x`"),
         optional("y-label", Text, "The y-axis label.", "\"loss\"").or("the description of `y`"),
@@ -138,7 +140,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
              extended to give both axes the same scale.",
             "[1e-8, 1]").or("the data's range"),
         optional("series", OneOrMore(&Name), "Axes distinguished by colour; \
-             `experiment` where there are several.", "\"method\""),
+             `experiment` where there are several. A second axis with two values uses dashes, unless other lines do.", "\"method\""),
         optional("panels", Name, "The axis with a panel for each value.", "\"delay\""),
         optional("where", WHERE, "The cells drawn.", "{ graph = \"path\" }").or("all"),
         optional("with", OneOrMore(&Name), "Other experiments drawn into it; they have the axes \
@@ -158,7 +160,7 @@ pub(in crate::manifest) static LINE: Form = Form {
     keys: &[
         required("coefficient", Number, "Its value at x = 1.", "2"),
         optional("exponent", Number, "Its slope on logarithmic axes.", "-0.5").or("0"),
-        required("label", Line, "Its legend entry.", "\"2/√t\""),
+        required("label", Line, "Its legend entry. After `PANEL TITLE: `, the line is drawn only there.", "\"2/√t\""),
     ],
 };
 

@@ -90,7 +90,7 @@ pub(in crate::manifest) static PAPER: Form = Form {
             "\"Each worker sends only its largest gradient entries.\""),
         optional("pseudocode", Text, "The method in at most ten lines.", "\"x ← x − η ∇f(x)\""),
         optional("symbols", Text, "Definitions of the pseudo-code's symbols.", "\"Here η is the step size.\""),
-        optional("algorithm", Line, "The method's source file, relative to the project. The page links to it.",
+        optional("algorithm", Line, "The method's source file, relative to the project. The page links to it, from `symbols` if that names it.",
             "\"papers/my-paper/src/sgd.rs\""),
         optional("limits", OneOrMore(&Text), "The limits of the evidence, one string each.",
             "[\"The networks are narrow.\"]"),

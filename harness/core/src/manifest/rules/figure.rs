@@ -63,8 +63,10 @@ fn check_against_experiment(
     tuned: &[String],
 ) {
     let x = node.child("x");
+    let is_over_scalar = figure.is_over_scalar(&subject.draft.spec);
     let ((), x_valid) = node.problems.track(|| match &figure.x {
         FigureX::Step => {}
+        FigureX::Metric(_) if is_over_scalar => {}
         FigureX::Metric(name) => metric(subject, name, Use::Abscissa, x, x.span),
         FigureX::Axis(name) => {
             if selection::axis(subject, name, x, x.span) {
@@ -76,7 +78,7 @@ fn check_against_experiment(
     let x_known = x_valid && figure.x != FigureX::Metric(String::new());
 
     let usage = match figure.x {
-        FigureX::Step | FigureX::Metric(_) if x_known => Use::Curve,
+        FigureX::Step | FigureX::Metric(_) if x_known && !is_over_scalar => Use::Curve,
         _ => Use::Any,
     };
     let y = node.child("y");
@@ -111,6 +113,8 @@ fn check_against_experiment(
         && x_known
         && by_valid
         && let Some(ambiguous) = AmbiguousCells::find(drawn, &by)
+        // A line over a scalar has a point for each value of the remaining axis.
+        && !(is_over_scalar && ambiguous.free.len() == 1)
     {
         let remedy = "name them in `series` or `panels`, or fix them in `where`";
         ambiguous.report(node, node.span, "the figure draws", remedy);

@@ -16,7 +16,7 @@ use minijinja::{Value, context};
 use self::own_data::{Paragraph, Wording};
 use self::reference::{REFERENCE, claim_result, figure_table};
 pub use self::reference::{missing_number, wider_interval};
-use super::experiment::figure_view;
+use super::experiment::{figure_view, note};
 use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
 use super::words::measured_under_name;
@@ -217,6 +217,7 @@ impl<'a> Page<'a> {
         let common = context! {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
+            note => note(results.manifest, spec),
             figure => figure.map(|figure| figure_view(results, spec, figure)),
         };
 
@@ -357,6 +358,7 @@ impl<'a> Page<'a> {
             failed => failed.count(),
             files => files.collect::<Value>(),
             changes => changes.collect::<Value>(),
+            has_other_settings => manifest.annotations().has_other_settings,
             holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),
             setting => comparison.map(|comparison| escape_markdown(&comparison.own.setting)),

@@ -32,7 +32,7 @@ fn shown_text(results: &Results<'_>, sentence: &Sentence, shown: &Shown) -> Opti
         && let Some(number) = setting(results, &shown.quantity)
     {
         if shown.format == Format::Plain && (1e-4..1e6).contains(&number.value) {
-            return Some(number.value.to_string());
+            return Some(with_comma(number.value));
         }
         return format_with(&shown.format, number, |number| {
             significant(number.value, WRITTEN_DIGITS)
@@ -46,6 +46,15 @@ fn shown_text(results: &Results<'_>, sentence: &Sentence, shown: &Shown) -> Opti
         _ => None,
     });
     format_among(&shown.format, evaluate(results, shown)?, others)
+}
+
+/// Formats a setting below a million, with a comma if it has five or six digits before the point.
+fn with_comma(value: f64) -> String {
+    let mut text = value.to_string();
+    if value >= 1e4 {
+        text.insert(text.find('.').unwrap_or(text.len()) - 3, ',');
+    }
+    text
 }
 
 /// Returns the value of the axis that a quantity names, if all the selected grid points share it.

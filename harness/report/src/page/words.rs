@@ -2,6 +2,7 @@
 
 mod close_numbers;
 mod plain_text;
+mod points;
 mod references;
 
 use std::ops::RangeInclusive;
@@ -9,7 +10,7 @@ use std::ops::RangeInclusive;
 use harness_core::claims::{
     Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
-use harness_core::manifest::{Format, Model, Piece, Sentence};
+use harness_core::manifest::{Format, Model, Piece, Sentence, Shown};
 
 pub(super) use self::plain_text::estimate_and_criterion;
 pub(super) use self::references::{criteria_note, fill_in_intervals, first_number, has_values};
@@ -237,7 +238,7 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
 /// Formats a test's criterion.
 fn criterion_text(test: &Test, criterion: &Criterion) -> String {
     match (&test.measured, &test.statistic) {
-        (Some(sentence), _) => escape_markdown(&format_criterion(format_of(sentence), criterion)),
+        (Some(sentence), _) => escape_markdown(&format_criterion_like(sentence, criterion)),
         (None, Statistic::Trend { .. }) => "everywhere".to_owned(),
         (None, Statistic::Bound { upper, .. }) => {
             let side = if *upper { "above" } else { "below" };
@@ -420,25 +421,37 @@ pub(super) fn describe_range(sentence: &Sentence, range: &RangeInclusive<f64>) -
         high: *range.end(),
         open: false,
     };
-    format_criterion(format_of(sentence), &criterion)
+    format_criterion_like(sentence, &criterion)
+}
+
+/// Formats a criterion like the first number of a sentence.
+fn format_criterion_like(sentence: &Sentence, criterion: &Criterion) -> String {
+    let text = format_criterion(format_of(sentence), criterion);
+    match first_shown(sentence) {
+        Some(shown) => points::criterion(sentence, shown, text),
+        None => text,
+    }
 }
 
 /// Replaces the only number of a sentence.
 pub(super) fn with_number(sentence: &Sentence, number: impl Fn(&Format) -> String) -> String {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => words.clone(),
-        Piece::Number(shown) => number(&shown.format),
+        Piece::Number(shown) => points::number(sentence, shown, number(&shown.format)),
     });
     pieces.collect()
 }
 
 /// Returns the format of a sentence's only number.
 pub(super) fn format_of(sentence: &Sentence) -> &Format {
-    let mut formats = sentence.0.iter().filter_map(|piece| match piece {
-        Piece::Number(shown) => Some(&shown.format),
+    first_shown(sentence).map_or(&Format::Plain, |shown| &shown.format)
+}
+
+fn first_shown(sentence: &Sentence) -> Option<&Shown> {
+    sentence.0.iter().find_map(|piece| match piece {
+        Piece::Number(shown) => Some(shown),
         Piece::Words(_) => None,
-    });
-    formats.next().unwrap_or(&Format::Plain)
+    })
 }
 
 #[cfg(test)]

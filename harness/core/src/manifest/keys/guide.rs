@@ -90,7 +90,11 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 9] = [
         "0.85",
     ),
     ("{1 / C4.bits sent}", "a reciprocal", "1.7"),
-    ("{C2.accuracy:%}", "a fraction as a percentage", "96.7 %"),
+    (
+        "{C2.accuracy:%}",
+        "a fraction as a percentage, or as percentage points if the word “points” follows",
+        "96.7 %; 0.7 points",
+    ),
     (
         "{C4.bits sent:more|fewer}",
         "a ratio, with your words for above and below 1; a statistic named `log-ratio…` is exponentiated first",

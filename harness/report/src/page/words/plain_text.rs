@@ -4,7 +4,8 @@ use harness_core::claims::{Estimand, Part, Test};
 use harness_core::manifest::Model;
 
 use super::{
-    MeasuredNumber, format_criterion, format_estimate, format_number, format_of, unit, with_number,
+    MeasuredNumber, format_criterion, format_criterion_like, format_estimate, format_number,
+    format_of, unit, with_number,
 };
 use crate::page::text;
 
@@ -34,15 +35,15 @@ pub(in crate::page) fn estimate_and_criterion(
         return (gave(&value), text::criterion(part));
     };
 
-    let criterion = format_criterion(format_of(phrase), &part.criterion);
     let value = match MeasuredNumber::of(part) {
         Some(number) if format_number(format_of(phrase), number).is_some() => {
             let estimate = with_number(phrase, |format| format_estimate(manifest, part, format));
-            return (estimate, criterion);
+            return (estimate, format_criterion_like(phrase, &part.criterion));
         }
         Some(_) => text::value(part),
         None => NOT_FINITE.to_owned(),
     };
     // The phrase cannot hold this value, so the criterion names the quantity.
-    (gave(&value), with_number(phrase, |_| criterion.clone()))
+    let criterion = with_number(phrase, |format| format_criterion(format, &part.criterion));
+    (gave(&value), criterion)
 }

@@ -9,7 +9,10 @@ use harness_core::grid;
 use harness_core::manifest::{Format, Piece, Quantity, Sentence, Shown};
 
 use super::close_numbers::format_among;
-use super::{MeasuredNumber, WRITTEN_DIGITS, format_criterion, format_with, with_interval};
+use super::{
+    MeasuredNumber, WRITTEN_DIGITS, first_shown, format_criterion, format_with, points,
+    with_interval,
+};
 use crate::number::significant;
 use crate::results::{Results, file_stem};
 use crate::tuning::Choices;
@@ -21,7 +24,9 @@ const LOG_RATIO: &str = "log-ratio";
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
     let pieces = sentence.0.iter().map(|piece| match piece {
         Piece::Words(words) => Some(words.clone()),
-        Piece::Number(shown) => shown_text(results, sentence, shown),
+        Piece::Number(shown) => {
+            shown_text(results, sentence, shown).map(|text| points::number(sentence, shown, text))
+        }
     });
     pieces.collect()
 }
@@ -109,6 +114,7 @@ pub(in crate::page) fn fill_in_intervals(
             Piece::Number(shown) => {
                 let plain = shown_text(results, sentence, shown)?;
                 let number = interval(results, shown).unwrap_or(plain);
+                let number = points::number(sentence, shown, number);
                 let (estimate, limits) = match number.find(" [") {
                     Some(start) if number.ends_with(']') => number.split_at(start),
                     _ => (number.as_str(), ""),
@@ -203,7 +209,10 @@ pub(in crate::page) fn criteria_note(
             (Format::Compared { less, .. }, [f64::NEG_INFINITY, 1.0]) if open => {
                 format!("{less} by any margin")
             }
-            (format, _) => format_criterion(format, &estimate.criterion) + unit,
+            (format, _) => {
+                let text = format_criterion(format, &estimate.criterion) + unit;
+                points::criterion(sentence, shown, text)
+            }
         })
     });
 
@@ -247,11 +256,7 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
 
 /// Returns the first number of a sentence, unrounded.
 pub(in crate::page) fn first_number(results: &Results<'_>, sentence: &Sentence) -> Option<f64> {
-    let first = sentence.0.iter().find_map(|piece| match piece {
-        Piece::Number(shown) => Some(shown),
-        Piece::Words(_) => None,
-    });
-    Some(evaluate(results, first?)?.value)
+    Some(evaluate(results, first_shown(sentence)?)?.value)
 }
 
 fn evaluate(results: &Results<'_>, shown: &Shown) -> Option<MeasuredNumber> {

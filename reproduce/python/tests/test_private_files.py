@@ -157,6 +157,7 @@ def test_contents_that_git_withholds_are_private(tmp_path, rule):
     else:
         author.git(f"update-index {rule} secret.ini")
     author.write({"secret.ini": "password"})
+    author.commit()
     assert_is_private(author, "secret.ini")
 
 

@@ -129,7 +129,7 @@ mod tests {
     static PAPER: Paper = Paper {
         slug: "mine",
         manifest: "schema = 2\npaper = { slug = 'mine', title = 'Mine' }\n[[experiment]]\nname = 'rates'\n\
-            axes = { view = ['raw', 'centred'], step-size = [0.1, 0.2, 0.3] }\nscalars = { loss = 'Loss' }\n",
+            axes = { view = ['raw', 'centred'], step-size = [0.1, 0.2, 0.3] }\nreplicates = 2\nscalars = { loss = 'Loss' }\n",
         experiments: &[Runner::of::<Check>(DATA_CHECK)],
         checks: &[],
     };

@@ -277,8 +277,13 @@ fn a_result_is_outdated_by_what_it_depends_on_and_by_nothing_else() {
         "tests = 'C1.upper'; set = { shift = 0.5 }",
     ));
     toy.sentences(&[]);
-    // Users commit this digest.
-    assert!(toy.read(TABLE).contains(",PINNED,"), "{}", toy.read(TABLE));
+    // Users commit these digests.
+    assert!(
+        toy.read(TABLE)
+            .contains(",9da7c44574c30d0f,6e46dd10defc9b56,707fad599d0ba61b"),
+        "{}",
+        toy.read(TABLE)
+    );
 
     for (from, to) in [
         ("The value is small.", "It is small."),

@@ -37,7 +37,7 @@ def test_a_tuned_variant_opens_without_a_run(monkeypatch):
     cells = export_without_a_run("noisy", "runs")
     measured = [cell for cell in cells if int(cell["replicate"]) < FIRST_PILOT]
     assert len(measured) == 48
-    comparison = succeed("compare reports/quick/tuned noisy")
+    comparison = succeed("compare reports/quick/tuned noisy", 1)
     assert all(text in comparison for text in ["--set", "0.045", "0.30"]), comparison
     assert "variant-noisy" in succeed("open noisy")
 

@@ -72,6 +72,7 @@ pub(super) fn add_changes(
     {
         let mut fresh = measure(paper, size, &runs);
         fresh.omit_counters_absent_from(report);
+        fresh.omit_candidates_absent_from(report);
         if paper.model.worker.is_some() {
             remove_texts(&mut fresh);
         }

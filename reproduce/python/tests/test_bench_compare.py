@@ -230,9 +230,9 @@ def test_help_builds_nothing(command):
 @pytest.mark.usefixtures("released")
 def test_a_range_starts_at_the_merge_base():
     commit("101")
-    git("branch mine")
     commit("50")
     assert "identical" in run("compare.py :/Time p")
+    git("branch mine HEAD~1")
     assert run("compare.py 1.0.. p").endswith("1 faster by more than 10 %\n")
     git("switch -q mine")
     commit("102")

@@ -98,6 +98,7 @@ fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
     let answer = "1 of 2 statements held, 1 failed";
     assert_contains(&text, &[answer, "The central statement held."]);
     assert_eq!(text.matches("The error vanishes").count(), 1, "{text}");
+    assert_contains(&text, &["in claim C2, the test “error” gave 1.0"]);
     assert!(
         !text.contains("  C2") && !text.contains("reproduced"),
         "{text}"

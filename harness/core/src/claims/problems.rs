@@ -7,7 +7,7 @@
 //! - in a main claim with controls, a test that no control makes fail and that gives no reason in `uncontrolled`;
 //! - a main claim whose tests of curves would all be met by a method that does nothing.
 //!
-//! A claim that is not reproduced has shown that it can fail, so none of these rules applies to it.
+//! A claim that is not reproduced has shown that it can fail, so the rules on controls do not apply to it.
 //!
 //! A report from an earlier version may lack a newer control or measurement, which is neither an error nor a pass.
 
@@ -59,9 +59,6 @@ fn claim_problems(claim: &Claim, finding: &Finding, size: Size) -> Vec<String> {
         ));
     }
 
-    if finding.verdict == Verdict::NotReproduced {
-        return problems;
-    }
     if claim.kind == Kind::Headline && size != Size::Smoke {
         problems.extend(vacuity_problems(claim, finding, size));
     }
@@ -111,7 +108,8 @@ fn control_problem(
 ) -> Option<String> {
     let control = claim.controls.iter().find(|control| control.name == name);
     let is_judged = control.is_none_or(|control| control.is_judged_at(size));
-    if size == Size::Smoke || !is_judged || controlled.has_failed {
+    let is_refuted = finding.verdict == Verdict::NotReproduced;
+    if size == Size::Smoke || !is_judged || controlled.has_failed || is_refuted {
         return None;
     }
 

@@ -30,9 +30,20 @@ pub(super) fn cause(
         Verdict::Inconclusive if !has_numbers => Verdict::Inconclusive,
         _ => return Cause::default(),
     };
-    // Without phrases, a statement lists the deciding test of each claim.
-    if judged.at_full_size.is_some() || statement.measured().is_empty() {
+    if judged.at_full_size.is_some() {
         return Cause::default();
+    }
+    // Without phrases, a statement lists the deciding test of each claim.
+    if statement.measured().is_empty() {
+        let mut claims = statement.claims.clone();
+        claims.retain(|id| {
+            let finding = results.finding(id);
+            finding.is_some_and(|finding| finding.verdict == Verdict::NotReproduced)
+        });
+        return Cause {
+            claims,
+            phrase: None,
+        };
     }
 
     let mut causes = standing_claims(results, statement);

@@ -6,7 +6,7 @@ use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Verdict};
 use harness_core::manifest::{Annotations, Model, Published, Statement};
 
-use super::failures::{cause, has_failed_cell};
+use super::failures::{cause, deciding_test, has_failed_cell};
 use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
@@ -374,11 +374,15 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
 }
 
 /// Returns the test that decides each of these claims with its number, for a statement without `measured`.
-fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<Option<String>> {
+fn deciding_numbers(results: &TypedResults<'_>, ids: &[String]) -> Vec<Option<String>> {
     let claims = results
         .judged()
         .filter(|(claim, _)| ids.contains(&claim.id));
     let numbers = claims.map(|(claim, finding)| {
+        if finding.verdict == Verdict::NotReproduced {
+            let test = deciding_test(results.manifest, claim, finding)?;
+            return Some(format!("in claim {}, {test}", claim.id));
+        }
         let part = finding.deciding(claim)?;
         (part.n > 0 && !part.estimate.is_nan())
             .then(|| format!("{}: {}", part.test, text::measured(part)))

@@ -13,14 +13,28 @@ pub(crate) const LEGEND: &str = "A statement is one result from a paper's abstra
     problem or its hyperparameters, so a failure there is no evidence against the paper.";
 
 /// Returns each statement with its result, and its numbers below it. A variant's are followed by the `committed` ones.
-pub(crate) fn table(statements: &[StatementRow], committed: &[StatementRow]) -> String {
+/// A brief table omits the published numbers, and those of statements that held.
+pub(crate) fn table(
+    statements: &[StatementRow],
+    committed: &[StatementRow],
+    is_brief: bool,
+) -> String {
     let mut rows = Vec::new();
     for (index, row) in statements.iter().enumerate() {
         rows.push(vec![
             output::paint(colour(row.judged.verdict), row.judged.result()),
             sentence(row),
         ]);
-        let lines = evidence(row, committed.get(index)).into_iter();
+        if is_brief && row.judged.verdict == Verdict::Reproduced {
+            continue;
+        }
+
+        let published = &row.judged.statement.published;
+        let published =
+            (!is_brief && !published.is_empty()).then(|| format!("Published: {published}"));
+        let lines = published
+            .into_iter()
+            .chain(evidence(row, committed.get(index)));
         rows.extend(lines.map(|line| vec![String::new(), output::one_line(&line)]));
     }
     output::columns(&rows)
@@ -47,7 +61,6 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         }
     };
 
-    add("Published", &judged.statement.published);
     match (judged.verdict, &judged.at_full_size) {
         (Verdict::Untested, _) if row.own.is_empty() => add("Reason", &row.measured),
         (Verdict::Untested, _) => add("Measured instead", &row.measured),

@@ -237,7 +237,7 @@ fn one_paper(
     let results = results.typed(&model);
     lines.extend(crate::study::lines(&results));
     if has_answer(request) && !paper.claims.is_empty() {
-        lines.extend(answer_lines(project, paper, &results));
+        lines.extend(answer_lines(project, paper, &results, verbose));
 
         // The statements replace the list of claims.
         let statements = results.statements();
@@ -264,20 +264,32 @@ fn one_paper(
 }
 
 /// Formats the answer to "Does it hold?", and the table of statements.
-fn answer_lines(project: &Project, paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String> {
-    let mut answer = format!("Does it hold? {}", results.answer_above_statements());
+fn answer_lines(
+    project: &Project,
+    paper: &PaperRun,
+    results: &TypedResults<'_>,
+    verbose: bool,
+) -> Vec<String> {
+    let statements = results.statements();
+    // If an edit has changed verdicts, one screen must show what broke, so the background is left out.
+    let is_brief =
+        paper.is_own && !verbose && !statements.is_empty() && !paper.changed_verdicts().is_empty();
+
+    let mut answer = format!(
+        "Does it hold? {}",
+        results.answer_above_statements(!is_brief)
+    );
     if let Some(reference) = &paper.reference {
         answer = format!("{answer} The committed answer is: {}.", reference.answer);
     }
     let mut lines = vec![output::wrapped(&answer) + "\n"];
 
-    let statements = results.statements();
     if !statements.is_empty() {
         let committed = paper
             .reference
             .as_ref()
             .map_or(&[][..], |reference| &reference.statements);
-        lines.push(statements::table(&statements, committed));
+        lines.push(statements::table(&statements, committed, is_brief));
     }
     if let Some(full) = full_size_answer(project, paper) {
         lines.push(output::wrapped(&format!("At size full, the answer is: {full}.")) + "\n");

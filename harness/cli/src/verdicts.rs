@@ -114,7 +114,7 @@ fn select(
     claims
 }
 
-/// Returns a claim's sentence and its deciding test in the notation of the statements; `None` if no test decided it.
+/// Returns a claim's deciding test in the notation of the statements; `None` if no test decided it.
 fn describe_like_statement(
     paper: &PaperRun,
     claim: &Claim,
@@ -124,8 +124,7 @@ fn describe_like_statement(
         return None;
     }
     let test = deciding_test(&paper.model(), claim, finding)?;
-    let says = output::one_line(&claim.says);
-    Some(vec![says, format!("Measured: {test}.")])
+    Some(vec![output::one_line(&test)])
 }
 
 /// Returns the colour in which a verdict is printed.

@@ -231,13 +231,16 @@ impl TypedResults<'_> {
 
     /// See [`Results::answer`].
     pub fn answer(&self) -> String {
-        crate::page::answer(self, Conclusion::failures)
+        crate::page::answer(self, |conclusion| {
+            format!("{} {}", conclusion.failures(), conclusion.scope)
+        })
     }
 
     /// Like [`Self::answer`], but leaves the failed statements to a table that follows.
-    pub fn answer_above_statements(&self) -> String {
+    pub fn answer_above_statements(&self, has_scope: bool) -> String {
         crate::page::answer(self, |conclusion| {
-            conclusion.central_note().unwrap_or_default().to_owned()
+            let scope = if has_scope { &*conclusion.scope } else { "" };
+            format!("{} {scope}", conclusion.central_note().unwrap_or_default())
         })
     }
 

@@ -130,6 +130,7 @@ measured = "large {C2.error}"
 [[statement]]
 says = "The error stays small"
 claims = "C3"
+published = "below 5"
 measured = "at scale 1"
 
 [[claim]]
@@ -163,13 +164,14 @@ fn an_edit_is_named_and_each_failure_is_stated_once() {
         "The small error is small",
         "small 30.0 [29.6, 30.4] (passes if at most 10)\n",
         "in claim C3, an error of 30.0 [29.6, 30.4] metres (passes if at most 5)\n",
-        "Measured: 30.0 [29.6, 30.4] metres off (passes if at most 6).\n",
+        "C4  not reproduced  30.0 [29.6, 30.4] metres off (passes if at most 6)\n",
         "Reason: it needs the full-size report, which is now out of date\n",
         "If the change is intended, ",
     ] {
         assert_eq!(text.matches(once).count(), 1, "{once}\n{text}");
     }
     assert_eq!(text.matches("30.0").count(), 3, "{text}");
+    assert!(!text.contains("Published"), "{text}");
     let (_, text, _) = folder.run(&["compare", "HEAD"]);
     let named = "uncommitted edits of `experiment.py`";
     assert!(text.contains(named), "{text}");

@@ -341,13 +341,16 @@ pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
     })
 }
 
-/// Returns the answer to "Does it hold?" as one line of plain text. `remark` follows the counts of the statements.
-pub(crate) fn answer(results: &TypedResults<'_>, remark: fn(&Conclusion) -> String) -> String {
+/// Returns the answer to "Does it hold?" as one line of plain text. `details` follow the counts of the statements.
+pub(crate) fn answer(
+    results: &TypedResults<'_>,
+    details: impl Fn(&Conclusion) -> String,
+) -> String {
     let conclusion = results.conclusion();
-    let mut parts = vec![conclusion.headline() + ".", conclusion.scope.clone()];
+    let mut parts = vec![conclusion.headline() + ".", details(&conclusion)];
     match (conclusion.statement_counts(), answers(results)) {
         // The rows of the statements have the numbers.
-        (Some(counts), _) => parts.insert(1, format!("{counts}. {}", remark(&conclusion))),
+        (Some(counts), _) => parts.insert(1, counts + "."),
         (None, Some(all)) => {
             let says = all.holds.says.iter();
             parts.extend(says.filter_map(|sentence| fill_in_numbers(results, sentence)));

@@ -429,3 +429,53 @@ fn an_estimate_names_the_changed_axes_that_it_ignores() {
         "{larger}"
     );
 }
+
+#[test]
+fn a_sweep_and_show_say_which_rows_run_the_plain_form() {
+    let world = World::new();
+    let name = "sparsified-sgd/digits-methods";
+    let case = "method=topk-ef,percent=0.11,larger=1";
+    let sweep = world.succeed(&[name, "--size", "smoke", "--case", case, "--name", "mine"]);
+    let page = "scratch/smoke/variant-mine/sparsified-sgd/README.md";
+    let page = fs::read_to_string(world.path().join(page)).expect("a page");
+    for text in [sweep, page, world.succeed(&["show", name])] {
+        assert!(text.contains("`plain.rs` takes the steps of"), "{text}");
+    }
+}
+
+#[test]
+fn claims_on_other_settings_are_said_to_be_worded_for_the_default_ones() {
+    let world = World::new();
+    let run = |name: &str, change: [&str; 2]| {
+        let arguments = ["mspd", "--claim", "N10", "--size", "smoke", "--name", name];
+        let printed = world.succeed(&[&arguments[..], &change].concat());
+        let folder = world
+            .path()
+            .join(format!("scratch/smoke/variant-{name}/mspd"));
+        let read = |page: &str| fs::read_to_string(folder.join(page)).expect("a page");
+        [printed, read("README.md"), read("claims/N10.md")]
+    };
+    for text in run("nodes", ["--set", "nodes=12"]) {
+        assert!(text.contains("worded for the default settings"), "{text}");
+    }
+    for text in run("seed", ["--seed", "7"]) {
+        assert!(!text.contains("worded for"), "{text}");
+    }
+}
+
+#[test]
+fn a_figure_over_a_scalar_has_a_point_at_its_median_for_each_setting() {
+    let world = World::new();
+    world.succeed(&["mspd/journal-rounds", "--size", "smoke", "--name", "scalar"]);
+    let folder = world.path().join("scratch/smoke/variant-scalar/mspd");
+    let column = |file: &str, filter: &str, index: usize| -> Vec<String> {
+        let text = fs::read_to_string(folder.join(file)).expect("a table");
+        let rows = text.lines().filter(|row| row.contains(filter));
+        rows.filter_map(|row| Some(row.split(',').nth(index)?.to_owned()))
+            .collect()
+    };
+    let drawn = column("figures/journal-rounds-rounds.csv", ",measured,", 4);
+    let medians = column("tables/journal-rounds-needs.csv", ",inverse-accuracy,", 6);
+    assert_eq!(drawn.len(), 4);
+    assert_eq!(drawn, medians);
+}

@@ -167,6 +167,15 @@ pub(crate) fn trials(results: &TypedResults<'_>, table: &RunTable) -> Option<Dat
     Some(frame.finish())
 }
 
+/// Converts the label of a choice, which Python or Rust has printed.
+fn choice_value(label: &str) -> Value {
+    match label {
+        "True" => true.into(),
+        "False" => false.into(),
+        _ => Value::parse(label),
+    }
+}
+
 /// Returns the trials of a run. The winner is the first that has the settings which the run then used.
 fn trials_of(run: &Run, key: &Axes) -> Vec<Trial> {
     let mut by_number: BTreeMap<i64, BTreeMap<String, f64>> = BTreeMap::new();
@@ -183,7 +192,7 @@ fn trials_of(run: &Run, key: &Axes) -> Vec<Trial> {
         for (scalar, value) in &scalars {
             let (name, setting) = match Scalar::parse(scalar) {
                 Some(Scalar::Tuned(name)) => (name, Value::Float(*value)),
-                Some(Scalar::Chosen(name, choice)) => (name, Value::parse(choice)),
+                Some(Scalar::Chosen(name, choice)) => (name, choice_value(choice)),
                 _ => continue,
             };
             let used = run.records.scalars.get(scalar);

@@ -44,7 +44,7 @@ impl Better {
 }
 
 /// The better direction of each metric of one experiment.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct Directions {
     maximised: BTreeSet<String>,
     /// The metrics of a study, whose direction may depend on the task.

@@ -175,6 +175,8 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("project", "staleness/cached_runs staleness/recording"),
     // Collect, store and compare their tables.
     ("report", "collect results files differences"),
+    // Write their Parquet tables.
+    ("report", "frames frames/figures"),
     // Choose their front page and figures.
     ("report", "page page/experiment page/numbers page/plots"),
     // Print their results, create them and submit races.

@@ -12,6 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::Measurement;
+use harness_core::final_value::Directions;
 use harness_core::manifest::{ExperimentSpec, Manifest, Model};
 use harness_core::tuning::{FIRST_PILOT, Tuner};
 use harness_core::{Axes, Cell, Size, grid};
@@ -111,7 +112,7 @@ impl ReusePlan {
     /// Keeps the table of an experiment's failed runs if the whole experiment is unchanged.
     fn keep_tables_of_failed_runs(
         &mut self,
-        manifest: &Manifest,
+        manifest: &Model<'_>,
         committed: &CommittedReport,
         missing: &BTreeSet<Cell>,
     ) {
@@ -124,7 +125,9 @@ impl ReusePlan {
             };
 
             let cells = cells(manifest, spec, &grid::points(spec, SIZE));
-            let is_unchanged = committed.model.experiment(&spec.name) == Some(spec);
+            let is_unchanged = committed.model.experiment(&spec.name) == Some(spec)
+                && Directions::new(&committed.model, &spec.name)
+                    == Directions::new(manifest, &spec.name);
             if is_unchanged && !cells.iter().any(|cell| missing.contains(cell)) {
                 self.kept.tables.insert(stem.clone(), table.clone());
             } else {

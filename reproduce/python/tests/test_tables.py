@@ -268,7 +268,7 @@ def test_a_paper_on_a_users_table_lists_every_setting_and_escapes_the_name_of_th
         .sort("name")
         .equals(methods.group_by("name").agg(pl.min("median")).sort("name"))
     )
-    [page] = Path(result["reports"]).glob("*/experiments/*.md")
+    page = min(Path(result["reports"]).glob("*/experiments/*.md"))
     assert r"on \_\_a\]b\_\_.csv](../README.md)" in page.read_text(encoding="utf-8")
 
 

@@ -169,6 +169,13 @@ impl Line<'_> {
                     let ratio = (drop / width) / (earlier_drop / earlier_width);
                     (libm::log(ratio) / width.midpoint(earlier_width)).min(fastest)
                 }
+                // A report of version 0.9 omits the earlier candidate, which is no sign of acceleration.
+                _ if earlier
+                    .and_then(|it| self.next(it, !upwards))
+                    .is_some_and(|it| self.costs[it].is_none()) =>
+                {
+                    0.0
+                }
                 _ => fastest,
             }
         });

@@ -168,7 +168,7 @@ fn narrow_and_coarse_grids_get_values_to_add_and_keep_their_verdicts() {
         (
             "1, 4, 16, 64",
             "below = 1",
-            "a wider one could change the verdict of C1: add 0.06 and 0.25 for `method=old`",
+            "a wider one could change the verdict of C1: add 0.06 and 0.2 for `method=old`",
         ),
         (
             "0.0625, 0.25, 4, 16, 64",

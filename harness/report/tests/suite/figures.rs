@@ -132,7 +132,9 @@ fn a_line_that_names_a_panel_is_drawn_only_there() {
         label: "data = iris: the target".into(),
     }];
     let lines = |panels: &[&str]| {
-        let svg = drawn(&manifest, falling(panels, 2, 30));
+        // Equal panels would be merged.
+        let rows = [falling(&panels[..1], 2, 30), falling(&panels[1..], 2, 20)];
+        let svg = drawn(&manifest, rows.concat());
         svg.matches("class=\"law").count()
     };
     // One more is in the legend.

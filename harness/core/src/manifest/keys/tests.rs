@@ -136,6 +136,7 @@ data = { iris = "wine.csv,positive=0" }
 replicates = 10
 because = "It is convex."
 analysis = "It diverged."
+note = "It runs optimised code."
 
 [[statement]]
 says = "It converges."

@@ -54,7 +54,11 @@ fn bowl(lr: f64, best: f64, minimum: f64) -> f64 {
 
 /// Simulates a run, in which the new method has its minimum of 1 at 0.01.
 fn run(cell: Cell, old: Loss) -> Run {
-    let lr = cell.axes.get("lr").and_then(Value::as_f64).unwrap();
+    let lr = cell
+        .axes
+        .get("lr")
+        .and_then(Value::as_f64)
+        .expect("a number");
     let is_new = cell.axes.get("method") == Some(&"new".into());
     let digit = cell.replicate % 10;
     let noise = exp(0.002 * f64::from(if is_new { digit } else { digit * 7 % 10 }));
@@ -108,7 +112,7 @@ fn check(body: &str, old: Loss) -> String {
     );
     let files = results
         .render(&Origin::committed("tuned", Size::Quick))
-        .unwrap();
+        .expect("the templates fit");
     let page = String::from_utf8_lossy(&files["README.md"]);
     for warning in &lines {
         assert_eq!(

@@ -286,7 +286,7 @@ fn simulate(forms: &[Form], seed: u64) -> [Count; 2] {
 fn assert_rates(forms: &[Form], seed: u64) {
     let [wrong, right] = simulate(forms, seed);
     let counts = format!("wrong: {wrong:?}; right on adequate grids: {right:?}");
-    println!("{:?}, seed {seed}: {counts}", forms[0]);
+    eprintln!("{:?}, seed {seed}: {counts}", forms[0]);
     assert!(wrong.verdicts >= 50 && right.verdicts >= 50, "{counts}");
     assert!(10 * wrong.warned >= 9 * wrong.verdicts, "{counts}");
     assert!(10 * right.warned <= right.verdicts, "{counts}");

@@ -156,7 +156,8 @@ fn other_seeds_count_only_for_the_numbers_that_they_repeated() {
         let is_original = code == EXPERIMENT;
         assert_eq!(errors.contains("ignores it"), !is_original, "{errors}");
         assert_counted(is_original);
-        folder.succeed(&["report", "--check"]);
+        let (_, out, errors) = folder.run(&["report", "--check"]);
+        assert!(!(out + &errors).contains("/halving/"), "{errors}");
     }
 }
 

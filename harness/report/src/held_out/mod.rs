@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use harness_core::Size;
 use harness_core::claims::{Measured, Measurement, Verdict};
-use harness_core::encoding::Encode as _;
+use harness_core::encoding::Encode;
 use harness_core::manifest::{HeldOut, HeldOutChange, HeldOutProblem, HeldOutRun, Scope};
 
 pub use self::table::{Judged, append_run, read_runs};
@@ -37,7 +37,7 @@ pub fn measurements_digest(problem: &HeldOutProblem, full_size: &[Measurement]) 
             && problem.reads(&row.claim, &row.test)
     });
     // Sorted, so that claims can be reordered.
-    let rows: BTreeSet<String> = own.map(|row| row.encoded()).collect();
+    let rows: BTreeSet<String> = own.map(Encode::encoded).collect();
     let text: String = rows.into_iter().collect();
     blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
 }

@@ -86,7 +86,7 @@ impl Index {
 
         let mut index = Self::default();
         for (top, names) in by_top {
-            let filtered = git::filtered(top, &Vec::from_iter(names.iter().copied()))?;
+            let filtered = git::filtered(top, &names.iter().copied().collect::<Vec<_>>())?;
             let filtered = filtered.iter().map(|name| top.join(name));
             index
                 .withheld

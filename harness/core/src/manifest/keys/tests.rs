@@ -136,7 +136,6 @@ data = { iris = "wine.csv,positive=0" }
 replicates = 10
 because = "It is convex."
 analysis = "It diverged."
-note = "It runs optimised code."
 
 [[statement]]
 says = "It converges."
@@ -150,6 +149,7 @@ published = "1"
 measured = "{C1.loss}"
 
 [[experiment]]
+note = "It runs optimised code."
 from = "paper"
 looks = 3
 looks-taken = 2

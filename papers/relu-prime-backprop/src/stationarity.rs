@@ -97,7 +97,7 @@ impl Regression {
     /// Returns the backpropagated gradient of the mean loss over `points`.
     fn gradient(
         &self,
-        points: impl ExactSizeIterator<Item = usize> + Clone,
+        points: &(impl ExactSizeIterator<Item = usize> + Clone),
         parameters: &[f64; PARAMETERS],
     ) -> [f64; PARAMETERS] {
         let point_weight = 1.0 / points.len() as f64;
@@ -170,7 +170,7 @@ impl Regression {
                 &direction,
                 &mut perturbed,
             );
-            *gradient = self.gradient(0..self.points.len(), &perturbed);
+            *gradient = self.gradient(&(0..self.points.len()), &perturbed);
         }
         min_norm_in_hull(&gradients)
     }
@@ -317,7 +317,7 @@ impl Experiment for Stationarity {
             &mut (0.0, parameters),
             |(step, parameters)| {
                 let points = [(); BATCH].map(|()| uniform_below(&mut batches, count) as usize);
-                let gradient = regression.gradient(points.into_iter(), parameters);
+                let gradient = regression.gradient(&points.into_iter(), parameters);
                 descend(self.step_sizes.at(*step), parameters, &gradient);
                 *step += 1.0;
                 let has_diverged = parameters.iter().any(|parameter| !parameter.is_finite());
@@ -444,7 +444,7 @@ mod tests {
                     at_zero: program.at_zero(),
                     points: vec![point],
                 };
-                let gradient = regression.gradient(0..1, &parameters);
+                let gradient = regression.gradient(&(0..1), &parameters);
                 program.loss(&parameters.map(|value| tape.record(value)), point);
                 let mut pairs = gradient.iter().zip(tape.sweep(false));
                 let is_same = pairs.all(|(a, b)| (a - b).abs() < 1e-15);

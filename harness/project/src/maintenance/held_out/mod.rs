@@ -70,7 +70,7 @@ impl Project {
                 self.notice(&format!("{title}: problem {} of {total}", index + 1));
                 match run(self, prepared, problem, manifest, request.jobs) {
                     Ok(result) => {
-                        self.notice(&format!("{title}: {}", held_out::result_name(result)))
+                        self.notice(&format!("{title}: {}", held_out::result_name(result)));
                     }
                     Err(error) if ErrorKind::of(&error) == ErrorKind::Interrupted => {
                         return Err(error);

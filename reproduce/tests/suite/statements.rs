@@ -287,7 +287,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         "reports/paper/resnet-scaling",
         "afterwards",
-        &["gives 0.63", "the paper (0.68"],
+        &["gives 0.63", "give 0.68"],
     );
     assert_line(
         "reports/paper/sparsified-sgd",

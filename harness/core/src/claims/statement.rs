@@ -232,17 +232,19 @@ fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage]) {
 
     // A committed result must not hide that this run is broken, or that it refutes the statement.
     let is_broken = lineages.iter().any(|lineage| lineage.has_failed_cell);
-    let is_refuted = judged.statement.size_note.is_empty()
-        && lineages
-            .iter()
-            .any(|lineage| lineage.newest == Evidence::Failed);
+    let has_failed_test = lineages
+        .iter()
+        .any(|lineage| lineage.newest == Evidence::Failed);
+    let is_refuted = has_failed_test && judged.statement.size_note.is_empty();
     if is_broken || is_refuted {
         return;
     }
 
     judged.runs = judged.runs.or(full.runs);
     let differs = full.verdict != judged.verdict || full.is_partial != judged.is_partial;
-    if differs && full.verdict != Verdict::Untested {
+    // The successor of a failed claim may run only at full size, and leave the statement untested there.
+    let is_superseded = judged.verdict == Verdict::NotReproduced && !has_failed_test;
+    if differs && (full.verdict != Verdict::Untested || is_superseded) {
         judged.verdict = full.verdict;
         judged.is_partial = full.is_partial;
         judged.is_retest_open = full.is_retest_open;

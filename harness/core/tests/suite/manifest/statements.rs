@@ -91,6 +91,21 @@ fn the_first_matching_rule_applies_whatever_the_kinds() {
 }
 
 #[test]
+fn a_quick_run_does_not_keep_a_failure_whose_successor_ran_at_full_size() {
+    let manifest = manifest(&[
+        ("claims = \"C1\"", "claims = [\"C1\", \"C2\"]"),
+        ("id = \"C1\"", "id = \"C1\"\nsuperseded-by = \"C3\""),
+        ("id = \"C2\"", "id = \"C2\"\nwithdrawn = \"It diverged.\""),
+    ]);
+    let full = [PASS, FAIL, PASS, PASS];
+    assert_eq!(conclude(&manifest, full).statements[1].verdict, ABSENT);
+    for (successor, expected) in [(ABSENT, ABSENT), (FAIL, FAIL)] {
+        let quick = conclude_quick(&manifest, &findings([PASS, FAIL, PASS, successor]), full);
+        assert_eq!(quick.statements[1].verdict, expected);
+    }
+}
+
+#[test]
 fn the_answer_carries_its_setting_and_count() {
     let manifest = manifest(&[("\"C1\", setting = \"authors\"", "\"C1\"")]);
     let ours = conclude(&manifest, [PASS, FAIL, ABSENT, PASS]);

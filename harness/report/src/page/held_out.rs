@@ -7,7 +7,7 @@ use minijinja::{Value, context};
 
 use super::text::{self, symbol};
 use crate::held_out::{Entry, Standing, Summary};
-use crate::templates::{code, escape_literal, escape_markdown};
+use crate::templates::{code, escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
 pub(super) fn held_out_view(model: &Model<'_>, summary: &Summary) -> Value {
@@ -64,7 +64,7 @@ fn run_view<'a>(
             measured => measured(model, test),
             criterion => escape_markdown(&test.criterion),
             state => state(test),
-            reason => escape_literal(&test.reason),
+            reason => escape_outside_code(&test.reason),
         }
     })
 }

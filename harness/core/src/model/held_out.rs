@@ -29,7 +29,7 @@ pub struct HeldOutProblem {
     pub guards: BTreeSet<TestName>,
     /// The new values of axes.
     pub set: Vec<NewValues>,
-    /// What replaces each dataset: the name of another one, or a file with the options of `--data`.
+    /// The replacement of each dataset: the name of another one, or a file with the options of `--data`.
     pub data: BTreeMap<String, String>,
     /// The replicates of all tested experiments; `None` for their own.
     pub replicates: Option<u32>,
@@ -116,9 +116,9 @@ pub struct HeldOutRun {
     pub revision: String,
     /// The result. It is untested if a guard was not met.
     pub result: Verdict,
-    /// What the result depends on.
+    /// The digests of its inputs.
     pub digests: HeldOutDigests,
-    /// What has changed since. The run is current if nothing has.
+    /// The reasons why it is outdated; empty if it is current.
     pub changed: BTreeSet<HeldOutChange>,
     /// Its guards, then its tests.
     pub tests: Vec<HeldOutTest>,

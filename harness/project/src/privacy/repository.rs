@@ -61,7 +61,7 @@ pub(super) fn excluded(top: &Path, paths: &[&Path]) -> Result<BTreeSet<PathBuf>>
     Ok(result)
 }
 
-/// What Git's index says about some existing paths.
+/// The state of some existing paths in Git's index.
 #[derive(Default)]
 pub(super) struct Index {
     tracked: BTreeSet<PathBuf>,

@@ -67,7 +67,7 @@ impl Report {
     }
 }
 
-/// What a report knows about the candidates of one experiment, by grid point and quantity.
+/// The stored results of the candidates of one experiment, by grid point and quantity.
 pub(super) struct Candidates<'a> {
     rows: BTreeMap<(&'a Axes, &'a str), Summary>,
     pilots: String,

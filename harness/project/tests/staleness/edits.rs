@@ -139,8 +139,11 @@ fn prepare(folder: &TempDir, [manifest, included, rows, sources]: &Inputs) -> Co
     );
     write(folder, MANIFEST_FILE, manifest);
     write(folder, INCLUDED_FILE, included);
-    write(folder, "datasets/images/meta.toml", &meta);
-    write(folder, DATA, rows);
+    // A newer file counts as a changed dataset.
+    if !fs::read_to_string(folder.path().join(DATA)).is_ok_and(|present| present == *rows) {
+        write(folder, "datasets/images/meta.toml", &meta);
+        write(folder, DATA, rows);
+    }
     let mut config = Config::new(&[&PAPER], FACTS);
     let shared = sources.clone().leak();
     config.facts.papers = vec![PaperFacts {
@@ -288,6 +291,47 @@ fn all_commands_agree_on_the_edits_that_change_results() {
                 );
             }
         }
+    }
+}
+
+#[test]
+fn smoke_cells_run_again_only_after_an_edit_that_can_change_them() {
+    let mut inputs = FIRST.map(str::to_owned);
+    let folder = from_an_empty_cache(&inputs);
+    // Each computation leaves one file in the cache.
+    let computations_after_a_run = |inputs: &Inputs| {
+        let request = RunRequest::new("my-paper", Size::Quick);
+        open(&folder, inputs).run(&request).expect("it runs");
+        let paths = files(&folder.path().join("runs/last-run")).into_keys();
+        paths
+            .filter(|path| path.to_string_lossy().contains("smoke-results-"))
+            .count()
+    };
+
+    let mut count = computations_after_a_run(&inputs);
+    for (from, to, can_change_a_cell) in [
+        ("schema = 2", "# A comment.\nschema = 2", false),
+        (r#"title = "Noise""#, r#"title = "More noise""#, false),
+        (
+            "replicates = 3",
+            "question = \"How large?\"\nreplicates = 3",
+            false,
+        ),
+        (r#"title = "Outputs""#, r#"title = "Values""#, false),
+        ("is small", "stays small", false),
+        ("at-most = 1000", "at-most = 2000", false),
+        ("smoke = [1, 2]", "smoke = [1, 7]", true),
+        ("scale = 1 }", "scale = 2 }", true),
+        ("x = 2, scale = 7", "x = 2, scale = 8", true),
+        (r#"noise = ["x"]"#, r#"noise = ["x", "scale"]"#, true),
+        (r#"name = "large""#, r#"name = "larger""#, true),
+        ("0.5,0", "0.75,0", true),
+        ("first build", "second build", true),
+    ] {
+        assert!(inputs.concat().contains(from), "{from}");
+        inputs = inputs.map(|text| text.replacen(from, to, 1));
+        let before = std::mem::replace(&mut count, computations_after_a_run(&inputs));
+        assert_eq!(count > before, can_change_a_cell, "{to}");
     }
 }
 

@@ -64,7 +64,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         let name = path.strip_prefix(&root)?;
         if has_extension(path, PAGE) {
             // An installed program is called by its name.
-            let mut text = fs::read_to_string(path)?.replace("cargo reproduce", "reproduce");
+            let mut text = fs::read_to_string(path)?;
+            for end in [' ', '`', '\n'] {
+                text = text.replace(&format!("cargo reproduce{end}"), &format!("reproduce{end}"));
+            }
             if SPELLED_FOR_A_CLONE.iter().any(|top| name.starts_with(top)) {
                 text = text.replace("just reproduce", "reproduce");
             }

@@ -29,6 +29,7 @@ const SKIPPED: &[(&str, &str)] = &[
     ("just bench", "needs a clone and a build"),
     ("cargo test", "runs this test"),
     ("just test", "runs this test"),
+    ("cargo reproduce-core", "needs a build; `.ci/run` runs it"),
     ("submit slurm", "needs Slurm; see `tests/slurm/run`"),
     ("--plan FILE", "needs the plan of `submit`"),
     ("data fetch ", "downloads a dataset; `.ci/run` does that"),

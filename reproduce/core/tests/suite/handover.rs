@@ -45,7 +45,10 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
         assert_eq!(launched(&workspace, line), expected);
     }
     let (_, errors) = workspace.run(2, "report swalp");
-    assert!(errors.contains("`just reproduce report swalp`"), "{errors}");
+    assert!(
+        errors.contains("`cargo reproduce report swalp`"),
+        "{errors}"
+    );
 }
 
 #[test]

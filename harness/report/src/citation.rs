@@ -6,12 +6,7 @@ use harness_core::manifest::Manifest;
 #[doc(hidden)]
 pub fn citation(manifest: &Manifest) -> String {
     let paper = &manifest.paper;
-    let authors = match paper.authors.as_slice() {
-        [] => String::new(),
-        [one] => surname(one),
-        [one, two] => format!("{} and {}", surname(one), surname(two)),
-        [first, ..] => format!("{} et al.", surname(first)),
-    };
+    let authors = authors(&paper.authors);
 
     // The volume and pages follow the first comma.
     let venue = paper.venue.split(',').next().unwrap_or_default();
@@ -30,6 +25,25 @@ pub fn citation(manifest: &Manifest) -> String {
     match parts.as_slice() {
         [] => paper.title.clone(),
         _ => format!("{} ({})", paper.title, parts.join(", ")),
+    }
+}
+
+/// Formats whatever is known of a paper's authors and year, as in `Scaman et al., 2018`.
+pub(crate) fn authors_and_year(manifest: &Manifest) -> String {
+    let paper = &manifest.paper;
+    match (authors(&paper.authors), paper.year) {
+        (authors, 0) => authors,
+        (authors, year) if authors.is_empty() => year.to_string(),
+        (authors, year) => format!("{authors}, {year}"),
+    }
+}
+
+fn authors(names: &[String]) -> String {
+    match names {
+        [] => String::new(),
+        [one] => surname(one),
+        [one, two] => format!("{} and {}", surname(one), surname(two)),
+        [first, ..] => format!("{} et al.", surname(first)),
     }
 }
 

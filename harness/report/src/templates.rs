@@ -28,6 +28,7 @@ const TEMPLATES: &[(&str, &str)] = &[
         ),
     ),
     ("core.md", include_str!("../templates/core.md.j2")),
+    ("folders.md", include_str!("../templates/folders.md.j2")),
     ("study.md", include_str!("../templates/study.md.j2")),
     ("variant.md", include_str!("../templates/variant.md.j2")),
     ("race.md", include_str!("../templates/race.md.j2")),

@@ -54,8 +54,7 @@ def test_the_edited_line_exists_once():
     assert source.splitlines().count(edit.splitlines()[0][1:]) == 1
 
 
-def test_the_readme_shows_the_tutorials_examples():
+def test_the_readme_shows_the_tutorials_sweep():
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
-    examples = blocks(readme, "text") + blocks(readme, "python")
-    assert len(examples) >= 2
-    assert all(example in TUTORIAL for example in examples)
+    [example] = blocks(readme, "text")
+    assert example in TUTORIAL

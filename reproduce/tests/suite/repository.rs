@@ -17,6 +17,33 @@ fn the_registry_is_the_sorted_list_of_folders() {
 }
 
 #[test]
+fn the_index_of_folders_lists_every_paper_and_the_core_first() {
+    let page = fs::read_to_string(repository().join("papers/README.md")).expect("a page");
+    let rows = page.lines().filter_map(|line| line.strip_prefix("| ["));
+    let mut listed: Vec<&str> = rows.filter_map(|row| row.split(']').next()).collect();
+    let core = [
+        "mspd",
+        "sparsified-sgd",
+        "lpi-gd",
+        "sgd-max-margin",
+        "resnet-scaling",
+    ];
+    assert_eq!(listed[..5], core);
+    listed.sort_unstable();
+    assert_eq!(listed, slugs());
+}
+
+#[test]
+fn the_cargo_alias_tests_the_same_crates_as_just() {
+    let read = |name: &str| fs::read_to_string(repository().join(name)).expect("a file");
+    let script = read(".ci/test");
+    let crates = script.lines().find_map(|line| line.strip_prefix("core=("));
+    let crates = crates.expect("a list").trim_end_matches(')');
+    let alias = format!("test-core = \"test --release --no-fail-fast {crates}\"");
+    assert!(read(".cargo/config.toml").contains(&alias), "{alias}");
+}
+
+#[test]
 fn links_in_written_pages_lead_somewhere() {
     let root = repository();
     let pages = [
@@ -25,6 +52,7 @@ fn links_in_written_pages_lead_somewhere() {
         "CHANGELOG.md",
         "CONTRIBUTING.md",
         "harness/README.md",
+        "papers/README.md",
         "datasets/README.md",
         "races/README.md",
         "examples/README.md",
@@ -114,7 +142,7 @@ fn printed_commands_work() {
     let of_verbs = verbs(&help).map(|verb| world.succeed(&[verb, "--help"]));
     let mut tried = 0;
     for text in pages.into_iter().chain(of_verbs).chain([help.clone()]) {
-        let text = text.replace("just reproduce", "cargo reproduce");
+        let text = text.replace("cargo reproduce-core", "cargo reproduce core");
         let text = text.replace("just reproduce", "cargo reproduce");
         for rest in text.split("cargo reproduce").skip(1) {
             let command = rest

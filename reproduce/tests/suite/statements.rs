@@ -271,11 +271,12 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         ".",
         "**[lpi-gd]",
-        &["Trimbach", "σ<sup>0.49", "σ<sup>0.93", "only the abstract"],
+        &["Trimbach", "published¹", "σ<sup>0.49", "σ<sup>0.93"],
     );
+    assert_line(".", "¹ ", &["only the abstract"]);
     assert_line(
         ".",
-        "**[resnet-scaling]",
+        "² ",
         &["central statement held. The paper's linear ODE"],
     );
     assert_line("reports", "[lpi-gd]", &["not the central one"]);

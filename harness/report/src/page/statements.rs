@@ -109,6 +109,16 @@ impl TypedResults<'_> {
         })
     }
 
+    /// Returns the lead statement's published number, which may be empty, and our first number without its criterion.
+    pub(crate) fn published_and_measured(&self) -> Option<[String; 2]> {
+        let statement = self.lead_statement()?.judged.statement;
+        let measured = phrases(self, &statement, false)
+            .into_iter()
+            .flatten()
+            .next()?;
+        Some([statement.published, measured])
+    }
+
     /// Returns the numbers of these results as [`Annotations::second_numbers`] holds them.
     pub fn numbers_as_text(&self) -> (BTreeMap<String, String>, Vec<String>) {
         let tested = self

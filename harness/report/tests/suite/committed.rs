@@ -92,7 +92,7 @@ fn every_drawing_can_be_read() {
 fn summaries_stay_short() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let front = fs::read_to_string(root.join("README.md")).expect("a page");
-    assert!(front.lines().count() <= 135, "the front page");
+    assert!(front.lines().count() <= 110, "the front page");
     let mut pages = Vec::new();
     files_below(&root.join("reports"), "md", &mut pages);
     let is_summary = |page: &&PathBuf| {

@@ -82,7 +82,7 @@ pub(in crate::manifest) static PAPER: Form = Form {
             "\"…\""),
         optional("topic", Line, "Its heading in lists of papers.",
             "\"Distributed training\""),
-        optional("keywords", OneOrMore(&Line), "Search terms.", "[\"top-k\", \"error feedback\"]"),
+        optional("keywords", OneOrMore(&Line), "Search terms. The first describes a featured paper in the README.", "[\"top-k\", \"error feedback\"]"),
         optional("featured", Integer(1), "Its rank among the core papers, which are listed first.", "1"),
         optional("races", OneOrMore(&Name), "The races that its method enters.",
             "\"compression\""),

@@ -8,8 +8,9 @@ pub(in crate::manifest) static ANSWERS: Form = Form {
     title: "`answers`",
     description: "The page omits these if the grid was changed.",
     keys: &[
-        required("holds", Table(&ANSWER), "Does it hold? The page starts with the computed answer and \
-             the `scope`, so write facts that fit any verdict.", "{ claims = \"C1\", says = \"The loss falls by half in \
+        required("holds", Table(&ANSWER), "Does it hold? This follows the computed answer and \
+             the `scope`, so write facts that fit any verdict. If the paper has statements, it appears only in \
+             `evidence.md`.", "{ claims = \"C1\", says = \"The loss falls by half in \
              {C1.steps} steps.\" }"),
         required("gain", Table(&ANSWER), "What does it gain, or how large is the effect?", "{ \
              claims = \"C2\", says = \"It takes {C2.steps over SGD's:more|fewer} steps than SGD.\" \

@@ -106,7 +106,7 @@ pub(in crate::manifest) static PAPER: Form = Form {
              Raise it to test a revised claim on unused seeds.", "20").or("0"),
         optional("confirmation-seed", Integer(0), "The root seed with which `stability --confirm` repeats the claims of the \
              statements at full size. Commit it with them, before it runs.", "1001"),
-        optional("answers", Table(&ANSWERS), "The first lines of the paper's page.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
+        optional("answers", Table(&ANSWERS), "The answers to three questions about the paper.", "{ holds = { claims = \"C1\", says = \"…\" } }"),
         optional("lead", Line, "The figure that shows the answer, as `EXPERIMENT/FIGURE`. Its \
              legend has at most six entries, and its title states the finding.", "\"rates/loss\""),
         optional("figures", OneOrMore(&Line), "Further figures, under the rules of `lead`.",

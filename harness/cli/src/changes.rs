@@ -141,12 +141,7 @@ impl<'a> RunComparison<'a> {
     }
 
     fn has_script(&self) -> bool {
-        self.papers.iter().any(|(paper, _)| {
-            paper
-                .model()
-                .study()
-                .is_some_and(|study| !study.is_imported())
-        })
+        self.papers.iter().any(|(run, _)| run.model().runs_script())
     }
 
     fn last_line(&self, project: &Project) -> String {

@@ -165,7 +165,6 @@ fn report_paths(project: &Project, outcome: &RunOutcome) -> Vec<String> {
 /// Returns whether the user asked for one claim, a sweep or an on-request experiment, or brought a script, a table or a method.
 fn has_own_results(outcome: &RunOutcome) -> bool {
     let request = &outcome.request;
-    let is_study = matches!(&outcome.papers[..], [paper] if paper.model().study().is_some());
     let has_requested_table = outcome.papers.iter().any(|paper| {
         paper
             .tables
@@ -176,7 +175,7 @@ fn has_own_results(outcome: &RunOutcome) -> bool {
         || has_requested_table
         || !request.data.is_empty()
         || request.with.is_some()
-        || is_study
+        || matches!(&outcome.papers[..], [paper] if paper.model().has_own_summary())
 }
 
 /// Returns the short summary of a run at size smoke, whose verdicts mean nothing.
@@ -241,7 +240,7 @@ fn one_paper(
 
         // The statements replace the list of claims.
         let statements = results.statements();
-        if !statements.is_empty() && !verbose && model.study().is_none() {
+        if !statements.is_empty() && !verbose && !model.has_own_summary() {
             shown.add_statements(paper, &statements);
             lines.extend(broken_claims(paper, shown));
             lines.extend(

@@ -38,7 +38,7 @@ impl Shown {
         for (claim, _) in &claims {
             self.claims.insert((paper.paper.slug, claim.id.clone()));
         }
-        self.format(paper, &claims, paper.model().study().is_some())
+        self.format(paper, &claims, paper.model().has_own_summary())
     }
 
     /// Returns a row for each claim whose verdict has changed, unless it has one already.
@@ -49,8 +49,8 @@ impl Shown {
                 && !self.claims.contains(&(paper.paper.slug, claim.id.clone()))
         });
         // No list of reasons follows these rows, as it does in a study's summary.
-        let is_study = false;
-        self.format(paper, &claims, is_study)
+        let has_own_summary = false;
+        self.format(paper, &claims, has_own_summary)
     }
 
     /// Formats each claim's id, verdict and explanation.
@@ -58,7 +58,7 @@ impl Shown {
         &self,
         paper: &PaperRun,
         claims: &[(&Claim, &Finding)],
-        is_study: bool,
+        has_own_summary: bool,
     ) -> Vec<Vec<String>> {
         // A variant's claims are compared with the committed ones, in more digits.
         let is_brief = self.with_statements.contains(paper.paper.slug)
@@ -70,8 +70,8 @@ impl Shown {
             let brief = is_brief.then(|| describe_like_statement(paper, claim, finding));
             let sentences = brief
                 .flatten()
-                .unwrap_or_else(|| describe(paper, claim, finding, !is_study));
-            let lines = if is_study {
+                .unwrap_or_else(|| describe(paper, claim, finding, !has_own_summary));
+            let lines = if has_own_summary {
                 crate::study::verdict_lines(&sentences)
             } else {
                 vec![sentences.join(" ")]

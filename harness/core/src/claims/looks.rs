@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use super::finding::{Finding, Part, PartState, Verdict};
 use super::study::confirm::can_confirm;
-use crate::model::{Claim, Manifest, Model, Study, Test};
+use crate::model::{Claim, Manifest, Model, Test};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
 
@@ -26,7 +26,7 @@ impl Model<'_> {
     /// Returns whether a claim is inconclusive, and more replicates may decide it.
     #[doc(hidden)]
     pub fn is_undecided(&self, claim: &Claim, findings: &[impl Borrow<Finding>]) -> bool {
-        if self.study().is_some_and(Study::is_imported) {
+        if self.has_imported_runs() {
             return false;
         }
 

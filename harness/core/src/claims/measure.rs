@@ -283,7 +283,7 @@ impl<'a> Source<'a> {
     /// A score is an integer only at the limits for a failure and an exact solution, which different runs reach alike.
     fn is_users_problem(&self, point: &Axes) -> bool {
         let problem = point.get("problem").and_then(|value| value.as_text());
-        self.model.race().is_some()
+        self.model.has_leaderboard()
             && problem.is_some_and(|id| id.contains('+'))
             && self
                 .values(point, 0)

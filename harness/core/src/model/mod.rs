@@ -10,6 +10,7 @@ mod figure;
 mod held_out;
 mod on_request;
 mod own_data;
+mod questions;
 mod race;
 mod selection;
 pub(crate) mod sentence;

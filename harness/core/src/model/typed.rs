@@ -63,7 +63,7 @@ impl Model<'_> {
     /// Returns whether this is a paper without claims. A study or a race has a page of its own even then.
     #[doc(hidden)]
     pub fn is_draft(&self) -> bool {
-        self.claims.is_empty() && self.study().is_none() && self.race().is_none()
+        self.claims.is_empty() && self.is_paper()
     }
 
     /// Returns the `[study]`, if there is one.

@@ -99,7 +99,7 @@ impl Checked {
             } else {
                 self.warnings.push(message);
             }
-        } else if has_requirements && paper.model.race().is_none() {
+        } else if has_requirements && !paper.model.has_leaderboard() {
             self.problems.extend(requirements::unmet(project, paper));
         } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file) {
             for diagnostic in &diagnostics.0 {
@@ -192,9 +192,7 @@ impl Checked {
 
     /// Checks that a paper's stability tables and its confirmation belong to its reports.
     fn check_other_seeds(&mut self, project: &Project, paper: &ParsedPaper) -> Result<()> {
-        let model = &paper.model;
-        let is_table = model.study().is_some_and(manifest::Study::is_imported);
-        let expects_table = model.race().is_none() && !is_table && !model.is_draft();
+        let expects_table = paper.model.has_stability_table();
         for size in COMMITTED {
             match stability::table_state(project, paper, size)? {
                 TableState::OutOfDate(problem) => self.problems.push(problem),

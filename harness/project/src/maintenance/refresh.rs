@@ -255,7 +255,7 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
         return Ok(Rerun::Nothing);
     }
 
-    let has_parts = paper.model.race().is_none() && paper.model.study().is_none();
+    let has_parts = paper.model.is_paper();
     let provenance = format!("reports/paper/{slug}/{PROVENANCE_FILE}");
     let is_damaged = matches!(changes, [Change::Damaged(_)]);
     if !has_parts || is_damaged || committed_text(&project.root, &provenance).is_none() {

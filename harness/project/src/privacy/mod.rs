@@ -11,7 +11,7 @@ mod repository;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use harness_core::manifest::{Model, Study};
+use harness_core::manifest::Model;
 use harness_engine::is_code;
 
 use crate::project::{Project, git};
@@ -50,11 +50,11 @@ impl Privacy {
     /// Returns the rules for writing to the file `destination`; `None` for Rust code and for a table.
     pub(crate) fn new(project: &Project, model: &Model<'_>, destination: &Path) -> Option<Self> {
         let worker = model.worker.as_ref()?;
-        let study = model.study();
-        if study.is_some_and(Study::is_imported) {
+        if model.has_imported_runs() {
             return None;
         }
 
+        let study = model.study();
         let mut folder = project.papers.folder(&model.paper.slug);
         folder.extend(study.map(|study| &study.folder));
         let folder = canonical(&folder);

@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::manifest::{self, Manifest, Model, Study};
+use harness_core::manifest::{self, Manifest, Model};
 use harness_core::{Paper, Size};
 use harness_engine::{Datasets, par_map};
 
@@ -218,7 +218,7 @@ impl Project {
         paper: &Paper,
         extension: Option<(&str, &str)>,
     ) -> Result<Model<'m>, String> {
-        if !model.study().is_some_and(Study::is_imported) {
+        if !model.has_imported_runs() {
             return Ok(model);
         }
         let Some(program) = self.papers.program(paper.slug) else {

@@ -114,7 +114,7 @@ pub(crate) fn expected_cells(
     measurements: &[Measurement],
 ) -> Vec<Cell> {
     let mut cells = grid::cells(model, size);
-    if model.study().is_some() {
+    if model.runs_script() {
         cells.extend(claims::confirmations(model, size, measurements));
     }
     cells.sort();
@@ -128,11 +128,7 @@ pub(crate) fn reported_work<'a>(
     size: Size,
 ) -> Result<Work<'a>> {
     let mut work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
-    if paper
-        .model
-        .study()
-        .is_some_and(|study| !study.is_imported())
-    {
+    if paper.model.runs_script() {
         work.cells = expected_cells(
             &paper.model,
             size,

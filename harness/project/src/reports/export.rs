@@ -121,7 +121,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, paper.slug(), *size);
 
-    let has_frames = *size == Size::Paper && paper.model.race().is_none();
+    let has_frames = *size == Size::Paper && !paper.model.has_leaderboard();
     if has_frames && let Some(exported) = export_committed(project, request, &paper, &work)? {
         return Ok(exported);
     }

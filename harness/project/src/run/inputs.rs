@@ -39,11 +39,7 @@ pub(super) fn record_inputs(
         root_seed,
     };
     // Only a script's cells have inputs of their own, and other papers may have millions.
-    if project
-        .model_of(&selected.manifest)
-        .study()
-        .is_some_and(|study| !study.is_imported())
-    {
+    if project.model_of(&selected.manifest).runs_script() {
         work.cells
             .extend(runs.runs().iter().map(|run| run.cell.clone()));
     }

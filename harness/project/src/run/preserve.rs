@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::{Model, Study};
+use harness_core::manifest::Model;
 use harness_core::{Cell, Outcome, RunTable};
 use harness_report::{JudgedClaim, PROVENANCE_FILE, Report, Results, is_same_file, json_number};
 use serde_json::Value;
@@ -30,7 +30,7 @@ impl Destination<'_> {
         let runs = table.runs();
         let incomplete = runs.iter().filter(|run| !has_result(&run.outcome)).count();
         // A gap in a user's table is part of its data.
-        let is_table = model.study().is_some_and(Study::is_imported) && incomplete < runs.len();
+        let is_table = model.has_imported_runs() && incomplete < runs.len();
         let own = project.own_reports(size);
         let is_own = self.folder == own || is_same_file(&self.folder, &own);
         if incomplete == 0 || is_table || !is_own {

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
-use harness_core::manifest::Study;
 use harness_core::{Cell, RunTable, Size};
 use harness_engine::{Component, Engine, Plan, Reason, Work, is_code};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
@@ -36,7 +35,7 @@ pub(super) fn add_changes(
 ) -> Result<()> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
-    if paper.model.study().is_some_and(Study::is_imported) {
+    if paper.model.has_imported_runs() {
         changes.extend(of_table(project, paper, size, report)?);
         return Ok(());
     }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::Size;
 use harness_core::encoding::Encode;
-use harness_core::manifest::{ExperimentSpec, Field, Model, Study};
+use harness_core::manifest::{ExperimentSpec, Field, Model};
 use serde::{Deserialize, Serialize};
 
 use super::manifest_copy;
@@ -37,7 +37,7 @@ pub(super) struct ExperimentDefinition {
 impl Definition {
     /// Returns the definition at one size. A study of a table has none, because its numbers are compared directly.
     pub(crate) fn of(model: &Model<'_>, size: Size) -> Option<Self> {
-        if model.study().is_some_and(Study::is_imported) {
+        if model.has_imported_runs() {
             return None;
         }
 

@@ -235,7 +235,7 @@ impl<'a> ProgramFiles<'a> {
         let worker = self.paper.model.worker.clone().unwrap_or_default();
         let mut sources = BTreeMap::new();
         // A file in a script's command may be its output.
-        if self.paper.model.study().is_none() {
+        if !self.paper.model.runs_script() {
             for word in worker.command {
                 if Path::new(&word).is_relative()
                     && self.privacy.folder.join(&word).is_file()

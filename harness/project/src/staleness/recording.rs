@@ -65,9 +65,10 @@ fn record_files(
     let Some(files) = ProgramFiles::new(project, paper, folder) else {
         return;
     };
-    let names = match paper.model.study() {
-        Some(_) => read_by_script(project, work, &files),
-        None => read_by_worker(project, slug, folder, &files, record),
+    let names = if paper.model.runs_script() {
+        read_by_script(project, work, &files)
+    } else {
+        read_by_worker(project, slug, folder, &files, record)
     };
     let Some(names) = names else {
         if let Some(recorded) = &mut record.files {

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use harness_core::claims::{Kind, Statistic, Test};
 use harness_core::manifest::{
-    ExperimentSpec, Manifest, ManifestKind, add_case, drop_controls, judge_apart, keep_readers,
-    leave_untested, override_axis, own_experiment,
+    ExperimentSpec, Manifest, add_case, drop_controls, judge_apart, keep_readers, leave_untested,
+    override_axis, own_experiment,
 };
 use harness_core::{Axes, Paper, Size};
 
@@ -334,7 +334,7 @@ impl<'a> ManifestEditor<'a> {
         };
 
         // A race keeps its other problems, and a study has no datasets.
-        let is_paper = *project.model_of(&base).kind() == ManifestKind::Paper;
+        let is_paper = project.model_of(&base).is_paper();
         let mut datasets = Vec::new();
         if is_paper {
             datasets.extend(changes.iter().filter_map(ManifestChange::dataset));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::Size;
-use harness_core::manifest::{Claim, ExperimentSpec, Manifest, ManifestKind};
+use harness_core::manifest::{Claim, ExperimentSpec, Manifest};
 use harness_report::{Sweep, code};
 
 use super::record::command;
@@ -19,7 +19,7 @@ pub(crate) fn mark_as_variant(
     request: &RunRequest,
     data: &[DataArgument],
 ) {
-    let is_paper = *project.model_of(original).kind() == ManifestKind::Paper;
+    let is_paper = project.model_of(original).is_paper();
     let title = &original.paper.title;
     let files: BTreeSet<String> = data
         .iter()

@@ -5,7 +5,7 @@ use std::slice::from_ref;
 
 use anyhow::Result;
 use harness_core::Value;
-use harness_core::manifest::{ExperimentSpec, Manifest, ManifestKind};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::{Variant, code};
 
@@ -29,8 +29,7 @@ pub(crate) fn describe(
     let Selected {
         paper, manifest, ..
     } = selected;
-    if request.own_command().is_some() || *project.model_of(manifest).kind() != ManifestKind::Paper
-    {
+    if request.own_command().is_some() || !project.model_of(manifest).is_paper() {
         return Ok(None);
     }
 

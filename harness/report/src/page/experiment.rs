@@ -71,10 +71,11 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
         fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
         axes,
         cases => cases(experiment),
-        cells => match results.manifest.study() {
+        cells => if results.manifest.has_imported_runs() {
             // A table's settings need not have the same replicates.
-            Some(study) if study.is_imported() => outcomes(cells),
-            _ => describe_cells(experiment, size, &cells.collect::<Vec<_>>()),
+            outcomes(cells)
+        } else {
+            describe_cells(experiment, size, &cells.collect::<Vec<_>>())
         },
         tuning => super::tuning::choices_view(results, experiment),
         figures => figures.collect::<Value>(),

@@ -349,8 +349,7 @@ fn front_figures(manifest: &Model<'_>) -> Vec<(String, String)> {
         return all.collect();
     }
 
-    let lead = if manifest.study().is_some() {
-        // A study's page shows its figures by itself.
+    let lead = if manifest.has_own_summary() {
         None
     } else if manifest.paper.lead.is_none() && manifest.worker.is_some() {
         all.next()

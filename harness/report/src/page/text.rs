@@ -201,9 +201,7 @@ pub(crate) fn statement_of(manifest: &Model<'_>, claim: &Claim) -> String {
 
 /// Names a part by its test and group.
 pub(crate) fn part_name(manifest: &Model<'_>, part: &Part, escape: Escape) -> String {
-    // A study's tests are named after the user's columns.
-    let is_study = manifest.study().is_some();
-    let test = if is_study {
+    let test = if manifest.quotes_columns() {
         escape(&part.test)
     } else {
         escape_markdown(&part.test)

@@ -46,9 +46,7 @@ pub(super) fn measured_under_name(
     finding: &Finding,
     shorten: impl Fn(&str) -> &str,
 ) -> (String, String) {
-    // A study's reasons and tests contain the user's names.
-    let is_study = manifest.study().is_some() && claim.untested.is_none();
-    let escape = if is_study {
+    let escape = if manifest.quotes_columns() && claim.untested.is_none() {
         escape_outside_code
     } else {
         escape_markdown

@@ -106,7 +106,7 @@ pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<Sus
 #[doc(hidden)]
 pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<SuspectRuns> {
     // A leaderboard reports its own failures.
-    if manifest.race().is_some() {
+    if manifest.has_leaderboard() {
         return Vec::new();
     }
 

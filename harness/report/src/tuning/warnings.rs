@@ -256,7 +256,7 @@ impl Wording<'_> {
             code(&profile.tuned_values(best).to_string()) + &for_setting(&self.name(profile));
         let earlier = ranking.and_then(|it| Some((it, it.earlier_point()?)));
         // A study chooses on the runs and at the step that it judges, so only a divergence can mislead it.
-        let (cause, remedy) = if profile.is_ruled_out(best) || self.model.study().is_some() {
+        let (cause, remedy) = if profile.is_ruled_out(best) || self.model.tunes_in_claims() {
             (Cause::RuledOut, naming)
         } else if let Some((ranking, at)) = earlier {
             (
@@ -292,7 +292,7 @@ impl Wording<'_> {
         best: usize,
         is_alone: bool,
     ) -> String {
-        if self.model.study().is_some() {
+        if self.model.tunes_in_claims() {
             return "add `accept = \"diverged-runs\"` to the claim".to_owned();
         }
         let values = profile.tuned_values(best);
@@ -434,7 +434,7 @@ impl Wording<'_> {
 
     /// Returns the most common way in which the runs of a candidate were lost.
     fn loss(&self, point: &Axes) -> Loss {
-        if self.model.study().is_some() {
+        if self.model.tunes_in_claims() {
             return Loss::Diverged;
         }
         let cells = self.report.cells.iter();

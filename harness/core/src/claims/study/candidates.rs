@@ -53,7 +53,7 @@ pub fn tuned_parts(
     measurements: &[Measurement],
 ) -> Vec<TunedPart> {
     let claim = model.typed(claim);
-    if !claim.is_one_line || (model.study().is_some() && claim.rules.tuned.is_empty()) {
+    if !claim.is_one_line || (model.tunes_in_claims() && claim.rules.tuned.is_empty()) {
         return Vec::new();
     }
 

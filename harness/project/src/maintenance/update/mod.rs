@@ -183,7 +183,7 @@ impl Update {
             experiment(&paper.model, name)?;
         }
         let advice = format!("run `{} run {} --size full`", project.call(), paper.slug());
-        if paper.model.race().is_some() {
+        if paper.model.has_leaderboard() {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
 

@@ -2,13 +2,15 @@
 //! file that Git ignores. No cell and no script starts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::{Cell, RunTable, Size};
+use harness_core::{Cell, Run, RunTable, Size};
 use harness_engine::{Component, Engine, Plan, Reason, Work, is_code};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
 
-use super::change::{Change, Unknown, is_stale};
+use super::change::Unknown::{AbsentFile, Folder, PrivateFiles};
+use super::change::{Change, is_stale};
 use super::compare::differing_values;
 use super::definition::Definition;
 use super::files::ProgramFiles;
@@ -33,73 +35,124 @@ pub(super) fn add_changes(
     recorded: &Record,
     changes: &mut Vec<Change>,
 ) -> Result<()> {
-    let slug = paper.slug();
-    let folder = committed_folder(project, size, slug);
+    let own = OwnReport {
+        project,
+        paper,
+        size,
+        report,
+    };
     if paper.model.has_imported_runs() {
-        changes.extend(of_table(project, paper, size, report)?);
+        changes.extend(own.of_table()?);
         return Ok(());
     }
 
-    let inputs = Inputs::cached(project, &folder);
-    if let Some(files) = ProgramFiles::new(project, paper, &folder) {
-        let has_produced = match (&recorded.files, LocalRecord::read(project, &folder)) {
-            (Some(digests), Some(local)) => add_local_changes(local, digests, &files, changes),
-            (Some(digests), None) => inputs
-                .as_ref()
-                .is_some_and(|inputs| has_same_code(project, slug, inputs, digests)),
-            (None, _) => true,
-        };
+    let inputs = Inputs::cached(project, &own.folder());
+    let has_produced = own.add_local_changes(recorded, inputs.as_ref(), changes);
+    if let Some(inputs) = &inputs {
         if has_produced
             && !is_stale(changes)
-            && let Some(inputs) = &inputs
             && (recorded.definition.is_none() || has_same_keys(paper, inputs))
-            && let Some(from_cells) = of_program(project, paper, size, inputs, report)?
+            && let Some(from_cells) = own.of_program(inputs)?
         {
-            changes.retain(|change| {
-                !matches!(
-                    change,
-                    Change::Unknown(Unknown::Folder(_) | Unknown::PrivateFiles)
-                )
-            });
+            changes.retain(|change| !matches!(change, Change::Unknown(Folder(_) | PrivateFiles)));
             changes.extend(from_cells);
         }
-    }
-
-    if inputs.is_some()
-        && let Some(tables) = tables_folder(project, &folder)
-        && let Some(runs) = read_runs(&tables, slug, &report.cells)
-    {
-        let mut fresh = measure(paper, size, &runs);
-        fresh.omit_counters_absent_from(report);
-        fresh.omit_candidates_absent_from(report);
-        if paper.model.worker.is_some() {
-            remove_texts(&mut fresh);
-        }
-        changes.extend(other_numbers(&fresh, report));
+        changes.extend(own.of_saved_runs());
     }
     changes.sort();
     Ok(())
 }
 
-/// Compares the files in the cache's record, if that has produced the `recorded` one. Returns whether it has.
-fn add_local_changes(
-    local: LocalRecord,
-    recorded: &FileDigests,
-    files: &ProgramFiles<'_>,
-    changes: &mut Vec<Change>,
-) -> bool {
-    if !local.has_produced(recorded, files) {
-        return false;
+/// A paper's own report at one size. Each method compares it with one kind of evidence.
+#[derive(Clone, Copy)]
+struct OwnReport<'a> {
+    project: &'a Project,
+    paper: &'a ParsedPaper,
+    size: Size,
+    report: &'a Report,
+}
+
+impl OwnReport<'_> {
+    fn folder(self) -> PathBuf {
+        committed_folder(self.project, self.size, self.paper.slug())
     }
 
-    // This clone had these files, so they were deleted.
-    for change in changes.iter_mut() {
-        if let Change::Unknown(Unknown::AbsentFile(name)) = change {
-            *change = Change::File(std::mem::take(name));
+    /// Compares the files of a worker or a script with the cache's record, if this cache has produced the report.
+    /// Returns whether it may have.
+    fn add_local_changes(
+        self,
+        recorded: &Record,
+        inputs: Option<&Inputs>,
+        changes: &mut Vec<Change>,
+    ) -> bool {
+        let Self { project, paper, .. } = self;
+        let Some(files) = ProgramFiles::new(project, paper, &self.folder()) else {
+            return false;
+        };
+        let Some(digests) = &recorded.files else {
+            return true;
+        };
+        let Some(local) = LocalRecord::read(project, &self.folder()) else {
+            return inputs.is_some_and(|it| has_same_code(project, paper.slug(), it, digests));
+        };
+        if !local.has_produced(digests, &files) {
+            return false;
         }
+
+        // This clone had these files, so they were deleted.
+        for change in changes.iter_mut() {
+            if let Change::Unknown(AbsentFile(name)) = change {
+                *change = Change::File(std::mem::take(name));
+            }
+        }
+        changes.extend(local.changes(digests, &files));
+        true
     }
-    changes.extend(local.changes(recorded, files));
-    true
+
+    /// Compares the report of a worker or a script with its cached cells; `None` if they show nothing.
+    fn of_program(self, inputs: &Inputs) -> Result<Option<Vec<Change>>> {
+        let project = self.project;
+        let engine = project.engine(project.store(), project.datasets())?;
+        let work = reported_work(project, self.paper, self.size)?;
+        // If the cells cannot be planned, the next run names the reason.
+        let changes = of_cells(project, engine, work, inputs, &self.report.cells).unwrap_or(None);
+
+        // A stamp is newer than the cached runs, and may cover their changes.
+        let is_stamped = Provenance::read(&self.folder()).is_ok_and(|it| it.verified.is_some());
+        Ok(changes.filter(|changes| changes.is_empty() || !is_stamped))
+    }
+
+    /// Measures the runs again that the cache has kept for the report.
+    fn of_saved_runs(self) -> Option<Change> {
+        let tables = tables_folder(self.project, &self.folder())?;
+        let mut fresh = self.measure(&read_runs(&tables, self.paper.slug(), &self.report.cells)?);
+        fresh.omit_counters_absent_from(self.report);
+        fresh.omit_candidates_absent_from(self.report);
+        if self.paper.model.worker.is_some() {
+            remove_texts(&mut fresh);
+        }
+        other_numbers(&fresh, self.report)
+    }
+
+    /// Measures a study's table again.
+    fn of_table(self) -> Result<Option<Change>> {
+        let project = self.project;
+        let engine = project.engine(project.store(), project.datasets())?;
+        let plan = engine.plan([reported_work(project, self.paper, self.size)?])?;
+        let mut fresh = self.measure(&read(project, &engine, &plan)?);
+
+        // An earlier release may have written the report, with other tables and figures.
+        if RecordFile::read(&self.folder())?.is_none() {
+            fresh.tables.clear();
+            fresh.figures.clear();
+        }
+        Ok(other_numbers(&fresh, self.report))
+    }
+
+    fn measure(self, runs: &RunTable) -> Report {
+        let (model, checks) = (&self.paper.model, self.paper.paper.checks);
+        Results::measure(model, checks, self.size, runs, &Context::default()).report
+    }
 }
 
 /// Returns whether a run had the recorded code. This serves the caches of version 0.8, which have no [`LocalRecord`].
@@ -120,56 +173,9 @@ fn has_same_code(project: &Project, slug: &str, inputs: &Inputs, recorded: &File
 /// Returns whether a run started its program, and read the output, as the manifest does now.
 fn has_same_keys(paper: &ParsedPaper, inputs: &Inputs) -> bool {
     let keys = |definition: Option<Definition>| definition.map(|definition| definition.keys);
+    let earlier = || Definition::parse(paper.slug(), &inputs.manifest, Size::Quick);
     inputs.manifest == paper.paper.manifest
-        || keys(Definition::parse(
-            paper.slug(),
-            &inputs.manifest,
-            Size::Quick,
-        )) == keys(Definition::of(&paper.model, Size::Quick))
-}
-
-/// Compares the report of a worker or a script with its cached cells; `None` if they show nothing.
-fn of_program(
-    project: &Project,
-    paper: &ParsedPaper,
-    size: Size,
-    inputs: &Inputs,
-    report: &Report,
-) -> Result<Option<Vec<Change>>> {
-    let engine = project.engine(project.store(), project.datasets())?;
-    let work = reported_work(project, paper, size)?;
-    // If the cells cannot be planned, the next run names the reason.
-    let changes = of_cells(project, engine, work, inputs, &report.cells)
-        .ok()
-        .flatten();
-
-    // A stamp is newer than the cached runs, and may cover their changes.
-    let folder = committed_folder(project, size, paper.slug());
-    let is_stamped =
-        Provenance::read(&folder).is_ok_and(|provenance| provenance.verified.is_some());
-    match changes {
-        Some(changes) if is_stamped && !changes.is_empty() => Ok(None),
-        changes => Ok(changes),
-    }
-}
-
-/// Measures a study's table again.
-fn of_table(
-    project: &Project,
-    paper: &ParsedPaper,
-    size: Size,
-    report: &Report,
-) -> Result<Vec<Change>> {
-    let engine = project.engine(project.store(), project.datasets())?;
-    let plan = engine.plan([reported_work(project, paper, size)?])?;
-    let mut fresh = measure(paper, size, &read(project, &engine, &plan)?);
-
-    // An earlier release may have written the report, with other tables and figures.
-    if RecordFile::read(&committed_folder(project, size, paper.slug()))?.is_none() {
-        fresh.tables.clear();
-        fresh.figures.clear();
-    }
-    Ok(Vec::from_iter(other_numbers(&fresh, report)))
+        || keys(earlier()) == keys(Definition::of(&paper.model, Size::Quick))
 }
 
 /// Compares the rows of a run that had these inputs with the cache; `None` if the cache lacks some of them.
@@ -205,11 +211,8 @@ pub(super) fn of_cells(
     }
 
     let table = read(project, &engine, &cached.only_hits(&engine, &work)?)?;
-    let Some(run) = table
-        .runs()
-        .iter()
-        .find(|run| *rows[&run.cell] != CellRow::of(run))
-    else {
+    let differs = |run: &&Run| *rows[&run.cell] != CellRow::of(run);
+    let Some(run) = table.runs().iter().find(differs) else {
         return Ok((table.runs().len() == work.cells.len()).then(Vec::new));
     };
 
@@ -245,17 +248,6 @@ fn changed_input(name: String) -> Change {
     } else {
         Change::File(name)
     }
-}
-
-fn measure(paper: &ParsedPaper, size: Size, runs: &RunTable) -> Report {
-    Results::measure(
-        &paper.model,
-        paper.paper.checks,
-        size,
-        runs,
-        &Context::default(),
-    )
-    .report
 }
 
 /// Names the first file of `fresh` with a row that `report` lacks. Removing or reordering claims outdates no number.

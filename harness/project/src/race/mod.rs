@@ -21,7 +21,6 @@ pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
 
-use self::entries::entrants;
 pub use self::entries::{Entrant, Entrants};
 use crate::error::{unknown, usage_error};
 use crate::project::{LoadedPaper, Project};
@@ -141,7 +140,7 @@ impl Project {
             });
         }
 
-        let mut baselines = entrants::baselines(&race.manifest, run.size);
+        let mut baselines = entries::manifest::baselines(&race.manifest, run.size);
         if let Some(problem) = &problem {
             check_problem(&race, problem, &run)?;
             if problem.traits().has_recipe {

@@ -214,7 +214,7 @@ impl<'a> Prober<'a> {
         entrants: &mut Entrants,
     ) -> Result<()> {
         entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
-        let all = crate::race::entries::entrants::baselines(&self.race.manifest, self.request.size);
+        let all = crate::race::entries::manifest::baselines(&self.race.manifest, self.request.size);
 
         let mut kept = Vec::new();
         let mut failures = Vec::new();

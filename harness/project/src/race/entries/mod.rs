@@ -5,6 +5,8 @@
 pub(crate) mod cost;
 pub(crate) mod entrants;
 pub(crate) mod journal;
+pub(crate) mod manifest;
+mod prose;
 mod scores;
 
 use harness_core::{Cell, RunTable, Value};

@@ -51,9 +51,9 @@ pub(super) fn choices_view(
 
     let rows = choices.all.iter().map(|choice| {
         let mut remarks = Vec::new();
-        if !choice.pilots().median.is_finite() {
+        if !choice.pilots.median.is_finite() {
             remarks.push("No value worked reliably.".to_owned());
-        } else if at_edge.contains(choice.point()) {
+        } else if at_edge.contains(choice.point) {
             remarks.push("At the edge of the grid.".to_owned());
         }
         if let Some(row) = choice.hindsight(&spec.metric) {
@@ -65,8 +65,8 @@ pub(super) fn choices_view(
         }
         Value::from_iter([
             choices.name(*choice),
-            values(choice.point()),
-            spread(choice.pilots()),
+            values(choice.point),
+            spread(choice.pilots),
             choice
                 .measured(&spec.metric)
                 .map(spread)

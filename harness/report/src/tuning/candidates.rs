@@ -2,7 +2,7 @@
 //!
 //! Each row has the median and range of the runs that finished. A candidate that lost half of its runs has no median.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use harness_core::claims::At;
@@ -10,11 +10,11 @@ use harness_core::manifest::Manifest;
 use harness_core::statistics::median;
 use harness_core::tuning::{CANDIDATES, Quantity, Tuner};
 use harness_core::{Axes, RunTable, Size};
-use harness_formats::summaries::{Summary, TableRow, TableRows};
+use harness_formats::summaries::{Summary, TableRow};
 
-use super::Choices;
 use super::label::Role;
 use super::profile::{Candidate, summarise};
+use super::{Choices, insert_table};
 use crate::results::Report;
 
 /// The name of the rows that summarise the pilots.
@@ -47,13 +47,7 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: 
             let measured = 0..*experiment.replicates.at(size);
             rows.extend(row(&point, name, &quantity, measured));
         }
-
-        let axes: BTreeSet<&str> = rows.iter().flat_map(|row| row.axes.names()).collect();
-        let axes = axes.into_iter().map(str::to_owned).collect();
-        if !rows.is_empty() {
-            let name = tuner.candidates_table_name();
-            report.tables.insert(name, TableRows { axes, rows });
-        }
+        insert_table(report, tuner.candidates_table_name(), rows);
     }
 }
 

@@ -233,7 +233,7 @@ impl<'a> Check<'a> {
             let Some((choice, profile)) = tuned.choices.among(pool).zip(tuned.profile(pool)) else {
                 continue;
             };
-            if !choice.pilots().median.is_finite() {
+            if !choice.pilots.median.is_finite() {
                 remarks.push(wording.lost(&profile));
             } else if !read.contains(pool) {
                 remarks.extend(describe_unread(&wording, &profile, &read));

@@ -1,6 +1,6 @@
 //! The values that tuning chose, stored as `tables/EXPERIMENT.tuning.csv` so that pages need no runs.
 //!
-//! Each choice is a block of rows that starts with the winner's pilots. A [`Label`] says what each row summarises.
+//! A [`Choice`] is a block of its rows, and a [`Label`] says what each row summarises.
 
 mod candidates;
 mod check;
@@ -13,6 +13,7 @@ mod reach;
 mod suggest;
 mod warnings;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use harness_core::final_value::{self, Directions};
@@ -48,22 +49,18 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, runs: &RunTable, report:
             .iter()
             .flat_map(|pool| source.choice_rows(pool, !grid_pools.contains(pool)))
             .collect();
-
-        // A control may add an axis.
-        let mut axes: Vec<String> = rows
-            .iter()
-            .flat_map(|row| row.axes.names())
-            .map(str::to_owned)
-            .collect();
-        axes.sort();
-        axes.dedup();
-        if !rows.is_empty() {
-            report
-                .tables
-                .insert(tuner.table_name(), TableRows { axes, rows });
-        }
+        insert_table(report, tuner.table_name(), rows);
     }
     candidates::collect(manifest, size, runs, report);
+}
+
+/// Adds a table, unless it is empty. Its axes are those of all rows, since a control may add one.
+fn insert_table(report: &mut Report, name: String, rows: Vec<TableRow>) {
+    let axes: BTreeSet<&str> = rows.iter().flat_map(|row| row.axes.names()).collect();
+    let axes = axes.into_iter().map(str::to_owned).collect();
+    if !rows.is_empty() {
+        report.tables.insert(name, TableRows { axes, rows });
+    }
 }
 
 /// The runs of a tuned experiment, and what its table shows of them.
@@ -152,40 +149,46 @@ fn number(point: &Axes, axis: &str) -> Option<f64> {
     point.get(axis).and_then(Value::as_f64)
 }
 
-/// The rows of one choice, of which there is at least one.
+/// One choice among some candidates.
 #[derive(Clone, Copy)]
-pub(crate) struct Choice<'a>(&'a [TableRow]);
+pub(crate) struct Choice<'a> {
+    /// The chosen grid point.
+    pub(crate) point: &'a Axes,
+    /// The final values of its pilots.
+    pub(crate) pilots: &'a Summary,
+    rows: &'a [TableRow],
+}
 
 impl<'a> Choice<'a> {
-    /// Returns the chosen grid point.
-    pub(crate) const fn point(self) -> &'a Axes {
-        &self.0[0].axes
-    }
-
-    /// Returns the final values of its pilots.
-    pub(crate) const fn pilots(self) -> &'a Summary {
-        &self.0[0].y
+    /// Splits a stored table into its choices, each of which starts with the winner's pilots.
+    fn split(table: &'a [TableRow]) -> Vec<Self> {
+        let role = |row: &TableRow| Label::parse(&row.metric).map(|label| label.role);
+        let blocks = table.chunk_by(|_, next| role(next) != Some(Role::Pilots));
+        Vec::from_iter(blocks.map(|rows| Self {
+            point: &rows[0].axes,
+            pilots: &rows[0].y,
+            rows,
+        }))
     }
 
     /// Returns the final values of its measured replicates.
     pub(crate) fn measured(self, metric: &str) -> Option<&'a Summary> {
-        self.rows(Role::Chosen, metric).first().map(|row| &row.y)
+        Some(&self.with_role(Role::Chosen, metric).next()?.y)
     }
 
     /// Returns the candidate that the measured replicates would have chosen, if it is another one.
     pub(crate) fn hindsight(self, metric: &str) -> Option<&'a TableRow> {
-        self.rows(Role::Hindsight, metric).pop()
+        self.with_role(Role::Hindsight, metric).last()
     }
 
-    fn rows(self, role: Role, metric: &str) -> Vec<&'a TableRow> {
+    fn with_role(self, role: Role, metric: &str) -> impl Iterator<Item = &'a TableRow> {
         self.labelled()
-            .filter(|(label, _)| label.role == role && label.metric == metric)
+            .filter(move |(label, _)| label.role == role && label.metric == metric)
             .map(|(_, row)| row)
-            .collect()
     }
 
     fn labelled(self) -> impl Iterator<Item = (Label<'a>, &'a TableRow)> {
-        let rows = self.0.iter();
+        let rows = self.rows.iter();
         rows.filter_map(|row| Some((Label::parse(&row.metric)?, row)))
     }
 
@@ -211,19 +214,13 @@ impl<'a> Choices<'a> {
         report: &'a Report,
     ) -> Option<Self> {
         let tuner = Tuner::new(manifest, experiment, size)?;
-        let rows = &report.tables.get(&tuner.table_name())?.rows;
-        let all = rows
-            .chunk_by(|_, row| {
-                Label::parse(&row.metric).is_none_or(|label| label.role != Role::Pilots)
-            })
-            .map(Choice)
-            .collect();
+        let all = Choice::split(&report.tables.get(&tuner.table_name())?.rows);
         Some(Self { tuner, all, size })
     }
 
     /// Returns the choice among these candidates.
     pub(crate) fn among(&self, pool: &[Axes]) -> Option<Choice<'a>> {
-        let is_among = |choice: &Choice<'_>| choice.0.iter().all(|row| pool.contains(&row.axes));
+        let is_among = |it: &Choice<'_>| it.rows.iter().all(|row| pool.contains(&row.axes));
         self.all.iter().copied().find(is_among)
     }
 
@@ -238,26 +235,20 @@ impl<'a> Choices<'a> {
     fn winner(&self, pool: &[Axes]) -> Option<Axes> {
         match pool {
             [only] => Some(only.clone()),
-            _ => Some(self.among(pool)?.point().clone()),
+            _ => Some(self.among(pool)?.point.clone()),
         }
     }
 
     /// Returns the points that were chosen on the `free` axes.
     pub(crate) fn chosen(&self, points: &[Axes], free: &[String]) -> Vec<Axes> {
-        pools(points, free)
-            .iter()
-            .filter_map(|pool| self.winner(pool))
-            .collect()
+        let pools = pools(points, free);
+        pools.iter().filter_map(|pool| self.winner(pool)).collect()
     }
 
     /// Returns the points on which one part of a test was measured.
     pub(crate) fn read_by(&self, test: &Test, group: &Axes) -> Vec<Axes> {
-        let sides = self.tuner.part_pools(test, group);
-        sides
-            .iter()
-            .flatten()
-            .filter_map(|pool| self.winner(pool))
-            .collect()
+        let pools = self.tuner.part_pools(test, group).concat();
+        pools.iter().filter_map(|pool| self.winner(pool)).collect()
     }
 
     /// Returns a point's values on the tuned axes.
@@ -268,7 +259,7 @@ impl<'a> Choices<'a> {
     /// Names a choice by the other axes that distinguish it, or else by its experiment.
     pub(crate) fn name(&self, choice: Choice<'_>) -> String {
         let experiment = self.tuner.experiment;
-        let setting = choice.point().without(&self.tuner.spec.axes);
+        let setting = choice.point.without(&self.tuner.spec.axes);
         let distinct = setting
             .iter()
             .filter(|(axis, value)| experiment.axis_values(axis, self.size) != [(*value).clone()])
@@ -284,11 +275,8 @@ impl<'a> Choices<'a> {
     /// Lists choices, as in "`step-size=1` for `method=sgd`".
     pub(crate) fn describe(&self, choices: &[Choice<'_>]) -> String {
         let phrases = choices.iter().map(|choice| {
-            format!(
-                "{} for {}",
-                code(&self.values(choice.point()).to_string()),
-                self.name(*choice)
-            )
+            let values = code(&self.values(choice.point).to_string());
+            format!("{values} for {}", self.name(*choice))
         });
         first_few(phrases.collect())
     }
@@ -316,13 +304,8 @@ pub fn tuned_values(manifest: &Manifest, size: Size, report: &Report) -> Vec<Str
     let sentences = manifest.experiments.iter().filter_map(|experiment| {
         let choices = Choices::read(manifest, experiment, size, report)?;
         let in_grid = choices.in_grid();
-        (!in_grid.is_empty()).then(|| {
-            format!(
-                "In {}, tuning chose {}.",
-                code(&experiment.name),
-                choices.describe(&in_grid)
-            )
-        })
+        let (name, values) = (code(&experiment.name), choices.describe(&in_grid));
+        (!in_grid.is_empty()).then(|| format!("In {name}, tuning chose {values}."))
     });
     sentences.collect()
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
-pub(crate) use self::steps::{Counter, Mention, Steps};
+pub(crate) use self::steps::{Counter, Entry, Mention, Steps};
 use super::columns::{Columns, Events, Wanted, is_empty, number};
 use super::counters::Lengths;
 use super::log::Lines;
@@ -24,7 +24,7 @@ pub(super) struct Output {
     /// The printed numbers that may be steps. If the study names its `step`, there is no other.
     pub(super) counters: Vec<Counter>,
     /// The numbers of printed headings such as `Fold 2`.
-    pub(super) folds: Vec<(usize, f64)>,
+    pub(super) folds: Vec<Entry>,
     /// How long the run trained, according to its printed lines.
     pub(super) lengths: Lengths,
     pub(super) lines: Lines,

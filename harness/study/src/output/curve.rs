@@ -264,6 +264,6 @@ pub(super) fn numbers(entries: &[Entry]) -> Vec<(usize, f64)> {
 }
 
 /// Returns the last entry in or before a row.
-pub(super) fn latest<T>(entries: &[(usize, T)], row: usize) -> Option<&(usize, T)> {
+fn latest<T>(entries: &[(usize, T)], row: usize) -> Option<&(usize, T)> {
     entries[..entries.partition_point(|entry| entry.0 <= row)].last()
 }

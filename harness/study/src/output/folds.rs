@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use super::Output;
-use super::curve::latest;
+use super::steps::{Entry, latest};
 
 impl Output {
     /// Returns a warning if the values of a metric belong to several folds.
     pub(super) fn fold_note(&self, metric: &str, values: &[(usize, f64)]) -> Option<String> {
         let &(last_row, _) = values.last()?;
-        let &(row, fold) = latest(&self.folds, last_row)?;
+        let &Entry { row, step: fold } = latest(&self.folds, last_row)?;
         let first = latest(&self.folds, values[0].0);
-        let folds: BTreeSet<u64> = self.folds.iter().map(|entry| entry.1 as u64).collect();
+        let folds: BTreeSet<u64> = self.folds.iter().map(|entry| entry.step as u64).collect();
 
         let last_line = self.lines.get(last_row)?.to_lowercase();
         let first_line = self.lines.get(values[0].0)?.to_lowercase();
@@ -22,7 +22,7 @@ impl Output {
             .any(|word| last_line.contains(word) && !first_line.contains(word));
         if is_summary
             || folds.len() < 2
-            || first.is_some_and(|first| first.1.total_cmp(&fold).is_eq())
+            || first.is_some_and(|first| first.step.total_cmp(&fold).is_eq())
         {
             return None;
         }

@@ -21,19 +21,16 @@ mod values;
 use harness_core::manifest::StepLine;
 
 use self::counter::varies;
-pub(crate) use self::counter::{Counter, Mention};
+pub(crate) use self::counter::{Counter, Entry, Mention, latest};
 use self::doubt::Doubt;
 use self::pairing::Pairing;
 use self::sequence::{Fit, Sequence};
-use self::values::Values;
-use super::curve::{latest, numbers};
+use self::values::{Value, Values};
+use super::curve::numbers;
 use super::{Output, Query, is_called_in_any_case};
 use crate::STEPS;
 use crate::counters::step_rank;
 use crate::log::Permanence;
-
-/// A row and its number.
-type Entry = (usize, f64);
 
 /// The source of a curve's steps.
 #[derive(Debug, Default)]
@@ -59,7 +56,7 @@ impl Output {
     pub(super) fn assign_steps(
         &self,
         query: &Query<'_>,
-        entries: &[Entry],
+        entries: &[(usize, f64)],
     ) -> (Vec<(u64, f64)>, Steps) {
         let values = Values::new(entries, &self.lines);
         if query.step_line == Some(StepLine::None) {
@@ -111,11 +108,11 @@ impl Output {
                 (None, Some(rank)) => rank < STEPS.len(),
                 _ => continue,
             };
-            let mut entries = numbers(entries);
-            for (row, _) in &mut entries {
-                *row = self.lines.first_row(*row);
-            }
-            columns.push(Counter::column(name, entries, is_declared));
+            let entries = numbers(entries).into_iter().map(|(row, step)| {
+                let row = self.lines.first_row(row);
+                Entry { row, step }
+            });
+            columns.push(Counter::column(name, entries.collect(), is_declared));
         }
         columns
     }
@@ -125,24 +122,17 @@ impl Output {
         let metric = query.metric;
         let mut steps = Steps::default();
         let first = values.all[0].number.to_bits();
-        if values
-            .all
-            .iter()
-            .all(|value| value.number.to_bits() == first)
-        {
+        if values.all.iter().all(|it| it.number.to_bits() == first) {
             return steps;
         }
 
+        let is_in_bar = |value: &Value| value.permanence != Permanence::Permanent;
         let (reason, advice) = if let Some(step) = query.step {
             steps.note = Some(format!(
                 "The values of `{metric}` are numbered from 1, because `{step}` does not change between them. Remove `step`, or set it to a counter that increases."
             ));
             (format!("`{step}` does not change"), "remove `step`")
-        } else if values
-            .all
-            .iter()
-            .any(|value| value.permanence != Permanence::Permanent)
-        {
+        } else if values.all.iter().any(is_in_bar) {
             (
                 "its progress bar has no named counter".to_owned(),
                 "mark the counter with `{step}` in `pattern`",
@@ -195,13 +185,13 @@ fn rank(counter: &Counter) -> usize {
 }
 
 /// Returns the curve of a single value, which is at the latest declared step, or else at step 1.
-fn single_point(counters: &[&Counter], (row, value): Entry) -> Vec<(u64, f64)> {
+fn single_point(counters: &[&Counter], (row, value): (usize, f64)) -> Vec<(u64, f64)> {
     let step = counters
         .iter()
         .filter(|counter| counter.is_declared)
         .filter_map(|counter| Some((rank(counter), latest(&counter.stated, row)?)))
-        .min_by_key(|(rank, entry)| (*rank, row - entry.0))
-        .map_or(1.0, |(_, entry)| entry.1);
+        .min_by_key(|(rank, entry)| (*rank, row - entry.row))
+        .map_or(1.0, |(_, entry)| entry.step);
     crate::curve(&[(step, value)]).collect()
 }
 
@@ -234,12 +224,8 @@ fn read_pairing(
     let doubt = if pairing.opposite.is_some() {
         Some(Doubt::unclear(metric, name, pairing, None))
     } else if query.step_line.is_none() && sequence.has_two_starts() {
-        Some(Doubt::unclear(
-            metric,
-            name,
-            pairing,
-            Some("starts at 0 after a first evaluation"),
-        ))
+        let defect = Some("starts at 0 after a first evaluation");
+        Some(Doubt::unclear(metric, name, pairing, defect))
     } else {
         None
     };
@@ -248,12 +234,10 @@ fn read_pairing(
         line: pairing.line,
         end: pairing.layout.end,
     });
-    (
-        sequence.keeping_last(),
-        Steps {
-            counted,
-            doubt,
-            note: None,
-        },
-    )
+    let steps = Steps {
+        counted,
+        doubt,
+        note: None,
+    };
+    (sequence.keeping_last(), steps)
 }

@@ -5,7 +5,12 @@ use std::collections::BTreeSet;
 use foldhash::fast::FixedState;
 use indexmap::IndexMap;
 
-use super::Entry;
+/// The step that a counter states in one row.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Entry {
+    pub(crate) row: usize,
+    pub(crate) step: f64,
+}
 
 /// One printed number of a counter.
 #[derive(Clone, Copy, Debug, Default)]
@@ -22,7 +27,8 @@ pub(crate) struct Mention {
 
 impl Mention {
     pub(crate) const fn entry(&self) -> Entry {
-        (self.row, self.step)
+        let Self { row, step, .. } = *self;
+        Entry { row, step }
     }
 }
 
@@ -42,7 +48,7 @@ pub(crate) struct Counter {
 
 impl Counter {
     pub(super) fn column(name: &str, mut stated: Vec<Entry>, is_declared: bool) -> Self {
-        stated.retain(|entry| entry.1.is_finite());
+        stated.retain(|entry| entry.step.is_finite());
         Self {
             name: name.to_owned(),
             entries: without_setting(stated.clone()),
@@ -67,7 +73,8 @@ impl Counter {
                 .retain(|mention| !mention.is_message || !steps.contains(&mention.step.to_bits()));
         }
         let entries = main_series(mentions.iter());
-        references.retain(|(row, _)| entries.binary_search_by_key(row, |entry| entry.0).is_err());
+        let is_entry = |row| entries.binary_search_by_key(&row, |it| it.row).is_ok();
+        references.retain(|reference| !is_entry(reference.row));
 
         Self {
             name: name.to_owned(),
@@ -83,10 +90,8 @@ impl Counter {
 fn main_series<'a>(mentions: impl Iterator<Item = &'a Mention> + Clone) -> Vec<Entry> {
     let mut wordings: IndexMap<u64, Vec<Entry>, FixedState> = IndexMap::default();
     for mention in mentions.clone() {
-        wordings
-            .entry(mention.wording)
-            .or_default()
-            .push(mention.entry());
+        let entries = wordings.entry(mention.wording).or_default();
+        entries.push(mention.entry());
     }
     let mut series: Vec<Vec<Entry>> = wordings.into_values().map(without_setting).collect();
     series.retain(|entries| varies(entries));
@@ -113,38 +118,36 @@ fn main_series<'a>(mentions: impl Iterator<Item = &'a Mention> + Clone) -> Vec<E
 /// Merges series by row; `None` if the result decreases, other than by ending with the best step.
 fn merged(series: &[Vec<Entry>]) -> Option<Vec<Entry>> {
     let mut all = series.concat();
-    all.sort_by_key(|entry| entry.0);
+    all.sort_by_key(|entry| entry.row);
     all[..all.len() - 1]
-        .is_sorted_by_key(|entry| entry.1)
+        .is_sorted_by_key(|entry| entry.step)
         .then_some(all)
 }
 
 /// Removes an echoed setting, such as the `epoch: 6` before `epoch: 1`.
 fn without_setting(mut entries: Vec<Entry>) -> Vec<Entry> {
     let repeats = entries.chunk_by(is_same_step).next().map_or(0, <[_]>::len);
-    if entries
-        .get(repeats)
-        .is_some_and(|next| next.1 < entries[0].1)
-    {
+    if repeats < entries.len() && entries[repeats].step < entries[0].step {
         entries.drain(..repeats);
     }
     entries
 }
 
 fn distinct_steps(entries: &[Entry]) -> BTreeSet<u64> {
-    entries
-        .chunk_by(is_same_step)
-        .map(|same| same[0].1.to_bits())
-        .collect()
+    let steps = entries.chunk_by(is_same_step);
+    steps.map(|same| same[0].step.to_bits()).collect()
+}
+
+/// Returns the last entry in or before a row.
+pub(crate) fn latest(entries: &[Entry], row: usize) -> Option<&Entry> {
+    entries[..entries.partition_point(|entry| entry.row <= row)].last()
 }
 
 pub(super) fn is_same_step(a: &Entry, b: &Entry) -> bool {
-    a.1.total_cmp(&b.1).is_eq()
+    a.step.total_cmp(&b.step).is_eq()
 }
 
 /// Returns whether a number ever changes, unlike a setting that the script echoes.
 pub(super) fn varies(entries: &[Entry]) -> bool {
-    entries
-        .windows(2)
-        .any(|pair| !is_same_step(&pair[0], &pair[1]))
+    entries.iter().any(|it| !is_same_step(it, &entries[0]))
 }

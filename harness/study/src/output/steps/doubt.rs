@@ -2,7 +2,6 @@
 
 use harness_core::manifest::StepLine;
 
-use super::Entry;
 use super::pairing::Pairing;
 use super::sequence::Fit;
 use super::values::Values;
@@ -54,28 +53,19 @@ impl Doubt {
         {
             facts.push(format!(
                 "{} may belong to {} above it or to {} below it",
-                quote(values.lines, metric, (value.row, value.number)),
-                quote(values.lines, counter, above),
-                quote(values.lines, counter, below),
+                quote(values.lines, metric, value.row, value.number),
+                quote(values.lines, counter, above.row, above.step),
+                quote(values.lines, counter, below.row, below.step),
             ));
-            choices.push((
-                StepLine::Above,
-                "if each step is printed before its values".to_owned(),
-            ));
-            choices.push((
-                StepLine::Below,
-                "if each step is printed after its values".to_owned(),
-            ));
+            for (line, order) in [(StepLine::Above, "before"), (StepLine::Below, "after")] {
+                choices.push((line, format!("if each step is printed {order} its values")));
+            }
             choices.sort_by_key(|choice| choice.0 != pairing.line);
         } else {
-            facts.push(format!(
-                "the steps of lines such as {} are unclear",
-                quote_last(metric, values)
-            ));
-            choices.push((
-                pairing.line,
-                format!("to read the last value at each `{counter}`"),
-            ));
+            let last = quote_last(metric, values);
+            facts.push(format!("the steps of lines such as {last} are unclear"));
+            let purpose = format!("to read the last value at each `{counter}`");
+            choices.push((pairing.line, purpose));
         }
         if let Some(defect) = defect {
             facts.push(format!("`{counter}` {defect}"));
@@ -116,12 +106,12 @@ impl Doubt {
 
 fn quote_last(metric: &str, values: &Values<'_>) -> String {
     let last = values.all[values.regular.end - 1];
-    quote(values.lines, metric, (last.row, last.number))
+    quote(values.lines, metric, last.row, last.number)
 }
 
 /// Quotes the line of a number, up to the nearest other numbers and paths. The quotation enters reports, which must
 /// hold neither timings nor private paths.
-fn quote(lines: &Lines, name: &str, (row, number): Entry) -> String {
+fn quote(lines: &Lines, name: &str, row: usize, number: f64) -> String {
     let line = shortened(lines.get(row).unwrap_or_default()).replace('`', "'");
     let words: Vec<&str> = line.split_whitespace().collect();
     let has_number = |word: &&str| {

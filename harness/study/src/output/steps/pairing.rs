@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 use harness_core::manifest::StepLine;
 
-use super::counter::{Counter, is_same_step, varies};
+use super::Query;
+use super::counter::{Counter, Entry, is_same_step, latest, varies};
 use super::sequence::{AFTER, BEFORE, Point, Sequence};
 use super::values::{Value, Values};
-use super::{Entry, Query, latest};
 use crate::log::Permanence;
 
 /// The values of one metric, paired with one counter.
@@ -103,21 +103,17 @@ impl<'a> Layout<'a> {
         let mut inline = in_rows_of(entries, &values.all);
         if inline.len() < values.all.len() {
             let stated = in_rows_of(&counter.stated, &values.all);
-            let stalls = stated
-                .windows(2)
-                .any(|pair| is_same_step(&pair[0], &pair[1]));
+            let stalls = stated.chunk_by(is_same_step).any(|same| same.len() > 1);
             if stated.len() > inline.len() && !(inline.is_empty() && stalls) {
                 inline = stated;
             }
         }
 
-        let permanent = values
-            .regular()
-            .iter()
-            .filter(|value| value.permanence == Permanence::Permanent);
+        let is_permanent = |value: &&Value| value.permanence == Permanence::Permanent;
+        let permanent = values.regular().iter().filter(is_permanent);
         let is_inline = varies(&inline) && 2 * inline.len() >= permanent.count();
         Self {
-            end: entries.iter().map(|entry| entry.1).fold(0.0, f64::max),
+            end: entries.iter().map(|entry| entry.step).fold(0.0, f64::max),
             entries: if is_inline {
                 inline.into()
             } else {
@@ -134,44 +130,49 @@ impl<'a> Layout<'a> {
         self.is_inline && 2 * self.entries.len() >= self.values.regular.len()
     }
 
-    /// Gives each value the step on its own line, or else the nearest one in a direction.
+    /// Gives each value its step. Once training has ended, all further values are final evaluations.
     fn points(&self, direction: StepLine) -> Vec<Point> {
-        let Values { all, regular, .. } = self.values;
         let mut points: Vec<Point> = Vec::new();
-        let mut previous = &all[0];
+        let mut previous = &self.values.all[0];
         let mut next = 0;
 
-        for (index, value) in all.iter().enumerate() {
-            next += self.entries[next..]
-                .iter()
-                .take_while(|entry| entry.0 < value.row)
-                .count();
-            let (above, below) = (self.entries[..next].last(), self.entries.get(next));
-            let is_past_end = match (above, below) {
-                // The last counter may repeat the best step.
-                (Some(above), Some(below)) => next + 1 == self.entries.len() && below.1 < above.1,
-                _ => below.is_none(),
-            };
-
-            let step = match below {
-                _ if points.last().is_some_and(|last| last.0 >= AFTER) => AFTER,
-                Some(own) if own.0 == value.row => own.1,
-                // This bar leads up to the line that reports its step.
-                Some(_) if self.is_inline && value.permanence != Permanence::Permanent => continue,
-                _ if above.is_none() && (self.is_inline || index < regular.start) => BEFORE,
-                _ if is_past_end
-                    && (self.is_inline || index >= regular.end || direction == StepLine::Below) =>
-                {
-                    AFTER
-                }
-                Some(below) if direction == StepLine::Below => below.1,
-                _ => above.map_or(BEFORE, |entry| entry.1),
-            };
-            points.pop_if(|last| last.0.total_cmp(&step).is_eq() && previous.is_replaced_by(value));
-            points.push((step, value.number));
-            previous = value;
+        for (index, value) in self.values.all.iter().enumerate() {
+            next += count_above(&self.entries[next..], value);
+            let has_ended = points.last().is_some_and(|last| last.0 >= AFTER);
+            let ended = has_ended.then_some(AFTER);
+            if let Some(step) = ended.or_else(|| self.step_of(index, next, direction)) {
+                points.pop_if(|it| it.0.total_cmp(&step).is_eq() && previous.is_replaced_by(value));
+                points.push((step, value.number));
+                previous = value;
+            }
         }
         points
+    }
+
+    /// Returns the step on the line of the value at `index`, or else the nearest one in a direction. `next` entries
+    /// lie above it. A progress bar that leads up to the line with its step has none.
+    fn step_of(&self, index: usize, next: usize, direction: StepLine) -> Option<f64> {
+        let (value, regular) = (&self.values.all[index], &self.values.regular);
+        let (above, below) = (self.entries[..next].last(), self.entries.get(next));
+        if let Some(own) = below.filter(|entry| entry.row == value.row) {
+            return Some(own.step);
+        }
+        if below.is_some() && self.is_inline && value.permanence != Permanence::Permanent {
+            return None;
+        }
+        if above.is_none() && (self.is_inline || index < regular.start) {
+            return Some(BEFORE);
+        }
+
+        // The last counter may repeat the best step.
+        let goes_back = above.zip(below).is_some_and(|(a, b)| b.step < a.step);
+        let is_past_end = below.is_none() || goes_back && next + 1 == self.entries.len();
+        let looks_down = direction == StepLine::Below;
+        if is_past_end && (self.is_inline || index >= regular.end || looks_down) {
+            return Some(AFTER);
+        }
+        let nearest = if looks_down { below } else { above };
+        Some(nearest.map_or(BEFORE, |entry| entry.step))
     }
 
     /// Returns whether the log consists of equal blocks of counters and values, with nothing left over at either end.
@@ -179,9 +180,7 @@ impl<'a> Layout<'a> {
         let Values { all, regular, .. } = self.values;
         let stop = points.len().saturating_sub(all.len() - regular.end);
         let points = points.get(regular.start..stop).unwrap_or_default();
-        let blocks: Vec<&[Point]> = points
-            .chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq())
-            .collect();
+        let blocks = Vec::from_iter(points.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()));
         let steps: Vec<&[Entry]> = self.entries.chunk_by(is_same_step).collect();
         let [earlier @ .., last] = steps.as_slice() else {
             return false;
@@ -191,7 +190,7 @@ impl<'a> Layout<'a> {
             && earlier.iter().all(|mentions| mentions.len() == 1)
             || earlier
                 .last()
-                .is_some_and(|previous| previous[0].1 > last[0].1);
+                .is_some_and(|previous| previous[0].step > last[0].step);
         if ends_with_summary || blocks.len() < 2 || !steps.len().is_multiple_of(blocks.len()) {
             return false;
         }
@@ -205,7 +204,7 @@ impl<'a> Layout<'a> {
         };
         let mut pairs = blocks.iter().zip(steps[offset..].iter().step_by(stride));
         pairs.all(|(block, step)| {
-            block.len() == blocks[0].len() && block[0].0.total_cmp(&step[0].1).is_eq()
+            block.len() == blocks[0].len() && block[0].0.total_cmp(&step[0].step).is_eq()
         }) && !has_extra
             && !self.values.end_stands_out(direction == StepLine::Below)
             && (stride > 1 || self.agrees_with_references(direction))
@@ -213,16 +212,13 @@ impl<'a> Layout<'a> {
 
     /// Returns whether each message about the current step, such as that of a checkpoint, follows that step's value.
     fn agrees_with_references(&self, direction: StepLine) -> bool {
-        let values_before = |row| {
-            self.values
-                .regular()
-                .partition_point(|value| value.row <= row)
-        };
+        let values = self.values.regular();
+        let values_before = |row| values.partition_point(|value| value.row <= row);
         self.references
             .iter()
-            .all(|reference| match latest(&self.entries, reference.0) {
+            .all(|reference| match latest(&self.entries, reference.row) {
                 Some(entry) if is_same_step(entry, reference) => {
-                    let has_value_between = values_before(entry.0) < values_before(reference.0);
+                    let has_value_between = values_before(entry.row) < values_before(reference.row);
                     has_value_between == (direction == StepLine::Above)
                 }
                 _ => true,
@@ -237,8 +233,8 @@ impl<'a> Layout<'a> {
             .filter_map(|pair| {
                 let values = &self.values.all;
                 let value =
-                    values[..values.partition_point(|value| value.row < pair[1].0)].last()?;
-                (value.row > pair[0].0).then_some((pair[0], value, pair[1]))
+                    values[..values.partition_point(|value| value.row < pair[1].row)].last()?;
+                (value.row > pair[0].row).then_some((pair[0], value, pair[1]))
             })
     }
 
@@ -246,10 +242,8 @@ impl<'a> Layout<'a> {
     fn side_in_tables(&self) -> Option<StepLine> {
         let lines = self.values.lines;
         let mut sides = self.gaps().map(|(above, value, below)| {
-            match (
-                lines.share_table(above.0, value.row),
-                lines.share_table(value.row, below.0),
-            ) {
+            let with_above = lines.share_table(above.row, value.row);
+            match (with_above, lines.share_table(value.row, below.row)) {
                 (true, false) => Some(StepLine::Above),
                 (false, true) => Some(StepLine::Below),
                 _ => None,
@@ -260,31 +254,31 @@ impl<'a> Layout<'a> {
     }
 }
 
+/// Returns the number of entries above the line of a value.
+fn count_above(entries: &[Entry], value: &Value) -> usize {
+    entries.iter().take_while(|it| it.row < value.row).count()
+}
+
 /// Returns the entries that are on the line of a value.
 fn in_rows_of(mut entries: &[Entry], values: &[Value]) -> Vec<Entry> {
     let mut found = Vec::new();
     for value in values {
-        entries = &entries[entries
-            .iter()
-            .take_while(|entry| entry.0 < value.row)
-            .count()..];
-        found.extend(entries.first().filter(|entry| entry.0 == value.row));
+        entries = &entries[count_above(entries, value)..];
+        found.extend(entries.first().filter(|entry| entry.row == value.row));
     }
     found
 }
 
 /// Returns the entries from the last restart before some values to the first restart after them.
 fn passes_around<'a>(entries: &'a [Entry], values: &[Value]) -> &'a [Entry] {
-    let first = entries.partition_point(|entry| entry.0 < values[0].row);
-    let last = entries.partition_point(|entry| entry.0 <= values[values.len() - 1].row);
+    let first = entries.partition_point(|entry| entry.row < values[0].row);
+    let last = entries.partition_point(|entry| entry.row <= values[values.len() - 1].row);
     if first >= last {
         return entries;
     }
 
-    let restarts = |index: &usize| entries[*index].1 < entries[index - 1].1;
+    let restarts = |index: &usize| entries[*index].step < entries[index - 1].step;
     let start = (1..=first).rfind(restarts).unwrap_or(0);
-    let stop = (last..entries.len())
-        .find(restarts)
-        .unwrap_or(entries.len());
-    &entries[start..stop]
+    let stop = (last..entries.len()).find(restarts);
+    &entries[start..stop.unwrap_or(entries.len())]
 }

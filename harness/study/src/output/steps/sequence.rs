@@ -5,7 +5,7 @@ use crate::is_natural;
 /// A step and its value.
 pub(super) type Point = (f64, f64);
 
-/// The steps of evaluations before and after training.
+/// The steps of evaluations before and after training, which sort before and after every printed step.
 pub(super) const BEFORE: f64 = f64::NEG_INFINITY;
 pub(super) const AFTER: f64 = f64::INFINITY;
 /// The number of values that may follow training: a final evaluation, and a repeat of the best one.

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use super::Entry;
 use crate::log::{Lines, Permanence};
 
 /// Words that may announce an evaluation before or after training.
@@ -52,30 +51,24 @@ pub(super) struct Values<'a> {
 }
 
 impl<'a> Values<'a> {
-    pub(super) fn new(entries: &[Entry], lines: &'a Lines) -> Self {
-        let value = |&(row, number): &Entry| Value {
+    pub(super) fn new(numbers: &[(usize, f64)], lines: &'a Lines) -> Self {
+        let value = |&(row, number): &(usize, f64)| Value {
             row: lines.first_row(row),
             number,
             permanence: lines.permanence(row),
         };
-        let line = |entry: &Entry| lines.get(entry.0).unwrap_or_default();
-        let middle = line(&entries[(entries.len() - 1) / 2]);
-        let says = |entry: &Entry, word| has_word(line(entry), word) && !has_word(middle, word);
-        let is_summary = |entry: &Entry| {
-            says(entry, "best")
-                && words(line(entry))
-                    .take(1)
-                    .any(|word| word.eq_ignore_ascii_case("best"))
-        };
+        let line = |row| lines.get(row).unwrap_or_default();
+        let middle = line(numbers[(numbers.len() - 1) / 2].0);
+        let says = |row, word| has_word(line(row), word) && !has_word(middle, word);
+        let is_best = |word: &str| word.eq_ignore_ascii_case("best");
+        let is_summary = |row| says(row, "best") && words(line(row)).next().is_some_and(is_best);
 
-        let initial = entries.iter().take_while(|entry| says(entry, "initial"));
-        let last = entries
-            .iter()
-            .rev()
-            .take_while(|entry| says(entry, "final") || is_summary(entry));
+        let rows = numbers.iter().map(|&(row, _)| row);
+        let initial = rows.clone().take_while(|&row| says(row, "initial"));
+        let is_final = |&row: &usize| says(row, "final") || is_summary(row);
         Self {
-            all: entries.iter().map(value).collect(),
-            regular: initial.count()..entries.len() - last.count(),
+            all: numbers.iter().map(value).collect(),
+            regular: initial.count()..numbers.len() - rows.rev().take_while(is_final).count(),
             lines,
         }
     }

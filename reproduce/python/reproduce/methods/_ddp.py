@@ -13,11 +13,12 @@ import torch.distributed as dist
 from .._program import InputError
 from ._checks import warn
 from ._ddp_exchange import agree, gather_entries
-from ._ddp_model import counts_joined_ranks, delayed_bytes, find_model, has_joined, parameter_count
+from ._ddp_model import Buckets, counts_joined_ranks, delayed_bytes, find_model, has_joined
+from ._ddp_residual import Residual
 from ._sparsified_sgd import top_k
 
 _SAVED_KEYS = ("rank", "world_size", "density", "shapes", "residual", "bytes_sent", "dense_bytes")
-_PICKLED_FIELDS = ("_density", "_shapes", "_strides", "_residual", "_is_in_model_order", "bytes_sent", "dense_bytes")
+_PICKLED_FIELDS = ("_density", "bytes_sent", "dense_bytes", "_pickled_by", "_needs_scaler")
 
 
 class TopKState:
@@ -49,17 +50,12 @@ class TopKState:
         """The bytes that this rank has uploaded, without protocol overhead."""
         self.dense_bytes = 0
         """The bytes that plain DDP would have uploaded."""
-        self._shapes: list[list[int]] = []
-        # The residual has the memory format of DDP's buckets. Checkpoints up to version 0.4 do not record it.
-        self._strides: list[list[int]] = []
-        self._residual = self._accumulated = self._mean = torch.zeros(0)
-        # Version 0.2 saved the residual in the order of the first step's buckets.
-        self._is_in_model_order = True
+        self._residual = Residual({"is_in_model_order": True})
+        self._accumulated = self._mean = torch.zeros(0)
         self._first_order: list[torch.Tensor] = []
         self._ranges: dict[torch.Tensor, slice] = {}
         self._model: Callable[[], Any] = lambda: None
-        self._pending: list[tuple[dist.GradBucket, torch.futures.Future[torch.Tensor]]] = []
-        self._missing_parameters = 0
+        self._buckets = Buckets()
         # What an unpickled state must check at its first step.
         self._pickled_by: tuple[int, int] | None = None
         self._needs_scaler = False
@@ -82,10 +78,8 @@ class TopKState:
             "rank": rank,
             "world_size": world_size,
             "density": self.density,
-            "shapes": self._shapes,
-            "strides": self._strides,
-            "residual": self._residual.clone(),
-            "is_in_model_order": self._is_in_model_order,
+            **self._residual.save(),
+            "residual": self._residual.values.clone(),
             "bytes_sent": self.bytes_sent,
             "dense_bytes": self.dense_bytes,
         }
@@ -107,9 +101,7 @@ class TopKState:
             )
         self.density = saved["density"] if density is None else density
         self.bytes_sent, self.dense_bytes = saved["bytes_sent"], saved["dense_bytes"]
-        self._shapes, self._residual = saved["shapes"], saved["residual"].clone()
-        self._strides = saved.get("strides", [])
-        self._is_in_model_order, self._pickled_by = saved.get("is_in_model_order", False), None
+        self._residual, self._pickled_by = Residual({**saved, "residual": saved["residual"].clone()}), None
         if self._ranges:
             self._allocate(list(self._ranges))
 
@@ -117,15 +109,15 @@ class TopKState:
         """Leaves out the model and the process group, and the scaler, whose copy would keep an outdated scale."""
         return {
             **{name: getattr(self, name) for name in _PICKLED_FIELDS},
+            **self._residual.save("_"),
             "_pickled_by": _position(None) if self._ranges and dist.is_initialized() else self._pickled_by,
             "_needs_scaler": self._needs_scaler or (self.scaler is not None and self.scaler.is_enabled()),
         }
 
     def __setstate__(self, fields: dict[str, Any]) -> None:
         TopKState.__init__(self)
-        self._is_in_model_order, self._needs_scaler = False, fields.get("scaler") is not None
-        names = (*_PICKLED_FIELDS, "_pickled_by", "_needs_scaler")
-        vars(self).update({name: fields[name] for name in names if name in fields})
+        self._residual, self._needs_scaler = Residual(fields, "_"), fields.get("scaler") is not None
+        vars(self).update({name: fields[name] for name in _PICKLED_FIELDS if name in fields})
 
     def _add(self, bucket: dist.GradBucket, future: torch.futures.Future[torch.Tensor]) -> None:
         """Holds a bucket back until all parameters of the step have arrived, and then completes all futures."""
@@ -140,13 +132,7 @@ class TopKState:
                     "DDP averages delay_all_reduce_named_params itself, without compression. Their gradients are wrong, "
                     "with or without top_k_hook, unless they are computed before that of param_to_hook_all_reduce"
                 )
-        # If the first bucket comes again, the previous backward pass was aborted.
-        if not self._pending or self._pending[0][0].parameters()[0] is parameters[0]:
-            self._pending, self._missing_parameters = [], parameter_count(model)
-        self._pending.append((bucket, future))
-        self._missing_parameters -= len(parameters)
-        if self._missing_parameters <= 0 or bucket.is_last():
-            pending, self._pending = self._pending, []
+        if pending := self._buckets.add(model, bucket, future):
             self._reduce(model, [waiting for waiting, _ in pending])
             for waiting, result in pending:
                 result.set_result(waiting.buffer())
@@ -164,26 +150,9 @@ class TopKState:
             raise InputError("this TopKState belongs to another model; create one for each model")
 
     def _allocate(self, parameters: list[torch.Tensor]) -> None:
-        """Gives each parameter a fixed range of the residual, because DDP rebuilds its buckets after the first step."""
-        saved_order = parameters if self._is_in_model_order else self._first_order
-        if self._shapes and self._shapes != [list(parameter.shape) for parameter in saved_order]:
-            self._ranges = {}
-            raise InputError("the loaded TopKState has other parameter shapes; load it with the model that saved it")
-        self._ranges, size = {}, 0
-        for parameter in parameters:
-            self._ranges[parameter] = slice(size, size + parameter.numel())
-            size += parameter.numel()
-        # Half precision would round small gradients away when they are added to a large residual.
-        dtype = torch.float64 if any(parameter.dtype == torch.float64 for parameter in parameters) else torch.float32
-        residual = torch.zeros(size, dtype=dtype, device=parameters[0].device)
-        if self._shapes:
-            parts = self._residual.split([parameter.numel() for parameter in saved_order])
-            for parameter, part, strides in zip(saved_order, parts, self._strides or map(_strides, saved_order)):
-                target = residual[self._ranges[parameter]].as_strided(parameter.shape, _strides(parameter))
-                target.copy_(part.as_strided(parameter.shape, strides))
-        self._strides = [_strides(parameter) for parameter in parameters]
-        self._shapes, self._is_in_model_order = [list(parameter.shape) for parameter in parameters], True
-        self._residual, self._accumulated, self._mean = residual, torch.empty_like(residual), torch.empty_like(residual)
+        self._ranges = {}  # If the residual does not fit, the next step refuses it too.
+        self._ranges = self._residual.lay_out(parameters, self._first_order)
+        self._accumulated, self._mean = torch.empty_like(self._residual.values), torch.empty_like(self._residual.values)
 
     def _reduce(self, model: Any, buckets: list[dist.GradBucket]) -> None:
         """Replaces the local gradients in all buckets by the mean of the ranks' messages."""
@@ -212,7 +181,7 @@ class TopKState:
             self._dense_step(gradients, used, buffers, divisor, group)
             self.bytes_sent += dense_bytes
         else:
-            k = max(1, round(density * len(self._residual)))
+            k = max(1, round(density * len(self._residual.values)))
             self.bytes_sent += self._sparse_step(gradients, used, k, divisor, group) * (ranks - 1)
 
     def _scale(self) -> float:
@@ -228,8 +197,8 @@ class TopKState:
         group: Any,
     ) -> None:
         """Overwrites g with the mean of ε + g over the ranks, and sets ε ← 0."""
-        residuals = {it: self._residual[self._ranges[it]] for it in used} if self._residual.any() else {}
-        scale = self._scale()
+        values, scale = self._residual.values, self._scale()
+        residuals = {it: values[self._ranges[it]] for it in used} if values.any() else {}
         for parameter, residual in residuals.items():
             gradients[parameter].view(-1).add_(residual, alpha=scale)
         for buffer in buffers:
@@ -242,7 +211,7 @@ class TopKState:
         self, gradients: dict[torch.Tensor, torch.Tensor], used: set[torch.Tensor], k: int, divisor: int, group: Any
     ) -> int:
         """Sends s = top-k(ε + g), keeps ε ← ε + g − s, and overwrites g with the mean of s. Returns the bytes of s."""
-        residual, accumulated, mean, scale = self._residual, self._accumulated, self._mean, self._scale()
+        residual, accumulated, mean, scale = self._residual.values, self._accumulated, self._mean, self._scale()
         for parameter, span in self._ranges.items():
             if parameter in used:
                 torch.add(residual[span], gradients[parameter].flatten(), alpha=1 / scale, out=accumulated[span])
@@ -262,18 +231,12 @@ class TopKState:
             accumulated[indices] = 0
             for parameter in self._ranges.keys() - used:
                 accumulated[self._ranges[parameter]] = residual[self._ranges[parameter]]
-            self._residual, self._accumulated = accumulated, residual
+            self._residual.values, self._accumulated = accumulated, residual
         return sum(part.nbytes for part in message)
 
     def _is_finite(self, gradients: dict[torch.Tensor, torch.Tensor]) -> bool:
         """Returns whether to update the residual. After an overflow on any rank, all keep their old one."""
-        return bool(torch.stack([it.sum(dtype=self._residual.dtype) for it in gradients.values()]).isfinite().all())
-
-
-def _strides(parameter: torch.Tensor) -> list[int]:
-    """Returns the layout of a gradient in its bucket: that of the parameter, unless this has gaps or overlaps."""
-    is_dense = torch.empty_like(parameter, device="meta").stride() == parameter.stride()
-    return list((parameter if is_dense else torch.empty(parameter.shape, device="meta")).stride())
+        return bool(torch.stack([it.sum(dtype=self._mean.dtype) for it in gradients.values()]).isfinite().all())
 
 
 def _position(group: Any) -> tuple[int, int]:

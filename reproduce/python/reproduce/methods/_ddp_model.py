@@ -23,6 +23,28 @@ from torch.nn.parallel import DistributedDataParallel
 from .._program import InputError
 
 
+class Buckets:
+    """The buckets of the current step, each with the future that DDP waits for."""
+
+    def __init__(self) -> None:
+        self._pending: list[tuple[Any, Any]] = []
+        self._missing_parameters = 0
+
+    def add(self, model: Any, bucket: Any, future: Any) -> list[tuple[Any, Any]]:
+        """Returns all buckets of the step if this one completes it, and otherwise none."""
+        parameters = bucket.parameters()
+        # If the first bucket comes again, the previous backward pass was aborted.
+        if not self._pending or self._pending[0][0].parameters()[0] is parameters[0]:
+            # This count is right even if `requires_grad` has changed. The reducer's other accessors take its lock.
+            self._pending, self._missing_parameters = [], len(model.reducer.get_backward_stats())
+        self._pending.append((bucket, future))
+        self._missing_parameters -= len(parameters)
+        if self._missing_parameters > 0 and not bucket.is_last():
+            return []
+        complete, self._pending = self._pending, []
+        return complete
+
+
 def find_model(state: object, parameter: torch.Tensor) -> Any:
     """Returns the DDP model that has this parameter. Nothing refers to it, so this searches all objects."""
     models = _models_with(parameter)
@@ -48,12 +70,6 @@ def _models_with(parameter: torch.Tensor) -> list[Any]:
     # A model whose constructor failed has no reducer.
     models = [it for it in compress(objects, map(is_model, map(type, objects))) if "reducer" in vars(it)]
     return [model for model in models if any(it is parameter for it in model.parameters())]
-
-
-def parameter_count(model: Any) -> int:
-    """Returns the number of parameters in all buckets, even if `requires_grad` has changed since they were built."""
-    # The reducer's other accessors take its lock.
-    return len(model.reducer.get_backward_stats())
 
 
 def delayed_bytes(model: Any) -> int:

@@ -164,11 +164,12 @@ impl<'a> Choice<'a> {
     fn split(table: &'a [TableRow]) -> Vec<Self> {
         let role = |row: &TableRow| Label::parse(&row.metric).map(|label| label.role);
         let blocks = table.chunk_by(|_, next| role(next) != Some(Role::Pilots));
-        Vec::from_iter(blocks.map(|rows| Self {
+        let choice = |rows: &'a [TableRow]| Self {
             point: &rows[0].axes,
             pilots: &rows[0].y,
             rows,
-        }))
+        };
+        blocks.map(choice).collect()
     }
 
     /// Returns the final values of its measured replicates.

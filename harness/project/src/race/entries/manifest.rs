@@ -48,7 +48,7 @@ impl Entrants {
 
         let ids = self.methods.iter().map(|method| &method.id);
         let methods = baselines.iter().chain(ids).map(|id| id.as_str().into());
-        set_axis(manifest, size, "method", &Vec::from_iter(methods))?;
+        set_axis(manifest, size, "method", &methods.collect::<Vec<_>>())?;
         self.add_names(manifest);
         if let Some(problem) = &self.problem {
             replace_problems(manifest, size, settings, problem)?;
@@ -107,7 +107,8 @@ pub(crate) fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
 fn set_axis(manifest: &mut Manifest, size: Size, axis: &str, values: &[Value]) -> Result<()> {
     let specs = manifest.experiments.iter();
     let specs = specs.filter(|spec| spec.axis_names().contains(&axis));
-    for name in Vec::from_iter(specs.map(|spec| spec.name.clone())) {
+    let names: Vec<String> = specs.map(|spec| spec.name.clone()).collect();
+    for name in names {
         override_axis(manifest, size, &name, axis, values.to_vec()).or_else(usage_error)?;
     }
     Ok(())
@@ -153,7 +154,7 @@ fn replace_problems(
     set_axis(manifest, size, "problem", &[problem.id.as_str().into()])?;
     if !problem.budgets.is_empty() {
         let budgets = problem.budgets.iter().map(|budget| (*budget as i64).into());
-        set_axis(manifest, size, "budget", &Vec::from_iter(budgets))?;
+        set_axis(manifest, size, "budget", &budgets.collect::<Vec<_>>())?;
     }
 
     for spec in &mut manifest.experiments {

@@ -180,7 +180,8 @@ impl<'a> Layout<'a> {
         let Values { all, regular, .. } = self.values;
         let stop = points.len().saturating_sub(all.len() - regular.end);
         let points = points.get(regular.start..stop).unwrap_or_default();
-        let blocks = Vec::from_iter(points.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()));
+        let shares_step = |a: &Point, b: &Point| a.0.total_cmp(&b.0).is_eq();
+        let blocks: Vec<&[Point]> = points.chunk_by(shares_step).collect();
         let steps: Vec<&[Entry]> = self.entries.chunk_by(is_same_step).collect();
         let [earlier @ .., last] = steps.as_slice() else {
             return false;

@@ -18,6 +18,9 @@ use crate::template::{environment, template_error};
 /// The file name in the performance report's directory.
 pub const REVISIONS_FILE: &str = "revisions.csv";
 
+/// The most revisions in a paper's table. Its chart has all of them.
+const MAX_LISTED: usize = 10;
+
 /// One benchmark at one revision.
 pub(crate) struct Timing<'a> {
     pub(crate) row: &'a Row,
@@ -199,6 +202,14 @@ impl<'a> PaperHistory<'a> {
         Some((latest, geometric_mean(&changes)?))
     }
 
+    /// Returns the index at which the table of revisions starts: the second newest release, unless that is too far back.
+    fn first_listed(&self) -> usize {
+        let count = self.revisions.len();
+        let mut releases = (0..count).filter(|&index| self.revisions[index].is_release());
+        let start = releases.nth_back(1).unwrap_or(0);
+        start.max(count.saturating_sub(MAX_LISTED))
+    }
+
     fn section(&self, slug: &'a str) -> Section<'a> {
         let revisions = self.revisions.iter().enumerate().map(|(index, row)| {
             let (previous, change) = self.step(index, |_| true).unzip();
@@ -214,7 +225,7 @@ impl<'a> PaperHistory<'a> {
             .map(|(name, timing)| (name, timing.row.seconds, timing.since()));
         Section {
             slug,
-            revisions: revisions.collect(),
+            revisions: revisions.skip(self.first_listed()).collect(),
             benchmarks: benchmarks.collect(),
         }
     }

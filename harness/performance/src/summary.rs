@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::input::Input;
 use crate::peers::{self, Compared};
-use crate::revisions::{Histories, PaperHistory, Ratio, geometric_mean};
+use crate::revisions::{Histories, PaperHistory, Ratio, Row, geometric_mean};
 use crate::{PerformanceError, table};
 
 /// The file that lists the slowdowns which no recorded benchmark shows.
@@ -16,6 +16,8 @@ const SLOWDOWNS_FILE: &str = "slowdowns.csv";
 #[derive(Default, Serialize)]
 pub(crate) struct Summary<'a> {
     papers: Vec<PaperRow<'a>>,
+    /// The labels of the papers' newest revisions, oldest first.
+    revisions: Vec<&'a str>,
     slowdowns: Vec<Slowdown>,
     pub(crate) peers: Vec<Compared<'a>>,
     /// Whether the folder has a page of other measurements.
@@ -90,8 +92,15 @@ impl<'a> Summary<'a> {
             }
         }
 
+        let mut newest: Vec<&'a Row> = histories
+            .values()
+            .filter_map(|history| history.revisions.last().copied())
+            .collect();
+        newest.sort_by_key(|&row| row.sort_key());
+
         Ok(Self {
             papers,
+            revisions: newest.into_iter().map(|row| row.version.as_str()).collect(),
             slowdowns,
             peers,
             has_measurements: folder.join("measurements.md").is_file(),

@@ -300,6 +300,16 @@ def test_an_old_table_is_kept_and_a_damaged_one_is_refused():
 
 
 @pytest.mark.usefixtures("released")
+def test_the_baseline_is_the_release_with_the_highest_number():
+    commit("200")
+    Path(".ci/releases.txt").write_text(f"{git('rev-parse HEAD~')} 0.9.0\n{git('rev-parse HEAD')} 0.10.0\n")
+    commit("201")
+    run("history.py p")
+    assert recorded("version")[:2] == ["0.9.0", "0.10.0"]
+    assert recorded("baseline")[-1] == recorded("revision")[1]
+
+
+@pytest.mark.usefixtures("released")
 def test_accepting_a_slowdown_changes_the_baseline_of_one_paper():
     commit("200")
     run("history.py --accept", 128)

@@ -131,7 +131,7 @@ pub(crate) fn paper_charts(papers: &Histories<'_>) -> Vec<Chart> {
 fn merge_releases<'a>(histories: impl Iterator<Item = &'a PaperHistory<'a>>) -> Vec<&'a Row> {
     let mut axis: Vec<&Row> = Vec::new();
     for history in histories {
-        // A release that is new to the axis goes before its successor, and after all older days.
+        // A release that is new to the axis goes before its successor, and after all older ones.
         let mut end = axis.len();
         for row in history
             .revisions
@@ -142,7 +142,7 @@ fn merge_releases<'a>(histories: impl Iterator<Item = &'a PaperHistory<'a>>) -> 
             if let Some(index) = axis.iter().position(|other| other.revision == row.revision) {
                 end = index;
             } else {
-                end = axis[..end].partition_point(|other| other.date <= row.date);
+                end = axis[..end].partition_point(|other| other.sort_key() <= row.sort_key());
                 axis.insert(end, row);
             }
         }

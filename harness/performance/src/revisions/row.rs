@@ -82,6 +82,13 @@ impl Row {
         !self.revision.starts_with(&self.version)
     }
 
+    /// Returns a key that sorts by day, and the releases of one day by number, so that 0.10.0 follows 0.9.0.
+    pub(crate) fn sort_key(&self) -> (&str, Vec<u64>) {
+        let parts = self.version.split(|c: char| !c.is_ascii_digit());
+        let numbers = parts.filter_map(|part| part.parse().ok());
+        (&self.date, numbers.collect())
+    }
+
     pub(super) fn change(&self) -> Option<Ratio> {
         Some(Ratio([self.change?, self.change_low?, self.change_high?]))
     }

@@ -235,3 +235,70 @@ alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
     let lengths: Vec<_> = overview.lines.iter().map(|(_, line)| line.len()).collect();
     assert_eq!(lengths, [2, 2]);
 }
+
+#[test]
+fn versions_sort_by_number() {
+    // Both releases have the same date, and no paper links them.
+    let table = "bench,date,revision,seconds,rounds,cpu,version
+new/a,2026-01-31,aaaa,1,6,Toy,0.10.0
+old/a,2026-01-31,bbbb,1,6,Toy,0.9.0
+";
+    for core in [["new", "old"], ["old", "new"]] {
+        let Report { files, charts, .. } = report(table, &core);
+        let page = &files[0].1;
+        assert!(page.contains("`0.9.0` (old) and `0.10.0` (new)."), "{page}");
+        let overview = charts.last().expect("a chart");
+        assert_eq!(overview.revisions, ["0.9.0", "0.10.0", "last"]);
+    }
+}
+
+#[test]
+fn the_table_of_revisions_has_the_last_two_releases_and_at_most_ten_rows() {
+    let listed = |versions: &[&str]| -> Vec<String> {
+        let mut lines = vec!["bench,date,revision,seconds,rounds,cpu,version".to_owned()];
+        for (index, version) in versions.iter().enumerate() {
+            lines.push(format!("toy/a,2026-01-31,c{index},1,6,Toy,{version}"));
+        }
+        let page = &files(&lines.join("\n")).expect("a valid table")[0].1;
+        let rows = page.lines().skip_while(|line| !line.starts_with("| :--"));
+        let labels = rows.skip(1).map_while(|line| line.split(' ').nth(1));
+        labels.map(str::to_owned).collect()
+    };
+    assert_eq!(
+        listed(&["0.8.0", "", "0.9.0", "", "0.10.0", ""]),
+        ["0.9.0", "c3", "0.10.0", "c5"]
+    );
+    let commits = listed(&[""; 12]);
+    assert_eq!((commits.len(), commits[0].as_str()), (10, "c2"));
+}
+
+#[test]
+fn an_accepted_slowdown_stays_listed_and_a_fixed_one_is_folded() {
+    let table = "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version,baseline,since,since_low,since_high
+toy/kept,2026-01-29,aaaa,1,,,,6,Toy,,,,,
+toy/fixed,2026-01-29,aaaa,1,,,,6,Toy,,,,,
+toy/kept,2026-01-30,bbbb,2,2,2,2,6,Toy,,,,,
+toy/fixed,2026-01-30,bbbb,2,2,2,2,6,Toy,,,,,
+toy/kept,2026-01-31,cccc,2,1,1,1,6,Toy,,cccc,1,1,1
+toy/fixed,2026-01-31,cccc,1,0.5,0.5,0.5,6,Toy,,cccc,1,1,1
+";
+    let files = report(table, &[]).files;
+    let front = &files[0].1;
+    assert!(
+        front.contains("| – | [Accepted](regressions.md)"),
+        "{front}"
+    );
+    let (_, page) = files
+        .iter()
+        .find(|(name, _)| *name == "regressions.md")
+        .expect("a page");
+    let (open, folded) = page.split_once("<details>").expect("a folded table");
+    assert!(
+        open.contains("toy/kept") && !open.contains("toy/fixed"),
+        "{page}"
+    );
+    assert!(
+        folded.contains("toy/fixed") && !folded.contains("toy/kept"),
+        "{page}"
+    );
+}

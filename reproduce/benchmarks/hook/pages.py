@@ -16,9 +16,9 @@ ROOT = FOLDER.parents[2]
 T_QUANTILE = {3: 4.303}[len(SEEDS)]
 
 
-def scored(runs: Runs, experiment: str, method: str) -> dict[int, tuple[float, Result]]:
-    """Returns the tuned learning rate and the result of each seed."""
-    return {key[3]: (key[2], it) for key, it in runs.items() if key[:2] == (experiment, method) and key[3] in SEEDS}
+def scored(runs: Runs, experiment: str, method: str) -> dict[int, Result]:
+    """Returns the result of each seed, at the tuned learning rate."""
+    return {key[3]: it for key, it in runs.items() if key[:2] == (experiment, method) and key[3] in SEEDS}
 
 
 def has_all_seeds(runs: Runs, experiment: str, method: str) -> bool:
@@ -26,7 +26,7 @@ def has_all_seeds(runs: Runs, experiment: str, method: str) -> bool:
 
 
 def results(runs: Runs, experiment: str, method: str) -> list[Result]:
-    return [scored(runs, experiment, method)[seed][1] for seed in SEEDS]
+    return [scored(runs, experiment, method)[seed] for seed in SEEDS]
 
 
 def table(header: list[str], rows: Iterable[list[str]]) -> str:
@@ -40,16 +40,16 @@ def percent(fractions: Iterable[float], decimals: int = 0) -> str:
 
 def details(runs: Runs, experiment: str) -> str:
     def row(method: str) -> list[str]:
-        own, rate = results(runs, experiment, method), scored(runs, experiment, method)[SEEDS[0]][0]
+        own = results(runs, experiment, method)
         gaps = [ours.loss - theirs.loss for ours, theirs in zip(own, results(runs, experiment, BASELINE))]
         gap, error = mean(gaps), T_QUANTILE * stdev(gaps) / math.sqrt(len(gaps))
         return [
-            *(method, percent(it.upload for it in own), f"{rate:g}", percent((it.accuracy for it in own), 1)),
-            ", ".join(f"{it.loss:.3f}" for it in own),
+            *(method, percent(it.upload for it in own), percent((it.accuracy for it in own), 1)),
+            f"{mean(it.loss for it in own):.3f}",
             "" if method == BASELINE else f"{gap:+.3f} [{gap - error:+.3f}, {gap + error:+.3f}]".replace("-", "−"),
         ]
 
-    header = ["Method", "Upload", "Learning rate", "Accuracy", "Loss, by seed", "Loss minus all-reduce's"]
+    header = ["Method", "Upload", "Accuracy", "Loss", "Loss minus all-reduce's"]
     return table(header, map(row, METHODS))
 
 

@@ -53,9 +53,10 @@ def rows() -> Iterator[list[str]]:
                 raise SystemExit(f"{model}, {name}: SciPy's roughness is {roughness}, not {result.roughness}")
             yield [
                 *(f"`{model}`, {name}", str(result.depth), f"{result.roughness:.3f}"),
-                *("{:.3f} to {:.3f}".format(*result.shuffled), digits(result.p_value), ratio(ours, theirs)),
+                digits(result.p_value),
+                ratio(ours, theirs),
             ]
 
 
 def tables() -> dict[str, str]:
-    return {"layers": table(["Tensor", "Layers", "Roughness", "95 % of shuffles", "p", "Our time ÷ SciPy's"], rows())}
+    return {"layers": table(["Tensor", "Layers", "Roughness", "p", "Our time ÷ SciPy's"], rows())}

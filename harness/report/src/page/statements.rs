@@ -11,6 +11,7 @@ use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
 };
+use crate::figure::axes_label;
 use crate::results::{Results, TypedResults};
 use crate::templates::escape_markdown;
 
@@ -394,8 +395,13 @@ fn deciding_numbers(results: &TypedResults<'_>, ids: &[String]) -> Vec<Option<St
             return Some(format!("in claim {}, {test}", claim.id));
         }
         let part = finding.deciding(claim)?;
+        let group = if part.group.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", axes_label(results.manifest, &part.group))
+        };
         (part.n > 0 && !part.estimate.is_nan())
-            .then(|| format!("{}: {}", part.test, text::measured(part)))
+            .then(|| format!("{}{group}: {}", part.test, text::measured(part)))
     });
     numbers.collect()
 }

@@ -3,7 +3,7 @@
 use harness_cell::ranges::{BoundedInt, OpenFraction, Positive};
 use harness_cell::{CellContext, CellError, CellResult, Dataset, Experiment, Setup, Shared};
 use kit_optimisers::StepSizes;
-use kit_tables::{Labelled, every_nth};
+use kit_tables::every_nth;
 use serde::Deserialize;
 
 use crate::experiments::Form;
@@ -179,10 +179,10 @@ impl Training {
     }
 
     fn start_on(&self, data: &Dataset, streams: Streams<'_>) -> Result<Run, CellError> {
-        let images = Labelled::of(data, self.images().max_pixel());
-        let (training_rows, test_rows) = every_nth(images.rows(), TEST_STRIDE);
-        let model = FusedClassifier::new(&images.select(&training_rows), self.hidden.size());
-        let test_model = FusedClassifier::new(&images.select(&test_rows), self.hidden.size());
+        let (training_rows, test_rows) = every_nth(data.rows, TEST_STRIDE);
+        let [model, test_model] = [&training_rows, &test_rows].map(|rows| {
+            FusedClassifier::of(data, self.images().max_pixel(), rows, self.hidden.size())
+        });
         let steps_per_epoch = (training_rows.len() / (NODES * self.images().batch())) as u64;
 
         let start = model.initial(&mut streams("start", "")?);

@@ -150,16 +150,11 @@ impl Cluster {
                 .sample_rows(self.batch, self.draws, &mut self.rows);
         }
 
-        self.gradient.resize(self.parameters.len(), 0.0);
-        model.add_gradient(&self.parameters, &self.rows, step_size, &mut self.gradient);
-        model.add_regulariser(&self.parameters, step_size, &mut self.gradient);
-        kernels::vectorised_call(
-            #[inline(always)]
-            || {
-                for (parameter, gradient) in self.parameters.iter_mut().zip(&mut self.gradient) {
-                    *parameter -= take(gradient);
-                }
-            },
+        model.descend(
+            &mut self.parameters,
+            &self.rows,
+            step_size,
+            &mut self.gradient,
         );
 
         self.steps += 1;

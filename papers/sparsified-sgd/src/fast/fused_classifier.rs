@@ -9,6 +9,7 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
+use harness_cell::Dataset;
 use harness_numerics::kernels::vectorised_call;
 use kit_layers::cross_entropy::loss_and_gradient;
 use kit_layers::lanes::{Buffer, LANES, Lanes, ZERO};
@@ -21,12 +22,36 @@ use rand::Rng;
 use crate::problems::classifier::CLASSES;
 use crate::problems::gradients::Gradients;
 
-/// The parameters or their gradient, padded with zeros to whole panels.
+/// The parameters, padded with zeros to whole panels.
 #[derive(Clone, Debug)]
 struct Layers {
     /// Panels × (inputs + 1); the last row of a panel holds its biases.
     first: Buffer,
     /// One row per hidden unit, with the classes in the lanes.
+    second: Buffer,
+    biases: Lanes,
+}
+
+impl Layers {
+    /// Computes the hidden `units` and the `logits` of a batch whose rows have `width` entries.
+    fn forward(&self, batch: &[f32], width: usize, units: &mut Buffer, logits: &mut Buffer) {
+        let count = batch.len() / width;
+        units.reuse(self.second.len() / LANES * count);
+        linear::relu_forward(batch, width, &self.first, units);
+
+        logits.reuse(count);
+        logits.fill(self.biases);
+        for (units, weights) in units.chunks(count).zip(self.second.chunks(LANES)) {
+            linear::add_forward(units.as_flattened(), LANES, weights, logits);
+        }
+    }
+}
+
+/// The gradient of [`Layers`].
+#[derive(Clone, Debug)]
+struct Gradient {
+    first: Buffer,
+    /// Transposed, as panels × classes, so that its product fills all lanes.
     second: Buffer,
     biases: Lanes,
 }
@@ -43,26 +68,46 @@ pub struct FusedClassifier {
     weights: Layers,
     /// The second layer's transpose, as panels × classes.
     transposed: Buffer,
-    gradient: Layers,
+    gradient: Gradient,
     batch: Vec<f32>,
     labels: Vec<u8>,
     /// The hidden activations and their gradient, as panels × rows.
     units: [Buffer; 2],
-    /// The logits of each row, and later their gradient.
+    /// The logits of each row.
     logits: Buffer,
-    /// That gradient as classes × rows.
+    /// Their gradient as classes × rows.
     errors: Vec<f32>,
 }
 
 impl FusedClassifier {
     /// Creates a network with `hidden` units and a softmax over 10 classes.
     pub fn new(rows: &Labelled, hidden: usize) -> Self {
-        let width = rows.width + 1;
+        let examples = rows.inputs.chunks_exact(rows.width).zip(&rows.classes);
+        let examples = examples.map(|(features, class)| (features, *class as u8));
+        Self::with_examples(examples, rows.width, 1.0, hidden)
+    }
+
+    /// Like [`Self::new`] for some `rows` of a dataset, whose features are divided by `scale`.
+    pub(crate) fn of(data: &Dataset, scale: f64, rows: &[u32], hidden: usize) -> Self {
+        let rows = rows.iter().map(|row| *row as usize);
+        let examples = rows.map(|row| (data.features(row), data.label(row) as u8));
+        Self::with_examples(examples, data.columns - 1, scale, hidden)
+    }
+
+    fn with_examples<'a>(
+        examples: impl ExactSizeIterator<Item = (&'a [f64], u8)>,
+        features: usize,
+        scale: f64,
+        hidden: usize,
+    ) -> Self {
+        let width = features + 1;
         let panels = hidden.div_ceil(LANES);
-        let mut inputs = Vec::with_capacity(rows.rows() * width);
-        for row in rows.inputs.chunks_exact(rows.width) {
-            inputs.extend(row.iter().map(|input| *input as f32));
+        let mut inputs = Vec::with_capacity(examples.len() * width);
+        let mut classes = Vec::with_capacity(examples.len());
+        for (row, class) in examples {
+            inputs.extend(row.iter().map(|input| (input / scale) as f32));
             inputs.push(1.0);
+            classes.push(class);
         }
 
         let weights = Layers {
@@ -74,8 +119,12 @@ impl FusedClassifier {
             width,
             hidden,
             inputs,
-            classes: rows.classes.iter().map(|class| *class as u8).collect(),
-            gradient: weights.clone(),
+            classes,
+            gradient: Gradient {
+                first: Buffer::new(panels * width),
+                second: Buffer::new(panels * CLASSES),
+                biases: ZERO,
+            },
             weights,
             transposed: Buffer::new(panels * CLASSES),
             batch: Vec::new(),
@@ -102,19 +151,23 @@ impl FusedClassifier {
         /// The number of rows per forward pass.
         const CHUNK: usize = 48;
         self.load(point);
-        let rows: Vec<u32> = (0..self.classes.len() as u32).collect();
 
         let mut total = 0.0;
         let mut correct = 0_u32;
-        for rows in rows.chunks(CHUNK) {
-            self.forward(rows);
-            for (logits, label) in self.logits.iter().zip(&self.labels) {
+        let (units, logits) = (&mut self.units[0], &mut self.logits);
+        let inputs = self.inputs.chunks(CHUNK * self.width);
+        for (inputs, labels) in inputs.zip(self.classes.chunks(CHUNK)) {
+            self.weights.forward(inputs, self.width, units, logits);
+            for (logits, label) in logits.iter().zip(labels) {
                 correct += u32::from(argmax(&logits[..CLASSES]) == usize::from(*label));
             }
-            total += self.cross_entropy();
+            let groups = logits.chunks(LANES).zip(labels.chunks(LANES));
+            total += groups.fold(0.0, |sum, (logits, labels)| {
+                sum + loss_and_gradient(&mut transpose(logits), labels, 1.0)
+            });
         }
 
-        let count = rows.len() as f64;
+        let count = self.classes.len() as f64;
         (total / count, f64::from(correct) / count)
     }
 
@@ -124,7 +177,7 @@ impl FusedClassifier {
         let (first, second) = point.split_at(width * hidden);
         let (second, biases) = second.as_chunks::<CLASSES>().0.split_at(hidden);
         let panels = &mut *self.weights.first;
-        let transposed = &mut *self.transposed;
+        let units = &mut *self.weights.second;
 
         vectorised_call(
             #[inline(always)]
@@ -138,104 +191,79 @@ impl FusedClassifier {
                         round_into(rest, &mut panels[full.len() * width + input]);
                     }
                 }
+                for (row, lanes) in second.iter().zip(&mut *units) {
+                    round_classes_into(row, lanes);
+                }
             },
         );
+        round_classes_into(&biases[0], &mut self.weights.biases);
 
-        for (unit, (lanes, row)) in self.weights.second.iter_mut().zip(second).enumerate() {
-            round_into(row, lanes);
-            for (column, weight) in transposed[unit / LANES * CLASSES..][..CLASSES]
-                .iter_mut()
-                .zip(&*lanes)
-            {
-                column[unit % LANES] = *weight;
-            }
+        let transposed = self.transposed.as_chunks_mut::<CLASSES>().0;
+        for (columns, units) in transposed.iter_mut().zip(units.chunks_exact(LANES)) {
+            *columns = transpose(units);
         }
-        round_into(&biases[0], &mut self.weights.biases);
     }
 
-    /// Computes the logits of some rows.
-    fn forward(&mut self, rows: &[u32]) {
+    /// Computes the gradient of the sum of some rows' losses.
+    fn differentiate(&mut self, rows: &[u32]) {
         gather(&self.inputs, self.width, rows, &mut self.batch);
         self.labels.clear();
         self.labels
             .extend(rows.iter().map(|row| self.classes[*row as usize]));
 
-        let [units, _] = &mut self.units;
-        units.reuse(self.hidden.div_ceil(LANES) * rows.len());
-        linear::relu_forward(&self.batch, self.width, &self.weights.first, units);
-
-        self.logits.reuse(rows.len());
-        self.logits.fill(self.weights.biases);
-        for (units, weights) in units
-            .chunks(rows.len())
-            .zip(self.weights.second.chunks(LANES))
-        {
-            linear::add_forward(units.as_flattened(), LANES, weights, &mut self.logits);
-        }
+        let (units, logits) = (&mut self.units[0], &mut self.logits);
+        self.weights.forward(&self.batch, self.width, units, logits);
+        self.differentiate_loss();
+        self.backward();
     }
 
-    /// Returns the sum of the batch's losses, and replaces the logits by its gradient.
-    fn cross_entropy(&mut self) -> f64 {
-        let mut total = 0.0;
-        for (rows, labels) in self.logits.chunks_mut(LANES).zip(self.labels.chunks(LANES)) {
-            // The loss needs the examples in the lanes, so transpose before it and back afterwards.
-            let mut columns = [ZERO; CLASSES];
-            for (lane, row) in (0..LANES).zip(&*rows) {
-                for (column, logit) in columns.iter_mut().zip(row) {
-                    column[lane] = *logit;
+    /// Computes the gradient of the logits and of their biases.
+    fn differentiate_loss(&mut self) {
+        let count = self.labels.len();
+        self.errors.resize(CLASSES * count, 0.0);
+        let mut biases = ZERO;
+        let groups = self.logits.chunks(LANES).zip(self.labels.chunks(LANES));
+        for (group, (logits, labels)) in groups.enumerate() {
+            // The loss needs the examples in the lanes.
+            let mut columns = transpose(logits);
+            loss_and_gradient(&mut columns, labels, 1.0);
+            for lane in 0..labels.len().min(LANES) {
+                for (sum, column) in biases.iter_mut().zip(&columns) {
+                    *sum += column[lane];
                 }
             }
-            total += loss_and_gradient(&mut columns, labels, 1.0);
-            for (lane, row) in (0..LANES).zip(rows) {
-                for (column, logit) in columns.iter().zip(row) {
-                    *logit = column[lane];
+            for (class, column) in columns.iter().enumerate() {
+                let errors = &mut self.errors[class * count + group * LANES..][..labels.len()];
+                // A copy of constant length needs no function call.
+                match errors.first_chunk_mut() {
+                    Some(errors) => *errors = *column,
+                    None => errors.copy_from_slice(&column[..labels.len()]),
                 }
             }
         }
-        total
+        self.gradient.biases = biases;
     }
 
-    /// Computes the parameters' gradient from that of the logits.
+    /// Computes the weights' gradient from that of the logits.
     fn backward(&mut self) {
         let [units, upstream] = &mut self.units;
         let gradient = &mut self.gradient;
-        let logits = &*self.logits;
         let count = self.labels.len();
 
-        // With hidden activations H and the logits' gradient E, the second layer's gradient is Hᵀ E.
-        let add = |sum: Lanes, row: &Lanes| std::array::from_fn(|class| sum[class] + row[class]);
-        gradient.biases = logits.iter().fold(ZERO, add);
-        for (units, out) in units.chunks(count).zip(gradient.second.chunks_mut(LANES)) {
-            linear::backward(units.as_flattened(), LANES, logits, out);
-        }
-
-        self.errors.clear();
-        for class in 0..CLASSES {
-            self.errors.extend(logits.iter().map(|row| row[class]));
-        }
+        // With hidden activations H and the logits' gradient E, the second layer's gradient is (Eᵀ H)ᵀ.
+        linear::forward(&self.errors, count, units, &mut gradient.second);
 
         // The first layer's gradient is Xᵀ U, where U is E W₂ᵀ at the active units and 0 elsewhere.
         upstream.reuse(units.len());
         linear::relu_backward(&self.errors, count, units, &self.transposed, upstream);
         linear::backward(&self.batch, self.width, upstream, &mut gradient.first);
     }
-}
 
-impl Gradients for FusedClassifier {
-    fn add_gradient(&mut self, point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        self.load(point);
-        self.add_another(point, rows, factor, out);
-    }
-
-    fn add_another(&mut self, _point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
-        self.forward(rows);
-        self.cross_entropy();
-        self.backward();
-
+    /// Adds `factor` times the gradient to `out`.
+    fn add_to(&self, factor: f64, out: &mut [f64]) {
         vectorised_call(
             #[inline(always)]
             || {
-                let factor = factor / rows.len() as f64;
                 let gradient = &self.gradient;
                 let (first, second) = out.split_at_mut(self.width * self.hidden);
                 let panels = &*gradient.first;
@@ -252,13 +280,54 @@ impl Gradients for FusedClassifier {
                 }
 
                 let (second, biases) = second.as_chunks_mut::<CLASSES>().0.split_at_mut(hidden);
-                for (lanes, row) in gradient.second.iter().zip(second) {
-                    add_scaled(factor, lanes, row);
+                let transposed = gradient.second.as_chunks::<CLASSES>().0;
+                for (rows, columns) in second.chunks_mut(LANES).zip(transposed) {
+                    for (lane, row) in (0..LANES).zip(rows) {
+                        for (out, column) in row.iter_mut().zip(columns) {
+                            *out += factor * f64::from(column[lane]);
+                        }
+                    }
                 }
                 add_scaled(factor, &gradient.biases, &mut biases[0]);
             },
         );
     }
+}
+
+impl Gradients for FusedClassifier {
+    fn add_gradient(&mut self, point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        self.load(point);
+        self.add_another(point, rows, factor, out);
+    }
+
+    fn add_another(&mut self, _point: &[f64], rows: &[u32], factor: f64, out: &mut [f64]) {
+        self.differentiate(rows);
+        self.add_to(factor / rows.len() as f64, out);
+    }
+
+    fn descend(&mut self, point: &mut [f64], rows: &[u32], step_size: f64, _: &mut Vec<f64>) {
+        self.load(point);
+        self.differentiate(rows);
+        self.add_to(-step_size / rows.len() as f64, point);
+    }
+}
+
+/// Transposes at most [`LANES`] rows that have the classes in their lanes.
+#[inline(always)]
+fn transpose(rows: &[Lanes]) -> [Lanes; CLASSES] {
+    let mut columns = [ZERO; CLASSES];
+    for (lane, row) in (0..LANES).zip(rows) {
+        for (column, value) in columns.iter_mut().zip(row) {
+            column[lane] = *value;
+        }
+    }
+    columns
+}
+
+/// Converts one value per class to `f32`.
+#[inline(always)]
+fn round_classes_into(values: &[f64; CLASSES], lanes: &mut Lanes) {
+    lanes[..CLASSES].copy_from_slice(&values.map(|value| value as f32));
 }
 
 /// Converts at most [`LANES`] values to `f32`. A copy of constant length lets the loop vectorise.
@@ -311,6 +380,10 @@ mod tests {
                 fast.add_gradient(&point, &rows, -0.5, &mut found);
                 plain.add_gradient(&point, &rows, -0.5, &mut expected);
                 near(&found, &expected, 1e-5);
+
+                let mut stepped = point.clone();
+                fast.descend(&mut stepped, &rows, 0.5, &mut Vec::new());
+                assert_eq!(stepped, found);
             }
             let [found, expected] = [fast.measure(&point), plain.measure(&point)];
             near(&[found.0, found.1], &[expected.0, expected.1], 1e-5);

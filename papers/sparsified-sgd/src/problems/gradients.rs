@@ -1,5 +1,7 @@
 //! The interface between the cluster and an objective.
 
+use std::mem::take;
+
 use harness_numerics::kernels;
 
 /// The gradients of an objective that is a mean over rows plus a regulariser r.
@@ -22,6 +24,34 @@ pub trait Gradients {
     fn averages(&self) -> bool {
         true
     }
+
+    /// Takes a step of SGD from `point`. `buffer` is zero between calls, and an objective that can
+    /// update `point` in place does not need it.
+    #[doc(hidden)]
+    fn descend(&mut self, point: &mut [f64], rows: &[u32], step_size: f64, buffer: &mut Vec<f64>) {
+        descend_with_buffer(self, point, rows, step_size, buffer);
+    }
+}
+
+/// Adds the step to the zeros in `buffer`, and then moves it from there to `point`.
+fn descend_with_buffer(
+    model: &mut (impl Gradients + ?Sized),
+    point: &mut [f64],
+    rows: &[u32],
+    step_size: f64,
+    buffer: &mut Vec<f64>,
+) {
+    buffer.resize(point.len(), 0.0);
+    model.add_gradient(point, rows, step_size, buffer);
+    model.add_regulariser(point, step_size, buffer);
+    kernels::vectorised_call(
+        #[inline(always)]
+        || {
+            for (parameter, step) in point.iter_mut().zip(&mut *buffer) {
+                *parameter -= take(step);
+            }
+        },
+    );
 }
 
 /// An objective whose gradients are clipped by norm.
@@ -73,6 +103,13 @@ impl<M: Gradients> Gradients for Clipped<M> {
 
     fn averages(&self) -> bool {
         self.limit.is_infinite() && self.model.averages()
+    }
+
+    fn descend(&mut self, point: &mut [f64], rows: &[u32], step_size: f64, buffer: &mut Vec<f64>) {
+        if self.limit.is_infinite() {
+            return self.model.descend(point, rows, step_size, buffer);
+        }
+        descend_with_buffer(self, point, rows, step_size, buffer);
     }
 }
 

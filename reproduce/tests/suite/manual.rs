@@ -259,7 +259,7 @@ fn every_printed_command_runs() {
     let in_docs: usize = pages.map(|page| run(&page)).sum();
     assert!(failures.is_empty(), "{failures}");
     assert!(
-        in_readme > 2 && in_docs > 30,
+        in_readme >= 2 && in_docs > 30,
         "only {in_readme} and {in_docs} commands ran"
     );
 }

@@ -273,10 +273,10 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
         "**[lpi-gd]",
         &["Trimbach", "published¹", "σ<sup>0.49", "σ<sup>0.93"],
     );
-    assert_line(".", "¹ ", &["only the abstract"]);
+    assert_line(".", "¹ We", &["only the abstract"]);
     assert_line(
         ".",
-        "² ",
+        "² The",
         &["central statement held. The paper's linear ODE"],
     );
     assert_line("reports", "[lpi-gd]", &["not the central one"]);

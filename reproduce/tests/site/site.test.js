@@ -162,7 +162,7 @@ test("the start page opens with the papers, and the rest of the README follows",
   const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
-  const order = await tops(page, ["pre.commands", "#filters", "#cards", "#change-a-setting", "#track-its-speed", "#add-a-paper", "#claims"]);
+  const order = await tops(page, ["pre.commands", "#filters", "#cards", "#limits", "#change-a-setting", "#design", "#claims"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   for (const card of await page.locator("#cards .featured li").all()) {
     const numbers = await card.getByText("Measured:").boundingBox();

@@ -164,13 +164,14 @@ fn cells(
 
 /// Returns one row per recorded number. A scalar has no step.
 fn values(runs: &[Run]) -> DataFrame {
-    let mut cells: Vec<String> = Vec::new();
+    let ids: Vec<String> = runs.iter().map(|run| run.cell.id().to_string()).collect();
+    let mut cells: Vec<&str> = Vec::new();
     let mut experiments: Vec<&str> = Vec::new();
     let mut metrics: Vec<&str> = Vec::new();
     let mut steps: Vec<Option<u64>> = Vec::new();
     let mut numbers: Vec<f64> = Vec::new();
 
-    for run in runs {
+    for (run, id) in runs.iter().zip(&ids) {
         for (metric, value) in &run.records.scalars {
             metrics.push(metric);
             steps.push(None);
@@ -181,12 +182,12 @@ fn values(runs: &[Run]) -> DataFrame {
             steps.extend(curve.steps.iter().copied().map(Some));
             numbers.extend(&curve.values);
         }
-        cells.resize(numbers.len(), run.cell.id().to_string());
+        cells.resize(numbers.len(), id);
         experiments.resize(numbers.len(), &run.cell.experiment);
     }
 
     table(vec![
-        column("cell", cells.iter().map(String::as_str)),
+        column("cell", cells.into_iter()),
         column("experiment", experiments.into_iter()),
         column("metric", metrics.into_iter()),
         column("step", steps.into_iter()),

@@ -110,11 +110,20 @@ impl Baseline {
     /// Compares the report in a folder with this one; `None` if one of them has no readable cells.
     pub(crate) fn changes(&self, folder: &Path) -> Option<Changes> {
         let [_, measurements, cells] = read_texts(folder);
-        let earlier_rows = outcomes::read(folder, self.texts[2].as_bytes()).ok()?;
+        let has_other_measurements = !self.texts[1].lines().eq(measurements.lines());
         let rows = outcomes::read(folder, cells.as_bytes()).ok()?;
+        // Usually no cell has changed, and then none needs to be matched.
+        if cells == self.texts[2] {
+            return Some(Changes {
+                compared: not_skipped(&rows).count(),
+                has_other_measurements,
+                ..Changes::default()
+            });
+        }
+
+        let earlier_rows = outcomes::read(folder, self.texts[2].as_bytes()).ok()?;
         let before = digests(&earlier_rows);
         let now = digests(&rows);
-
         let both = now
             .iter()
             .filter_map(|(cell, digest)| Some((before.get(cell)?, digest)));
@@ -123,7 +132,7 @@ impl Baseline {
             compared,
             differing: both.filter(|(before, now)| before != now).count(),
             unmatched: before.len() + now.len() - 2 * compared,
-            has_other_measurements: !self.texts[1].lines().eq(measurements.lines()),
+            has_other_measurements,
             ..Changes::default()
         })
     }
@@ -168,11 +177,14 @@ fn read_texts(folder: &Path) -> [String; 3] {
 
 /// Returns the digest of each cell that was not skipped.
 fn digests(rows: &[CellRow]) -> BTreeMap<(&str, &harness_core::Axes, u32), &str> {
-    let rows = rows
-        .iter()
-        .filter(|row| !matches!(row.outcome, Outcome::Skipped { .. }));
-    rows.map(|row| ((&*row.experiment, &row.axes, row.replicate), &*row.digest))
+    not_skipped(rows)
+        .map(|row| ((&*row.experiment, &row.axes, row.replicate), &*row.digest))
         .collect()
+}
+
+fn not_skipped(rows: &[CellRow]) -> impl Iterator<Item = &CellRow> {
+    rows.iter()
+        .filter(|row| !matches!(row.outcome, Outcome::Skipped { .. }))
 }
 
 /// Describes how a report on disk, with which `verify` compares, differs from the one in Git; `None` if it does not.

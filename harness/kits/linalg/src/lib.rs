@@ -1,14 +1,15 @@
-//! Dense linear algebra through faer, for set-up and reference solutions. Matrices are row-major
-//! slices.
+//! Linear algebra through faer, with the same bits on every processor.
 //!
-//! faer's order of summation depends on the processor. These functions therefore compute with about
-//! 31 digits and round the result to `f64`, which removes that dependence unless the problem is
-//! ill-conditioned. The README states the limits.
+//! faer's order of summation depends on the processor. Inside iterations, use faer's types with the
+//! products, sums and norms of [`ordered`].
+//!
+//! The other functions serve set-up and reference solutions, and take row-major slices. They compute
+//! with about 31 digits and round the result to `f64`, which removes that dependence unless the
+//! problem is ill-conditioned. The README states the limits.
 
 mod eigen;
 mod error;
 mod factors;
-#[doc(hidden)]
 pub mod ordered;
 mod precision;
 mod unblocked;

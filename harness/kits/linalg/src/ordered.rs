@@ -1,11 +1,23 @@
-//! Products, sums and norms of faer's matrices and vectors, for the core papers' plain forms.
+//! Products, sums and norms of faer's matrices and vectors, with the same bits on every processor.
 //!
 //! faer's own versions choose their order of summation by processor, which changes the last bits.
 //! These add in index order. faer's elementwise operations need no replacement.
+//!
+//! ```
+//! use faer::{col, mat};
+//! use kit_linalg::ordered::{norm, product};
+//!
+//! // One gradient step on ½‖Aw − b‖².
+//! let (a, b) = (mat![[2.0, 0.0], [0.0, 1.0]], col![6.0, 16.0]);
+//! let mut w = col![0.0, 0.0];
+//! let residual = product(&a, &w) - &b;
+//! w -= 0.25 * product(a.transpose(), &residual);
+//! assert_eq!(norm(&w), 5.0);
+//! ```
 
 use faer::mat::{AsMat, AsMatMut, AsMatRef};
 
-/// Returns A·B, where B is a matrix or a column.
+/// Returns A·B, where B is a matrix or a column. The result is newly allocated, and the loops are not blocked.
 ///
 /// # Panics
 /// If the shapes do not match.

@@ -1,7 +1,7 @@
 //! The optimised forms of the method, which the experiments run.
 
 pub(crate) mod diagnostics;
-pub(crate) mod dispatch;
+mod dispatch;
 pub(crate) mod library;
 pub(crate) mod network;
 pub(crate) mod passes;

@@ -10,10 +10,11 @@ use harness_numerics::elementary;
 use harness_numerics::kernels::axpy;
 use harness_numerics::normal::{Paired, fill_normal};
 use harness_numerics::real::Real;
+use kit_wide::widest_call;
 use rand::Rng;
 use serde::Deserialize;
 
-use crate::fast::dispatch::{self, widest_call};
+use crate::fast::dispatch;
 use crate::fast::library::{norms, sum_norm};
 
 /// An activation function σ, chosen at compile time.

@@ -24,8 +24,8 @@ use std::slice;
 use harness_numerics::kernels::prefetch;
 use harness_numerics::real::Real;
 use kit_optimisers::{Adam, descend};
+use kit_wide::widest_call;
 
-use crate::fast::dispatch::widest_call;
 use crate::fast::network::{Activation, Delta, Network};
 
 /// The batch size.

@@ -13,9 +13,9 @@
 use harness_numerics::elementary::exp_in_place;
 use harness_numerics::kernels::vectorised_call;
 use harness_numerics::normal::fill_inverted;
+use kit_wide::widest_call;
 use rand::Rng;
 
-use crate::fast::dispatch::widest_call;
 use crate::fast::network::Activation;
 
 /// The number of paths that are simulated in SIMD lanes.

@@ -242,7 +242,10 @@ pub(super) fn skip_counts(lines: &mut Vec<Line>, remarks: &mut Vec<String>) -> R
     let Some(&[nodes, .., edges]) = counts.as_deref() else {
         return Ok(());
     };
-    if edges != rest.len() as i64 || rest.is_empty() || nodes != nodes_of(rest).len() as i64 {
+    if rest.is_empty() || nodes != nodes_of(rest).len() as i64 {
+        return Ok(());
+    }
+    if edges != rest.len() as i64 && !counts_distinct_edges(first, edges, rest) {
         return Ok(());
     }
 
@@ -258,6 +261,30 @@ pub(super) fn skip_counts(lines: &mut Vec<Line>, remarks: &mut Vec<String>) -> R
     Ok(())
 }
 
+/// Returns whether `count` is the number of distinct edges below the first line. It may include the
+/// self-loops, or count both directions.
+fn counts_distinct_edges(first: &Line, count: i64, rest: &[Line]) -> bool {
+    let listed = directed_pairs(rest);
+    let (a, b) = (&first.cells[0], &first.cells[1]);
+    let is_reverse_of_edge = listed.contains(&(b, a)) && !listed.contains(&(a, b));
+    if first.cells.len() == 2 && is_reverse_of_edge {
+        return false;
+    }
+
+    let pairs: BTreeSet<_> = listed.iter().map(|&(a, b)| (a.min(b), a.max(b))).collect();
+    let without_loops = pairs.iter().filter(|(a, b)| a != b).count();
+    let counts = [pairs.len(), without_loops, 2 * without_loops];
+    usize::try_from(count).is_ok_and(|count| counts.contains(&count))
+}
+
+/// Returns the distinct pairs of nodes, in the direction in which they are listed.
+fn directed_pairs(lines: &[Line]) -> BTreeSet<(&String, &String)> {
+    lines
+        .iter()
+        .filter_map(|line| line.cells.first().zip(line.cells.get(1)))
+        .collect()
+}
+
 /// Refuses a first line `0,1` if it is the only edge that is listed in one direction. pandas writes it above the columns of
 /// an array.
 pub(super) fn check_column_numbers(lines: &[Line]) -> Result<(), String> {
@@ -268,10 +295,7 @@ pub(super) fn check_column_numbers(lines: &[Line]) -> Result<(), String> {
         return Ok(());
     }
 
-    let pairs: BTreeSet<(&String, &String)> = rest
-        .iter()
-        .filter_map(|line| line.cells.first().zip(line.cells.get(1)))
-        .collect();
+    let pairs = directed_pairs(rest);
     let is_listed_again = pairs.contains(&(&first.cells[0], &first.cells[1]));
     if is_listed_again || pairs.iter().any(|&(a, b)| !pairs.contains(&(b, a))) {
         return Ok(());

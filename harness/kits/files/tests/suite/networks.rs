@@ -218,3 +218,43 @@ fn data_after_the_nodes_get_an_option_and_the_first_edge_is_named() {
         assert!(message.ends_with("joins `1` and `2`."), "{message}");
     }
 }
+
+/// A ring of five nodes with two chords.
+const RING: &str = "1 2\n2 3\n3 4\n4 5\n5 1\n1 3\n2 4\n";
+const REVERSED_RING: &str = "2 1\n3 2\n4 3\n5 4\n1 5\n3 1\n4 2\n";
+
+#[test]
+fn a_line_of_counts_is_no_edge_however_the_edges_are_listed() {
+    let ring = Network::read(RING).expect("a ring");
+    for (counts, more, options) in [
+        ("5 7", REVERSED_RING, ""),
+        ("5 14", REVERSED_RING, ""),
+        ("5 5 7", REVERSED_RING, ""),
+        ("5 14", "", ""),
+        ("5 7", "2 1\n1 2\n", "duplicates=merge"),
+        ("5 7", "3 3\n", "loops=drop"),
+        ("5 8", "3 3\n2 1\n", "loops=drop:duplicates=merge"),
+    ] {
+        let text = format!("{counts}\n{RING}{more}");
+        let options = NetworkOptions::parse(options).expect("known options");
+        let network = Network::read_with(&text, &options).expect(&text);
+
+        assert_eq!(edges(&network), edges(&ring), "{text}");
+        let remark = "line 1 gives the numbers of nodes and edges";
+        assert_eq!(network.remarks[0], remark, "{text}");
+    }
+}
+
+#[test]
+fn an_edge_that_equals_the_counts_is_not_skipped() {
+    let mirrored_path = "4 3\n3 4\n1 2\n2 1\n2 3\n3 2\n";
+    let network = Network::read(mirrored_path).expect("a path");
+    assert_eq!(network.remarks, ["every edge is listed in both directions"]);
+
+    let mirrored_star = "4 3\n1 2\n2 1\n1 3\n3 1\n1 4\n4 1\n";
+    let refusal = Network::read(mirrored_star).expect_err("two readings");
+    assert!(
+        refusal.starts_with("line 1: `4 3` could be an edge"),
+        "{refusal}"
+    );
+}

@@ -19,7 +19,7 @@ pub struct PeerTime {
     pub experiment: String,
     /// The other program, with its version.
     pub peer: String,
-    /// The CPU seconds of our program.
+    /// The CPU seconds of our program, without its start-up.
     pub seconds: f64,
     /// The CPU seconds of the other program.
     pub peer_seconds: f64,
@@ -43,23 +43,29 @@ impl PeerTime {
 pub(crate) struct Compared<'a> {
     pub(crate) time: &'a PeerTime,
     pub(crate) ratio: Vec<f64>,
+    /// Our seconds and their ratio to the peer's, if the program's start-up is included.
+    with_start_up: Option<[f64; 2]>,
     is_plain: bool,
 }
 
 impl<'a> Compared<'a> {
-    fn new(time: &'a PeerTime, intervals: &[Interval]) -> Self {
+    fn new(time: &'a PeerTime, details: &[Details]) -> Self {
         let mut ratio = vec![time.seconds / time.peer_seconds];
-        let interval = intervals.iter().find(|row| {
+        let row = details.iter().find(|row| {
             row.paper == time.paper && row.experiment == time.experiment && row.peer == time.peer
         });
-        if let Some(interval) = interval
-            && let (Some(low), Some(high)) = (interval.low, interval.high)
+        if let Some(row) = row
+            && let (Some(low), Some(high)) = (row.low, row.high)
         {
             ratio.extend([low, high]);
         }
+
+        let start_up = row.and_then(|row| row.start_up_seconds);
+        let whole = start_up.map(|start_up| time.seconds + start_up);
         Self {
             time,
             ratio,
+            with_start_up: whole.map(|whole| [whole, whole / time.peer_seconds]),
             is_plain: time.is_plain(),
         }
     }
@@ -67,26 +73,27 @@ impl<'a> Compared<'a> {
 
 /// The columns that [`PeerTime`] lacks.
 #[derive(Deserialize)]
-struct Interval {
+struct Details {
     paper: String,
     experiment: String,
     peer: String,
     low: Option<f64>,
     high: Option<f64>,
+    start_up_seconds: Option<f64>,
 }
 
-/// Adds the ratios to these timings, with the intervals from the file in `folder`.
+/// Adds the ratios to these timings, with the intervals and start-up times from the file in `folder`.
 pub(crate) fn compared<'a>(
     times: &'a [PeerTime],
     folder: Option<&Path>,
 ) -> Result<Vec<Compared<'a>>, PerformanceError> {
-    let intervals = match folder {
+    let details = match folder {
         Some(folder) => table::read(&folder.join(PEERS_FILE))?,
         None => Vec::new(),
     };
     Ok(times
         .iter()
-        .map(|time| Compared::new(time, &intervals))
+        .map(|time| Compared::new(time, &details))
         .collect())
 }
 

@@ -30,6 +30,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 TABLE = ROOT / "reports/performance/peers.csv"
 COLUMNS = ["paper", "experiment", "peer", "seconds", "peer_seconds", "date", "revision", "cpu", "low", "high"]
+COLUMNS += ["start_up_seconds"]
 PLAIN = "NumPy"
 
 
@@ -50,28 +51,29 @@ def identities(program: Path, paper: str, work: Work) -> list[str]:
     return found or sys.exit(f"{paper}/{work.experiment} has no cell `{work.cell}`")
 
 
-def run_cells(program: Path, paper: str, work: Work, ids: list[str], *flags: str) -> tuple[float, str]:
-    """Runs cells with an empty cache, and returns the CPU time and the output."""
-    with tempfile.TemporaryDirectory() as store:
-        selection = [f"{paper}/{work.experiment}", "--size", work.size, "--cell", ",".join(ids)]
-        before = children_seconds()
-        printed = output(program, "run", *selection, "--jobs", "1", "--store", store, "--json", *flags)
-        return children_seconds() - before, printed
+def run_cells(program: Path, paper: str, work: Work, ids: list[str], store: str) -> tuple[float, str]:
+    """Runs the cells that the cache lacks, and returns the CPU time and the output."""
+    selection = [f"{paper}/{work.experiment}", "--size", work.size, "--cell", ",".join(ids)]
+    before = children_seconds()
+    printed = output(program, "run", *selection, "--jobs", "1", "--store", store, "--json")
+    return children_seconds() - before, printed
 
 
 def metric(cell: Cell, name: str) -> float:
     return float(cell["scalars"][name] if name in cell["scalars"] else cell["curves"][name][-1][1])
 
 
-def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[float], list[float]]:
-    """Returns our CPU time and the peer's in each turn. Exits if the results disagree."""
+def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[float], list[float], float]:
+    """Returns our CPU time and the peer's in each turn, and the start-up that ours omits. Exits if the results disagree."""
     work = peer.work
     ids = identities(program, paper, work)
     ours, start_up, theirs = [], [], []
     for turn in range(turns):
-        seconds, printed = run_cells(program, paper, work, ids)
-        ours.append(seconds)
-        start_up.append(run_cells(program, paper, work, ids, "--plan")[0])
+        with tempfile.TemporaryDirectory() as store:
+            seconds, printed = run_cells(program, paper, work, ids, store)
+            ours.append(seconds)
+            # The second run finds every cell in the cache, and otherwise does the same work.
+            start_up.append(run_cells(program, paper, work, ids, store)[0])
         cells: list[Cell] = json.loads(printed)["cells"]
         if turn == 0 and peer.library != PLAIN:
             peer.run(np.random.default_rng(0), cells[0])  # Compiles it.
@@ -84,7 +86,7 @@ def measure(program: Path, paper: str, peer: Peer, turns: int) -> tuple[list[flo
     ours = [seconds - statistics.median(start_up) for seconds in ours]
     if min(ours) <= 0:
         sys.exit(f"{paper}/{work.name}: too short to time; raise its `replicates`")
-    return ours, theirs
+    return ours, theirs, statistics.median(start_up)
 
 
 def peers(paper: str, plain: bool) -> list[Peer]:
@@ -107,7 +109,7 @@ def save(paper: str, plain: bool, measured: list[list[str]]) -> None:
     revision = git(ROOT, "rev-parse", "--short=10", "HEAD") + ("+" if modified else "")
     origin = [git(ROOT, "show", "--no-patch", "--format=%cs", "HEAD"), revision, cpu()]
     known = list(csv.reader(TABLE.read_text().splitlines()))[1:] if TABLE.exists() else []
-    kept = [[*row, "", ""][: len(COLUMNS)] for row in known if (row[0], row[2].startswith(PLAIN)) != (paper, plain)]
+    kept = [[*row, "", "", ""][: len(COLUMNS)] for row in known if (row[0], row[2].startswith(PLAIN)) != (paper, plain)]
     rows = kept + [row[:5] + origin + row[5:] for row in measured]
     with TABLE.open("w", newline="") as file:
         csv.writer(file, lineterminator="\n").writerows([COLUMNS, *sorted(rows)])
@@ -130,7 +132,7 @@ def main() -> None:
     for paper in arguments.papers or known:
         measured = []
         for peer in peers(paper, arguments.plain):
-            times = measure(arguments.program.resolve(), paper, peer, arguments.turns)
+            *times, start_up = measure(arguments.program.resolve(), paper, peer, arguments.turns)
             ours, theirs = map(statistics.geometric_mean, times)
             ends = interval([a / b for a, b in zip(*times)])[1:] if arguments.turns >= 5 else ()
             low, high = [f"{end:.4g}" for end in ends] or ["", ""]
@@ -138,7 +140,9 @@ def main() -> None:
                 f"{paper}/{peer.work.name}: {ours:.3g} s, {peer.library} {theirs:.3g} s, ratio {ours / theirs:.3g} [{low}, {high}]"
             )
             library = f"{peer.library} {version(peer.library)}"
-            measured.append([paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}", low, high])
+            measured.append(
+                [paper, peer.work.name, library, f"{ours:.4g}", f"{theirs:.4g}", low, high, f"{start_up:.3g}"]
+            )
         if not arguments.dry_run:
             save(paper, arguments.plain, measured)
 

@@ -151,7 +151,7 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
     write(REVISIONS_FILE, table);
     write(
         "peers.csv",
-        "paper,experiment,peer,low,high\ntoy,one,JAX,1.4,1.6\n",
+        "paper,experiment,peer,low,high,start_up_seconds\ntoy,one,JAX,1.4,1.6,1\n",
     );
     write("slowdowns.csv", "what,link\nSlow start,build.md\n");
     let peer = |peer: &str, peer_seconds| PeerTime {
@@ -197,6 +197,10 @@ vague/a,2026-01-31,0000,1,1,1,1,8,Toy,1.1.0
         !page.contains("toy/noisy") && !page.contains("than numba"),
         "{page}"
     );
+
+    let with_start_up = "| 1.50× [1.40, 1.60] | 4.00 s, or 2.00× | JAX |";
+    let mut pages = report.files.iter().map(|(_, page)| page);
+    assert!(pages.any(|page| page.contains(with_start_up)));
 }
 
 #[test]

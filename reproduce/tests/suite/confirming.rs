@@ -86,8 +86,9 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     );
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["run"]);
-    let (changes, confirmed) = ("1 revised", "same result for both tested statements");
-    assert!(report(&folder, "paper", "README.md").contains(changes));
+    let (changes, confirmed) = ("1 revised", "on new seeds gave the same verdicts");
+    assert!(report(&folder, "paper", "evidence.md").contains(changes));
+    assert!(!report(&folder, "paper", "README.md").contains(confirmed));
 
     folder.succeed(&["stability", "--confirm"]);
     for size in ["quick", "paper"] {
@@ -179,6 +180,12 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
         let page = report(&folder, size, "README.md");
         for words in [
             "Does it hold? Undecided",
+            "gave another verdict for the second row, which we therefore call inconclusive",
+        ] {
+            assert!(page.contains(words), "{page}");
+        }
+        let page = report(&folder, size, "evidence.md");
+        for words in [
             "(first run: held; second run: failed)",
             "same result for 1 of 2 tested statements and another for 1",
         ] {
@@ -197,6 +204,7 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     let table = r#"tables = [{ id = "ends", title = "Values", metrics = "noise" }]"#;
     let manifest = MANIFEST
         .replace("smoke = 1 }", &format!("smoke = 7 }}\n{table}"))
+        .replace("= 1001", "= 1001\nresult = \"First {C2.noise}[CI], then {C2.noise[run=second]}[CI].\"")
         .replace("\"surely\"", "\"median\"")
         .replace("within = [0, 1]", "within = [0.0001, 2]")
         .replace("central = true", "central = true\nmeasured = \"{values/noise}\"")
@@ -207,7 +215,27 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     folder.write("paper.toml", &manifest);
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["stability", "--confirm"]);
-    let page = report(&folder, "paper", "README.md");
+    let summary = report(&folder, "paper", "README.md");
+    assert!(
+        !summary.contains("| Second run |") && !summary.contains("passes if"),
+        "{summary}"
+    );
+    let page = report(&folder, "paper", "evidence.md");
+    // The box has the same two numbers as the evidence.
+    let quoted = summary
+        .split_once("First ")
+        .and_then(|(_, rest)| rest.split_once(".\n"));
+    let (first, second) = quoted
+        .and_then(|(text, _)| text.split_once(", then "))
+        .expect(&summary);
+    assert!(
+        page.contains(&format!("| It has one value | ✅ {first} ")),
+        "{first}: {page}"
+    );
+    assert!(
+        first != second && page.contains(&format!("too | ✅ {second} ")),
+        "{second}: {page}"
+    );
     // C1 does not decide the second statement, so its criterion is not shown there.
     for words in [
         "] (passes if between 10⁻⁴ and 2); ",
@@ -216,8 +244,6 @@ fn a_row_names_its_criterion_and_the_second_run_has_numbers() {
     ] {
         assert!(page.contains(words), "{words}: {page}");
     }
-    assert!(!page.contains("| Second run |"), "{page}");
-    let page = report(&folder, "paper", "evidence.md");
     // The first statement quotes a table, which the second run does not have.
     let row = page
         .lines()

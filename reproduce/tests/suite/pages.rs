@@ -11,7 +11,7 @@ fn report_shows_the_example_and_keeps_a_users_own_page() {
     let report = world.quick_report("mspd");
     fs::write(world.path().join("papers/mspd/EXAMPLE.md"), "Call it.\n").expect("a file");
     world.succeed(&["report", "mspd"]);
-    let page = fs::read_to_string(report.join("README.md")).expect("a page");
+    let page = fs::read_to_string(report.join("evidence.md")).expect("a page");
     assert!(page.contains("## Use the method\n\nCall it.\n"), "{page}");
 
     let claims = world.path().join("reports/claims.md");
@@ -94,10 +94,19 @@ fn the_page_and_the_terminal_show_the_same_statements() {
         folder.succeed(&["run"]),
         read("reports/quick/halving/README.md"),
     );
+    let evidence = "reports/quick/halving/evidence.md";
     for text in [
         "1 of 2 statements held, 1 not tested",
-        "Halving converges",
         "in the authors’ setting",
+    ] {
+        assert!(
+            read(evidence).contains(text) && !page.contains(text),
+            "{text}\n{page}"
+        );
+        assert!(terminal.contains(text), "{text}\n{terminal}");
+    }
+    for text in [
+        "Halving converges",
         "no lower bound is known",
         "Published numbers: 1 matched, 1 missed",
     ] {
@@ -110,7 +119,6 @@ fn the_page_and_the_terminal_show_the_same_statements() {
         page.contains("```text\nx ← x / 2\n```") && page.contains("2<sup>−10</sup>"),
         "{page}"
     );
-    let evidence = "reports/quick/halving/evidence.md";
     assert!(!page.contains("C1") && read(evidence).contains("[C1](claims/C1.md)"));
     let conclusion = json(&read("reports/quick/halving/conclusion.json"));
     assert_eq!(conclusion["statements"][1]["result"], "not tested");

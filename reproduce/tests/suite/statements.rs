@@ -253,9 +253,9 @@ fn a_quick_page_names_its_sources_and_links_the_gain() {
     let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
     let parts = [
         REASON,
-        "small 1.0 [0.6, 1.4] (passes if at most 10)<br>*From the full-size report:* large 3.0 [2.6, 3.4] |",
-        "**What does it gain?** The [full-size report](../../paper/halving/README.md#results)",
-        "Sources: abstract, a language model’s memory of the paper; no full text.",
+        "small 1.0 [0.6, 1.4]<br>*At full size:* large 3.0 [2.6, 3.4] |",
+        "**What does it gain?** The [full-size report](../../paper/halving/README.md#what-we-found)",
+        "We read the abstract, but not the full text. Some details rest on a language model’s memory",
     ];
     assert_contains(&page.expect("a page"), &parts);
 }
@@ -282,7 +282,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line("reports", "[lpi-gd]", &["not the central one"]);
     assert_line(
         "reports/paper/mspd",
-        "it gain?",
+        "Use it if",
         &["last iterate", "breast-cancer"],
     );
     assert_line(
@@ -305,6 +305,10 @@ fn a_page_fetches_the_optional_datasets_of_its_command() {
             fs::read_to_string(reports.join(format!("{size}/sparsified-sgd/{name}.md")))
                 .expect("a page")
         });
+        // The short page may offer only the quick size.
+        if name == "README" && !full.contains("--size full\n") {
+            continue;
+        }
         let fetch = "\njust reproduce data fetch ";
         assert_contains(&full, &[fetch, " rcv1-sample\njust reproduce run "]);
         // The claim and the experiment have no quick cells, so their pages give the full-size command.

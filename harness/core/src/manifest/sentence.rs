@@ -2,8 +2,8 @@
 
 use super::reader::Node;
 use crate::diagnostics::Problem;
-use crate::model::Sentence;
 use crate::model::sentence::parse;
+use crate::model::{Block, Sentence};
 
 /// The note shown for invalid braces.
 const NOTE: &str = "such as {C2.accuracy}, {C2.accuracy[data=iris]:%} or {rates/loss[method=gd]}; \
@@ -18,6 +18,15 @@ pub(super) fn sentence(node: Node<'_>) -> Option<Sentence> {
             None
         }
     }
+}
+
+/// Reads Markdown, and reports invalid references outside its fenced blocks.
+pub(super) fn markdown(node: Node<'_>) -> Option<String> {
+    let text = node.text()?.trim();
+    for message in Block::passages(text).filter_map(|passage| parse(&passage).err()) {
+        node.push(Problem::new(node.span, message).note(NOTE));
+    }
+    Some(text.to_owned())
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::answers::lead;
 use super::keys::STATEMENT;
 use super::reader::{Node, Table};
-use super::sentence::sentence;
+use super::sentence::{markdown, sentence};
 use crate::diagnostics::Problem;
 use crate::model::{Explanation, Setting, Statement};
 
@@ -43,7 +43,7 @@ fn statement(table: &Table<'_>) -> Statement {
     }
 }
 
-/// Reads `pseudocode`, `symbols`, `algorithm`, `figures` and `limits`.
+/// Reads the text and the figures of the paper's page.
 pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     let pseudocode = paper.text("pseudocode");
     let pseudocode = pseudocode.trim_start_matches(['\r', '\n']).trim_end();
@@ -60,12 +60,20 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
     }
 
     let figures = paper.get("figures").map(Node::items).unwrap_or_default();
+    let prose = |key| paper.get(key).and_then(markdown).unwrap_or_default();
     Explanation {
         pseudocode: pseudocode.to_owned(),
         symbols: paper.text("symbols"),
         algorithm: paper.line("algorithm"),
         figures: figures.into_iter().filter_map(lead).collect(),
         limits: sentences(paper, "limits"),
+        found: sentences_in_one_line(paper, "found"),
+        result: sentences_in_one_line(paper, "result"),
+        method_heading: paper.line("method-heading"),
+        why: prose("why"),
+        discussion: prose("discussion"),
+        try_it: prose("try"),
+        full_size: None,
     }
 }
 
@@ -79,4 +87,11 @@ fn sentences(table: &Table<'_>, key: &str) -> Vec<String> {
             None => String::new(),
         })
         .collect()
+}
+
+/// Reads a text that may refer to measured numbers, and joins its lines. An invalid one becomes empty.
+fn sentences_in_one_line(table: &Table<'_>, key: &str) -> String {
+    let valid = table.get(key).filter(|node| sentence(*node).is_some());
+    let text = valid.and_then(Node::text).unwrap_or_default();
+    Vec::from_iter(text.split_ascii_whitespace()).join(" ")
 }

@@ -62,7 +62,8 @@ pub struct Annotations {
     /// The verdicts of that run by claim id, which the project adds; empty until it has run.
     #[serde(default)]
     pub second_run: BTreeMap<String, Verdict>,
-    /// The numbers of that run as text: those of each claim by id, and those of each statement in order.
+    /// The numbers of that run as text: those of each claim by id, and those of each statement in order. The map also
+    /// has each claim's criterion, and the estimates that the page quotes.
     #[doc(hidden)]
     #[serde(default)]
     pub second_numbers: (BTreeMap<String, String>, Vec<String>),
@@ -333,6 +334,8 @@ impl Manifest {
         annotations.held_out = None;
         annotations.explanation.figures.clear();
         annotations.explanation.limits.clear();
+        annotations.explanation.found.clear();
+        annotations.explanation.clear_prose();
         for scope in &mut annotations.scopes {
             scope.take_if(|scope| !matches!(scope, Scope::NotRun(_)));
         }

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Sentence;
 use super::sentence::parse_valid;
+use super::{Block, Prose, Sentence};
 use crate::verdict::Verdict;
 
 /// One of the few statements that decide a paper's answer: `[[statement]]`.
@@ -59,7 +59,7 @@ impl Statement {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Setting {
-    /// The paper's experiment, or an instance within the assumptions of its theorem.
+    /// The authors' own experiment or construction, in every test that decides the statement.
     Authors,
     /// A stand-in problem, or hyperparameters that the authors did not state.
     Ours,
@@ -98,12 +98,72 @@ pub struct Explanation {
     /// The figures after the lead figure: experiment and id.
     pub figures: Vec<(String, String)>,
     pub(crate) limits: Vec<String>,
+    /// What we measured, in one short sentence with references, for lists of papers.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub found: String,
+    /// The finding beside the page's answer, with references.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub result: String,
+    /// The heading above the pseudo-code.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub method_heading: String,
+    /// The Markdown before the table of statements, with references.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub why: String,
+    /// The Markdown after that table, with references.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub discussion: String,
+    /// The Markdown of the page's last section, with references.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub try_it: String,
+    /// The page's text in the committed full-size report, if a smaller run may quote it.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub full_size: Option<Prose>,
 }
 
 impl Explanation {
     /// Returns the limits of the evidence.
     pub fn limits(&self) -> Vec<Sentence> {
         sentences(&self.limits)
+    }
+
+    /// Returns whether there is a `result`, a `why` or a `discussion`, with which a page needs no `answers`.
+    #[doc(hidden)]
+    pub const fn has_prose(&self) -> bool {
+        !(self.result.is_empty() && self.why.is_empty() && self.discussion.is_empty())
+    }
+
+    /// Removes the text that only the paper's own page shows.
+    #[doc(hidden)]
+    pub fn clear_prose(&mut self) {
+        for text in [&mut self.result, &mut self.why, &mut self.discussion] {
+            text.clear();
+        }
+    }
+
+    /// Returns each passage that may have references, with its key.
+    #[doc(hidden)]
+    pub fn passages(&self) -> Vec<(&'static str, Sentence)> {
+        let texts = [
+            ("found", &self.found),
+            ("result", &self.result),
+            ("why", &self.why),
+            ("discussion", &self.discussion),
+            ("try", &self.try_it),
+        ];
+        let mut all = Vec::new();
+        for (key, text) in texts {
+            let parsed = Block::passages(text).filter_map(|passage| Sentence::parse(&passage));
+            all.extend(parsed.map(|sentence| (key, sentence)));
+        }
+        all
     }
 }
 

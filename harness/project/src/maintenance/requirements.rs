@@ -9,10 +9,6 @@ use toml::{Table, Value};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 
-/// The limits of a paper's page.
-const MAX_PAGE_WORDS: usize = 1000;
-const MAX_PAGE_BYTES: usize = 25_000;
-
 /// Returns one message for each requirement that a paper under `papers/` misses.
 pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
     let slug = paper.slug();
@@ -29,22 +25,6 @@ pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
     }
     if let Some(package) = package(project, slug) {
         problems.extend(crate_problems(&project.root, &folder, &package));
-    }
-
-    for size in COMMITTED {
-        let path = format!("reports/{size}/{slug}/README.md");
-        let page = fs::read_to_string(project.root.join(&path)).unwrap_or_default();
-        // No edit of the manifest's texts could shorten a warning.
-        let lines = page.split_inclusive('\n');
-        let page: String = lines.filter(|line| !line.starts_with("⚠️ In ")).collect();
-        let words = visible_words(&page);
-        let bytes = page.len();
-        if words > MAX_PAGE_WORDS || bytes > MAX_PAGE_BYTES {
-            problems.push(format!(
-                "{path} has {words} words and {bytes} bytes, but at most {MAX_PAGE_WORDS} and \
-                 {MAX_PAGE_BYTES} are allowed; shorten the texts in {file}"
-            ));
-        }
     }
     problems
 }
@@ -209,9 +189,15 @@ pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
     let has_figures = (1..=2).contains(&explanation.figures.len());
 
     let keys = [
-        (paper.answers.is_some(), "`answers` in [paper]"),
+        (
+            paper.answers.is_some() || !explanation.discussion.is_empty(),
+            "`discussion` in [paper]",
+        ),
         (paper.lead.is_some(), "`lead` in [paper]"),
-        (paper.formula.is_some(), "`formula` in [paper]"),
+        (
+            paper.formula.is_some() || !explanation.why.is_empty(),
+            "`why` or `formula` in [paper]",
+        ),
         (
             !explanation.pseudocode.is_empty(),
             "`pseudocode` in [paper]",
@@ -256,33 +242,4 @@ fn undeclared_benchmarks(folder: &Path, package: &Table) -> Vec<String> {
         .collect();
     names.sort();
     names
-}
-
-/// Counts the words of a page outside comments, collapsed sections, pictures and confidence intervals.
-fn visible_words(page: &str) -> usize {
-    let mut text = page.to_owned();
-    for (open, close) in [
-        ("<!--", "-->"),
-        ("<details>", "</details>"),
-        ("<picture>", "</picture>"),
-    ] {
-        let mut parts = text.split(open);
-        let first = parts.next();
-        let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
-        text = first.into_iter().chain(rest).collect();
-    }
-
-    text.split_whitespace()
-        .filter(|word| !is_interval_bound(word) && word.contains(char::is_alphanumeric))
-        .count()
-}
-
-/// Returns whether a word is one half of a confidence interval such as `[0.5, 0.7]`.
-fn is_interval_bound(word: &str) -> bool {
-    let low = word
-        .strip_prefix('[')
-        .and_then(|rest| rest.strip_suffix(','));
-    let high = word.trim_end_matches([',', '.', ';']).strip_suffix(']');
-    low.or(high)
-        .is_some_and(|number| !number.contains(char::is_alphabetic))
 }

@@ -43,6 +43,7 @@ pub(crate) fn mark_as_variant(
     manifest.paper.summary = format!("**This is a variant** with other data or values: {command}.");
     manifest.paper.answers = None;
     manifest.paper.formula = None;
+    manifest.edit(|_, annotations| annotations.explanation.clear_prose());
 
     // A caption names the data. A run of the whole paper is read beside the paper's page.
     let is_alone = request.is_sweep() || request.experiment.is_some();

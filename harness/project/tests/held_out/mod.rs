@@ -161,8 +161,8 @@ impl Toy {
     fn assert_shown(&self, text: &str) {
         self.project().render(&[], None, false).expect("it renders");
         for page in [
-            "paper/my-paper/README.md",
-            "quick/my-paper/README.md",
+            "paper/my-paper/evidence.md",
+            "quick/my-paper/evidence.md",
             "../README.md",
         ] {
             let page = self.read(&format!("reports/{page}"));

@@ -10,6 +10,7 @@ use harness_core::manifest::{Annotations, Manifest, Model};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
+use super::statements::criterion_key;
 use super::text;
 use super::words::{distance_from_bound, measured_and_criterion};
 use crate::figure::worst_parts;
@@ -168,7 +169,10 @@ fn history_view(manifest: &Model<'_>, claim: &Claim, size: Size) -> Value {
     let (second_numbers, _) = &annotations.second_numbers;
     let second = match (annotations.second_run.get(id), second_numbers.get(id)) {
         (Some(verdict), Some(measured)) if size == Size::Paper => {
-            Some(context! { verdict => text::verdict_word(claim.kind, *verdict), measured })
+            // Another test may have decided the second run.
+            let criterion = second_numbers.get(&criterion_key(id));
+            let verdict = text::verdict_word(claim.kind, *verdict);
+            Some(context! { verdict, measured, criterion })
         }
         _ => None,
     };

@@ -208,6 +208,18 @@ pub(super) fn figure_view(
     }
 }
 
+/// Returns the Markdown caption of a figure on a paper's page; `None` if there is nothing to draw.
+pub(super) fn front_caption(
+    results: &TypedResults<'_>,
+    experiment: &ExperimentSpec,
+    figure: &Figure,
+) -> Option<String> {
+    let view = figure_view(results, experiment, figure);
+    let is_empty = view.get_attr("is_empty").ok()?.is_true();
+    let caption = view.get_attr("caption").ok()?;
+    (!is_empty).then(|| caption.to_string())
+}
+
 /// Says what the lines and bands of a figure stand for.
 fn explain_lines(
     results: &TypedResults<'_>,
@@ -225,8 +237,22 @@ fn explain_lines(
         return "From a single run.".to_owned();
     }
 
+    // The page of a paper with statements has only complete sentences.
+    let [start, range, deciles] = if results.manifest.annotations().statements.is_empty() {
+        [
+            "Line: median",
+            "; band: their range",
+            "; band: their 10–90 % quantiles",
+        ]
+    } else {
+        [
+            "Lines are medians",
+            ", and bands show their range",
+            ", and bands cover the middle 80 %",
+        ]
+    };
     let line = format!(
-        "Line: median of {runs} runs{}",
+        "{start} of {runs} runs{}",
         describe_pooling(results, experiment, figure)
     );
     if measured.iter().all(|y| y.low.to_bits() == y.high.to_bits()) {
@@ -235,8 +261,8 @@ fn explain_lines(
 
     let replicates = replicates(experiment, results.size, results.report.cells.iter());
     match Band::for_replicates(replicates) {
-        Band::Range => format!("{line}; band: their range."),
-        Band::Deciles => format!("{line}; band: their 10–90 % quantiles."),
+        Band::Range => format!("{line}{range}."),
+        Band::Deciles => format!("{line}{deciles}."),
     }
 }
 

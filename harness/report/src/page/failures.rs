@@ -1,6 +1,6 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
-use harness_core::claims::{Claim, Finding, JudgedStatement, PartState, Verdict};
+use harness_core::claims::{Claim, Finding, JudgedStatement, Kind, PartState, Verdict};
 use harness_core::manifest::{Model, Quantity, Statement};
 
 use super::words::{estimate_and_criterion, fill_in_intervals, has_values};
@@ -74,6 +74,18 @@ pub(super) fn cause(
         };
     }
     Cause::default()
+}
+
+/// Returns the tests of the implementation that failed, apart from those that were withdrawn or superseded.
+pub(super) fn failed_self_tests<'a>(results: &TypedResults<'a>) -> Vec<&'a Claim> {
+    let annotations = results.manifest.annotations();
+    let failed = results.judged().filter(|(claim, finding)| {
+        claim.kind == Kind::SelfTest
+            && finding.verdict == Verdict::NotReproduced
+            && !annotations.withdrawn.contains_key(&claim.id)
+            && !annotations.superseded.contains_key(&claim.id)
+    });
+    failed.map(|(claim, _)| claim).collect()
 }
 
 /// Returns whether one of a statement's claims reads a cell that ended in an error.

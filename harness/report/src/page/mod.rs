@@ -10,9 +10,12 @@ mod held_out;
 mod numbers;
 mod paper;
 mod plots;
+mod prose;
 mod statements;
+mod summary;
 mod suspect;
 pub(crate) mod text;
+mod trust;
 mod tuning;
 mod variant;
 mod words;
@@ -157,7 +160,7 @@ fn render_plots(
     for (stem, plot) in plots {
         renderer.add_plot(&format!("figures/{stem}.svg"), plot, plot.width())?;
     }
-    renderer.add_front_page(&origin.command)?;
+    renderer.add_front_page(origin)?;
     if !manifest.deviations.is_empty() {
         renderer.add_page("deviations.md", "deviations.md", context! {})?;
     }
@@ -214,8 +217,10 @@ impl Renderer<'_> {
     }
 
     /// Adds the first page of a race, a study, a draft or a paper.
-    fn add_front_page(&mut self, command: &str) -> Result<(), ReportError> {
+    fn add_front_page(&mut self, origin: &Origin) -> Result<(), ReportError> {
         let results = self.results;
+        let command = &origin.command;
+        let has_prose = results.manifest.annotations().explanation.has_prose();
         let figures = self.add_front_figures()?;
 
         // The cells of one claim are no leaderboard.
@@ -227,8 +232,9 @@ impl Renderer<'_> {
             self.add_study(&study)
         } else if results.manifest.is_draft() {
             self.add_page(FRONT_PAGE, "draft.md", context! { figures })
-        } else if self.has_statements && paper::answers(results).is_some() {
-            self.add_page(FRONT_PAGE, "summary.md", context! { figures })?;
+        } else if self.has_statements && (has_prose || paper::answers(results).is_some()) {
+            let page = summary::summary_view(results, origin);
+            self.add_page(FRONT_PAGE, "summary.md", context! { page })?;
             self.add_page(EVIDENCE_PAGE, "paper.md", context! { is_evidence => true })
         } else {
             self.add_page(

@@ -8,7 +8,9 @@ use minijinja::{Value, context};
 
 use super::example::{example, link_sources, unlink_manual};
 use super::experiment::outcomes;
+use super::failures::failed_self_tests;
 use super::held_out::held_out_view;
+use super::prose::spaced_latex;
 use super::statements::{StatementRow, is_matched};
 use super::text::{self, symbol};
 use super::words::{describe_range, fill_in_intervals, fill_in_numbers};
@@ -63,7 +65,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         intro => escape_markdown(annotations.intro.trim()),
         summary => escape_markdown(paper.summary.trim()),
         basis => describe_sources(manifest),
-        formula => formula.map(|main| context! { latex => &main.latex, says => escape_markdown(&main.says) }),
+        formula => formula.map(|main| context! { latex => spaced_latex(&main.latex), says => escape_markdown(&main.says) }),
         recorded => recorded.collect::<Value>(),
         published => published.collect::<Value>(),
         validated => annotations.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
@@ -92,11 +94,15 @@ fn conclusion_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> V
         Some(format!("Under {}: {}.", seeds.description(), tally.signs()))
     });
 
+    let self_tests = failed_self_tests(results).into_iter().map(|claim| {
+        context! { id => &claim.id, says => text::statement_of(results.manifest, claim) }
+    });
+
     context! {
+        failed_self_tests => self_tests.collect::<Value>(),
         answer => conclusion.headline(),
         answer_sign => answer_sign(conclusion.answer),
         statement_counts => conclusion.statement_counts(),
-        failures => escape_markdown(&conclusion.failures()),
         scope => escape_markdown(&conclusion.scope),
         answers => answers_view(results, main),
         not_reproduced => claim_links(results, &main.not_reproduced, Sign::Hidden),
@@ -265,7 +271,6 @@ fn statements_view(results: &TypedResults<'_>) -> Value {
         symbols,
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         caveats => results.limitations().join(" "),
-        confirmation => results.confirmation_summary(),
         confirmation_details => results.confirmation_details(annotations).as_deref().map(escape_markdown),
     }
 }
@@ -282,14 +287,20 @@ fn describe_tolerance(tolerance: NativeArithmetic) -> String {
     )
 }
 
-/// Lists the sources that were read, and memory if the paper or any claim rests on it. Says so if the full text was not
-/// read; empty if no source is stated.
-pub(crate) fn describe_sources(manifest: &Manifest) -> String {
+/// Returns the sources that were read, and memory if the paper or any claim rests on it.
+pub(super) fn sources(manifest: &Manifest) -> Vec<Basis> {
     let basis = &manifest.paper.basis;
     let mut sources = basis.clone();
     sources.retain(|one| text::is_read(*one));
     let of_claims = manifest.claims.iter().flat_map(|claim| &claim.basis);
     sources.extend(of_claims.chain(basis).find(|one| **one == Basis::Recalled));
+    sources
+}
+
+/// Lists the [`sources`], and says so if the full text was not read; empty if no source is stated.
+pub(crate) fn describe_sources(manifest: &Manifest) -> String {
+    let basis = &manifest.paper.basis;
+    let sources = sources(manifest);
     match (sources.is_empty(), basis.contains(&Basis::FullText)) {
         (true, _) if basis.is_empty() => String::new(),
         (true, _) => "nothing of the paper itself".to_owned(),

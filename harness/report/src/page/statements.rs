@@ -10,6 +10,7 @@ use super::failures::{cause, deciding_test, has_failed_cell};
 use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
+    quoted_estimates,
 };
 use crate::figure::axes_label;
 use crate::results::{Results, TypedResults};
@@ -93,6 +94,7 @@ impl TypedResults<'_> {
         for statement in &mut annotations.statements {
             statement.full_size_phrases = phrases(self, statement, true);
         }
+        annotations.explanation.full_size = Some(self.prose());
         let rows = self.statements().into_iter();
         annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
     }
@@ -125,10 +127,14 @@ impl TypedResults<'_> {
         let tested = self
             .judged()
             .filter(|(_, finding)| finding.verdict != Verdict::Untested);
-        let claims = tested.map(|(claim, finding)| {
-            let (measured, _) = measured_and_criterion(self.manifest, claim, finding);
-            (claim.id.clone(), measured)
+        let claims = tested.flat_map(|(claim, finding)| {
+            let (measured, criterion) = measured_and_criterion(self.manifest, claim, finding);
+            [
+                (claim.id.clone(), measured),
+                (criterion_key(&claim.id), criterion),
+            ]
         });
+        let claims = claims.chain(quoted_estimates(self));
 
         let statements = self
             .manifest
@@ -180,7 +186,7 @@ impl TypedResults<'_> {
         sentences
     }
 
-    /// Returns the caveats without the confirmation, which a page shows beside the statements.
+    /// Returns the caveats without the confirmation, which the evidence page shows beside the statements.
     pub(super) fn limitations(&self) -> Vec<String> {
         let conclusion = self.conclusion();
         let mut sentences = self.size_notes_and_matches(0);
@@ -222,33 +228,6 @@ impl TypedResults<'_> {
         sentences
     }
 
-    /// Returns the front page's account of the revised main claims, the confirmation and the held-out problems.
-    pub(super) fn confirmation_summary(&self) -> Option<String> {
-        let conclusion = self.conclusion();
-        let confirmation = conclusion.confirmation()?;
-        let revised = match (conclusion.main.revised.len(), conclusion.main.total()) {
-            (0, _) => None,
-            (_, 1) => Some("the main claim".to_owned()),
-            (revised, total) => Some(format!("{revised} of {total} main claims")),
-        };
-        let revised = revised.map(|claims| format!("We revised {claims} after first results"));
-
-        let Some(held) = self.held_out().and_then(|summary| summary.held()) else {
-            return Some(match revised {
-                Some(revised) => format!("{revised}. {confirmation}"),
-                None => confirmation,
-            });
-        };
-        let mut sentence = confirmation.trim_end_matches('.').to_owned();
-        if let Some(revised) = revised {
-            sentence[..1].make_ascii_lowercase();
-            sentence = format!("{revised}; {sentence}");
-        }
-        Some(format!(
-            "{sentence}, and our tests held on {held} [problems that did not shape them](evidence.md#held-out-problems)."
-        ))
-    }
-
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
     pub(super) fn confirmation_details(&self, annotations: &Annotations) -> Option<String> {
         let conclusion = self.conclusion();
@@ -261,6 +240,11 @@ impl TypedResults<'_> {
         sentences.extend(conclusion.changes());
         Some(sentences.join(" "))
     }
+}
+
+/// Returns the key of a claim's deciding criterion among the numbers of the second run.
+pub(super) fn criterion_key(claim: &str) -> String {
+    format!("{claim} criterion")
 }
 
 /// Returns the words that follow a statement's result; see [`StatementRow::qualifier`].
@@ -316,7 +300,7 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
 /// Returns each of a statement's phrases, or `None` where its numbers were not measured.
 ///
 /// Those of a tested statement name their criteria, so that a reader sees what would have failed.
-fn phrases(
+pub(super) fn phrases(
     results: &TypedResults<'_>,
     statement: &Statement,
     is_tested: bool,

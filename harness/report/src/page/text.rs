@@ -95,6 +95,17 @@ fn proportion(part: &Part, predicate: &str) -> String {
     format!("{count} of {} {predicate} [{low}, {high}]", part.n)
 }
 
+/// Returns the number that stands for a part. The estimate of a test on every run is the run nearest to a limit, but
+/// a limit of 0 only fixes the sign, so the worst run that passed is the one furthest from it.
+pub(super) fn quoted_estimate(part: &Part) -> f64 {
+    let is_every_run = part.estimand == Estimand::Surely && part.state == PartState::Met;
+    match [part.criterion.low, part.criterion.high] {
+        [0.0, high] if is_every_run && high.is_finite() => part.largest,
+        [low, 0.0] if is_every_run && low.is_finite() => part.smallest,
+        _ => part.estimate,
+    }
+}
+
 /// Formats the estimate with its interval and the number of replicates.
 pub(crate) fn measured(part: &Part) -> String {
     let n = part.n;
@@ -114,7 +125,7 @@ pub(crate) fn measured(part: &Part) -> String {
         }
         Estimand::Deterministic => value(part),
         Estimand::Surely => {
-            let worst = significant(part.estimate, 4);
+            let worst = significant(quoted_estimate(part), 4);
             match range(part) {
                 range if range.contains('…') => format!("worst {worst} ({range}), n = {n}"),
                 _ => format!("{worst}, n = {n}"),
@@ -239,6 +250,19 @@ mod tests {
             margin: 0.05,
             state: PartState::Met,
             needed: None,
+        }
+    }
+
+    #[test]
+    fn the_worst_run_is_the_furthest_from_a_limit_of_zero() {
+        for (criterion, runs, worst) in [
+            ((0.0, 1.0), (0.3, 0.3, 0.4), "worst 0.4 "),
+            ((-1.0, 0.0), (-0.3, -0.4, -0.3), "worst −0.4 "),
+            ((0.2, 1.0), (0.3, 0.3, 0.4), "worst 0.3 "),
+            ((0.0, f64::INFINITY), (0.3, 0.3, 0.4), "worst 0.3 "),
+        ] {
+            let text = measured(&part(Estimand::Surely, criterion, runs));
+            assert!(text.starts_with(worst), "{text}");
         }
     }
 

@@ -1,6 +1,7 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
 mod close_numbers;
+mod other_runs;
 mod plain_text;
 mod points;
 mod references;
@@ -12,8 +13,11 @@ use harness_core::claims::{
 };
 use harness_core::manifest::{Format, Model, Piece, Sentence, Shown};
 
+pub(super) use self::other_runs::quoted_estimates;
 pub(super) use self::plain_text::estimate_and_criterion;
-pub(super) use self::references::{criteria_note, fill_in_intervals, first_number, has_values};
+pub(super) use self::references::{
+    criteria_note, fill_in_intervals, first_number, has_values, split_sentences,
+};
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
 use crate::figure::axes_label;
@@ -307,7 +311,7 @@ impl MeasuredNumber {
 
     /// Returns the estimate of a part.
     pub(super) fn of(part: &Part) -> Option<Self> {
-        Self::new(part.estimate, part.low, part.high)
+        Self::new(text::quoted_estimate(part), part.low, part.high)
     }
 
     /// Divides two numbers. Their relative half widths add.

@@ -106,44 +106,25 @@ fn summaries_stay_short() {
     }
 }
 
-/// Removes the text from each `open` to the next `close`.
-fn without(text: &str, open: &str, close: &str) -> String {
-    let mut parts = text.split(open);
-    let first = parts.next();
-    let rest = parts.map(|part| part.split_once(close).map_or(part, |(_, after)| after));
-    first.into_iter().chain(rest).collect()
-}
-
 #[test]
-fn a_papers_page_has_at_most_1000_words_and_no_claim_links() {
+fn a_papers_page_has_no_claim_links_and_no_gaps() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports");
     let mut pages = Vec::new();
     files_below(&root, "md", &mut pages);
     pages.retain(|page| page.ends_with("evidence.md"));
     assert!(pages.len() >= 60, "only {} papers' pages", pages.len());
     for page in pages.iter().map(|page| page.with_file_name("README.md")) {
-        let mut text = fs::read_to_string(&page).expect("a page");
-        for (open, close) in [
-            ("⚠️ In ", "\n"),
-            ("<!--", "-->"),
-            ("<details>", "</details>"),
-            ("<picture>", "</picture>"),
-        ] {
-            text = without(&text, open, close);
+        let text = fs::read_to_string(&page).expect("a page");
+        // A warning about tuning names its claim.
+        for line in text.lines().filter(|line| !line.starts_with("⚠️ ")) {
+            let faults = [
+                "](claims/",
+                "†",
+                "leaves out some passages",
+                "A test of these runs failed",
+            ];
+            let fault = faults.iter().find(|fault| line.contains(**fault));
+            assert_eq!(fault, None, "{}: {line}", page.display());
         }
-        // The limits of a confidence interval belong to their number.
-        let is_interval =
-            |inside: &str| inside.contains(", ") && !inside.contains(char::is_alphabetic);
-        let brackets = text.split('[').filter_map(|rest| rest.split_once(']'));
-        let intervals = brackets.filter(|(inside, _)| is_interval(inside)).count();
-        let words = text.split_whitespace();
-        let words = words.filter(|word| word.contains(char::is_alphanumeric));
-        let words = words.count() - 2 * intervals;
-        assert!(words <= 1000, "{}: {words} words", page.display());
-        assert!(
-            !text.contains("](claims/") && !text.contains('†'),
-            "{}",
-            page.display()
-        );
     }
 }

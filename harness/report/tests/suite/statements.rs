@@ -1,6 +1,7 @@
 //! The front page of a paper with statements.
 
-use harness_core::manifest::parse;
+use harness_core::claims::{Kind, Verdict};
+use harness_core::manifest::{Manifest, Model, parse};
 use harness_core::{RunTable, Size};
 use harness_report::{Context, Origin, Results};
 
@@ -14,19 +15,38 @@ claims = ["C1", "C3"]
 measured = "exponent {C1.slope[method=sgd, data=iris]}"
 "#;
 
-/// Renders the page at one size, beside a committed report at the size `also`.
-fn front_page(size: Size, also: Option<Size>) -> String {
-    let text = [include_str!("fixtures/descent.toml"), STATEMENT].concat();
-    let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
-    let table = RunTable::new(runs(&manifest));
-    let results = Results::of_runs(&manifest, &[], size, &table, &Context::default());
+fn manifest(keys: &str) -> Manifest {
+    let paper = include_str!("fixtures/descent.toml").replacen(
+        "[paper]\n",
+        &format!("[paper]\n{keys}\n"),
+        1,
+    );
+    parse("descent.toml", &(paper + STATEMENT)).unwrap_or_else(|problems| panic!("{problems}"))
+}
 
+fn results(manifest: &Manifest, size: Size) -> Results<'_> {
+    let table = RunTable::new(runs(manifest));
+    Results::of_runs(manifest, &[], size, &table, &Context::default())
+}
+
+fn without_runs(manifest: &Manifest) -> Results<'_> {
+    Results::of_runs(
+        manifest,
+        &[],
+        Size::Quick,
+        &RunTable::default(),
+        &Context::default(),
+    )
+}
+
+/// Renders the short page and the evidence, beside a committed report at the size `also`.
+fn pages(results: &Results<'_>, also: Option<Size>) -> [String; 2] {
     let origin = Origin {
         also,
-        ..Origin::committed("descent", size)
+        ..Origin::committed("descent", results.size)
     };
     let files = results.render(&origin).expect("the templates fit");
-    String::from_utf8_lossy(&files["README.md"]).into_owned()
+    ["README.md", "evidence.md"].map(|name| String::from_utf8_lossy(&files[name]).into_owned())
 }
 
 #[test]
@@ -38,15 +58,182 @@ fn a_full_size_page_offers_the_quick_run_first() {
         (Size::Paper, None, full.to_owned()),
         (Size::Quick, Some(Size::Paper), quick.to_owned()),
     ] {
-        let page = front_page(size, also);
-        let section = format!("## Run it\n\n```sh\n{commands}```");
+        let [page, _] = pages(&results(&manifest(""), size), also);
+        let section = format!("## Try it\n\n```sh\n{commands}```");
         assert!(page.contains(&section), "{page}");
     }
 }
 
 #[test]
-fn a_row_without_a_published_number_names_its_criterion() {
-    let page = front_page(Size::Quick, None);
+fn only_the_evidence_names_the_criterion_of_a_row_that_passed() {
+    let [page, evidence] = pages(&results(&manifest(""), Size::Quick), None);
     let criterion = " (passes if between −1.05 and −0.95) |";
-    assert!(page.contains(criterion), "{page}");
+    assert!(evidence.contains(criterion), "{evidence}");
+    assert!(
+        !page.contains("passes if") && !page.contains("our setting"),
+        "{page}"
+    );
+}
+
+const PROSE: &str = r#"
+found = "A slope of {C1.slope[method=sgd, data=iris]}."
+result = "It converged. The slope was {C1.slope[method=sgd, data=iris]}[CI]."
+why = """
+Steps descend.
+
+```math
+\\sum_{t<T} x_t
+```"""
+discussion = """
+A remark.
+
+## Slopes
+
+It fell as follows:
+
+- As t^{C1.slope[method=sgd, data=iris]}.
+
+## Advice
+
+| Method | Slope |
+| :-- | --: |
+| SGD | {C1.slope[method=sgd, data=iris]} |
+
+Use it."""
+"#;
+
+#[test]
+fn the_sections_follow_in_order() {
+    let [page, _] = pages(&results(&manifest(PROSE), Size::Quick), None);
+    let mut rest = page.as_str();
+    for part in [
+        "It converged. The slope was −",
+        "].",
+        "<picture>",
+        "## Why it works\n\nSteps descend.\n\n```math\n\\sum_{t< T} x_t\n```\n\n## What we found",
+        "|\n\nA remark.\n\n## Slopes\n\nIt fell as follows:\n\n- As t<sup>−",
+        "| SGD | −",
+        "## How far to trust this",
+        "## Try it",
+    ] {
+        (_, rest) = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("{part}\n{page}"));
+    }
+    assert!(
+        !page.contains("leaves out") && !page.contains("it gain?"),
+        "{page}"
+    );
+}
+
+#[test]
+fn a_missing_number_takes_its_passage_and_its_heading_along() {
+    let [page, _] = pages(&without_runs(&manifest(PROSE)), None);
+    assert!(
+        page.contains("A remark.\n\n## Advice\n\nUse it.\n"),
+        "{page}"
+    );
+    assert!(
+        page.contains("It converged.") && !page.contains("The slope was"),
+        "{page}"
+    );
+    assert!(
+        page.contains("leaves out some passages") && !page.contains("<picture>"),
+        "{page}"
+    );
+}
+
+#[test]
+fn a_smaller_run_quotes_the_full_size_report_and_says_so() {
+    let whole = manifest(PROSE);
+    let model = Model::new(&whole);
+    let full = results(&whole, Size::Quick);
+    let quick = model
+        .clone()
+        .annotate(|annotations| full.typed(&model).quote_in(annotations));
+    let smaller = without_runs(&quick);
+
+    let [page, _] = pages(&smaller, Some(Size::Paper));
+    for part in [
+        "] (in the full-size run).",
+        "<img src=\"../../paper/descent/figures/batches-rate.svg\"",
+        "This figure is from the full-size run.",
+        "| *At full size:* exponent −",
+        "The text below describes the full-size run",
+        "- As t<sup>−",
+    ] {
+        assert!(page.contains(part), "{part}\n{page}");
+    }
+    let found = smaller.typed(&quick).found().expect("the full-size number");
+    assert!(
+        found.starts_with("A slope of −") && found.ends_with("full-size run)."),
+        "{found}"
+    );
+}
+
+#[test]
+fn a_failed_self_test_comes_first_in_the_box() {
+    let mut manifest = manifest(PROSE);
+    manifest.claims[1].kind = Kind::SelfTest;
+    let mut results = results(&manifest, Size::Quick);
+    results.claims[1].finding.verdict = Verdict::NotReproduced;
+    for page in pages(&results, None) {
+        let first = page
+            .lines()
+            .find(|line| line.starts_with('>'))
+            .expect("a box");
+        assert!(
+            first.starts_with("> ❌ **A test of the implementation failed"),
+            "{page}"
+        );
+        assert!(first.contains("[C2](claims/C2.md) checks this: "), "{page}");
+    }
+}
+
+#[test]
+fn a_new_failure_is_not_covered_by_the_text_for_a_success() {
+    let mut manifest = manifest(PROSE);
+    manifest.edit(|_, annotations| {
+        annotations
+            .second_run
+            .insert("C3".into(), Verdict::Reproduced)
+    });
+    let mut results = results(&manifest, Size::Quick);
+    results.claims[2].finding.verdict = Verdict::NotReproduced;
+
+    let [page, _] = pages(&results, None);
+    for part in [
+        "Failed: “The loss falls like 1/E”.",
+        "**A test of these runs failed,**",
+    ] {
+        assert!(page.contains(part), "{part}\n{page}");
+    }
+    assert!(!page.contains("It converged."), "{page}");
+}
+
+#[test]
+fn the_references_of_the_page_are_checked() {
+    for (keys, message) in [
+        ("found = \"{C9.slope}\"", "unknown claim `C9`"),
+        ("why = \"a } b\"", "unmatched brace"),
+        ("discussion = \"- {C1.slopes}\"", "has no test `slopes`"),
+        (
+            "result = \"{C1.slope[method=sgd, data=iris, run=second]}\"",
+            "has no second run",
+        ),
+        (
+            "limits = \"{C1.slope[held-out=Wine]}\"",
+            "unknown held-out problem",
+        ),
+    ] {
+        let paper = include_str!("fixtures/descent.toml").replacen(
+            "[paper]\n",
+            &format!("[paper]\n{keys}\n"),
+            1,
+        );
+        let problems = parse("descent.toml", &(paper + STATEMENT))
+            .expect_err(keys)
+            .to_string();
+        assert!(problems.contains(message), "{problems}");
+    }
 }

@@ -62,7 +62,7 @@ pub(in crate::manifest) static PUBLISHED: Form = Form {
 pub(in crate::manifest) static STATEMENT: Form = Form {
     title: "[[statement]]",
     description: "One of three to five statements from the abstract, which decide the paper's answer. Choose them \
-           before you compute it. With statements and `answers`, the tables of claims move to `evidence.md`.",
+           before you compute it. With statements and any of `result`, `why`, `discussion` and `answers`, the tables of claims move to `evidence.md`.",
     keys: &[
         required("says", Text, "What the paper says.", "\"Top-k SGD converges.\""),
         optional("central", Flag, "Marks the paper's contribution: exactly one statement.",
@@ -72,8 +72,8 @@ pub(in crate::manifest) static STATEMENT: Form = Form {
         optional("claims", OneOrMore(&Line), "The claims that decide it, of any kind.", "[\"C1\", \"C2\"]"),
         optional("untested", Text, "Why it has no claims.", "\"needs a GPU\""),
         optional("setting", Words(&["authors", "ours"]), "`authors`: their own experiment or \
-            construction; `ours`: a problem that we chose, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
-        optional("published", Line, "The authors' number or rate.", "\"97.8 %\""),
+            construction, in every deciding test; `ours`: a problem that we chose, or hyperparameters that they did not state.", "\"authors\"").or("ours"),
+        optional("published", Line, "The authors' number or rate, for the evidence page.", "\"97.8 %\""),
         optional("measured", OneOrMore(&Text), "Short phrases with our numbers in braces, each omitted at sizes that \
              lack one of its numbers.", "\"{C2.accuracy:%}\""),
         optional("size-note", Text, "Why quick and full results differ. `check` requires it if they are opposite.",

@@ -29,13 +29,32 @@ sizes, or a table such as \
 Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \
 This repository's papers also require:
 
-- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `answers`, `limits`, `lead` and \
+- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `limits`, `lead`, `discussion` or `answers`, and `why` or \
 `formula` in `[paper]`, and one or two `figures` if `featured`;
 - `coverage`, three to five statements and each experiment's `question`;
 - each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
 or `uncontrolled`.
 
-An `EXAMPLE.md` beside the manifest appears on the paper's page under \"Use the method\".
+An `EXAMPLE.md` beside the manifest appears on the evidence page under \"Use the method\".
+
+## The page
+
+A paper with statements has a short page and an evidence page. The short page shows, in this order:
+
+| Part | Keys |
+|---|---|
+| The introduction | `intro` |
+| The box | the computed answer, `result` and `scope` |
+| The first figure | `lead`, with its `title` and `caption` below it |
+| The method | `method-heading`, `pseudocode` and `symbols` |
+| Why it works | `why` |
+| What we found | each statement's `says` and `measured`, then `discussion` and `figures` |
+| How far to trust this | `basis` and `limits`, then the revisions, the second run and the held-out problems |
+| Try it | `try` |
+
+At size quick, the box, the table and the figures show that run. They take whatever it lacks from the full-size report, and say so. \
+`why`, `discussion`, `limits` and `try` quote only the full-size report, if there is a current one. A paragraph, list item or table row \
+is left out if one of its numbers is missing. Editing this text runs no cell.
 
 ## Several files
 
@@ -51,18 +70,20 @@ concat!(include_str!(\"../paper.toml\"), \"\\n#:file experiments.toml\\n\", incl
 const NUMBERS: &str = "
 ## Numbers in sentences
 
-`answers`, `limits`, `ours` and `measured` refer to numbers in braces. They are rounded to two or three \
+`found`, `result`, `why`, `discussion`, `limits`, `try`, `answers`, `ours` and `measured` refer to numbers in braces, except in fenced blocks. They are rounded to two or three \
 digits, as their interval allows. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, and in a featured paper's `gain`, the number is followed by its \
-confidence interval. A tested statement also names the criterion of each mean or median that it quotes from its own claims, \
-as in “(passes if at most 2.3)”. A figure's `caption` may contain references too, and is printed unchanged if one is unknown.
+confidence interval. `{C1.slope}[CI]` adds the interval elsewhere, and `{C1.slope}[no CI]` omits it. On the evidence page, a tested \
+statement also names the criterion of each mean or median that it quotes from its own claims, \
+as in “(passes if at most 2.3)”. A figure's `caption` may contain references too, and is printed unchanged if one is unknown. \
+It omits a sentence whose number was not measured.
 
 | in the text | what it is | on the page |
 |---|---|---|
 ";
 
 /// The notation for numbers in sentences: syntax, meaning and sample output.
-pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 9] = [
+pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 11] = [
     (
         "{C2.accuracy}",
         "the estimate of test `accuracy` of claim C2",
@@ -72,6 +93,16 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 9] = [
         "{C2.accuracy[data=iris, batch=1]}",
         "the same, for the one group of `each` that the axis values select",
         "0.967",
+    ),
+    (
+        "{C2.accuracy[data=iris, run=second]}",
+        "the same in the confirmation; not in `answers`, `ours`, `measured` or a caption",
+        "0.964",
+    ),
+    (
+        "{C2.accuracy[held-out=Wine]}",
+        "the same for the worst group of a held-out problem, whose name is given up to any comma; allowed where `run=second` is",
+        "0.91",
     ),
     (
         "{rates/loss[method=gd]}",

@@ -11,7 +11,7 @@ use crate::grid;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
-use crate::model::{Answer, Figure, Quantity, Sentence, TuningSpec};
+use crate::model::{Answer, Figure, OtherRun, Quantity, Sentence, TuningSpec};
 use crate::size::Size;
 
 /// The maximum number of lines that stay distinguishable in a lead figure.
@@ -29,7 +29,12 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
 
     let annotations = &draft.annotations;
     let limits = annotations.explanation.limits();
-    check_sentences(draft, grids, &limits, paper.child("limits"));
+    for (limit, location) in limits.iter().zip(paper.child("limits").items()) {
+        check_passage(draft, grids, limit, location);
+    }
+    for (key, passage) in annotations.explanation.passages() {
+        check_passage(draft, grids, &passage, paper.child(key));
+    }
     for (index, statement) in annotations.statements.iter().enumerate() {
         let node = draft.node.child("statement").nth(index);
         check_sentences(draft, grids, &statement.measured(), node.child("measured"));
@@ -72,6 +77,49 @@ fn check_sentences(draft: &Draft<'_>, grids: &Grids, sentences: &[Sentence], nod
 fn check_references(draft: &Draft<'_>, grids: &Grids, sentence: &Sentence, location: Node<'_>) {
     for quantity in sentence.quantities() {
         check_quantity(draft, grids, quantity, location);
+    }
+}
+
+/// Like [`check_references`], for the page's own text, which may also quote recorded runs.
+fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location: Node<'_>) {
+    for quantity in passage.quantities() {
+        let Quantity::Estimate { claim, test, group } = quantity else {
+            check_quantity(draft, grids, quantity, location);
+            continue;
+        };
+        let claims = draft.claims.iter().filter(|one| one.claim.id == *claim);
+        let mut tests = claims.flat_map(|one| &one.tests).map(|one| &one.test);
+        let declared = tests.find(|one| one.name == *test);
+
+        match declared.and_then(|declared| OtherRun::of(group, &declared.each)) {
+            None => check_quantity(draft, grids, quantity, location),
+            Some((OtherRun::Second, group)) => {
+                check_estimate(draft, grids, claim, test, &group, location);
+                let annotations = &draft.annotations;
+                let is_deciding = annotations.deciding_claims().contains(claim.as_str());
+                if annotations.confirmation_seed.is_none() || !is_deciding {
+                    let message = format!("claim `{claim}` has no second run");
+                    let note = "`confirmation-seed` repeats only the claims of the statements";
+                    location.push(Problem::new(location.span, message).note(note));
+                }
+            }
+            Some((OtherRun::HeldOut(name), group)) => {
+                let all = draft
+                    .annotations
+                    .held_out
+                    .iter()
+                    .flat_map(|all| &all.problems);
+                let readers = all.filter(|problem| problem.reads(claim, test));
+                let names = Vec::from_iter(readers.map(|one| OtherRun::short_name(&one.name)));
+                if names.iter().filter(|other| **other == name).count() != 1 {
+                    location.unknown("held-out problem of this test", &name, names);
+                } else if !group.is_empty() {
+                    let message = "a held-out problem is quoted by its worst group";
+                    let note = format!("remove `{group}` from the brackets");
+                    location.push(Problem::new(location.span, message).note(note));
+                }
+            }
+        }
     }
 }
 

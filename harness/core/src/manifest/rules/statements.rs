@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::coverage::claims;
 use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
+use crate::manifest::reader::forbid;
 use crate::seeds::ROOT_SEED;
 
 /// Checks the ids, and that no failed claim has left the answer without a reason.
@@ -22,6 +23,13 @@ pub(super) fn check(draft: &Draft<'_>) {
             format!("{central} statements are central"),
         );
         nodes.push(problem.note("give `central = true` to exactly one"));
+    }
+
+    // An extension file removes the statements from the annotations, so ask the file.
+    if !draft.node.has("statement") {
+        let keys = ["result", "method-heading", "why", "discussion", "try"];
+        let reason = "appears only on the page of a paper with a [[statement]]; add one";
+        forbid(draft.node.child("paper"), &keys, reason);
     }
 
     check_confirmation_seed(draft);

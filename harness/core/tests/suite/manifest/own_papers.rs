@@ -21,12 +21,14 @@ fn every_paper_answers_its_readers() {
         let manifest =
             parse_documented(&name, &text).unwrap_or_else(|problems| panic!("\n{problems}"));
         let paper = &manifest.paper;
-        assert!(
-            paper.answers.is_some() && paper.lead.is_some() && paper.formula.is_some(),
-            "{name} needs `answers`, `lead` and `formula` in [paper]; docs/manifest.md explains them"
-        );
         let annotations = manifest.annotations();
         let explanation = &annotations.explanation;
+        assert!(
+            paper.lead.is_some()
+                && (paper.answers.is_some() || !explanation.discussion.is_empty())
+                && (paper.formula.is_some() || !explanation.why.is_empty()),
+            "{name} needs `lead`, `discussion`, and `why` or `formula` in [paper]; docs/manifest.md explains them"
+        );
         assert!(
             (3..=5).contains(&annotations.statements.len()),
             "{name} needs three to five statements"

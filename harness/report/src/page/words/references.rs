@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Criterion, Estimand, Part, Statistic};
+use harness_core::claims::{Criterion, Estimand, Part, PartState, Statistic, Test};
 use harness_core::grid;
-use harness_core::manifest::{Format, Piece, Quantity, Sentence, Shown};
+use harness_core::manifest::{Format, OtherRun, Piece, Quantity, Sentence, Shown};
 
 use super::close_numbers::format_among;
+use super::other_runs::recorded_estimate;
 use super::{
     MeasuredNumber, WRITTEN_DIGITS, first_shown, format_criterion, format_with, points,
     with_interval,
@@ -20,15 +21,12 @@ use crate::tuning::Choices;
 /// The prefix of the custom statistics whose estimates are shown as ratios under a format such as `more|fewer`.
 const LOG_RATIO: &str = "log-ratio";
 
+/// The words directly after a reference that add its confidence interval, or omit it.
+const INTERVAL_MARKERS: [(&str, bool); 2] = [("[CI]", true), ("[no CI]", false)];
+
 /// Fills in a sentence's numbers; `None` if one of them was not measured.
 pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Option<String> {
-    let pieces = sentence.0.iter().map(|piece| match piece {
-        Piece::Words(words) => Some(words.clone()),
-        Piece::Number(shown) => {
-            shown_text(results, sentence, shown).map(|text| points::number(sentence, shown, text))
-        }
-    });
-    pieces.collect()
+    fill_in(results, sentence, false)
 }
 
 /// Formats a measured number to the digits that its interval allows, and a setting in full.
@@ -89,10 +87,42 @@ fn setting(results: &Results<'_>, quantity: &Quantity) -> Option<MeasuredNumber>
     MeasuredNumber::new(value, value, value)
 }
 
-/// Fills in a caption's references. Other braces are text.
+/// Fills in a caption's references, and omits the sentences whose numbers were not measured. Other braces are text.
 pub(crate) fn fill_in_caption(results: &Results<'_>, caption: &str) -> String {
-    let filled = Sentence::parse(caption).and_then(|sentence| fill_in_numbers(results, &sentence));
-    filled.as_deref().unwrap_or(caption).trim().to_owned()
+    let is_known = |quantity: &Quantity| match quantity {
+        Quantity::Estimate { claim, test, .. } => declared_test(results, claim, test).is_some(),
+        Quantity::Last { experiment, .. } => results.manifest.experiment(experiment).is_some(),
+        Quantity::One => true,
+        Quantity::Own => false,
+    };
+    let Some(text) = Sentence::parse(caption).filter(|text| text.quantities().all(is_known)) else {
+        return caption.trim().to_owned();
+    };
+    let sentences = split_sentences(&text).into_iter();
+    let filled: String = sentences
+        .filter_map(|sentence| fill_in_numbers(results, &sentence))
+        .collect();
+    filled.trim().to_owned()
+}
+
+/// Splits a text after each full stop that a space follows.
+pub(in crate::page) fn split_sentences(text: &Sentence) -> Vec<Sentence> {
+    let mut sentences = Vec::new();
+    let mut pieces = Vec::new();
+    for piece in &text.0 {
+        let Piece::Words(words) = piece else {
+            pieces.push(piece.clone());
+            continue;
+        };
+        for part in words.split_inclusive(". ") {
+            pieces.push(Piece::Words(part.to_owned()));
+            if part.ends_with(". ") {
+                sentences.push(Sentence(take(&mut pieces)));
+            }
+        }
+    }
+    sentences.extend((!pieces.is_empty()).then_some(Sentence(pieces)));
+    sentences
 }
 
 /// Like [`fill_in_numbers`], with the confidence interval of each number that has one.
@@ -100,10 +130,32 @@ pub(in crate::page) fn fill_in_intervals(
     results: &Results<'_>,
     sentence: &Sentence,
 ) -> Option<String> {
+    fill_in(results, sentence, true)
+}
+
+/// Removes the [`INTERVAL_MARKERS`], and returns for each piece whether it is shown with an interval.
+fn without_markers(sentence: &Sentence, default: bool) -> (Sentence, Vec<bool>) {
+    let mut pieces = sentence.0.clone();
+    let mut has_interval = vec![default; pieces.len()];
+    for (index, piece) in pieces.iter_mut().enumerate().skip(1) {
+        for (marker, is_shown) in INTERVAL_MARKERS {
+            if let Piece::Words(words) = piece
+                && words.starts_with(marker)
+            {
+                words.replace_range(..marker.len(), "");
+                has_interval[index - 1] = is_shown;
+            }
+        }
+    }
+    (Sentence(pieces), has_interval)
+}
+
+fn fill_in(results: &Results<'_>, sentence: &Sentence, with_intervals: bool) -> Option<String> {
+    let (sentence, has_interval) = &without_markers(sentence, with_intervals);
     let mut text = String::new();
     // The interval of the last number, until it is written.
     let mut pending = String::new();
-    for piece in &sentence.0 {
+    for (piece, has_interval) in sentence.0.iter().zip(has_interval) {
         match piece {
             // The interval follows a unit that is attached to the number, as in `81× [70, 95]`.
             Piece::Words(words) => {
@@ -113,7 +165,9 @@ pub(in crate::page) fn fill_in_intervals(
             }
             Piece::Number(shown) => {
                 let plain = shown_text(results, sentence, shown)?;
-                let number = interval(results, shown).unwrap_or(plain);
+                let number = interval(results, shown)
+                    .filter(|_| *has_interval)
+                    .unwrap_or(plain);
                 let number = points::number(sentence, shown, number);
                 let (estimate, limits) = match number.find(" [") {
                     Some(start) if number.ends_with(']') => number.split_at(start),
@@ -190,6 +244,7 @@ pub(in crate::page) fn criteria_note(
     sentence: &Sentence,
     claims: &[&str],
 ) -> String {
+    let (sentence, _) = &without_markers(sentence, false);
     let pieces = &sentence.0;
     let criteria = pieces.iter().enumerate().filter_map(|(index, piece)| {
         let Piece::Number(shown) = piece else {
@@ -202,7 +257,7 @@ pub(in crate::page) fn criteria_note(
         let unit = if is_factor { "×" } else { "" };
 
         let Criterion { low, high, open } = estimate.criterion;
-        Some(match (&shown.format, [low, high]) {
+        let criterion = match (&shown.format, [low, high]) {
             (Format::Compared { more, .. }, [1.0, f64::INFINITY]) if open => {
                 format!("{more} by any margin")
             }
@@ -213,15 +268,49 @@ pub(in crate::page) fn criteria_note(
                 let text = format_criterion(format, &estimate.criterion) + unit;
                 points::criterion(sentence, shown, text)
             }
-        })
+        };
+        Some((shown, criterion))
     });
-
-    let mut criteria: Vec<String> = criteria.collect();
+    let (judged, mut criteria): (Vec<&Shown>, Vec<String>) = criteria.unzip();
     criteria.dedup();
-    if criteria.is_empty() {
-        return String::new();
-    }
-    format!(" (passes if {})", criteria.join(", and "))
+
+    // The note follows the sentence, so it seems to concern the last estimate unless it names another.
+    let last = pieces.iter().rev().find_map(|piece| match piece {
+        Piece::Number(shown) => Estimate::of(results, shown).map(|_| shown),
+        Piece::Words(_) => None,
+    });
+    let subject = match judged[..] {
+        [] => return String::new(),
+        [.., shown] if Some(shown) == last => String::new(),
+        _ => {
+            let numbers = judged
+                .iter()
+                .filter_map(|shown| shown_text(results, sentence, shown));
+            Vec::from_iter(numbers).join(", then ") + " "
+        }
+    };
+    format!(" ({subject}passes if {})", criteria.join(", and "))
+}
+
+/// Returns a test as the manifest declares it.
+pub(super) fn declared_test<'a>(
+    results: &Results<'a>,
+    claim: &str,
+    test: &str,
+) -> Option<&'a Test> {
+    let claim = results.manifest.claims.iter().find(|one| one.id == claim)?;
+    claim.tests.iter().find(|one| one.name == test)
+}
+
+/// Returns the only part of a test in these results that has the values of `group`.
+pub(super) fn own_part(
+    results: &Results<'_>,
+    claim: &str,
+    test: &str,
+    group: &Axes,
+) -> Option<Part> {
+    let parts = results.finding(claim)?.parts.iter();
+    only(parts.filter(|part| part.test == test && has_values(&part.group, group))).cloned()
 }
 
 /// Returns the part of a claim to which a quantity refers, on the scale of the format.
@@ -229,21 +318,33 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
     let Quantity::Estimate { claim, test, group } = quantity else {
         return None;
     };
-    let parts = results.finding(claim)?.parts.iter();
-    let mut part =
-        only(parts.filter(|part| part.test == *test && has_values(&part.group, group)))?.clone();
+    let test = declared_test(results, claim, test)?;
+    let mut part = match OtherRun::of(group, &test.each) {
+        None => own_part(results, claim, &test.name, group)?,
+        Some((run, group)) => {
+            let [estimate, low, high] = recorded_estimate(results, &run, claim, test, &group)?;
+            // Only the numbers of a recorded run are quoted.
+            Part {
+                test: test.name.clone(),
+                group,
+                estimand: test.estimand,
+                criterion: test.criterion,
+                n: 0,
+                estimate,
+                low,
+                high,
+                coverage: f64::NAN,
+                smallest: low,
+                largest: high,
+                margin: f64::NAN,
+                state: PartState::Undecided,
+                needed: None,
+            }
+        }
+    };
 
-    let is_log_ratio = results
-        .manifest
-        .claims
-        .iter()
-        .filter(|other| other.id == *claim)
-        .flat_map(|claim| &claim.tests)
-        .filter(|other| other.name == *test)
-        .any(|test| match &test.statistic {
-            Statistic::Custom { check } => check.starts_with(LOG_RATIO),
-            _ => false,
-        });
+    let is_log_ratio =
+        matches!(&test.statistic, Statistic::Custom { check } if check.starts_with(LOG_RATIO));
     if is_log_ratio && matches!(format, Format::Compared { .. }) {
         let Criterion { low, high, .. } = &mut part.criterion;
         let numbers = [&mut part.estimate, &mut part.low, &mut part.high, low, high];

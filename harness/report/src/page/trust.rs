@@ -1,0 +1,157 @@
+//! The items of the section "How far to trust this" on a paper's page.
+
+use harness_core::claims::{Basis, Conclusion, JudgedStatement, Verdict};
+
+use super::paper::sources;
+use super::text;
+use crate::results::TypedResults;
+use crate::templates::{escape_literal, escape_markdown};
+
+/// Returns the items in Markdown: the sources, the manifest's `limits`, and what we did to test the tests.
+pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String> {
+    let conclusion = results.conclusion();
+    let history = [
+        revisions(&conclusion),
+        demotions(&conclusion),
+        second_run(&conclusion),
+    ];
+    let history: Vec<String> = history.into_iter().flatten().collect();
+
+    let mut items = Vec::from_iter(describe_sources(results));
+    items.extend_from_slice(limits);
+    items.extend(
+        results
+            .discrepancies()
+            .iter()
+            .map(|text| escape_markdown(text)),
+    );
+    items.extend((!history.is_empty()).then(|| history.join(" ")));
+    items.extend(held_out(results, &conclusion));
+    items
+}
+
+fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
+    let basis = &results.manifest.paper.basis;
+    let sources = sources(results.manifest);
+    let read = sources.iter().filter(|source| text::is_read(**source));
+    let read: Vec<String> = read
+        .map(|source| match source {
+            Basis::ThirdPartyCode => text::basis(&[*source]),
+            _ => format!("the {}", text::basis(&[*source])),
+        })
+        .collect();
+
+    let mut sentences = match (read.is_empty(), basis.contains(&Basis::FullText)) {
+        (true, _) if basis.is_empty() && sources.is_empty() => return None,
+        (true, _) => "We read nothing of the paper itself.".to_owned(),
+        (false, true) => format!("We read {}.", list(&read)),
+        (false, false) => format!("We read {}, but not the full text.", list(&read)),
+    };
+    if sources.contains(&Basis::Recalled) {
+        sentences.push_str(" Some details rest on a language model’s memory of the paper.");
+    }
+    Some(sentences)
+}
+
+fn revisions(conclusion: &Conclusion) -> Option<String> {
+    let tests = match (conclusion.main.revised.len(), conclusion.main.total()) {
+        (0, _) => return None,
+        (_, 1) => "our main test".to_owned(),
+        (revised, total) => format!("{revised} of our {total} main tests"),
+    };
+    Some(format!("We revised {tests} after seeing results."))
+}
+
+fn demotions(conclusion: &Conclusion) -> Option<String> {
+    match conclusion.reclassified.len() {
+        0 => None,
+        1 => Some("One earlier main test failed, and we replaced or demoted it.".to_owned()),
+        count => Some(format!(
+            "We replaced or demoted {count} earlier main tests that had failed."
+        )),
+    }
+}
+
+fn second_run(conclusion: &Conclusion) -> Option<String> {
+    rows(conclusion, |judged| judged.runs.is_some())?;
+    let is_changed = |judged: &JudgedStatement| judged.disagreement().is_some();
+    let outcome = match rows(conclusion, is_changed) {
+        Some(rows) => {
+            format!("gave another verdict for {rows}, which we therefore call inconclusive")
+        }
+        None => "gave the same verdicts".to_owned(),
+    };
+    let mut sentences =
+        format!("With the tests frozen, a second full-size run on new seeds {outcome}.");
+
+    let is_open =
+        |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;
+    if let Some(rows) = rows(conclusion, is_open) {
+        sentences.extend([" It has not covered ", &rows, "."]);
+    }
+    Some(sentences)
+}
+
+fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+    let summary = results.held_out()?;
+    if summary.entries.is_empty() {
+        return Some("We ran no problems other than those that shaped the tests.".to_owned());
+    }
+
+    let annotations = results.manifest.annotations();
+    let problems = summary
+        .entries
+        .iter()
+        .filter_map(|entry| entry.declared.as_ref());
+    let tests = problems.flat_map(|problem| &problem.tests);
+    let claims: Vec<&str> = tests.map(|test| test.claim.as_str()).collect();
+    let is_tested = |judged: &JudgedStatement| {
+        let lineages = annotations.lineages(&judged.statement);
+        lineages.iter().flatten().any(|id| claims.contains(id))
+    };
+    let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
+    let mut sentences = format!(
+        "We also tested {subject} on [problems that did not shape the tests](evidence.md#held-out-problems): {}.",
+        summary.counts()
+    );
+
+    let failed = summary
+        .entries
+        .iter()
+        .filter(|entry| entry.result().contains("failed"));
+    let names: Vec<String> = failed
+        .map(|entry| format!("“{}”", escape_literal(&entry.name)))
+        .collect();
+    if !names.is_empty() {
+        sentences.extend([" A test failed on ", &list(&names), "."]);
+    }
+    Some(sentences)
+}
+
+/// Names some rows of the table, as in `the first and third rows`; `None` if there are none.
+fn rows(conclusion: &Conclusion, is_named: impl Fn(&JudgedStatement) -> bool) -> Option<String> {
+    const ORDINALS: [&str; 5] = ["first", "second", "third", "fourth", "fifth"];
+
+    let all = conclusion.statements.iter().enumerate();
+    let names: Vec<String> = all
+        .filter(|(_, judged)| is_named(judged))
+        .map(|(index, _)| match ORDINALS.get(index) {
+            Some(name) => (*name).to_owned(),
+            None => format!("{}th", index + 1),
+        })
+        .collect();
+    match names.len() {
+        0 => None,
+        1 => Some(format!("the {} row", names[0])),
+        count if count == conclusion.statements.len() => Some("every row".to_owned()),
+        _ => Some(format!("the {} rows", list(&names))),
+    }
+}
+
+/// Joins words as in `a, b and c`.
+fn list(words: &[String]) -> String {
+    match words {
+        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
+        _ => words.concat(),
+    }
+}

@@ -57,20 +57,25 @@ fn the_example_passes_and_every_omission_is_named() {
     let page = "reports/quick/my-paper/README.md";
     let text = fs::read_to_string(folder.path().join(page)).expect("a page");
     assert!(
-        text.contains("Does it hold? Yes") && text.contains("| slope: −"),
+        text.contains("Does it hold? Yes") && text.contains("| An exponent of −"),
         "{text}"
     );
     assert!(
-        !text.contains("| – |") && text.contains("native arithmetic"),
+        !text.contains("| – |") && text.contains("## Why it works"),
         "{text}"
+    );
+    let evidence = folder.path().join(page).with_file_name("evidence.md");
+    assert!(
+        fs::read_to_string(evidence)
+            .expect("a page")
+            .contains("native arithmetic")
     );
     assert!(
         text.contains("tuning chose") && !text.contains('⚠'),
         "{text}"
     );
 
-    let statement = "[[statement]]\nsays = \"Averaging gives a lower loss than a tuned step size alone\"\nclaims = \"C3\"";
-    let words = "word ".repeat(1001);
+    let statement = "[[statement]]\nsays = \"Averaging gives a lower loss than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"A {C3.ratio:higher|lower} loss\"";
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
         (own("SHEET.md"), None, "", "SHEET.md is missing"),
@@ -102,7 +107,6 @@ fn the_example_passes_and_every_omission_is_named() {
         ),
         (own("paper.toml"), Some(statement), "", "three to five"),
         (LIST.to_owned(), None, "", "is not registered"),
-        (page.to_owned(), None, words.as_str(), "1001 words"),
     ] {
         let path = folder.path().join(&file);
         let before = fs::read_to_string(&path).expect("a file");

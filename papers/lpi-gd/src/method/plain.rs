@@ -26,15 +26,18 @@ pub fn grid_weights(samples: &Mat<f64>, m: usize, q: usize) -> (Mat<f64>, Col<f6
     let mut omega = Col::<f64>::zeros(y.nrows());
     // 2: for each sample x:
     for x in samples.row_iter() {
-        // 3: u[y] ← (y − x)/h for each node y
+        // 3: c ← the nodes' weights in a local polynomial fit at x
+        // u[y] ← (y − x)/h for each node y
         let u = (&y - &ones * x) / h;
-        // 4: K ← diag(Πⱼ max(0, 1 − u[y,j]²))
+        // K ← diag(Πⱼ max(0, 1 − u[y,j]²))
         let k = Col::from_fn(u.nrows(), |y| kernel(u.row(y))).into_diagonal();
-        // 5: V[y] ← monomials of u[y] up to total degree q
+        // V[y] ← monomials of u[y] up to total degree q
         let v = stack(&u.row_iter().map(|u| monomials(u, q)).collect::<Vec<_>>());
-        // 6: ω ← ω + (first row of (VᵀKV)⁻¹VᵀK) / n
+        // c ← first row of (VᵀKV)⁻¹VᵀK
         let vk = v.transpose() * k;
         let fit = (&vk * &v).partial_piv_lu().solve(&vk);
+
+        // 4: ω ← ω + c/n
         omega += fit.row(0).transpose() / n;
     }
     (y, omega)
@@ -62,13 +65,13 @@ pub(crate) fn iterates(
 ) -> impl Iterator<Item = Col<f64>> {
     // 1: ω, θ, z ← 0
     let (mut theta, mut z) = (Col::<f64>::zeros(p), Col::<f64>::zeros(p));
-    // 7: repeat:
+    // 5: repeat:
     repeat_with(move || {
-        // 8: θ′ ← z − (Σ ω[y]·∇f(y; z)) / L
+        // 6: θ′ ← z − (Σ ω[y]·∇f(y; z)) / L
         let next = &z - g(&z) / l;
-        // 9: z ← θ′ + β·(θ′ − θ)
+        // 7: z ← θ′ + β·(θ′ − θ)
         z = &next + beta * (&next - &theta);
-        // 10: θ ← θ′
+        // 8: θ ← θ′
         theta = next;
         theta.clone()
     })

@@ -508,13 +508,18 @@ pub(crate) struct StabilityArguments {
     #[arg(long, conflicts_with_all = ["seeds", "size"])]
     pub(crate) confirm: bool,
 
-    /// Run the committed [[held-out]] problems that have no current result, once and at full size
+    /// Run the committed [[held-out]] problems that have no current result, at full size, and take the further
+    /// looks of inconclusive ones
     #[arg(long, conflicts_with_all = ["seeds", "size", "confirm"])]
     pub(crate) held_out: bool,
 
-    /// Run only this held-out problem, even if it has a result; its first result still counts (repeatable)
+    /// Run only this held-out problem, even if it has a result, or continue its looks; earlier results remain (repeatable)
     #[arg(long, value_name = "NAME", requires = "held_out")]
     pub(crate) rerun: Vec<String>,
+
+    /// Print each held-out problem's cells and a time estimate without running anything
+    #[arg(long, requires = "held_out")]
+    pub(crate) plan: bool,
 
     /// Number of parallel jobs [default: one per core]
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]

@@ -39,6 +39,7 @@
 //! `harness-cluster`.
 
 mod error;
+mod evidence;
 pub mod execution;
 mod explain;
 mod maintenance;
@@ -65,9 +66,7 @@ pub use harness_report::{ExportFormat, Format};
 pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;
 #[doc(hidden)]
-pub use maintenance::held_out::HeldOutOutcome;
-pub use maintenance::overview::FRONT_PAGE;
-pub use maintenance::performance;
+pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
 pub use polars;
@@ -83,6 +82,8 @@ pub use reports::compare::{
 };
 pub use reports::export::{ExportRequest, Exported};
 pub use reports::frame::write_csv;
+pub use reports::overview::FRONT_PAGE;
+pub use reports::performance;
 pub use reports::verdicts::Verdicts;
 pub use request::extension::{CheckedExtension, Extension};
 pub use request::{GeneratedManifest, RunRequest, axes, selection, variant_name};

@@ -91,7 +91,7 @@ fn committed_problems_run_and_every_answer_quotes_them() {
     assert_eq!(code, Some(2), "{errors}");
     shell(&folder, errors.lines().last().expect("a remedy"));
 
-    let counts = "Held on 1 of 2 held-out problems. Failed: My table.";
+    let counts = "1 passed, 1 failed";
     let words = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
     for arguments in [
         &["stability", "--held-out"][..],
@@ -105,7 +105,7 @@ fn committed_problems_run_and_every_answer_quotes_them() {
     let page = page.expect("a page");
     for text in [
         counts,
-        "| Two \\*copies\\* | ✅&nbsp;held |",
+        "| Two \\*copies\\* | ✅&nbsp;passed |",
         "| 300",
         "| 30",
     ] {
@@ -116,8 +116,10 @@ fn committed_problems_run_and_every_answer_quotes_them() {
 
     let printed = json(&folder.succeed(&["stability", "--held-out", "--json"]));
     assert_eq!(printed["papers"][0]["problems"][1]["result"], "failed");
+    let printed = words(folder.succeed(&["stability", "--held-out"]));
+    assert!(printed.contains("missed its criterion by 70"), "{printed}");
     // The results say nothing about a variant.
-    assert!(!folder.succeed(&["run", "--seed", "7"]).contains("held-out"));
+    assert!(!folder.succeed(&["run", "--seed", "7"]).contains(counts));
 
     folder.write("paper.toml", &MANIFEST.replace("mine.csv", "wine"));
     let (code, _, errors) = folder.run(&["stability", "--held-out"]);
@@ -125,6 +127,94 @@ fn committed_problems_run_and_every_answer_quotes_them() {
         code == Some(2) && errors.contains("only a file can replace it"),
         "{errors}"
     );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn edited_code_runs_no_problem() {
+    let folder = paper();
+    shell(&folder, "git init && git add -A && git commit -m problems");
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("rows=copies", "rows=9 * copies"),
+    );
+    let (code, _, errors) = folder.run(&["stability", "--held-out"]);
+    assert!(code == Some(2) && errors.contains("is stale"), "{errors}");
+    assert!(!folder.path().join("reports/stability/held-out").exists());
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_merge_conflict_stops_a_run_and_its_remedy_keeps_both_sides() {
+    let folder = paper();
+    shell(
+        &folder,
+        "git init && git add paper.toml && git commit -m problems",
+    );
+    folder.succeed(&["stability", "--held-out"]);
+    let name = "reports/stability/held-out/halving.csv";
+    let table = fs::read_to_string(folder.path().join(name)).expect("a table");
+    let lines: Vec<&str> = table.split_inclusive('\n').collect();
+    // Both branches have created the table, and one has run both problems.
+    let (header, first) = (lines[0], lines[1]);
+    folder.write(
+        name,
+        &format!("<<<<<<< HEAD\n{header}{first}=======\n{table}>>>>>>> other\n"),
+    );
+
+    let (code, _, errors) = folder.run(&["run", "--size", "full"]);
+    assert!(
+        code == Some(2) && errors.contains("halving.csv:1"),
+        "{errors}"
+    );
+    let remedy = errors
+        .lines()
+        .last()
+        .and_then(|line| line.split(" && ").next());
+    shell(&folder, remedy.expect("a remedy"));
+    folder.succeed(&["report"]);
+    folder.succeed(&["check"]);
+    let printed = json(&folder.succeed(&["stability", "--held-out", "--json"]));
+    let problems = &printed["papers"][0]["problems"];
+    assert_eq!(problems[0]["looks"], 1);
+    assert_eq!(problems[1]["result"], "failed");
+}
+
+/// The mean is 100 at every look, which is the limit.
+#[test]
+#[ignore = "needs Python"]
+fn an_inconclusive_problem_takes_four_looks() {
+    let folder = Folder::new();
+    let manifest = MANIFEST
+        .split("[[held-out]]\nname = \"My")
+        .next()
+        .expect("a start");
+    let manifest = manifest.replace("deterministic", "mean");
+    folder.write(
+        "paper.toml",
+        &manifest.replace("replicates = 3", "replicates = 4"),
+    );
+    let rows = "200 // copies + (-1) ** cell.replicate";
+    folder.write(
+        "experiment.py",
+        &EXPERIMENT.replace("copies * (len(lines) - 1)", rows),
+    );
+    folder.succeed(&["run", "--size", "full"]);
+
+    let plan = json(&folder.succeed(&["stability", "--held-out", "--plan", "--json"]));
+    assert_eq!(plan["problems"][0]["next"]["cells"], 4);
+    assert_eq!(plan["problems"][0]["at_most"]["cells"], 32);
+
+    shell(
+        &folder,
+        "git init && git add paper.toml && git commit -m problems",
+    );
+    let printed = json(&folder.succeed(&["stability", "--held-out", "--json"]));
+    let problem = &printed["papers"][0]["problems"][0];
+    assert_eq!(problem["result"], "inconclusive");
+    assert_eq!(problem["looks"], 4);
+    let plan = folder.succeed(&["stability", "--held-out", "--plan"]);
+    assert_eq!(plan.trim(), "No held-out problem would run.");
 }
 
 #[test]

@@ -139,6 +139,17 @@ fn the_executor_knows_nothing_about_races_or_studies() {
     }
 }
 
+#[test]
+fn only_the_root_of_the_project_crate_imports_maintenance() {
+    let is_inside = |module: &Module| module.first().is_some_and(|name| name == "maintenance");
+    let mut imports = imports(&sources("project"));
+    assert!(imports.values().flatten().any(is_inside));
+    imports.retain(|module, used| {
+        !module.is_empty() && !is_inside(module) && used.iter().any(is_inside)
+    });
+    assert_eq!(imports, Imports::new());
+}
+
 /// Returns the files on the path of a paper that import code of studies, races or own data.
 fn crossings(name: &str) -> BTreeSet<String> {
     let is_in = |module: &[String], names: &[&str]| module.iter().any(|it| names.contains(&&**it));

@@ -1,8 +1,9 @@
 //! `reproduce stability`: evaluates every claim under other root seeds, or runs the held-out problems.
 
 use anyhow::Result;
-use harness_project::{Size, StabilityRequest};
-use harness_report::held_out::Entry;
+use harness_project::text::{approximate_time, count};
+use harness_project::{RunPlan, Size, StabilityRequest};
+use harness_report::held_out::{Entry, LOOKS};
 use serde_json::json;
 
 use crate::args::StabilityArguments;
@@ -20,6 +21,9 @@ pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Res
     let mut request = StabilityRequest::new(arguments.seeds, size);
     request.papers = arguments.papers;
     request.jobs = arguments.jobs;
+    if arguments.plan {
+        return plan(session, &request, &arguments.rerun);
+    }
     if arguments.held_out {
         return held_out(session, &request, &arguments.rerun);
     }
@@ -69,7 +73,7 @@ fn held_out(session: &Session, request: &StabilityRequest, rerun: &[String]) -> 
         let papers = outcome.papers.iter().map(|(slug, summary)| {
             let entries = summary.entries.iter();
             let problems =
-                entries.map(|entry| json!({ "name": entry.name, "result": entry.result() }));
+                entries.map(|entry| json!({ "name": entry.name, "result": entry.result(), "looks": entry.looks() }));
             json!({ "paper": slug, "problems": problems.collect::<Vec<_>>() })
         });
         let papers: Vec<_> = papers.collect();
@@ -80,6 +84,9 @@ fn held_out(session: &Session, request: &StabilityRequest, rerun: &[String]) -> 
         for (slug, summary) in &outcome.papers {
             let sentences = summary.sentences(str::to_owned);
             output::line(&output::wrapped(&format!("{slug}: {sentences}")))?;
+            for (_, miss) in outcome.misses.iter().filter(|(paper, _)| paper == slug) {
+                output::line(&output::wrapped(&output::one_line(miss)))?;
+            }
             if summary.entries.iter().any(Entry::is_current) {
                 output::line(&format!("Numbers: reports/stability/held-out/{slug}.csv"))?;
             }
@@ -90,4 +97,55 @@ fn held_out(session: &Session, request: &StabilityRequest, rerun: &[String]) -> 
         output::error_line(&format!("error: {error}"));
     }
     Ok(Status::success_if(outcome.errors.is_empty()))
+}
+
+/// Prints the cost of each held-out problem's next look, and of all its looks.
+fn plan(session: &Session, request: &StabilityRequest, rerun: &[String]) -> Result<Status> {
+    let plans = session.project()?.plan_held_out(request, rerun)?;
+    if session.json {
+        let cost = |plan: &RunPlan| {
+            let seconds = (plan.estimate.unknown == 0).then_some(plan.estimate.cpu.as_secs_f64());
+            json!({ "cells": uncached(plan), "cpu_seconds": seconds })
+        };
+        let problems = plans.iter().map(|plan| {
+            json!({
+                "paper": plan.paper, "name": plan.name, "look": plan.look,
+                "next": cost(&plan.next), "at_most": cost(&plan.at_most),
+            })
+        });
+        output::json(&json!({ "schema": 1, "problems": problems.collect::<Vec<_>>() }))?;
+        return Ok(Status::Success);
+    }
+    if plans.is_empty() {
+        output::line("No held-out problem would run.")?;
+        return Ok(Status::Success);
+    }
+
+    let header = ["paper", "problem", "next look", "to run", "with all looks"];
+    let mut rows = vec![header.map(str::to_owned).to_vec()];
+    for plan in &plans {
+        rows.push(vec![
+            plan.paper.to_owned(),
+            plan.name.clone(),
+            format!("{} of {LOOKS}", plan.look),
+            cost_text(&plan.next),
+            cost_text(&plan.at_most),
+        ]);
+    }
+    output::line(output::columns(&rows).trim_end())?;
+    output::line("The times are CPU times, and may come from other settings.")?;
+    Ok(Status::Success)
+}
+
+fn uncached(plan: &RunPlan) -> usize {
+    let cells = plan.cells.iter();
+    cells.filter(|(_, is_cached)| !is_cached).count()
+}
+
+fn cost_text(plan: &RunPlan) -> String {
+    let cells = count(uncached(plan), "cell");
+    if plan.estimate.unknown > 0 || uncached(plan) == 0 {
+        return cells;
+    }
+    format!("{cells}, {}", approximate_time(plan.estimate.cpu))
 }

@@ -106,7 +106,7 @@ impl NewValues {
     }
 }
 
-/// One recorded run of a problem.
+/// One recorded run of a problem, as of its latest look.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeldOutRun {
@@ -114,14 +114,29 @@ pub struct HeldOutRun {
     pub problem: String,
     /// The commit at which it ran.
     pub revision: String,
-    /// The result. It is untested if a guard was not met.
+    /// The stored result. It is untested if a guard was not met.
     pub result: Verdict,
+    /// A digest of each look's numbers, in order.
+    pub looks: Vec<String>,
+    /// The setting of the problem's first run, in words, if this run has another definition; otherwise empty.
+    pub first_setting: String,
     /// The digests of its inputs.
     pub digests: HeldOutDigests,
     /// The reasons why it is outdated; empty if it is current.
     pub changed: BTreeSet<HeldOutChange>,
     /// Its guards, then its tests.
     pub tests: Vec<HeldOutTest>,
+}
+
+impl HeldOutRun {
+    /// Returns the result that pages show. Unlike the stored one, it is untested only if a guard was refuted.
+    pub fn outcome(&self) -> Verdict {
+        let is_refuted = |test: &HeldOutTest| test.is_guard && test.is_missed();
+        match self.result {
+            Verdict::Untested if !self.tests.iter().any(is_refuted) => Verdict::Inconclusive,
+            result => result,
+        }
+    }
 }
 
 /// The digests of what a result depends on.
@@ -148,7 +163,7 @@ pub enum HeldOutChange {
     Definition,
     /// See [`HeldOutDigests::data`].
     Data,
-    /// The full-size report has other measurements, or has not been compared.
+    /// The full-size report has other measurements.
     Measurements,
 }
 
@@ -166,10 +181,24 @@ pub struct HeldOutTest {
     pub group: String,
     /// The number of groups in that state, and the number of all.
     pub groups: [usize; 2],
+    /// The estimate, with all its digits.
+    pub estimate: String,
     /// The estimate with its interval.
     pub measured: String,
     /// The criterion.
     pub criterion: String,
     /// Why some replicates have no number, or the group is undecided; may be empty.
     pub reason: String,
+}
+
+impl HeldOutTest {
+    /// Returns whether some group was refuted.
+    pub fn is_missed(&self) -> bool {
+        self.state == "missed"
+    }
+
+    /// Returns whether some group is undecided, and none was refuted.
+    pub fn is_undecided(&self) -> bool {
+        self.state == "undecided"
+    }
 }

@@ -6,8 +6,9 @@ use anyhow::Result;
 use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
 
-use crate::maintenance::stability::{self, TableState};
-use crate::maintenance::{confirm, held_out, recorded, requirements};
+use crate::evidence::stability::{self, TableState};
+use crate::evidence::{confirmation, recorded};
+use crate::maintenance::{held_out, requirements};
 use crate::privacy::partial;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
@@ -178,7 +179,7 @@ impl Checked {
         }
         if are_readable {
             self.check_other_seeds(project, paper)?;
-            let messages = held_out::check::check(project, paper)?;
+            let messages = held_out::check::check(project, paper);
             self.problems.extend(messages.problems);
             self.warnings.extend(messages.warnings);
         }
@@ -203,7 +204,7 @@ impl Checked {
             }
         }
 
-        self.problems.extend(confirm::problem(project, paper)?);
+        self.problems.extend(confirmation::problem(project, paper)?);
         Ok(())
     }
 }

@@ -9,12 +9,12 @@ use harness_core::manifest::Manifest;
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
 
-use super::stability::digest::cells;
 use super::stability::execution::run_cells;
 use super::stability::operation::render_again;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::project::confirmation::{self, FOLDER, table_digest, table_path};
+use crate::evidence::confirmation::{self, FOLDER, table_digest, table_path};
+use crate::evidence::digest::cells;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::measurements;
@@ -122,24 +122,6 @@ fn deciding(project: &Project, paper: &ParsedPaper) -> Result<(Manifest, Vec<Mea
     Ok(confirmation::deciding(&paper.model, &committed))
 }
 
-/// Returns why a paper's confirmation no longer applies, if it has one that does not.
-pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<String>> {
-    let slug = paper.slug();
-    let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
-        return Ok(None);
-    };
-
-    let (manifest, committed) = deciding(project, paper)?;
-    let is_current = table.cells == table_digest(&paper.model, &manifest, &committed);
-    Ok((!is_current).then(|| {
-        format!(
-            "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \
-             or commit a new `confirmation-seed` and run `{} stability {slug} --confirm`",
-            project.call()
-        )
-    }))
-}
-
 /// Says whether a paper will need a new confirmation once these experiments have run again; `None` if it will not.
 pub(super) fn forecast(
     project: &Project,
@@ -153,7 +135,7 @@ pub(super) fn forecast(
 
     let (manifest, _) = deciding(project, paper)?;
     let mut deciding_tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
-    let condition = if problem(project, paper)?.is_some() {
+    let condition = if confirmation::problem(project, paper)?.is_some() {
         ""
     } else if deciding_tests.any(|test| rerun.contains(&test.experiment)) {
         " if the numbers behind its statements change"

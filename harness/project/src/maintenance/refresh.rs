@@ -9,11 +9,12 @@ use harness_engine::Estimate;
 use harness_report::{PROVENANCE_FILE, Report};
 
 use crate::error::ErrorKind;
+use crate::evidence::recorded;
+use crate::evidence::smoke::listed;
 use crate::execution::missing_data::MissingData;
-use crate::maintenance::smoke::listed;
 use crate::maintenance::stability::operation::render_again;
 use crate::maintenance::update::{self, UpdateRequest};
-use crate::maintenance::{confirm, recorded, stability};
+use crate::maintenance::{confirm, stability};
 use crate::project::layout::COMMITTED;
 use crate::project::provenance::committed_text;
 use crate::project::{ParsedPaper, Project};

@@ -1,37 +1,31 @@
 //! Evaluates every claim again under other root seeds.
 
-pub(crate) mod digest;
 pub(super) mod execution;
 pub(super) mod operation;
 
-use std::path::PathBuf;
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use harness_core::claims::{self, Kind, Verdict};
+use harness_core::claims::{self, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_engine::{Engine, Estimate, Execution, Work};
-use harness_report::{
-    Report, SeedsByPaper, Stability, StabilityEntry, Tally, stability_page_with_seeds,
-    write_atomically,
-};
+use harness_report::{Report, Stability, Tally};
 
-use self::digest::{cells, digest, first_seed, is_current, without_controls};
 use crate::error::usage_error;
+use crate::evidence::digest::{cells, digest, first_seed, is_current, without_controls};
+use crate::evidence::smoke::has_result;
+use crate::evidence::stability::{TableState, folder, stability_entry, table_state, write_table};
 use crate::execution::estimates::estimate;
 use crate::execution::{execute, missing_data, threads};
-use crate::maintenance::smoke::has_result;
 use crate::privacy::redaction::redact;
 use crate::project::layout::COMMITTED;
 use crate::project::observer::Purpose;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{
-    committed_folder, judged_seeds, measurements, stability_table, write_or_check,
-};
+use crate::reports::committed::{committed_folder, judged_seeds, measurements, stability_table};
+use crate::reports::stability::pages;
 
 /// The store of the cells under other root seeds, which nothing else uses.
 pub(super) const STORE: &str = "scratch/stability/store";
@@ -243,85 +237,6 @@ pub(super) fn missing_result(run: &Run) -> Option<String> {
     }
 }
 
-/// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
-pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
-    let papers = project.parsed(&[])?;
-    let mut files = Vec::new();
-    for size in Size::ALL {
-        let mut entries = Vec::new();
-        let mut seeds = SeedsByPaper::new();
-        for paper in &papers {
-            let judged = judged_seeds(project, &paper.model, size)?;
-            seeds.extend(judged.map(|judged| (paper.slug().to_owned(), judged)));
-            entries.extend(stability_entry(project, paper, size)?);
-        }
-
-        if entries.is_empty() {
-            continue;
-        }
-        let path = folder(project, size).join("README.md");
-        files.push((path, stability_page_with_seeds(size, &entries, &seeds)?));
-    }
-    write_or_check(files, check)
-}
-
-/// Returns a paper's stability results; `None` if it has none or no report.
-pub(crate) fn stability_entry<'a>(
-    project: &Project,
-    paper: &'a ParsedPaper,
-    size: Size,
-) -> Result<Option<StabilityEntry<'a>>> {
-    let manifest = &paper.model;
-    let measurements = measurements(project, size, paper.slug())?;
-    let Some(other_seeds) = judged_seeds(project, manifest, size)? else {
-        return Ok(None);
-    };
-    if measurements.is_empty() {
-        return Ok(None);
-    }
-
-    Ok(Some(StabilityEntry {
-        manifest,
-        flips: other_seeds.flips(&manifest.judge(size, &measurements)),
-        is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &measurements),
-    }))
-}
-
-/// The state of a paper's stability table.
-pub(crate) enum TableState {
-    /// There is no table.
-    Missing,
-    /// The table matches the committed report, or no main claim depends on it.
-    Current,
-    /// The table belongs to an older report; holds the message.
-    OutOfDate(String),
-}
-
-/// Checks whether a paper's stability table matches its committed report.
-pub(crate) fn table_state(
-    project: &Project,
-    paper: &ParsedPaper,
-    size: Size,
-) -> Result<TableState> {
-    let slug = paper.slug();
-    let Some(stability) = Stability::read(&stability_table(project, size, slug))? else {
-        return Ok(TableState::Missing);
-    };
-
-    let committed = measurements(project, size, slug)?;
-    let mut claims = paper.model.claims.iter();
-    let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    if !has_headline || is_current(&stability.cells, &paper.model, size, &committed) {
-        return Ok(TableState::Current);
-    }
-
-    Ok(TableState::OutOfDate(format!(
-        "reports/stability/{size}/{slug}.csv is out of date: cells or their numbers have changed; \
-         `{}` measures it again",
-        project.refresh_command(slug)
-    )))
-}
-
 /// The runs that measure a stability table again.
 pub(super) struct RefreshCost {
     pub(super) seeds: usize,
@@ -391,48 +306,6 @@ pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Res
         write_table(project, paper, size, &table)?;
     }
     Ok(())
-}
-
-/// Keeps a table current when claims leave its report. The earlier manifest and measurements still have those claims.
-pub(super) fn narrow(
-    project: &Project,
-    paper: &ParsedPaper,
-    size: Size,
-    earlier_manifest: &Manifest,
-    earlier_measurements: &[claims::Measurement],
-    kept: &[claims::Measurement],
-) -> Result<()> {
-    let Some(mut table) = Stability::read(&stability_table(project, size, paper.slug()))? else {
-        return Ok(());
-    };
-    if !is_current(&table.cells, earlier_manifest, size, earlier_measurements) {
-        return Ok(());
-    }
-
-    table.cells = digest(&without_controls(&paper.model), size, kept);
-    for rows in &mut table.seeds {
-        rows.retain(|row| paper.model.claims.iter().any(|claim| claim.id == row.claim));
-    }
-    write_table(project, paper, size, &table)
-}
-
-/// Writes a table and discards the cached verdicts of the previous one.
-fn write_table(
-    project: &Project,
-    paper: &ParsedPaper,
-    size: Size,
-    table: &Stability,
-) -> Result<()> {
-    let slug = paper.slug();
-    write_atomically(&stability_table(project, size, slug), &table.to_csv())?;
-    let cache = project.judged_seeds.lock();
-    let mut cache = cache.unwrap_or_else(PoisonError::into_inner);
-    cache.remove(&(slug.to_owned(), size));
-    Ok(())
-}
-
-fn folder(project: &Project, size: Size) -> PathBuf {
-    project.root.join("reports/stability").join(size.name())
 }
 
 /// Returns the root seed with this index: the first eight bytes of BLAKE3 of `stability` and the index.

@@ -1,18 +1,15 @@
 //! A project: its folders, its papers and their manifests.
 
 pub(crate) mod config;
-pub(crate) mod confirmation;
 mod datasets;
 pub(crate) mod edits;
 mod engine;
 pub(crate) mod featured;
 pub(crate) mod git;
-pub(crate) mod held_out;
 pub mod layout;
 mod loading;
 pub(crate) mod manifest_text;
 pub(crate) mod observer;
-pub(crate) mod on_request;
 pub mod outline;
 mod papers;
 mod paths;

@@ -89,7 +89,12 @@ pub(crate) fn changed_since(
 
 /// Returns the text of a file at `HEAD`. The path is relative to `root`, which may lie inside a repository.
 pub(crate) fn committed_text(root: &Path, path: &str) -> Option<String> {
-    git(root, "cat-file blob", &[&format!("HEAD:./{path}")])
+    text_at(root, "HEAD", path)
+}
+
+/// Returns the text of a file at a commit, if the repository has both.
+pub(crate) fn text_at(root: &Path, commit: &str, path: &str) -> Option<String> {
+    git(root, "cat-file blob --", &[&format!("{commit}:./{path}")])
 }
 
 /// Returns whether a committed file differs from its version at `HEAD`.

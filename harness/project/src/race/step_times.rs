@@ -12,7 +12,7 @@ use harness_report::race::{StepTime, StepTimes};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
-use crate::maintenance::recorded;
+use crate::evidence::recorded;
 use crate::own_data;
 use crate::project::Project;
 use crate::race::entries::cost::{number, text};

@@ -15,7 +15,7 @@ use harness_report::{
     write_atomically,
 };
 
-use crate::maintenance::stability::digest::is_current;
+use crate::evidence::digest::is_current;
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 

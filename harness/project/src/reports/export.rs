@@ -17,9 +17,9 @@ use harness_report::{
 };
 
 use crate::error::usage_error;
+use crate::evidence::smoke::has_result;
 use crate::execution::cached::Cached;
 use crate::execution::stored;
-use crate::maintenance::smoke::has_result;
 use crate::project::provenance::commit_date;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{

@@ -8,26 +8,26 @@ use harness_core::Size;
 use harness_core::claims::Holds;
 use harness_core::manifest::{Manifest, Model};
 use harness_engine::Datasets;
-use harness_report::held_out::compare_measurements;
 use harness_report::{Context, Provenance, Report, Results};
 
+use crate::evidence::held_out;
 use crate::execution::{missing_data, threads};
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::{committed_claims, committed_folder};
 
 /// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
-/// the committed full-size report, and its held-out results are compared with that report. A damaged or outdated report
-/// is ignored here, and named by `check`.
+/// the committed full-size report. A damaged or outdated report is ignored here, and named by `check`.
 pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
     let copy = model.clone().into_owned();
     let slug = &model.paper.slug;
-    let held_out = model.annotations().held_out.as_ref();
-    let has_held_out_runs = held_out.is_some_and(|all| !all.runs.is_empty());
-    if size != Size::Quick || model.annotations().statements.is_empty() && !has_held_out_runs {
+    let quotes_nothing = model.annotations().statements.is_empty() && !held_out::has_runs(&copy);
+    if size != Size::Quick || quotes_nothing {
         return copy;
     }
     if project.is_full_size_outdated(slug) {
+        // The present code has no full-size measurements to which a held-out run could belong.
+        let copy = held_out::compare(copy, &[]);
         return copy.annotate(|annotations| annotations.is_full_size_stale = true);
     }
     let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
@@ -38,12 +38,7 @@ pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -
     let own = project.parsed_one(slug);
     let model = own.as_ref().map_or(model, |own| &own.model);
     let full = Results::judge(model, Size::Paper, report, &Context::default());
-    copy.annotate(|annotations| {
-        full.typed(model).quote_in(annotations);
-        if let Some(held_out) = &mut annotations.held_out {
-            compare_measurements(held_out, &full.report.measurements);
-        }
-    })
+    copy.annotate(|annotations| full.typed(model).quote_in(annotations))
 }
 
 impl Project {

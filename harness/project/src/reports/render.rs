@@ -7,9 +7,6 @@ use harness_core::Size;
 use harness_engine::par_map;
 
 use crate::error::usage_error;
-use crate::maintenance::overview::overview;
-use crate::maintenance::performance::performance_page;
-use crate::maintenance::{on_request, stability};
 use crate::project::layout::COMMITTED;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{
@@ -17,6 +14,9 @@ use crate::reports::committed::{
     write_or_check,
 };
 use crate::reports::full_size::with_full_size;
+use crate::reports::overview::overview;
+use crate::reports::performance::performance_page;
+use crate::reports::{on_request, stability};
 
 impl Project {
     /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that

@@ -14,16 +14,16 @@ use super::destination::Destination;
 use super::inputs::record_inputs;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
+use crate::evidence::smoke::SmokeDigests;
+use crate::evidence::{confirmation, recorded};
 use crate::execution::{Executed, threads};
-use crate::maintenance::pages::update_other_pages;
-use crate::maintenance::smoke::SmokeDigests;
-use crate::maintenance::{confirm, recorded};
 use crate::own_data;
 use crate::project::edits;
 use crate::project::provenance::cpu;
 use crate::reports::changes::{Baseline, Changes};
 use crate::reports::full_size::with_full_size;
 use crate::reports::latest;
+use crate::reports::pages::update_other_pages;
 use crate::request::selection::{Selected, Selection};
 use crate::staleness::manifest_copy;
 use crate::staleness::recording::record_smoke_results;
@@ -128,7 +128,7 @@ impl FinishedRun<'_> {
         let slug = selected.paper.slug;
         let runs = self.execution.tables.remove(slug).unwrap_or_default();
         let is_own = destination.is_own(&written.folder);
-        let model = destination.with_confirmation(model, &written.report);
+        let model = destination.with_evidence(model, &written.report);
 
         let provenance = self.provenance(slug, &runs);
         if let Err(error) = written
@@ -297,14 +297,14 @@ fn record_full_size(
 ) -> Result<()> {
     let project = destination.project;
     let slug = &provenance.paper;
-    project.renew_confirmation(slug);
+    project.renew_evidence(slug);
     let paper = project.parsed_one(slug)?;
     manifest_copy::write(folder, paper.paper.manifest)?;
     if project.is_release() {
         return Ok(provenance.write(folder)?);
     }
     // A damaged table is left to `check`.
-    if let Ok(Some(problem)) = confirm::problem(project, &paper) {
+    if let Ok(Some(problem)) = confirmation::problem(project, &paper) {
         project.warn(&format!("{problem}; until then, the answer ignores it"));
     }
 

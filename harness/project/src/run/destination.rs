@@ -11,9 +11,10 @@ use harness_engine::Plan;
 use harness_report::{Provenance, Report, Variant, check_place, is_same_file, lock_folder};
 
 use crate::error::usage_error;
+use crate::evidence;
+use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
-use crate::project::{Project, confirmation};
 use crate::reports::inputs::Inputs;
 use crate::request::RunRequest;
 use crate::request::selection::Selection;
@@ -70,14 +71,10 @@ impl<'a> Destination<'a> {
         self.is_committed && folder.starts_with(&self.folder)
     }
 
-    /// Keeps the confirmation in the model of a full-size run only if it belongs to that run's numbers.
-    pub(super) fn with_confirmation(
-        &self,
-        model: Model<'static>,
-        report: &Report,
-    ) -> Model<'static> {
+    /// Compares the recorded evidence in the model of a full-size run with that run's numbers.
+    pub(super) fn with_evidence(&self, model: Model<'static>, report: &Report) -> Model<'static> {
         if self.request.size == Size::Paper && !self.request.is_variant() {
-            confirmation::attach(&self.project.root, model, &report.measurements)
+            evidence::compare(self.project, model, &report.measurements)
         } else {
             model
         }

@@ -12,7 +12,7 @@ use serde_json::Value;
 use walkdir::WalkDir;
 
 use super::destination::Destination;
-use crate::maintenance::smoke::has_result;
+use crate::evidence::smoke::has_result;
 use crate::reports::committed::committed_folder;
 use crate::reports::latest;
 use crate::text::count;

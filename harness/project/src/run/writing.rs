@@ -126,7 +126,7 @@ impl ReportWriter<'_> {
             is_kept = true;
         }
 
-        let model = &destination.with_confirmation(model.clone().into_owned(), &results.report);
+        let model = &destination.with_evidence(model.clone().into_owned(), &results.report);
         let context = self.context(&results.report)?.unwrap_or(context);
         let mut results = Results::judge(model, results.size, results.report, &context);
 

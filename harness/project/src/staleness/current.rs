@@ -8,7 +8,7 @@ use super::definition::{Definition, command_digest};
 use super::files::ProgramFiles;
 use super::memo;
 use super::record::{FileDigests, Record, by_experiment};
-use crate::maintenance::smoke::SmokeDigests;
+use crate::evidence::smoke::SmokeDigests;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, expected_cells};
 

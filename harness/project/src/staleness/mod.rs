@@ -38,7 +38,7 @@ use harness_report::Report;
 use self::change::{Change, is_stale};
 use self::compare::{changes, excuse_environment};
 use self::record::Record;
-use crate::maintenance::smoke::SmokeDigests;
+use crate::evidence::smoke::SmokeDigests;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use super::change::Change;
 use super::definition::{Definition, command_digest};
 use super::manifest_copy::{self, data_digest};
-use crate::maintenance::smoke::{SMOKE_FILE, SmokeDigests};
+use crate::evidence::smoke::{SMOKE_FILE, SmokeDigests};
 use crate::reports::inputs::Inputs;
 
 /// The name of a [`RecordFile`].

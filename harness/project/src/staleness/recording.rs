@@ -13,7 +13,7 @@ use super::files::ProgramFiles;
 use super::local::LocalRecord;
 use super::record::RecordFile;
 use super::{current, manifest_copy, memo};
-use crate::maintenance::smoke::SmokeDigests;
+use crate::evidence::smoke::SmokeDigests;
 use crate::privacy::is_committable;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;

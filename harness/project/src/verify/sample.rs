@@ -9,7 +9,7 @@ use harness_core::{Cell, Size, grid};
 use harness_engine::{Identity, Recorded, Work};
 use harness_report::{PROVENANCE_FILE, Provenance};
 
-use crate::maintenance::recorded;
+use crate::evidence::recorded;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 

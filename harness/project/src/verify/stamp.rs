@@ -6,8 +6,8 @@ use anyhow::Result;
 use harness_core::{Run, Size};
 use harness_report::{PROVENANCE_FILE, Provenance, Report, Verified};
 
-use crate::maintenance::recorded;
-use crate::maintenance::smoke::{SmokeDigests, has_result, listed};
+use crate::evidence::recorded;
+use crate::evidence::smoke::{SmokeDigests, has_result, listed};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 use crate::staleness::recording::{record_smoke_results, stamp_files};

@@ -1,5 +1,7 @@
 //! Held-out problems of a toy paper whose answers are known: its value is a shift plus Gaussian noise.
 
+mod looks;
+
 use std::fs;
 use std::process::Command;
 
@@ -198,14 +200,14 @@ fn each_result_is_recorded_once_and_shown() {
         problem("Lost", "tests = 'C1'; set = { 'values.fault' = 'nan' }"),
     ];
     let toy = Toy::new(&problems.concat());
-    toy.assert_shown("Held-out problems: 5 not run.");
+    toy.assert_shown("5 not run");
 
-    let expected =
-        "Held on 1 of 5 held-out problems. Failed: Far; Lost. Inconclusive: Edge. Not tested: Off.";
+    let expected = "Held-out problems: 1 passed, 2 failed, 1 inconclusive, 1 not tested. \
+        Failed: Far; Lost. Inconclusive: Edge. Not tested: Off.";
     assert_eq!(toy.sentences(&[]), expected);
     let stale = toy.project().render(&[], None, true).expect("it renders");
     assert!(stale.is_empty(), "{stale:?}");
-    toy.assert_shown(expected);
+    toy.assert_shown("1 passed, 2 failed, 1 inconclusive, 1 not tested");
     assert_eq!(toy.check(), "");
     assert!(
         toy.read("reports/paper/my-paper/README.md")
@@ -218,7 +220,9 @@ fn each_result_is_recorded_once_and_shown() {
         "median at most 1: missed in 2 of 2 groups",
         "upper (precondition)",
         "10 of 10 replicates have no number",
-        "**Far.** It is far.",
+        "**Far.** C1 (upper) missed its criterion by 1: we measured 2.0",
+        "“median at most 1”. It is far.",
+        "inconclusive after 4 of 4 looks",
     ] {
         assert!(evidence.contains(text), "{text}: {evidence}");
     }
@@ -249,7 +253,7 @@ fn a_file_or_another_dataset_replaces_the_data() {
 
     assert_eq!(
         toy.sentences(&[]),
-        "Held on 2 of 3 held-out problems. Failed: Mine."
+        "Held-out problems: 2 passed, 1 failed. Failed: Mine."
     );
     let table = toy.read(TABLE);
     let estimates: Vec<_> = table
@@ -267,7 +271,7 @@ fn a_file_or_another_dataset_replaces_the_data() {
     // A clone that lacks the file still shows the result.
     fs::remove_file(toy.0.path().join("my rows.csv")).expect("removed");
     assert_eq!(toy.check(), "");
-    toy.assert_shown("Failed: Mine.");
+    toy.assert_shown("2 passed, 1 failed");
 }
 
 #[test]
@@ -304,14 +308,14 @@ fn a_result_is_outdated_by_what_it_depends_on_and_by_nothing_else() {
         toy.edit(from, to);
         let expected = "“Near” is outdated, because its declaration";
         assert!(toy.check().contains(expected), "{to}");
-        toy.assert_shown("Held-out problem: 1 outdated.");
+        toy.assert_shown("1 outdated");
         assert!(
             !toy.read("reports/paper/my-paper/evidence.md")
                 .contains("0.50")
         );
         toy.edit(to, from);
     }
-    toy.assert_shown("Held on 1 of 1");
+    toy.assert_shown("1 passed");
 
     // The problem overrides this axis, so only the full-size report's numbers change, as after an edit of the code.
     toy.edit("\"noise\", shift = 0,", "\"noise\", shift = 0.125,");
@@ -324,7 +328,7 @@ fn a_result_is_outdated_by_what_it_depends_on_and_by_nothing_else() {
         toy.check()
             .contains("other numbers in the full-size report")
     );
-    assert_eq!(toy.sentences(&[]), "Held on 1 of 1 held-out problem.");
+    assert_eq!(toy.sentences(&[]), "Held-out problem: 1 passed.");
 }
 
 #[test]
@@ -334,7 +338,7 @@ fn a_failure_cannot_be_revised_or_deleted_away() {
     let first = toy.read(TABLE);
 
     toy.edit("shift = 2", "shift = 0.5");
-    let expected = "Held on 0 of 1 held-out problem. Failed: Far (held after a revision).";
+    let expected = "Held-out problem: 1 failed. Failed: Far (passed after a revision).";
     assert_eq!(toy.sentences(&[]), expected);
     assert_eq!(toy.sentences(&["Far"]), expected);
     let table = toy.read(TABLE);
@@ -344,25 +348,66 @@ fn a_failure_cannot_be_revised_or_deleted_away() {
     );
     let evidence = toy.read("reports/paper/my-paper/evidence.md");
     for text in [
-        "failed; held after a revision",
+        "failed; passed after a revision",
         "*First run:*",
-        "*After the revision:*",
+        "*Run 3:*",
+        "The first run had `shift=2`, and the latest one had `shift=0.5`.",
     ] {
         assert!(evidence.contains(text), "{text}: {evidence}");
     }
 
     toy.edit("\"Far\"", "\"Near\"");
-    let expected = "Held on 1 of 2 held-out problems. Outdated: Far (first result: failed).";
+    let expected = "Held-out problems: 1 passed, 1 outdated. Outdated: Far (first result: failed).";
     assert_eq!(toy.sentences(&[]), expected);
     toy.declare("");
     assert!(
         toy.check()
             .contains("a result of “Far”, which papers/my-paper/paper.toml does not declare")
     );
-    toy.assert_shown("Held-out problems: 2 outdated.");
+    toy.assert_shown("2 outdated");
 
     toy.write(TABLE, &table[..table.len() - 9]);
     assert!(toy.check().contains("my-paper.csv"));
+}
+
+#[test]
+fn a_pass_after_a_corrected_experiment_is_counted_as_such() {
+    let toy = Toy::new(&problem("Wide", "tests = 'C1.upper'; set = { spread = 1 }"));
+    let correct = |from: &str, to: &str| {
+        toy.edit(from, to);
+        for size in [Size::Paper, Size::Quick] {
+            toy.run(size);
+        }
+        toy.held_out(&[]).expect("it runs").papers[0].1.counts()
+    };
+    assert_eq!(
+        correct("\"noise\", shift = 0,", "\"noise\", shift = 9,"),
+        "1 failed"
+    );
+    assert_eq!(
+        correct("shift = 9,", "shift = -3,"),
+        "1 passed after our correction"
+    );
+    toy.assert_shown("1 passed after our correction");
+    assert_eq!(correct("shift = -3,", "shift = 8,"), "1 failed");
+    // A looser limit is no correction.
+    assert_eq!(correct("at-most = 1 }", "at-most = 20 }"), "1 failed");
+}
+
+#[test]
+fn nothing_runs_with_a_stale_report_or_uncommitted_code() {
+    let toy = Toy::new(&problem("Near", "tests = 'C1'; set = { shift = 0.5 }"));
+    fs::create_dir(toy.0.path().join("papers/my-paper/src")).expect("made");
+    toy.write("papers/my-paper/src/lib.rs", "");
+    toy.edit("[0.01, 0.02]", "[0.01, 0.03]");
+    let error = toy.held_out(&[]).expect_err("stale");
+    assert!(error.contains("reports/paper/my-paper is stale"), "{error}");
+
+    toy.run(Size::Paper);
+    toy.write("papers/my-paper/src/lib.rs", "// A trial edit.");
+    let error = toy.held_out(&[]).expect_err("uncommitted");
+    assert!(error.contains("git add papers/my-paper/src"), "{error}");
+    assert!(!toy.0.path().join(TABLE).exists());
 }
 
 #[test]
@@ -374,14 +419,14 @@ fn an_error_records_nothing_and_the_other_problems_still_run() {
     let toy = Toy::new(&problems.concat());
     let outcome = toy.held_out(&[]).expect("it runs");
     let line = PAPER.manifest.lines().count() + 3;
-    let start = format!("papers/my-paper/paper.toml:{line}: “Broken” has no result: ");
+    let start = format!("papers/my-paper/paper.toml:{line}: “Broken” did not finish: ");
     assert!(
         matches!(&outcome.errors[..], [error] if error.starts_with(&start) && error.contains("it broke")),
         "{:?}",
         outcome.errors
     );
     assert!(!toy.read(TABLE).contains("Broken"));
-    toy.assert_shown("Held on 1 of 2 held-out problems. Not run: Broken.");
+    toy.assert_shown("1 passed, 1 not run");
 
     let error = toy.held_out(&["Nearr"]).expect_err("unknown");
     assert!(error.contains("did you mean `Near`?"), "{error}");

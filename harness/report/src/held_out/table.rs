@@ -1,5 +1,9 @@
-//! The table of a paper's held-out runs, with one row for each run, test and group. Rows are only ever appended.
+//! The table of a paper's held-out runs, with one row for each look, test and group. Rows are only ever appended.
+//!
+//! A rerun has the next number in `run`. A further look keeps the number, and repeats all rows of the look before it,
+//! with more `replicates` in the tests that were undecided.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -10,7 +14,8 @@ use harness_formats::axes_text::encode;
 use harness_formats::csv::{Row, number, rows, write_texts};
 use harness_formats::error::ReportError;
 
-use super::{RESULTS, result_name};
+use super::looks::Judged;
+use super::result_name;
 use crate::files::{lock, replace_file};
 use crate::page::text;
 use crate::stability::encode_replicates;
@@ -42,41 +47,64 @@ const COLUMNS: [&str; 22] = [
 
 const GUARD: &str = "guard";
 
-/// The findings of one run of a problem.
+/// Starts the sentence in `reason` that gives a run's `first_setting`. It is a stored format.
+const FIRST_SETTING: &str = "The first run had ";
+
+const RESULTS: [Verdict; 4] = [
+    Verdict::Reproduced,
+    Verdict::NotReproduced,
+    Verdict::Inconclusive,
+    Verdict::Untested,
+];
+
+/// What all rows of a run have in common.
 #[derive(Clone, Debug)]
-pub struct Judged {
-    /// One for each claim that has guards, judged on those alone.
-    pub guards: Vec<Finding>,
-    /// One for each claim that has tests.
-    pub tests: Vec<Finding>,
-    /// The measurements of both.
-    pub measurements: Vec<Measurement>,
+pub struct RunLabels {
+    /// The problem's name.
+    pub problem: String,
+    /// The commit at which it runs.
+    pub revision: String,
+    /// The digests of its inputs.
+    pub digests: HeldOutDigests,
+    /// See [`HeldOutRun::first_setting`].
+    pub first_setting: String,
 }
 
 impl Judged {
-    /// Returns the problem's result.
-    pub fn result(&self) -> Verdict {
-        let is_met = |finding: &Finding| finding.verdict == Verdict::Reproduced;
-        let is_refuted = |finding: &Finding| finding.verdict == Verdict::NotReproduced;
-        if !self.guards.iter().all(is_met) {
-            Verdict::Untested
-        } else if self.tests.iter().any(is_refuted) {
-            Verdict::NotReproduced
-        } else if self.tests.iter().all(is_met) {
-            Verdict::Reproduced
-        } else {
-            Verdict::Inconclusive
-        }
+    /// Returns the digest that this look has in [`HeldOutRun::looks`].
+    pub fn digest(&self) -> String {
+        values_digest(self.parts().map(|(_, finding, part)| {
+            let values = encode_replicates(&self.replicates(finding, part));
+            [
+                finding.claim.clone(),
+                part.test.clone(),
+                encode(&part.group),
+                values,
+            ]
+        }))
     }
 
-    /// Returns the fields from `role` to `values` of one part.
-    fn fields(&self, role: &str, finding: &Finding, part: &Part) -> Vec<String> {
-        let replicates: Vec<&Measurement> = self
-            .measurements
+    /// Returns all parts, each with its role and its finding.
+    fn parts(&self) -> impl Iterator<Item = (&'static str, &Finding, &Part)> {
+        let guards = self.guards.iter().map(|finding| (GUARD, finding));
+        let tests = self.tests.iter().map(|finding| ("test", finding));
+        guards
+            .chain(tests)
+            .flat_map(|(role, finding)| finding.parts.iter().map(move |part| (role, finding, part)))
+    }
+
+    fn replicates(&self, finding: &Finding, part: &Part) -> Vec<&Measurement> {
+        self.measurements
             .iter()
             .filter(|row| row.control.is_none() && row.claim == finding.claim)
             .filter(|row| row.test == part.test && row.group == part.group)
-            .collect();
+            .collect()
+    }
+
+    /// Returns the fields from `role` to `values` of one part.
+    fn fields(&self, role: &str, finding: &Finding, part: &Part, note: &str) -> Vec<String> {
+        let replicates = self.replicates(finding, part);
+        let reason = format!("{} {note}", reason(finding, part, &replicates));
 
         let mut fields = vec![
             role.to_owned(),
@@ -90,11 +118,18 @@ impl Judged {
             part.n.to_string(),
             text::measured(part),
             text::criterion(part),
-            reason(finding, part, &replicates),
+            reason.trim().to_owned(),
             encode_replicates(&replicates),
         ]);
         fields
     }
+}
+
+/// Returns a digest of rows that each have a claim, a test, a group and its values. Their order has no effect.
+fn values_digest(rows: impl Iterator<Item = [String; 4]>) -> String {
+    let lines: BTreeSet<String> = rows.map(|fields| fields.join("\n") + "\n").collect();
+    let text: String = lines.into_iter().collect();
+    blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
 }
 
 /// Says why replicates have the worst value, which refutes as a wrong number does, or else why a part is undecided.
@@ -122,17 +157,30 @@ fn read_bytes(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
     }
 }
 
-/// Appends a run to a table, which is created if necessary.
+/// Parses a table. The header is repeated if the tables of two branches were joined.
+fn table_rows<'a>(path: &'a Path, bytes: &[u8]) -> Result<Vec<Row<'a>>, ReportError> {
+    let mut rows = rows(path, bytes, &COLUMNS)?;
+    rows.retain(|row| row.text("run").ok() != Some("run"));
+    Ok(rows)
+}
+
+/// Appends a look to a table, which is created if necessary. Look 1 starts a new run of the problem, and a further one
+/// continues its latest run.
 ///
 /// # Errors
 /// A table that is damaged or cannot be written.
-pub fn append_run(
+pub fn append_look(
     path: &Path,
-    problem: &str,
-    revision: &str,
-    digests: &HeldOutDigests,
+    labels: &RunLabels,
+    look: u32,
     judged: &Judged,
 ) -> Result<(), ReportError> {
+    let RunLabels {
+        problem,
+        revision,
+        digests,
+        first_setting,
+    } = labels;
     let folder = path.parent().unwrap_or(path);
     fs::create_dir_all(folder).map_err(ReportError::io("create", folder))?;
     // Another process may finish another problem of the same paper.
@@ -141,29 +189,33 @@ pub fn append_run(
     let header = || write_texts([COLUMNS.map(str::to_owned).to_vec()].into_iter());
     let mut bytes = read_bytes(path)?.unwrap_or_else(header);
     let mut earlier = 0;
-    for row in rows(path, &bytes, &COLUMNS)? {
-        if row.text("problem")? == problem {
+    for row in table_rows(path, &bytes)? {
+        if row.text("problem")? == problem.as_str() {
             earlier = row.value::<u32>("run")?.max(earlier);
         }
     }
 
-    let run = (earlier + 1).to_string();
-    let first = [problem, &run, revision, result_name(judged.result())].map(str::to_owned);
+    let run = (earlier + u32::from(look == 1)).to_string();
+    let result = result_name(judged.result()).to_owned();
+    let first = [problem.clone(), run, revision.clone(), result];
     let last = [
         digests.datasets.join(" "),
         digests.definition.clone(),
         digests.data.clone(),
         digests.measurements.clone(),
     ];
-    let mut new_rows = Vec::new();
-    for (role, findings) in [(GUARD, &judged.guards), ("test", &judged.tests)] {
-        for finding in findings {
-            for part in &finding.parts {
-                new_rows.push([&first[..], &judged.fields(role, finding, part), &last].concat());
-            }
-        }
-    }
-    bytes.extend(write_texts(new_rows.into_iter()));
+    let note = match first_setting.as_str() {
+        "" => String::new(),
+        setting => format!("{FIRST_SETTING}{setting}"),
+    };
+    bytes.extend(write_texts(judged.parts().map(|(role, finding, part)| {
+        [
+            &first[..],
+            &judged.fields(role, finding, part, &note),
+            &last,
+        ]
+        .concat()
+    })));
     replace_file(path, &bytes).map(drop)
 }
 
@@ -175,9 +227,45 @@ pub fn read_runs(path: &Path) -> Result<Vec<HeldOutRun>, ReportError> {
     let Some(bytes) = read_bytes(path)? else {
         return Ok(Vec::new());
     };
-    let rows = rows(path, &bytes, &COLUMNS)?;
-    let runs = rows.chunk_by(|a, b| agree(a, b, &["problem", "run"]));
-    runs.map(run).collect()
+    let rows = table_rows(path, &bytes)?;
+
+    // Each run has its number, and the replicates of its latest look.
+    let mut runs: Vec<(HeldOutRun, u32, u64)> = Vec::new();
+    for rows in looks(&rows) {
+        let mut look = run(rows)?;
+        let number: u32 = rows[0].value("run")?;
+        let replicates = rows.iter().map(|row| row.value::<u64>("replicates"));
+        let replicates = replicates.sum::<Result<u64, _>>()?;
+
+        let same_run = runs.iter_mut().rfind(|(run, other, _)| {
+            run.problem == look.problem && *other == number && run.digests == look.digests
+        });
+        match same_run {
+            // Two branches, or two processes, have taken the same look.
+            Some((run, ..)) if run.looks.contains(&look.looks[0]) => {}
+            Some((run, _, before)) if replicates > *before => {
+                run.looks.append(&mut look.looks);
+                (run.result, run.tests, *before) = (look.result, look.tests, replicates);
+            }
+            _ => runs.push((look, number, replicates)),
+        }
+    }
+    Ok(runs.into_iter().map(|(run, ..)| run).collect())
+}
+
+/// Splits a table into looks. One ends with its run, or where a test's group is repeated.
+fn looks<'r, 'a>(mut rows: &'r [Row<'a>]) -> Vec<&'r [Row<'a>]> {
+    let mut looks = Vec::new();
+    while let [first, others @ ..] = rows {
+        let belongs = |row: &&Row<'_>| {
+            agree(first, row, &["problem", "run", "revision"])
+                && !agree(first, row, &["claim", "test", "group"])
+        };
+        let (look, rest) = rows.split_at(1 + others.iter().take_while(belongs).count());
+        looks.push(look);
+        rows = rest;
+    }
+    looks
 }
 
 fn agree(a: &Row<'_>, b: &Row<'_>, columns: &[&str]) -> bool {
@@ -185,7 +273,7 @@ fn agree(a: &Row<'_>, b: &Row<'_>, columns: &[&str]) -> bool {
     columns.iter().all(is_same)
 }
 
-/// Reads the rows of one run.
+/// Reads the rows of one look as a run.
 fn run(rows: &[Row<'_>]) -> Result<HeldOutRun, ReportError> {
     let first = &rows[0];
     let text = |column: &str| first.text(column).map(str::to_owned);
@@ -195,12 +283,18 @@ fn run(rows: &[Row<'_>]) -> Result<HeldOutRun, ReportError> {
         result.ok_or_else(|| format!("`{word}` is no result"))
     })?;
 
+    let values = rows.iter().map(|row| {
+        let columns = ["claim", "test", "group", "values"];
+        columns.map(|column| row.text(column).unwrap_or_default().to_owned())
+    });
     let datasets = first.text("datasets")?.split_whitespace();
     let tests = rows.chunk_by(|a, b| agree(a, b, &["claim", "test"]));
     Ok(HeldOutRun {
         problem: text("problem")?,
         revision: text("revision")?,
         result,
+        looks: vec![values_digest(values)],
+        first_setting: split_reason(first)?.1.to_owned(),
         digests: HeldOutDigests {
             definition: text("digest.definition")?,
             datasets: datasets.map(str::to_owned).collect(),
@@ -210,6 +304,13 @@ fn run(rows: &[Row<'_>]) -> Result<HeldOutRun, ReportError> {
         changed: [].into(),
         tests: tests.map(worst_group).collect::<Result<_, _>>()?,
     })
+}
+
+/// Returns a row's own reason, and its run's `first_setting`.
+fn split_reason<'r>(row: &'r Row<'_>) -> Result<(&'r str, &'r str), ReportError> {
+    let text = row.text("reason")?;
+    let (reason, setting) = text.split_once(FIRST_SETTING).unwrap_or((text, ""));
+    Ok((reason.trim_end(), setting))
 }
 
 /// Summarises the rows of one test by the group in the worst state, and then with the smallest margin.
@@ -237,8 +338,9 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
         state: text("state")?,
         group: text("group")?,
         groups: [alike, rows.len()],
+        estimate: text("estimate")?,
         measured: text("measured")?,
         criterion: text("criterion")?,
-        reason: text("reason")?,
+        reason: split_reason(row)?.0.to_owned(),
     })
 }

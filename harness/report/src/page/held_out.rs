@@ -6,8 +6,8 @@ use harness_formats::axes_text::decode;
 use minijinja::{Value, context};
 
 use super::text::{self, symbol};
-use crate::held_out::{Entry, Standing, Summary};
-use crate::templates::{code, escape_literal, escape_markdown, escape_outside_code};
+use crate::held_out::{Entry, SAME_SETTING, Summary, setting};
+use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
 pub(super) fn held_out_view(model: &Model<'_>, summary: &Summary) -> Value {
@@ -15,33 +15,47 @@ pub(super) fn held_out_view(model: &Model<'_>, summary: &Summary) -> Value {
     context! {
         sentences => summary.sentences(escape_literal),
         has_runs => summary.entries.iter().any(|entry| !entry.runs.is_empty()),
+        has_looks => summary.entries.iter().flat_map(|entry| &entry.runs).any(|run| run.looks.len() > 1),
         problems => problems.collect::<Value>(),
     }
 }
 
 fn entry_view(model: &Model<'_>, entry: &Entry) -> Value {
+    let runs = if entry.is_current() {
+        &entry.runs[..]
+    } else {
+        &[]
+    };
+    let first_setting = runs.last().map(|run| run.first_setting.as_str());
+    let first_setting = first_setting.filter(|text| !["", SAME_SETTING].contains(text));
+
+    // A run is left out if the next one only confirms it.
+    let is_shown = |index: &usize| {
+        let next = runs.get(index + 1);
+        next.is_none_or(|next| next.outcome() != runs[*index].outcome())
+            || *index == 0 && first_setting.is_some()
+    };
+    let shown: Vec<usize> = (0..runs.len()).filter(is_shown).collect();
     let mut tests = Vec::new();
-    let mut sign = symbol(Kind::Headline, Verdict::Untested);
-    if let Standing::Result(result) = entry.standing()
-        && let [first, .., latest] | [first @ latest] = &entry.runs[..]
-    {
-        sign = symbol(Kind::Headline, result);
-        if first.result == latest.result {
-            tests.extend(run_view(model, latest, ""));
-        } else {
-            tests.extend(run_view(model, first, "First run"));
-            tests.extend(run_view(model, latest, "After the revision"));
-        }
+    for &index in &shown {
+        let label = match index {
+            _ if shown.len() == 1 => String::new(),
+            0 => "First run".to_owned(),
+            _ => format!("Run {}", index + 1),
+        };
+        tests.extend(run_view(model, &runs[index], &label));
     }
 
     let problem = entry.declared.clone().unwrap_or_default();
     let statement = statement_of(model, &problem).filter(|statement| !statement.is_central);
     context! {
         name => escape_literal(&entry.name),
-        sign,
-        result => entry.result(),
+        sign => symbol(Kind::Headline, entry.outcome().unwrap_or(Verdict::Untested)),
+        result => entry.label(),
+        miss => entry.miss(model).map(|miss| escape_markdown(&miss)),
+        first_setting => first_setting.map(escape_outside_code),
         tests => Value::from(tests),
-        changes => changes(&problem),
+        changes => setting(&problem),
         statement => statement.map(|statement| escape_markdown(statement.says.trim_end_matches('.'))),
         because => escape_markdown(&problem.because),
         analysis => escape_markdown(&problem.analysis),
@@ -95,20 +109,4 @@ fn statement_of<'m>(model: &'m Model<'_>, problem: &HeldOutProblem) -> Option<&'
     };
     let statements = model.annotations().statements.iter().filter(lists_all);
     statements.min_by_key(|statement| !statement.is_central)
-}
-
-/// Lists what a problem changes, as the options of a run would spell it.
-fn changes(problem: &HeldOutProblem) -> String {
-    let axes = problem
-        .set
-        .iter()
-        .map(|new| (new.key(), new.values.join(",")));
-    let replicates = problem
-        .replicates
-        .map(|count| ("replicates".to_owned(), count.to_string()));
-    let all = axes.chain(problem.data.clone()).chain(replicates);
-    let spans: Vec<String> = all
-        .map(|(key, value)| code(&format!("{key}={value}")))
-        .collect();
-    spans.join(", ")
 }

@@ -2,16 +2,14 @@
 
 use std::path::Path;
 
-use anyhow::Result;
 use harness_core::manifest::{HeldOutChange, split_files};
-use harness_report::held_out::{Entry, read_runs};
+use harness_report::held_out::{Entry, Summary};
 
-use super::{SIZE, manifests, problems, summary};
+use super::{manifests, problems};
 use crate::error::error_text;
+use crate::evidence::held_out::{FOLDER, replacing_file};
 use crate::own_data::DataArgument;
-use crate::project::held_out::{FOLDER, replacing_file, table_path};
 use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::measurements;
 
 /// The messages of a check.
 #[derive(Default)]
@@ -20,16 +18,11 @@ pub(in crate::maintenance) struct Messages {
     pub(in crate::maintenance) warnings: Vec<String>,
 }
 
-/// Checks the declarations and the table of a paper whose reports are readable.
-pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> Result<Messages> {
-    let slug = paper.slug();
+/// Checks the declarations and the results of a paper whose reports are readable.
+pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> Messages {
     let mut messages = Messages::default();
-    if let Err(error) = read_runs(&table_path(&project.root, slug)) {
-        let remedy = format!("restore it with `git checkout {FOLDER}/{slug}.csv`");
-        messages.problems.push(format!("{error}; {remedy}"));
-    }
     let Some(held_out) = &paper.model.annotations().held_out else {
-        return Ok(messages);
+        return messages;
     };
 
     if !problems(paper).is_empty() {
@@ -58,13 +51,13 @@ pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> R
         }
     }
 
-    if !held_out.runs.is_empty() {
-        let summary = summary(paper, &measurements(project, SIZE, slug)?);
-        for entry in summary.iter().flat_map(|summary| &summary.entries) {
-            messages.problems.extend(outdated(project, paper, entry));
-        }
+    for entry in Summary::of(&paper.model)
+        .iter()
+        .flat_map(|all| &all.entries)
+    {
+        messages.problems.extend(outdated(project, paper, entry));
     }
-    Ok(messages)
+    messages
 }
 
 /// Says why a problem's result is outdated, if it is.

@@ -1,27 +1,30 @@
-//! Runs a paper's held-out problems: its frozen tests, once, on other axis values or data.
+//! Runs a paper's held-out problems: its frozen tests, on other axis values or data.
 
 pub(super) mod check;
 mod data;
+mod plan;
+mod run;
+
+use std::path::Path;
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_core::claims::{self, Measurement, Verdict};
-use harness_core::manifest::{HeldOutDigests, HeldOutProblem, Manifest, held_out_manifests};
-use harness_core::seeds::ROOT_SEED;
-use harness_engine::{Datasets, Work};
-use harness_report::held_out::{self, Judged, Summary};
+use harness_core::claims::Measurement;
+use harness_core::manifest::{HeldOutProblem, Manifest, held_out_manifests};
+use harness_engine::Datasets;
+use harness_report::held_out::{Entry, Summary};
 
-use super::stability::digest::cells;
-use super::stability::execution::run_cells;
+pub use self::plan::HeldOutPlan;
+use super::stability::StabilityRequest;
 use super::stability::operation::render_again;
-use super::stability::{StabilityRequest, missing_result};
 use crate::error::{ErrorKind, unknown, usage_error};
-use crate::project::held_out::{FOLDER, data_digest, definition_digest, table_path};
+use crate::evidence::held_out::FOLDER;
 use crate::project::manifest_text::manifest_paths;
 use crate::project::writable::unwritable;
 use crate::project::{ParsedPaper, Project, git, provenance};
 use crate::reports::committed::measurements;
 use crate::staleness::warnings::warn_of_report;
+use crate::staleness::{Stamp, messages, report_changes};
 use crate::text::quoted;
 
 const SIZE: Size = Size::Paper;
@@ -32,22 +35,44 @@ const SIZE: Size = Size::Paper;
 pub struct HeldOutOutcome {
     /// The problems of each paper, by slug.
     pub papers: Vec<(&'static str, Summary)>,
-    /// One message for each problem that could not run. Nothing was recorded for these.
+    /// The size of each failure, with the slug of its paper.
+    pub misses: Vec<(&'static str, String)>,
+    /// One message for each problem that did not finish. Its finished looks were recorded.
     pub errors: Vec<String>,
 }
 
-/// A paper whose declarations are valid and committed.
+/// A problem that is to run, or to take further looks.
+struct Pending {
+    problem: HeldOutProblem,
+    manifest: Manifest,
+    /// Its earlier runs.
+    entry: Entry,
+    /// Whether `--rerun` names it.
+    is_named: bool,
+}
+
+impl Pending {
+    /// Returns the names of the datasets that its cells read.
+    fn datasets(&self) -> Vec<String> {
+        let specs = self.manifest.experiments.iter();
+        let mut names: Vec<String> = specs.flat_map(|spec| spec.datasets.clone()).collect();
+        names.sort();
+        names.dedup();
+        names
+    }
+}
+
+/// A paper whose declarations are valid.
 struct Prepared {
     paper: ParsedPaper,
-    /// The problems to run, each with its manifest.
-    pending: Vec<(HeldOutProblem, Manifest)>,
+    pending: Vec<Pending>,
     /// The measurements of its full-size report.
     full_size: Vec<Measurement>,
 }
 
 impl Project {
-    /// Runs the held-out problems that have no current result, or else those named in `rerun`, and renders the pages
-    /// again. Each result is recorded as soon as it is known.
+    /// Runs the held-out problems that have no current result or have looks left, or else those named in `rerun`, and
+    /// renders the pages again. Each look is recorded as soon as it is judged.
     ///
     /// The request's size and number of seeds are not used.
     #[doc(hidden)]
@@ -57,56 +82,54 @@ impl Project {
         self.limit_jobs(request.jobs);
 
         // All papers are checked first, so that a long run does not stop at a mistake in the last one.
-        let papers = selected_papers(self, request, rerun)?.into_iter();
-        let papers = papers.map(|paper| prepare(self, paper, rerun));
-        let papers: Vec<Prepared> = papers.collect::<Result<_>>()?;
+        let papers = prepare_all(self, request, rerun)?;
+        for prepared in papers.iter().filter(|it| !it.pending.is_empty()) {
+            require_recordable(self, &prepared.paper)?;
+        }
 
         let mut outcome = HeldOutOutcome::default();
         for prepared in &papers {
             let slug = prepared.paper.slug();
-            for (index, (problem, manifest)) in prepared.pending.iter().enumerate() {
-                let title = format!("{slug}, “{}”", problem.name);
-                let total = prepared.pending.len();
-                self.notice(&format!("{title}: problem {} of {total}", index + 1));
-                match run(self, prepared, problem, manifest, request.jobs) {
-                    Ok(result) => {
-                        self.notice(&format!("{title}: {}", held_out::result_name(result)));
-                    }
-                    Err(error) if ErrorKind::of(&error) == ErrorKind::Interrupted => {
+            for (index, pending) in prepared.pending.iter().enumerate() {
+                let (name, total) = (&pending.problem.name, prepared.pending.len());
+                self.notice(&format!(
+                    "{slug}, “{name}”: problem {} of {total}",
+                    index + 1
+                ));
+                if let Err(error) = run::run(self, prepared, pending, request.jobs) {
+                    if ErrorKind::of(&error) == ErrorKind::Interrupted {
                         return Err(error);
                     }
-                    Err(error) => {
-                        let place = check::place(self, &prepared.paper, &problem.name);
-                        let name = &problem.name;
-                        outcome
-                            .errors
-                            .push(format!("{place}: “{name}” has no result: {error:#}"));
-                    }
+                    let place = check::place(self, &prepared.paper, name);
+                    let message = format!("{place}: “{name}” did not finish: {error:#}");
+                    outcome.errors.push(message);
                 }
             }
 
-            // Without a run too, since an interrupted one may have recorded its last result.
-            self.forget(slug);
-            render_again(self, &[slug.to_owned()])?;
-            let summary = summary(&self.parsed_one(slug)?, &prepared.full_size);
-            outcome
-                .papers
-                .extend(summary.map(|summary| (slug, summary)));
+            // Without a run too, since a killed one may have recorded its last look.
+            let model = publish(self, slug)?.model;
+            let summary = Summary::of(&model);
+            for entry in summary.iter().flat_map(|all| &all.entries) {
+                let miss = entry.miss(&model);
+                let miss = miss.map(|miss| (slug, format!("{}: {miss}", entry.name)));
+                outcome.misses.extend(miss);
+            }
+            outcome.papers.extend(summary.map(|all| (slug, all)));
         }
         Ok(outcome)
     }
 }
 
+/// Renders a paper's pages with the runs that its table has now, and returns the paper with those runs.
+fn publish(project: &Project, slug: &str) -> Result<ParsedPaper> {
+    project.forget(slug);
+    render_again(project, &[slug.to_owned()])?;
+    project.parsed_one(slug)
+}
+
 fn problems(paper: &ParsedPaper) -> &[HeldOutProblem] {
     let declared = paper.model.annotations().held_out.as_ref();
     declared.map_or(&[], |all| &all.problems)
-}
-
-/// Returns a paper's problems with their results, given the measurements of its full-size report.
-fn summary(paper: &ParsedPaper, full_size: &[Measurement]) -> Option<Summary> {
-    let mut all = paper.model.annotations().held_out.clone()?;
-    held_out::compare_measurements(&mut all, full_size);
-    Some(Summary::new(all, paper.model.scope(SIZE)))
 }
 
 /// Returns the requested papers that have problems. Fails if there are none, or if `rerun` names an unknown problem.
@@ -146,11 +169,19 @@ fn manifests(project: &Project, paper: &ParsedPaper) -> Result<Vec<Manifest>, St
     held_out_manifests(&paper.paper, &file, &datasets).map_err(|errors| errors.to_string())
 }
 
-/// Finds the problems to run, and checks that their results can be recorded.
+/// Finds the problems to run in each requested paper.
+fn prepare_all(
+    project: &Project,
+    request: &StabilityRequest,
+    rerun: &[String],
+) -> Result<Vec<Prepared>> {
+    let papers = selected_papers(project, request, rerun)?.into_iter();
+    papers.map(|paper| prepare(project, paper, rerun)).collect()
+}
+
 fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Prepared> {
     let slug = paper.slug();
     let manifests = manifests(project, &paper).or_else(usage_error)?;
-    held_out::read_runs(&table_path(&project.root, slug))?;
     let full_size = measurements(project, SIZE, slug)?;
     if full_size.is_empty() {
         return usage_error(format!(
@@ -159,22 +190,20 @@ fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Pr
         ));
     }
 
-    let entries = summary(&paper, &full_size)
-        .into_iter()
-        .flat_map(|all| all.entries);
+    let entries = Summary::of(&paper.model).into_iter();
+    let entries = entries.flat_map(|all| all.entries);
     let mut pending = Vec::new();
     for ((problem, manifest), entry) in problems(&paper).iter().zip(manifests).zip(entries) {
-        if rerun.contains(&problem.name) || rerun.is_empty() && !entry.is_current() {
-            pending.push((problem.clone(), manifest));
+        let is_named = rerun.contains(&problem.name);
+        let is_due = !entry.is_current() || entry.unfinished().is_some();
+        if is_named || rerun.is_empty() && is_due {
+            pending.push(Pending {
+                problem: problem.clone(),
+                manifest,
+                entry,
+                is_named,
+            });
         }
-    }
-
-    if !pending.is_empty() {
-        require_committed(project, slug)?;
-        if let Some(reason) = unwritable(&project.root.join(FOLDER)) {
-            bail!("cannot write into {FOLDER}: {reason}");
-        }
-        warn_of_report(project, slug, SIZE);
     }
     Ok(Prepared {
         paper,
@@ -183,8 +212,26 @@ fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Pr
     })
 }
 
-/// Fails unless every file of a manifest is as in Git's `HEAD`. That commit shows that the problem and its criteria came
-/// before the result.
+/// Checks that a paper's results can be recorded, and that they would belong to its full-size report.
+fn require_recordable(project: &Project, paper: &ParsedPaper) -> Result<()> {
+    let slug = paper.slug();
+    require_committed(project, slug)?;
+    if let Some(reason) = unwritable(&project.root.join(FOLDER)) {
+        bail!("cannot write into {FOLDER}: {reason}");
+    }
+
+    let changes = report_changes(project, paper, SIZE, Stamp::Optional)?;
+    if let Some(stale) = messages::stale(project, slug, SIZE, &changes) {
+        return usage_error(format!(
+            "held-out problems run only with the code and files of the full-size report, but {stale}"
+        ));
+    }
+    warn_of_report(project, slug, SIZE);
+    Ok(())
+}
+
+/// Fails unless a paper's manifest and sources are as in Git's `HEAD`. That commit shows that the problem and its
+/// criteria came before the result.
 fn require_committed(project: &Project, slug: &str) -> Result<()> {
     let root = &project.root;
     let mut uncommitted = Vec::new();
@@ -195,6 +242,12 @@ fn require_committed(project: &Project, slug: &str) -> Result<()> {
             uncommitted.push(quoted(&name));
         }
     }
+    // The smoke cells of a Rust paper may miss an edit that only a held-out setting reaches.
+    let sources = Path::new(&project.manifest_name(slug)).with_file_name("src");
+    let sources = sources.to_string_lossy();
+    if provenance::is_modified(root, &sources) {
+        uncommitted.push(quoted(&sources));
+    }
     if uncommitted.is_empty() {
         return Ok(());
     }
@@ -203,71 +256,8 @@ fn require_committed(project: &Project, slug: &str) -> Result<()> {
     let has_repository = git::top(&root.canonicalize()?).is_some();
     let init = if has_repository { "" } else { "git init && " };
     usage_error(format!(
-        "held-out problems and their criteria must be committed before they run; in {}, run\n  \
+        "held-out problems, their criteria and their code must be committed before they run; in {}, run\n  \
          {init}git add {files} && git commit -m 'Declare held-out problems' {files}",
         std::path::absolute(root)?.display()
     ))
-}
-
-/// Runs one problem, and appends its result to the paper's table.
-fn run(
-    project: &Project,
-    prepared: &Prepared,
-    problem: &HeldOutProblem,
-    manifest: &Manifest,
-    jobs: Option<u32>,
-) -> Result<Verdict> {
-    let paper = &prepared.paper;
-    let mut datasets: Vec<String> = manifest
-        .experiments
-        .iter()
-        .flat_map(|spec| spec.datasets.clone())
-        .collect();
-    datasets.sort();
-    datasets.dedup();
-
-    // These describe the start of the run, which may take hours.
-    let (commit, is_dirty) = project.revision();
-    let library = Datasets::new(project.datasets());
-    let data = data_digest(&project.root, &library, problem, &datasets);
-    let folder = data::prepare(project, problem, &datasets)?;
-
-    let work = Work {
-        paper: &paper.paper,
-        manifest,
-        cells: cells(manifest, SIZE),
-        root_seed: ROOT_SEED,
-    };
-    let runs = run_cells(project, work, folder, jobs)?;
-    if let Some(problem) = runs.runs().iter().find_map(missing_result) {
-        bail!(problem);
-    }
-
-    let measurements = claims::measure(manifest, paper.paper.checks, SIZE, &runs);
-    let judge = |names| claims::judge_at(&manifest.with_tests(names), SIZE, &measurements);
-    let (guards, tests) = (judge(&problem.guards), judge(&problem.tests));
-    let mut findings = guards.iter().chain(&tests);
-    if let Some(finding) = findings.find(|finding| finding.verdict == Verdict::Untested) {
-        bail!(
-            "claim {} cannot be judged: {}",
-            finding.claim,
-            finding.reason
-        );
-    }
-
-    let judged = Judged {
-        guards,
-        tests,
-        measurements,
-    };
-    let digests = HeldOutDigests {
-        definition: definition_digest(&paper.model, problem),
-        datasets,
-        data: data.unwrap_or_default(),
-        measurements: held_out::measurements_digest(problem, &prepared.full_size),
-    };
-    let revision = format!("{commit:.12}{}", if is_dirty { "-dirty" } else { "" });
-    let path = table_path(&project.root, paper.slug());
-    held_out::append_run(&path, &problem.name, &revision, &digests, &judged)?;
-    Ok(judged.result())
 }

@@ -3,10 +3,10 @@
 use anyhow::Result;
 
 use super::{FragileClaim, StabilityRequest, stability};
-use crate::maintenance::overview::overview;
 use crate::project::Project;
 use crate::project::layout::COMMITTED;
 use crate::reports::committed::committed_folder;
+use crate::reports::overview::overview;
 use crate::reports::render::render_report;
 use crate::staleness::warnings::warn_of_report;
 

@@ -14,13 +14,13 @@ use harness_site::Pictures;
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
-use crate::maintenance::overview::{documents, entries};
-use crate::maintenance::performance;
 use crate::project::layout::COMMITTED;
 use crate::project::writable::unwritable;
 use crate::project::{Project, experiment};
 use crate::reports::committed::{committed_folder, committed_results};
 use crate::reports::latest;
+use crate::reports::overview::{documents, entries};
+use crate::reports::performance;
 use crate::variant;
 
 impl Project {

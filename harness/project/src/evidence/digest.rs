@@ -17,7 +17,7 @@ pub(crate) fn without_controls(manifest: &Manifest) -> Manifest {
 }
 
 /// Returns the cells that any claim reads.
-pub(in crate::maintenance) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
+pub(crate) fn cells(stripped: &Manifest, size: Size) -> Vec<Cell> {
     let claims = stripped.claims.iter();
     let cells: BTreeSet<Cell> = claims
         .flat_map(|claim| grid::claim_cells(stripped, claim, size))
@@ -68,11 +68,7 @@ pub(crate) fn is_current(
 }
 
 /// Returns the digest of earlier releases, which also covers experiments that do not run at this size.
-pub(in crate::maintenance) fn legacy_digest(
-    stripped: &Manifest,
-    size: Size,
-    committed: &[Measurement],
-) -> String {
+pub(super) fn legacy_digest(stripped: &Manifest, size: Size, committed: &[Measurement]) -> String {
     let mut hasher = blake3::Hasher::new_derive_key("optimisation-claims stability v2");
     for experiment in &stripped.experiments {
         hasher.update(encode_setup(experiment).as_bytes());
@@ -98,6 +94,6 @@ fn encode_setup(experiment: &ExperimentSpec) -> String {
     )
 }
 
-pub(super) fn first_seed(manifest: &Manifest) -> u64 {
+pub(crate) fn first_seed(manifest: &Manifest) -> u64 {
     manifest.annotations().first_stability_seed.into()
 }

@@ -1,12 +1,14 @@
 //! Reads the recorded results of a paper's held-out problems, and finds those that are outdated.
 //!
-//! Every command loads them, so nothing here expands a grid, judges a claim or loads a dataset. The full-size
-//! measurements are compared later, by whatever has read them anyway. `maintenance/held_out` runs the problems.
+//! Every command loads them, so nothing here expands a grid, judges a claim or loads a dataset.
+//! `maintenance/held_out` runs the problems.
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use harness_core::encoding::Encode as _;
+use harness_core::claims::{Measured, Measurement};
+use harness_core::encoding::Encode;
 use harness_core::manifest::{
     Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Model, Test,
 };
@@ -15,8 +17,9 @@ use harness_engine::Datasets;
 use harness_report::held_out::read_runs;
 use walkdir::WalkDir;
 
+use crate::project::Project;
 use crate::staleness::file_state;
-use crate::text::split;
+use crate::text::{quoted, split};
 
 /// The folder of the tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/held-out";
@@ -26,18 +29,75 @@ pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
     root.join(FOLDER).join(format!("{slug}.csv"))
 }
 
-/// Gives a model its recorded runs. A damaged table is ignored here, and named by `check`.
-pub(crate) fn attach(root: &Path, datasets: &Path, model: Model<'static>) -> Model<'static> {
-    let mut runs = read_runs(&table_path(root, &model.paper.slug)).unwrap_or_default();
+/// Gives a model its recorded runs, compared with their declarations and data.
+pub(super) fn load(project: &Project, model: Model<'static>) -> Result<Model<'static>, String> {
+    let path = table_path(&project.root, &model.paper.slug);
+    let mut runs = read_runs(&path).map_err(|error| damaged(project, &path, &error.to_string()))?;
     if runs.is_empty() {
-        return model;
+        return Ok(model);
     }
 
-    let datasets = Datasets::new(datasets);
+    let datasets = Datasets::new(project.datasets());
     for run in &mut runs {
-        run.changed = changes(root, &datasets, &model, run);
+        run.changed = changes(&project.root, &datasets, &model, run);
     }
-    model.annotate(|annotations| annotations.held_out.get_or_insert_default().runs = runs)
+    Ok(model.annotate(|annotations| annotations.held_out.get_or_insert_default().runs = runs))
+}
+
+/// Says how to repair a table that cannot be read.
+fn damaged(project: &Project, path: &Path, error: &str) -> String {
+    let text = fs::read_to_string(path).unwrap_or_default();
+    let file = quoted(&path.to_string_lossy());
+    match text.lines().position(|line| line.starts_with("<<<<<<< ")) {
+        Some(index) => format!(
+            "{}:{}: the table has a merge conflict; every result counts, so keep the rows of both sides:\n  \
+             sed -i -E '/^[<|=>]{{7}}/d' {file} && {} report",
+            path.display(),
+            index + 1,
+            project.call()
+        ),
+        None => format!("{error}; restore the table:\n  git checkout HEAD -- {file}"),
+    }
+}
+
+/// Returns whether a model has recorded runs.
+pub(crate) fn has_runs(model: &Model<'_>) -> bool {
+    let held_out = model.annotations().held_out.as_ref();
+    held_out.is_some_and(|all| !all.runs.is_empty())
+}
+
+/// Notes for each run whether it belongs to these measurements of the full-size report.
+pub(crate) fn compare(model: Model<'static>, full_size: &[Measurement]) -> Model<'static> {
+    if !has_runs(&model) {
+        return model;
+    }
+    model.annotate(|annotations| {
+        let held_out = annotations.held_out.get_or_insert_default();
+        for problem in &held_out.problems {
+            let digest = measurements_digest(problem, full_size);
+            let runs = held_out.runs.iter_mut();
+            for run in runs.filter(|run| run.problem == problem.name) {
+                if run.digests.measurements == digest {
+                    run.changed.remove(&HeldOutChange::Measurements);
+                } else {
+                    run.changed.insert(HeldOutChange::Measurements);
+                }
+            }
+        }
+    })
+}
+
+/// Returns a digest of what the full-size report measured for a problem's tests.
+pub(crate) fn measurements_digest(problem: &HeldOutProblem, full_size: &[Measurement]) -> String {
+    let own = full_size.iter().filter(|row| {
+        row.control.is_none()
+            && !matches!(row.value, Measured::Absent(_))
+            && problem.reads(&row.claim, &row.test)
+    });
+    // Sorted, so that claims can be reordered.
+    let rows: BTreeSet<String> = own.map(Encode::encoded).collect();
+    let text: String = rows.into_iter().collect();
+    blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
 }
 
 fn changes(
@@ -52,7 +112,7 @@ fn changes(
         return [HeldOutChange::Undeclared].into();
     };
 
-    let mut changes = BTreeSet::from([HeldOutChange::Measurements]);
+    let mut changes = BTreeSet::new();
     if run.digests.definition != definition_digest(model, problem) {
         changes.insert(HeldOutChange::Definition);
     }

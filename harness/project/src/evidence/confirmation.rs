@@ -11,13 +11,16 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::{Manifest, Model};
 use harness_report::{Context, Report, Results, Stability};
 
-use crate::maintenance::stability::digest::{digest, without_controls};
+use crate::evidence::digest::{digest, without_controls};
+use crate::project::{ParsedPaper, Project};
+use crate::reports::committed::measurements;
 
 /// The folder of the confirmations' tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/confirmation";
@@ -92,17 +95,39 @@ pub(crate) fn table_digest(whole: &Model<'_>, deciding: &Manifest, rows: &[Measu
     format!("{frozen}-{}", digest(deciding, Size::Paper, rows))
 }
 
+/// Returns whether a table confirms the full-size measurements `first` under the present criteria.
+fn is_current(table: &Stability, model: &Model<'_>, first: &[Measurement]) -> bool {
+    let (manifest, rows) = deciding(model, first);
+    table.cells == table_digest(model, &manifest, &rows)
+}
+
 /// Returns the measurements that confirm a full-size run; `None` if the table is missing, damaged or outdated.
 fn second_run(root: &Path, model: &Model<'_>, first: &[Measurement]) -> Option<Vec<Measurement>> {
     let table = Stability::read(&table_path(root, &model.paper.slug)).ok()??;
-    let (manifest, rows) = deciding(model, first);
-    let is_current = table.cells == table_digest(model, &manifest, &rows);
+    let is_current = is_current(&table, model, first);
     table.seeds.into_iter().next().filter(|_| is_current)
+}
+
+/// Returns why a paper's confirmation no longer applies, if it has one that does not.
+pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<String>> {
+    let slug = paper.slug();
+    let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
+        return Ok(None);
+    };
+
+    let committed = measurements(project, Size::Paper, slug)?;
+    Ok((!is_current(&table, &paper.model, &committed)).then(|| {
+        format!(
+            "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \
+             or commit a new `confirmation-seed` and run `{} stability {slug} --confirm`",
+            project.call()
+        )
+    }))
 }
 
 /// Gives a model the verdicts and numbers that confirm the full-size measurements `first`, in place of any that it had.
 /// A table that is damaged or outdated is ignored here, and named by `check`.
-pub(crate) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
+pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
     let Some(measurements) = second_run(root, &model, first) else {
         return model.annotate(|annotations| {
             annotations.second_run.clear();

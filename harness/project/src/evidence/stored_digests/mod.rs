@@ -8,8 +8,8 @@ use harness_core::manifest::Model;
 use harness_core::{Axes, Size};
 use serde_json::{Value, json};
 
-use super::stability::digest::{digest, legacy_digest, without_controls};
-use crate::project::confirmation::frozen_digest;
+use crate::evidence::confirmation::frozen_digest;
+use crate::evidence::digest::{digest, legacy_digest, without_controls};
 use crate::staleness::definition::Definition;
 
 /// Returns one measurement of each kind, in a group that has each kind of axis value.

@@ -12,7 +12,7 @@ pub(crate) fn folder(root: &Path, slug: &str) -> PathBuf {
 }
 
 /// Returns the model of the paper's own run, with the recorded results that its evidence page lists.
-pub(super) fn own_model(root: &Path, whole: &Model<'_>) -> Model<'static> {
+pub(crate) fn own_model(root: &Path, whole: &Model<'_>) -> Model<'static> {
     let own = whole.requested(&[]);
     let Ok(measurements) = Report::read_measurements(&folder(root, &whole.paper.slug)) else {
         return own;

@@ -6,8 +6,8 @@ use harness_core::claims::Measurement;
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_report::{Provenance, Report, write_atomically};
 
-use super::stability;
-use crate::project::{ParsedPaper, Project, on_request};
+use crate::evidence::{on_request, stability};
+use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::committed_folder;
 use crate::staleness::memo;
 use crate::staleness::recording::rewrite_report;

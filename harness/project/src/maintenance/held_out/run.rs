@@ -1,0 +1,145 @@
+//! Takes the looks of one held-out problem, and appends each to its paper's table.
+
+use std::path::Path;
+
+use anyhow::{Result, bail};
+use harness_core::claims::{self, Verdict};
+use harness_core::manifest::{HeldOutDigests, HeldOutRun, Manifest, Model, join_files};
+use harness_core::seeds::ROOT_SEED;
+use harness_engine::{Datasets, Work};
+use harness_report::held_out::{
+    Judged, RunLabels, SAME_SETTING, Summary, append_look, setting, take_looks,
+};
+
+use super::{Pending, Prepared, SIZE, data, publish};
+use crate::evidence::digest::cells;
+use crate::evidence::held_out::{data_digest, definition_digest, measurements_digest, table_path};
+use crate::maintenance::stability::execution::run_cells;
+use crate::maintenance::stability::missing_result;
+use crate::project::{Project, provenance};
+use crate::text::quoted;
+
+/// Continues a problem's unfinished run, or else starts a new one.
+pub(super) fn run(
+    project: &Project,
+    prepared: &Prepared,
+    pending: &Pending,
+    jobs: Option<u32>,
+) -> Result<()> {
+    let (paper, problem) = (&prepared.paper, &pending.problem);
+    let (slug, name) = (paper.slug(), &problem.name);
+    // These describe the start of the run, which may take hours.
+    let labels = labels(project, prepared, pending);
+    let folder = data::prepare(project, problem, &labels.digests.datasets)?;
+
+    let measure = |manifest: &Manifest| {
+        let work = Work {
+            paper: &paper.paper,
+            manifest,
+            cells: cells(manifest, SIZE),
+            root_seed: ROOT_SEED,
+        };
+        let runs = run_cells(project, work, folder.clone(), jobs)?;
+        if let Some(problem) = runs.runs().iter().find_map(missing_result) {
+            bail!(problem);
+        }
+        Ok(claims::measure(manifest, paper.paper.checks, SIZE, &runs))
+    };
+    let record = |look: u32, judged: &Judged| {
+        require_judged(judged)?;
+        append_look(&table_path(&project.root, slug), &labels, look, judged)?;
+        // The user may abandon the problem during its next look.
+        let entries = Summary::of(&publish(project, slug)?.model).map(|all| all.entries);
+        if let Some(entry) = entries.iter().flatten().find(|entry| entry.name == *name) {
+            project.notice(&format!("{slug}, “{name}”: {}", entry.label()));
+        }
+        anyhow::Ok(())
+    };
+
+    if let Some(unfinished) = pending.entry.unfinished() {
+        // The recorded looks are taken again, usually from the cache. They show that this code continues the same run.
+        let mut has_changed = false;
+        let resumed = take_looks(&pending.manifest, problem, measure, |look, judged| {
+            match unfinished.looks.get(look as usize - 1) {
+                None => record(look, judged),
+                Some(recorded) if *recorded == judged.digest() => Ok(()),
+                Some(_) => {
+                    has_changed = true;
+                    bail!(
+                        "look {look} gives other numbers than it recorded; if you corrected the code, start a new \
+                         run with `{} stability {slug} --held-out --rerun {}`",
+                        project.call(),
+                        quoted(name)
+                    )
+                }
+            }
+        });
+        if !(has_changed && pending.is_named) {
+            return resumed;
+        }
+    }
+    take_looks(&pending.manifest, problem, measure, record)
+}
+
+fn require_judged(judged: &Judged) -> Result<()> {
+    let mut findings = judged.guards.iter().chain(&judged.tests);
+    match findings.find(|finding| finding.verdict == Verdict::Untested) {
+        Some(finding) => bail!(
+            "claim {} cannot be judged: {}",
+            finding.claim,
+            finding.reason
+        ),
+        None => Ok(()),
+    }
+}
+
+/// Describes the code, definition and data with which a problem runs.
+fn labels(project: &Project, prepared: &Prepared, pending: &Pending) -> RunLabels {
+    let problem = &pending.problem;
+    let datasets = pending.datasets();
+    let library = Datasets::new(project.datasets());
+    let digests = HeldOutDigests {
+        definition: definition_digest(&prepared.paper.model, problem),
+        data: data_digest(&project.root, &library, problem, &datasets).unwrap_or_default(),
+        datasets,
+        measurements: measurements_digest(problem, &prepared.full_size),
+    };
+
+    let first = pending.entry.runs.first();
+    let first = first.filter(|first| first.digests.definition != digests.definition);
+    let first_setting =
+        first.map(
+            |first| match setting_of(project, prepared.paper.slug(), first) {
+                Some(before) if before == setting(problem) => SAME_SETTING.to_owned(),
+                Some(before) => before,
+                None => format!("the setting of commit {}", first.revision),
+            },
+        );
+
+    let (commit, is_dirty) = project.revision();
+    RunLabels {
+        problem: problem.name.clone(),
+        revision: format!("{commit:.12}{}", if is_dirty { "-dirty" } else { "" }),
+        digests,
+        first_setting: first_setting.unwrap_or_default(),
+    }
+}
+
+/// Returns what a problem changed in an earlier run; `None` if Git lacks the manifest of that run.
+fn setting_of(project: &Project, slug: &str, run: &HeldOutRun) -> Option<String> {
+    let commit = run.revision.trim_end_matches("-dirty");
+    let file = project.manifest_name(slug);
+    let read = |path: &Path| provenance::text_at(&project.root, commit, &path.to_string_lossy());
+    let path = Path::new(&file);
+    let text = join_files(read(path)?, |name| {
+        read(&path.with_file_name(name)).ok_or(())
+    })
+    .ok()?;
+
+    let model = Model::parse(&file, &text).ok()?;
+    let problems = &model.annotations().held_out.as_ref()?.problems;
+    problems
+        .iter()
+        .find(|it| it.name == run.problem)
+        .map(setting)
+}

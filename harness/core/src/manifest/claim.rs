@@ -105,6 +105,11 @@ pub(super) fn complete_one_line(
     }
     if let Some((test, scale)) = one_line::test(table, experiments, study) {
         rules.scale = scale;
+        // A target reads the whole curve, whatever the study's `at`.
+        let mut targets = experiments.iter().flat_map(|draft| &draft.targets);
+        if targets.any(|name| Some(name.as_str()) == test.statistic.metric()) {
+            rules.scoring.checkpoint = None;
+        }
         if claim.says.is_empty() {
             claim.says = one_line::statement(table, &test, study.and(Some(rules)));
         }

@@ -30,6 +30,7 @@ pub(super) fn read(
     table: &Table<'_>,
     spec: &ExperimentSpec,
     directions: &Directions,
+    targets: &[String],
 ) -> Option<TuningSpec> {
     let Some(node) = table.get("tune").filter(|node| !node.items().is_empty()) else {
         forbid(
@@ -46,7 +47,7 @@ pub(super) fn read(
     }
     axes.sort();
 
-    let metric = metric(table, spec, node)?;
+    let metric = metric(table, spec, node, targets)?;
     let direction = directions.get(&metric).copied();
     if direction.is_none()
         && metric
@@ -88,12 +89,18 @@ fn check_axis(spec: &ExperimentSpec, axis: &str, location: Node<'_>, is_own: boo
     }
 }
 
-/// Reads `tune-on`, which an experiment with one metric may omit.
-fn metric(table: &Table<'_>, spec: &ExperimentSpec, tune: Node<'_>) -> Option<String> {
+/// Reads `tune-on`, which an experiment with one metric, apart from `targets`, may omit.
+fn metric(
+    table: &Table<'_>,
+    spec: &ExperimentSpec,
+    tune: Node<'_>,
+    targets: &[String],
+) -> Option<String> {
     let known: Vec<&str> = spec.descriptions.keys().map(String::as_str).collect();
     let Some(node) = table.get("tune-on") else {
-        if let [only] = known[..] {
-            return Some(only.to_owned());
+        let mut recorded = spec.descriptions.keys().filter(|it| !targets.contains(it));
+        if let (Some(only), None) = (recorded.next(), recorded.next()) {
+            return Some(only.clone());
         }
         let problem = Problem::new(tune.span, "`tune` needs `tune-on`, the metric that decides");
         tune.push(problem.note(format!("allowed: {}", list(&known))));

@@ -25,9 +25,15 @@ pub(crate) struct Side {
 impl Side {
     /// Returns `None` if there are no samples.
     pub(crate) fn new(samples: Vec<Sample>) -> Option<Self> {
+        // If every setting has runs that miss a target, the one with the most arrivals and the fewest divergences is best.
+        let progress = |sample: &Sample| {
+            let curves = sample.curves.as_ref().filter(|_| sample.diverged > 0)?;
+            Some((sample.values.len() - sample.diverged, curves.len()))
+        };
         let order = |a: &Sample, b: &Sample| {
             (a.diverged == 0)
                 .cmp(&(b.diverged == 0))
+                .then(progress(a).cmp(&progress(b)))
                 .then(a.mean.total_cmp(&b.mean))
         };
         let chosen = (0..samples.len()).max_by(|a, b| order(&samples[*a], &samples[*b]))?;

@@ -20,7 +20,7 @@ use crate::cell::Cell;
 use crate::claims::{Group, Measured, groups, with_controls};
 use crate::grid::product;
 use crate::model::{
-    Claim, Comparison, Control, ExperimentSpec, Manifest, Statistic, Test, TuningSpec,
+    Claim, Comparison, Control, ExperimentSpec, Manifest, Statistic, Target, Test, TuningSpec,
 };
 pub use crate::run::{FIRST_PILOT, is_pilot};
 use crate::run::{Outcome, Run, RunTable};
@@ -48,6 +48,8 @@ pub struct Tuner<'a> {
     pub spec: TuningSpec,
     /// The experiment.
     pub experiment: &'a ExperimentSpec,
+    /// The target that `tune-on` names.
+    target: Option<Target>,
     paper: String,
     size: Size,
     grid: Vec<Axes>,
@@ -59,8 +61,10 @@ impl<'a> Tuner<'a> {
         if experiment.waits_for(size).is_some() {
             return None;
         }
+        let spec = manifest.tuning(&experiment.name)?;
         Some(Self {
-            spec: manifest.tuning(&experiment.name)?,
+            target: manifest.target(&experiment.name, &spec.metric),
+            spec,
             experiment,
             paper: manifest.paper.slug.clone(),
             size,
@@ -298,7 +302,7 @@ impl<'a> Tuner<'a> {
                 .map(|replicate| self.run(point, replicate, table));
             candidates.push(runs.collect::<Result<Vec<_>, _>>()?);
         }
-        Ok(rank::best(&self.spec, &candidates))
+        Ok(rank::best(&self.spec, self.target.as_ref(), &candidates))
     }
 
     /// Returns one replicate of a candidate.

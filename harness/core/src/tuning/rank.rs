@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::TuningSpec;
+use crate::model::{Target, TuningSpec};
 use crate::run::{Outcome, Run};
 use crate::statistics::median;
 
@@ -12,8 +12,9 @@ const END: u64 = u64::MAX;
 /// Returns the index of the candidate with the fewest lost runs, and among those the best final median.
 ///
 /// Several step sizes often end in rounding error, so a tie goes to the candidate that led at the latest earlier
-/// checkpoint. If that decides nothing, the middle candidate is the safest.
-pub(super) fn best(spec: &TuningSpec, candidates: &[Vec<&Run>]) -> usize {
+/// checkpoint. If that decides nothing, the middle candidate is the safest. If `tune-on` names a `target`, its curve
+/// decides between candidates that arrive together or never.
+pub(super) fn best(spec: &TuningSpec, target: Option<&Target>, candidates: &[Vec<&Run>]) -> usize {
     let lost: Vec<usize> = candidates
         .iter()
         .map(|runs| {
@@ -30,6 +31,16 @@ pub(super) fn best(spec: &TuningSpec, candidates: &[Vec<&Run>]) -> usize {
     keep_best(spec, candidates, END, &mut leaders);
     if let [only] = leaders[..] {
         return only;
+    }
+
+    if let Some(target) = target {
+        let on_curve = TuningSpec {
+            metric: target.metric.clone(),
+            larger_is_better: !target.is_upper,
+            ..spec.clone()
+        };
+        let tied: Vec<_> = leaders.iter().map(|it| candidates[*it].clone()).collect();
+        return leaders[best(&on_curve, None, &tied)];
     }
 
     let checkpoints: BTreeSet<u64> = leaders

@@ -12,6 +12,7 @@ mod claims_one_line;
 mod claims_properties;
 mod claims_scoring;
 mod claims_statistics;
+mod claims_targets;
 mod claims_tasks;
 mod manifest;
 mod statistics;

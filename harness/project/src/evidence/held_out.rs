@@ -12,6 +12,7 @@ use harness_core::encoding::Encode;
 use harness_core::manifest::{
     Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Model, Test,
 };
+use harness_core::model::Target;
 use harness_core::{Axes, Size, Value};
 use harness_engine::Datasets;
 use harness_report::held_out::read_runs;
@@ -162,7 +163,7 @@ pub(crate) fn definition_digest(manifest: &Manifest, problem: &HeldOutProblem) -
             ];
             let mut targets = manifest.targets(spec);
             targets.retain(|target| read.contains(&Some(target.name.clone())));
-            lines.extend(targets.iter().map(harness_core::model::Target::digest_text));
+            lines.extend(targets.iter().map(Target::digest_text));
         }
     }
     digest(&lines)

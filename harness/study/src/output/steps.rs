@@ -18,7 +18,7 @@ mod pairing;
 mod sequence;
 mod values;
 
-use harness_core::manifest::StepLine;
+use harness_core::manifest::{StepLine, Study};
 
 use self::counter::varies;
 pub(crate) use self::counter::{Counter, Entry, Mention, latest};
@@ -129,7 +129,8 @@ impl Output {
         let is_in_bar = |value: &Value| value.permanence != Permanence::Permanent;
         let (reason, advice) = if let Some(step) = query.step {
             steps.note = Some(format!(
-                "The values of `{metric}` are numbered from 1, because `{step}` does not change between them. Remove `step`, or set it to a counter that increases."
+                "The values of `{metric}` {}, because `{step}` does not change between them. Remove `step`, or set it to a counter that increases.",
+                Study::NUMBERED
             ));
             (format!("`{step}` does not change"), "remove `step`")
         } else if values.all.iter().any(is_in_bar) {
@@ -215,7 +216,8 @@ fn read_pairing(
             counted: None,
             doubt: Some(Doubt::unclear(metric, name, pairing, Some(defect))),
             note: Some(format!(
-                "The values of `{metric}` are numbered from 1, because `{name}` {defect}. Set `step` to a counter that increases with each value, or add `step-line = \"{line}\"` to read the last value at each `{name}`."
+                "The values of `{metric}` {}, because `{name}` {defect}. Set `step` to a counter that increases with each value, or add `step-line = \"{line}\"` to read the last value at each `{name}`.",
+                Study::NUMBERED
             )),
         };
         return (pairing.layout.values.numbered(), steps);

@@ -95,7 +95,7 @@ impl<'a> Contrast<'a> {
 
         let part = Part {
             n: difference.runs,
-            estimate: difference.mean,
+            estimate: difference.mean + self.unreached(),
             low: inner.low,
             high: inner.high,
             coverage: inner.coverage,
@@ -107,8 +107,10 @@ impl<'a> Contrast<'a> {
             ..empty.clone()
         };
         let chosen = [0, 1].map(|side| self.indices[side].get(self.sides[side].chosen).copied());
+        let settings = chosen.iter().flatten().map(|index| &self.settings[*index]);
         let mut result = Comparison {
             chosen: vec![chosen],
+            settings: settings.map(|setting| setting.axes().clone()).collect(),
             description: self.describe(difference.method, difference.runs),
             ..Comparison::new(part, None)
         };
@@ -118,11 +120,21 @@ impl<'a> Contrast<'a> {
         } else if let Some(obstacle) = self.obstacle(difference.method) {
             result.part.margin = 0.0;
             result.cause = Some(obstacle.cause);
-            result.is_diverged = obstacle.is_divergence && self.question.study.is_some();
+            result.is_diverged = obstacle.is_divergence;
         } else {
             result.part.needed = runs_needed(plus, minus, &criterion, *levels);
         }
         result
+    }
+
+    /// Returns what the runs that never reach a target add to the difference: ±∞, NaN if both sides have some, or nothing.
+    fn unreached(&self) -> f64 {
+        let [first, second] = self.sides.each_ref().map(|side| {
+            let is_unreached = self.question.reads_target && side.best().diverged > 0;
+            if is_unreached { f64::INFINITY } else { 0.0 }
+        });
+        // Only −0 leaves the sign of every number unchanged.
+        -(second - first)
     }
 
     /// Explains an undecided comparison, unless it only lacks precision.
@@ -201,7 +213,7 @@ impl<'a> Contrast<'a> {
         }
 
         let [a, b] = self.sides.each_ref().map(Side::best);
-        let is_copy = a.replicates == b.replicates && a.values == b.values;
+        let is_copy = a.replicates == b.replicates && a.observed() == b.observed();
         (is_copy && a.diverged == 0 && !a.has_fewer(2)).then(|| {
             "both sides give identical results for every seed; the script probably ignores the argument that should \
              distinguish them".to_owned()

@@ -52,9 +52,10 @@ fn parts<'a>(
     }
 
     let levels = Levels::new(groups.len(), design.looks(test));
+    let (study, reads_target) = (design.model.study(), facts.reads_target());
     let mut parts = Vec::new();
     for (group, settings) in groups {
-        let question = Question::new(test, design.model.study(), claim.rules, group, levels);
+        let question = Question::new(test, study, claim.rules, group, levels, reads_target);
         let usable = settings.into_iter().collect::<Option<_>>();
         let settings = folds::pool(&question, usable.unwrap_or_default());
         parts.push((question, settings));

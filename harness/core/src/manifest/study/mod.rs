@@ -68,6 +68,7 @@ pub(super) fn read<'a>(
         seed: line("seed"),
         step: line("step"),
         metrics: metrics(&table),
+        targets: super::targets::fields(file),
         ..Study::default()
     };
     let mut spec = ExperimentSpec {
@@ -86,7 +87,7 @@ pub(super) fn read<'a>(
         }
         tasks::read(&table, &mut study, &spec);
     });
-    study.scoring = scoring::defaults(&table, &study.metrics);
+    study.scoring = scoring::defaults(&table, &study.with_targets().metrics);
     declare_metrics(&study, &mut spec);
 
     let has_grid = is_valid && (has_command || imported.is_some());

@@ -102,7 +102,13 @@ fn checkpoint(at: Node<'_>, metrics: &[Field]) -> Option<Checkpoint> {
         at.problem("`at` must have exactly one key");
     }
     match table.get("best") {
-        Some(node) => metric(node, metrics).map(Checkpoint::Best),
+        Some(node) => {
+            let field = metric(node, metrics)?;
+            if field.is_target {
+                node.problem("a target has no best step; name the metric that it reads");
+            }
+            Some(Checkpoint::Best(field))
+        }
         None => Some(Checkpoint::Last(
             table.integer("last", 1, i32::MAX.into())? as usize
         )),

@@ -26,6 +26,8 @@ pub(crate) struct Sample {
     pub(crate) trusts_constant_difference: bool,
     /// The number of folds, if the runs come from cross-validation.
     pub(crate) folds: Option<usize>,
+    /// If the values are costs of reaching a target: a summary of each curve that did not diverge.
+    pub(crate) curves: Option<Vec<f64>>,
 }
 
 /// The source of a difference's standard error.
@@ -79,11 +81,21 @@ impl Sample {
         (1..count).contains(&self.values.len())
     }
 
+    /// Returns the numbers that tell its runs apart. Different runs often reach a target at the same checkpoint.
+    pub(crate) fn observed(&self) -> &[f64] {
+        self.curves.as_ref().unwrap_or(&self.values)
+    }
+
     /// Returns whether several runs all finished with the same result.
     pub(crate) fn is_constant(&self) -> bool {
         self.values.len() > 1
             && self.diverged == 0
             && self.max - self.min <= ROUNDING * self.mean.abs()
+            && self.curves.as_ref().is_none_or(|curves| {
+                curves
+                    .windows(2)
+                    .all(|pair| (pair[0] - pair[1]).abs() <= ROUNDING * pair[0].abs())
+            })
     }
 
     /// Returns both values of each replicate that both samples have.

@@ -44,6 +44,15 @@ impl ReusePlan {
         stale: &BTreeSet<String>,
     ) -> Self {
         let planned: BTreeSet<Cell> = grid::cells(model, SIZE).into_iter().collect();
+        // A cell's digest covers the scalars of its targets.
+        let mut stale = stale.clone();
+        for spec in &model.experiments {
+            let earlier = committed.model.experiment(&spec.name);
+            if earlier.is_some_and(|it| committed.model.targets(it) != model.targets(spec)) {
+                stale.insert(spec.name.clone());
+            }
+        }
+
         let mut kept = Report::default();
         let mut missing = planned.clone();
         for row in &committed.report.cells {
@@ -80,7 +89,9 @@ impl ReusePlan {
         let mut stored: BTreeMap<PartKey, PartName> = BTreeMap::new();
         for part in parts(&committed.model, SIZE) {
             let is_stored = match &part.name {
-                PartName::Measurements(series) => measured.contains_key(series),
+                PartName::Measurements(series) => {
+                    measured.contains_key(series) && !reads_target(&committed.model, series)
+                }
                 PartName::Figure(stem) => report.figures.contains_key(stem),
                 PartName::Table(stem) => report.tables.contains_key(stem),
             };
@@ -190,6 +201,13 @@ impl ReusePlan {
 fn series(row: &Measurement) -> MeasurementSeries {
     let row = row.clone();
     (row.claim, row.test, row.group, row.control)
+}
+
+/// Returns whether a series needs the rows of its target's two ends, which are not kept.
+fn reads_target(manifest: &Manifest, (claim, test, ..): &MeasurementSeries) -> bool {
+    let claims = manifest.claims.iter().filter(|other| other.id == *claim);
+    let mut tests = claims.flat_map(|claim| &claim.tests);
+    tests.any(|other| other.name == *test && manifest.target_of(other).is_some())
 }
 
 fn renamed(row: &Measurement, to: &MeasurementSeries) -> Measurement {

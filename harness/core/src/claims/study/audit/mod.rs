@@ -15,6 +15,7 @@ mod steps;
 
 pub(in crate::claims) use self::runs::Facts;
 pub(super) use self::runs::{Observation, Question, SettingRuns};
+use crate::axes::Axes;
 use crate::claims::finding::{Part, PartState};
 use crate::model::{At, Concern, Rules, Study, Test};
 
@@ -30,10 +31,11 @@ const AT_COMMON_STEP: &str = "audit: at the common step";
 const OFF_PEAK: &str = "audit: at another run's peak";
 const DIVERGED_LATER: &str = "audit: diverged later";
 const TUNING: &str = "audit: tuning metric";
-const CONFIRMATION: &str = "audit: confirmation";
+pub(in crate::claims) const CONFIRMATION: &str = "audit: confirmation";
+pub(in crate::claims) const CURVE: &str = "audit: weighted mean of the curve";
 
 /// The start of every remedy.
-pub(super) const REMEDY: &str = "; to resolve this, ";
+pub(in crate::claims) const REMEDY: &str = "; to resolve this, ";
 const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
 
 /// Returns whether a control name marks a row of the audit.
@@ -73,11 +75,13 @@ pub(in crate::claims) struct Comparison {
     /// Why the runs cannot decide it.
     pub(in crate::claims) cause: Option<String>,
     /// Whether the cause is that runs diverged.
-    pub(super) is_diverged: bool,
+    pub(in crate::claims) is_diverged: bool,
     /// The irregularities that do not decide it.
     pub(in crate::claims) notes: Vec<String>,
     /// For each task, the index of each side's setting; `None` if that side has none.
     pub(super) chosen: Vec<[Option<usize>; 2]>,
+    /// The axis values of those settings, if there is one task.
+    pub(in crate::claims) settings: Vec<Axes>,
     /// The settings and the interval, in a sentence.
     pub(super) description: String,
 }
@@ -90,6 +94,7 @@ impl Comparison {
             is_diverged: false,
             notes: Vec::new(),
             chosen: Vec::new(),
+            settings: Vec::new(),
             description: String::new(),
         }
     }

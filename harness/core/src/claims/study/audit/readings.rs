@@ -9,7 +9,7 @@ use super::steps::UnclearSteps;
 use super::{CONFIRMATION, REMEDY, TUNING};
 use crate::claims::finding::{Finding, Measured, Measurement, PartState, Verdict};
 use crate::claims::reasons::with_notes;
-use crate::model::{Model, TypedClaim};
+use crate::model::{Model, Target, TypedClaim};
 use crate::run::RunTable;
 use crate::size::Size;
 
@@ -30,7 +30,9 @@ pub(in crate::claims) fn measure(
     let mut added = Vec::new();
     let mut seen = Vec::new();
     for test in &claim.tests {
-        let Some(unclear) = UnclearSteps::find(model, claim, test, size, table) else {
+        let target = model.target_of(test);
+        let Some(unclear) = UnclearSteps::find(model, claim, test, target.as_ref(), size, table)
+        else {
             continue;
         };
         if seen.is_empty() {
@@ -38,7 +40,10 @@ pub(in crate::claims) fn measure(
         }
 
         for (altered, cause) in unclear.readings() {
-            let mut rows = measure_claim(&altered);
+            let mut rows = match &target {
+                Some(target) => measure_claim(&with_costs(target, &altered)),
+                None => measure_claim(&altered),
+            };
             rows.retain(Measurement::affects_verdict);
             let values = values(rows.iter());
             if seen.contains(&values) {
@@ -62,6 +67,16 @@ pub(in crate::claims) fn measure(
         }
     }
     added
+}
+
+/// Returns runs whose target is derived again from their curves.
+fn with_costs(target: &Target, table: &RunTable) -> RunTable {
+    let mut runs = table.runs().to_vec();
+    for run in &mut runs {
+        // An error leaves the run without a cost, and so the claim without a verdict under this reading.
+        drop(target.derive(&run.outcome, &mut run.records));
+    }
+    RunTable::new(runs)
 }
 
 /// Returns the bits of the values that are compared or that choose settings.

@@ -2,10 +2,11 @@
 
 use super::lengths::{Ending, Unit};
 use super::{
-    AT_COMMON_STEP, COMPLETE, CONFIRMATION, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK, PATIENCE,
-    TUNING, contains_any,
+    AT_COMMON_STEP, COMPLETE, CONFIRMATION, CURVE, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK,
+    PATIENCE, TUNING, contains_any,
 };
 use crate::axes::Axes;
+use crate::claims::bracket;
 use crate::claims::finding::{Measured, Measurement, Part};
 use crate::claims::part::{self, Levels};
 use crate::grid;
@@ -27,6 +28,12 @@ impl<'a> Facts<'a> {
             |row: &&Measurement| (row.control.as_deref(), &row.group).cmp(&(Some(control), point));
         let rows = &self.0[self.0.partition_point(|row| order(row).is_lt())..];
         &rows[..rows.partition_point(|row| order(row).is_eq())]
+    }
+
+    /// Returns whether the test reads a target.
+    pub(in crate::claims) fn reads_target(&self) -> bool {
+        let mut names = self.0.iter().filter_map(|row| row.control.as_deref());
+        names.any(bracket::is_count)
     }
 
     /// Returns the lengths that were recorded for a grid point, with their unit.
@@ -75,6 +82,8 @@ pub(in crate::claims) struct Observation {
     pub(super) ending: Option<Ending>,
     pub(super) at_common_step: Option<f64>,
     pub(super) off_peak: Option<f64>,
+    /// A summary of the curve, if the score is its cost of reaching a target.
+    pub(super) curve: Option<f64>,
     /// Whether it diverged after the step that is read.
     pub(super) diverged_later: bool,
 }
@@ -92,6 +101,7 @@ struct PointFacts<'a> {
     tuning: &'a [&'a Measurement],
     at_common_step: &'a [&'a Measurement],
     off_peak: &'a [&'a Measurement],
+    curve: &'a [&'a Measurement],
     diverged_later: &'a [&'a Measurement],
     patience: &'a [&'a Measurement],
     flat: &'a [&'a Measurement],
@@ -118,6 +128,7 @@ impl PointFacts<'_> {
             }),
             at_common_step: find(self.at_common_step),
             off_peak: find(self.off_peak),
+            curve: find(self.curve),
             diverged_later: find(self.diverged_later).is_some(),
         })
     }
@@ -154,6 +165,7 @@ impl<'a> SettingRuns<'a> {
             tuning: facts.rows(TUNING, point),
             at_common_step: facts.rows(AT_COMMON_STEP, point),
             off_peak: facts.rows(OFF_PEAK, point),
+            curve: facts.rows(CURVE, point),
             diverged_later: facts.rows(DIVERGED_LATER, point),
             patience: facts.rows(PATIENCE, point),
             flat: facts.rows(FLAT, point),
@@ -225,6 +237,8 @@ pub(in crate::claims) struct Question<'a> {
     pub(in crate::claims) sign: f64,
     /// The axis values of each side. A comparison with a number has no second side.
     pub(in crate::claims) sides: [Option<Axes>; 2],
+    /// Whether the metric is a target. A run without a finite value then never reached it.
+    pub(in crate::claims) reads_target: bool,
 }
 
 impl<'a> Question<'a> {
@@ -234,6 +248,7 @@ impl<'a> Question<'a> {
         rules: &'a Rules,
         group: Axes,
         levels: Levels,
+        reads_target: bool,
     ) -> Self {
         let sides = match &test.statistic {
             Statistic::Compare {
@@ -259,6 +274,7 @@ impl<'a> Question<'a> {
             levels,
             sign: if is_higher { 1.0 } else { -1.0 },
             sides,
+            reads_target,
         }
     }
 
@@ -286,7 +302,12 @@ impl<'a> Question<'a> {
         let sign = self.sign_at(setting.point);
         let mut sample = sample(setting, |run| sign * run.value);
         sample.folds = setting.folds();
-        sample.trusts_constant_difference = self.rules.accepts(Concern::ConstantDifference);
+        // Costs lie on a grid of checkpoints, so equal differences are no sign of rounding.
+        sample.trusts_constant_difference =
+            self.reads_target || self.rules.accepts(Concern::ConstantDifference);
+        if self.reads_target {
+            sample.curves = Some(setting.runs.iter().filter_map(|run| run.curve).collect());
+        }
         sample
     }
 

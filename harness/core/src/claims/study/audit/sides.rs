@@ -47,7 +47,9 @@ pub(in crate::claims) fn audit<'a>(
         sides.check_missing(&mut result);
         sides.check_lengths(&mut result);
         sides.check_peak(&mut result);
-        sides.note_diverged(&mut result);
+        if !question.reads_target {
+            sides.note_diverged(&mut result);
+        }
         sides.note_others(&rejected, &mut result);
     }
     result
@@ -458,8 +460,13 @@ impl<'a> Sides<'a> {
             }
         }
 
+        let lost = if self.question.reads_target {
+            "did not reach the target"
+        } else {
+            "diverged"
+        };
         for (what, labels) in [
-            ("diverged", diverged),
+            (lost, diverged),
             ("are missing", incomplete),
             ("end early", cut_off),
         ] {

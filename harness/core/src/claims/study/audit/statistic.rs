@@ -42,6 +42,10 @@ pub(in crate::claims) fn audit(
     result.check_folds(study);
     result.note_ranked_step(study, test);
     audit.check_missing(&mut result);
+    // A target's interval allows for infinite costs, and for equal ones.
+    if facts.reads_target() {
+        return result;
+    }
     audit.check_diverged(&mut result);
     audit.check_lengths(&mut result);
     audit.check_peak(study, &mut result);

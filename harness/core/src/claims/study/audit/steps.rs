@@ -6,7 +6,7 @@ use super::REMEDY;
 use super::lengths::extremes;
 use crate::axes::Axes;
 use crate::claims::group::groups;
-use crate::model::{At, Checkpoint, Model, Statistic, StepLine, Study, Test, TypedClaim};
+use crate::model::{At, Checkpoint, Model, Statistic, StepLine, Study, Target, Test, TypedClaim};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::size::Size;
 
@@ -61,6 +61,7 @@ impl<'a> UnclearSteps<'a> {
         model: &'a Model<'_>,
         claim: TypedClaim<'a>,
         test: &'a Test,
+        target: Option<&'a Target>,
         size: Size,
         table: &'a RunTable,
     ) -> Option<Self> {
@@ -70,7 +71,13 @@ impl<'a> UnclearSteps<'a> {
         } else {
             &study.scoring
         };
-        let dependence = Dependence::of(&test.statistic, scoring.checkpoint.as_ref())?;
+        let (metric, dependence) = match target {
+            Some(target) => (target.metric.as_str(), Dependence::Several),
+            None => (
+                test.statistic.metric()?,
+                Dependence::of(&test.statistic, scoring.checkpoint.as_ref())?,
+            ),
+        };
 
         let mut sides: BTreeMap<Axes, bool> = BTreeMap::new();
         for group in groups(model.experiment(&test.experiment)?, test, size) {
@@ -87,7 +94,7 @@ impl<'a> UnclearSteps<'a> {
         Some(Self {
             study,
             table,
-            metric: test.statistic.metric()?,
+            metric,
             dependence,
             runs: finished
                 .filter_map(|run| Some((run, *sides.get(&run.cell.axes)?)))

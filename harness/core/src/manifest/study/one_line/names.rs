@@ -301,7 +301,9 @@ impl Names<'_> {
             .map(String::as_str)
             .collect();
         let fields = self.study.map_or(&[][..], |study| &study.metrics);
-        match (given, fields.first(), known.as_slice()) {
+        let mut recorded = known.clone();
+        recorded.retain(|name| self.experiment.targets.iter().all(|target| target != name));
+        match (given, fields.first(), recorded.as_slice()) {
             (Some(given), ..) => resolve("metric", given, fields, &known, self.span),
             (None, Some(first), _) => Ok(first.name.clone()),
             (None, None, [only]) => Ok((*only).to_owned()),

@@ -1,0 +1,261 @@
+//! Measures a test of a target at the two ends of its costs; see [`bracket`].
+
+use std::collections::BTreeMap;
+
+use super::{Group, Source, with_controls};
+use crate::axes::Axes;
+use crate::claims::bracket::{self, Kind};
+use crate::claims::finding::{Measured, Sink};
+use crate::claims::looks::Design;
+use crate::claims::study::audit::{CONFIRMATION, CURVE};
+use crate::model::{Arrival, Control, Statistic, Target, TypedClaim};
+use crate::run::{Curve, Outcome, Run, RunTable};
+use crate::statistics::mean;
+use crate::value::Value;
+
+/// The factor by which runs may differ in their number of checkpoints, or in length, and still be logged alike.
+const UNEVEN: f64 = 1.25;
+/// The value of a statistic that is undefined at its lowest end, and at its highest.
+const EXTREMES: [f64; 2] = [f64::NEG_INFINITY, f64::INFINITY];
+
+/// A run that a part reads.
+struct Member<'a> {
+    /// Its grid point as the claim names it, before a control is applied.
+    label: &'a Axes,
+    run: &'a Run,
+}
+
+impl Source<'_> {
+    /// Records the two ends of one group of a test, and counts its runs by what is known about their costs.
+    pub(super) fn record_ends(
+        &self,
+        design: &Design<'_>,
+        claim: TypedClaim<'_>,
+        group: &Group,
+        replicates: u32,
+        sink: Sink<'_>,
+    ) {
+        let Some(target) = self.target else { return };
+        for control in with_controls(&claim, self.test) {
+            let Ok(group) = self.tuned(group, control) else {
+                continue;
+            };
+            let confirms = claim.is_one_line && design.confirms(self.test);
+            let members = self.members(&group, control, replicates, confirms);
+            let costs = Costs::new(target, &members);
+            let control_name = control.map(|control| control.name.as_str());
+            costs.record_counts(control_name, sink);
+            if claim.is_one_line {
+                costs.record_curves(sink);
+            }
+
+            for (name, extreme) in bracket::ENDS.into_iter().zip(EXTREMES) {
+                let source = Source {
+                    table: &costs.table(&self.test.statistic, &group, extreme > 0.0),
+                    tuner: None,
+                    skip_reason: self.skip_reason.clone(),
+                    extreme: Some(extreme),
+                    ..*self
+                };
+                // The audit's other facts do not depend on the costs.
+                let mut renamed = |row: Option<&str>, axes: &Axes, replicate, value| {
+                    if row == control_name || row == Some(CONFIRMATION) {
+                        let name = match row {
+                            Some(CONFIRMATION) => format!("{name}, {CONFIRMATION}"),
+                            _ => bracket::row_name(name, row),
+                        };
+                        sink(Some(&name), axes, replicate, value);
+                    }
+                };
+                if claim.is_one_line {
+                    let groups = std::slice::from_ref(&*group);
+                    source.record_single_runs(design, claim, groups, replicates, &mut renamed);
+                } else {
+                    source.record_replicates(&group, control, replicates, &mut renamed);
+                }
+            }
+        }
+    }
+
+    /// Returns the runs of a group, those of the first side first.
+    fn members<'g>(
+        &'g self,
+        group: &'g Group,
+        control: Option<&Control>,
+        replicates: u32,
+        confirms: bool,
+    ) -> Vec<Member<'g>> {
+        let mut members = Vec::new();
+        for label in group.all_points() {
+            let run = |replicate| self.table.get(&self.cell(label, control, replicate));
+            let mut runs: Vec<&Run> = (0..replicates).filter_map(run).collect();
+            if confirms {
+                runs.extend((replicates..).map_while(run));
+            }
+            members.extend(runs.into_iter().map(|run| Member { label, run }));
+        }
+        members
+    }
+}
+
+/// The costs of the runs of one part.
+struct Costs<'a> {
+    target: &'a Target,
+    members: &'a [Member<'a>],
+    /// The target's `stays`, unless the runs are logged unevenly.
+    stays: Option<bool>,
+}
+
+impl<'a> Costs<'a> {
+    fn new(target: &'a Target, members: &'a [Member<'a>]) -> Self {
+        let mut costs = Self {
+            target,
+            members,
+            stays: target.stays,
+        };
+        // On a noisy curve, more checkpoints see an earlier first hit, and fewer or shorter ones an earlier last crossing.
+        if costs.stays.is_some() && !costs.are_logged_alike() {
+            costs.stays = None;
+        }
+        costs
+    }
+
+    /// Returns whether all runs have about the same checkpoints, by their steps or by their costs.
+    fn are_logged_alike(&self) -> bool {
+        let runs = self.members.iter().map(|member| member.run);
+        let runs = runs.filter(|run| self.arrival(run).is_some_and(|it| !it.value.is_nan()));
+        let curves = |name: &'a String| {
+            let runs = runs.clone();
+            runs.filter_map(move |run| run.records.curves.get(name))
+        };
+
+        let steps: Vec<Vec<f64>> = curves(&self.target.metric)
+            .map(|curve| curve.steps.iter().map(|step| *step as f64).collect())
+            .collect();
+        let needs_same_end = self.stays == Some(true);
+        are_alike(&steps, needs_same_end)
+            || self.target.cost.as_ref().is_some_and(|cost| {
+                // A cost that is logged apart from the metric says nothing about the metric's checkpoints.
+                let pairs = curves(cost).zip(curves(&self.target.metric));
+                let costs = pairs.map(|(cost, metric)| {
+                    (cost.steps == metric.steps).then(|| cost.values.clone())
+                });
+                let costs: Option<Vec<_>> = costs.collect();
+                costs.is_some_and(|costs| are_alike(&costs, needs_same_end))
+            })
+    }
+
+    /// Returns `None` if a run failed, was skipped or lacks a curve.
+    fn arrival(&self, run: &Run) -> Option<Arrival> {
+        match run.outcome {
+            Outcome::Failed { .. } | Outcome::Skipped { .. } => None,
+            Outcome::Diverged { .. } => Some(Arrival::DIVERGED),
+            _ => self.target.arrival(&run.records, self.stays),
+        }
+    }
+
+    fn kind(&self, arrival: Arrival) -> Kind {
+        match arrival.value {
+            value if value.is_nan() => Kind::Diverged,
+            f64::INFINITY => Kind::Unreached,
+            value if value < arrival.latest && self.stays != self.target.stays => Kind::Uneven,
+            value if value < arrival.latest => Kind::Left,
+            value if value <= 0.0 => Kind::AtStart,
+            value if value > arrival.earliest => Kind::Between,
+            _ => Kind::Exact,
+        }
+    }
+
+    fn record_counts(&self, control: Option<&str>, sink: Sink<'_>) {
+        let mut counts: BTreeMap<(Kind, &Axes), f64> = BTreeMap::new();
+        for &Member { label, run } in self.members {
+            if let Some(arrival) = self.arrival(run) {
+                *counts.entry((self.kind(arrival), label)).or_default() += 1.0;
+            }
+        }
+        for ((kind, label), count) in counts {
+            let name = kind.row_name(control);
+            sink(Some(&name), label, 0, Measured::Number(count));
+        }
+    }
+
+    /// Records a number that tells runs apart although they reach the target at the same checkpoint.
+    fn record_curves(&self, sink: Sink<'_>) {
+        for &Member { label, run } in self.members {
+            if self.arrival(run).is_some_and(|it| !it.value.is_nan())
+                && let Some(curve) = run.records.curves.get(&self.target.metric)
+            {
+                let value = Measured::Number(weighted_mean(curve));
+                sink(Some(CURVE), label, run.cell.replicate, value);
+            }
+        }
+    }
+
+    /// Returns the runs with the costs that make a statistic highest, or lowest.
+    fn table(&self, statistic: &Statistic, group: &Group, is_highest: bool) -> RunTable {
+        let runs = self.members.iter().map(|&Member { label, run }| {
+            let is_late = is_highest == raises(statistic, group, label);
+            let mut run = Run::clone(run);
+            let cost = match self.arrival(&run) {
+                None => return run,
+                // A divergence stays the worst value at one end, so it can refute its own side but never wins for the other.
+                Some(arrival) if arrival.value.is_nan() && !is_late => {
+                    if !matches!(run.outcome, Outcome::Diverged { .. }) {
+                        let steps = &run.records.curves[&self.target.metric].steps;
+                        let step = steps.last().copied().unwrap_or_default();
+                        run.outcome = Outcome::Diverged { step };
+                    }
+                    return run;
+                }
+                Some(arrival) if arrival.value.is_nan() => f64::INFINITY,
+                Some(arrival) if is_late => arrival.latest,
+                Some(arrival) => arrival.earliest,
+            };
+            run.outcome = Outcome::Done;
+            run.records.scalars.insert(self.target.name.clone(), cost);
+            run
+        });
+        // A control may put a cell on both sides. It keeps its first cost, because it cannot differ from itself.
+        RunTable::new(runs.collect())
+    }
+}
+
+/// Returns whether each run has about as many checkpoints as the longest has up to the same position.
+fn are_alike(positions: &[Vec<f64>], needs_same_end: bool) -> bool {
+    let end = |run: &[f64]| run.last().copied().unwrap_or_default();
+    let Some(longest) = positions.iter().max_by(|a, b| end(a).total_cmp(&end(b))) else {
+        return true;
+    };
+    positions.iter().all(|run| {
+        let own = run.len() as f64;
+        let other = longest.partition_point(|position| *position <= end(run)) as f64;
+        own.max(other) <= UNEVEN * own.min(other) + 1.0
+            && (!needs_same_end || end(longest) <= UNEVEN * end(run))
+    })
+}
+
+/// Returns the mean of a curve's finite values, weighted by their index so that their order matters.
+fn weighted_mean(curve: &Curve) -> f64 {
+    let values = (1_u32..).map(f64::from).zip(&curve.values);
+    let (total, weights) = values
+        .filter(|(_, value)| value.is_finite())
+        .fold((0.0, 0.0), |(total, weights), (weight, value)| {
+            (total + weight * value, weights + weight)
+        });
+    total / weights
+}
+
+/// Returns whether a statistic grows with the cost at a grid point.
+fn raises(statistic: &Statistic, group: &Group, label: &Axes) -> bool {
+    let Statistic::SlopeOverAxis { axis, x_log, .. } = statistic else {
+        return group.points.contains(label);
+    };
+    let x = |point: &Axes| {
+        let x = point.get(axis).and_then(Value::as_f64).unwrap_or(f64::NAN);
+        if *x_log { libm::log(x) } else { x }
+    };
+    let mut distinct: Vec<f64> = group.points.iter().map(x).collect();
+    distinct.sort_by(f64::total_cmp);
+    distinct.dedup();
+    x(label) >= mean(&distinct)
+}

@@ -5,7 +5,7 @@ use std::mem::take;
 
 use harness_core::claims::{Claim, Criterion, Estimand, Finding, Part, PartState, Verdict};
 use harness_project::PaperRun;
-use harness_report::{StatementRow, deciding_test, missing_number, wider_interval};
+use harness_report::{StatementRow, deciding_test, describe_bound, missing_number, wider_interval};
 
 use crate::output::{self, Colour};
 
@@ -159,17 +159,20 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
         return vec![statement, "This claim does not use your data.".to_owned()];
     };
 
-    let mut sentences = vec![statement, format!("Measured: {}.", measured(paper, part))];
+    let test = claim.tests.iter().find(|test| test.name == part.test);
+    let bound = test.and_then(|test| describe_bound(&paper.manifest, test, part));
+    let measured = measured(paper, part, bound.as_deref());
+    let mut sentences = vec![statement, format!("Measured: {measured}.")];
     sentences.extend(committed(paper, claim, part));
     if part.state != PartState::Met {
         sentences.push(format!("Passes if {}.", criterion(part)));
     }
     sentences.extend(wider_interval(finding, part));
-    if paper.manifest.worker.is_none() {
+    if paper.manifest.worker.is_none() && bound.is_none() {
         sentences.extend(missing_number(part));
     } else if let Some(needed) = part.needed {
         sentences.push(format!("About {needed} seeds would decide it."));
-    } else if part.estimate.is_infinite() && paper.model().study().is_none() {
+    } else if part.estimate.is_infinite() && paper.model().study().is_none() && bound.is_none() {
         sentences.extend(missing_number(part));
     }
     if part.state != overall.state {
@@ -181,8 +184,8 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     sentences
 }
 
-/// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`.
-fn measured(paper: &PaperRun, part: &Part) -> String {
+/// Formats a part as `TEST GROUP: ESTIMATE [LOW, HIGH]`, or with the `bound` that replaces its estimate.
+fn measured(paper: &PaperRun, part: &Part, bound: Option<&str>) -> String {
     // A test may start with the name of its dataset.
     let test = paper
         .replaced
@@ -210,6 +213,7 @@ fn measured(paper: &PaperRun, part: &Part) -> String {
     };
     let number = |value| output::number_distinct_from(value, bounds);
     let estimate = output::estimate([part.estimate, part.low, part.high], number);
+    let estimate = bound.map_or(estimate, output::one_line);
     format!("{test}{space}{group}: {estimate}")
 }
 

@@ -46,6 +46,7 @@ mod studies;
 mod submitting;
 mod summary;
 mod sweeps;
+mod targets;
 mod tuning;
 mod unwritable;
 mod variants;

@@ -61,7 +61,10 @@ impl Plot {
             FigureX::Step => "step",
             FigureX::Metric(name) | FigureX::Axis(name) => name,
         };
+        let is_of_target = manifest.target(&experiment.name, &figure.y).is_some();
         let mut plot = Self {
+            is_of_target,
+            marks_diverged_settings: is_of_target,
             title: figure.title.clone(),
             x_label: x_label(manifest, experiment, figure, x_name),
             y_label: label_or(&figure.y_label, experiment, &figure.y),
@@ -90,7 +93,9 @@ impl Plot {
         };
 
         pair_series(&mut plot, figure);
-        cut_outliers(&mut plot);
+        if !is_of_target {
+            cut_outliers(&mut plot);
+        }
         divide_by_prediction(&mut plot);
         plot
     }

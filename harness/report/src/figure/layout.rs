@@ -79,6 +79,7 @@ impl LegendEntry {
         match self {
             Self::Series(number) => &plot.series[*number].name,
             Self::Overlay(number) => &plot.overlays[*number],
+            Self::Ended if plot.is_of_target => "did not reach the target",
             Self::Ended => "diverged, or far beyond",
         }
     }

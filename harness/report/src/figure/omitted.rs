@@ -1,5 +1,7 @@
 //! Describes the measured points that a figure cannot show.
 
+use harness_formats::summaries::Summary;
+
 use super::plot::{Panel, Plot};
 use super::scale::coordinate;
 
@@ -16,7 +18,10 @@ impl Plot {
         let total = points.clone().count() + self.unpredicted;
 
         let mut reasons: Vec<(String, usize)> = Vec::new();
-        for reason in points.filter_map(|(x, y)| self.reason_to_omit(*x, y.median)) {
+        for reason in points
+            .clone()
+            .filter_map(|(x, y)| self.reason_to_omit(*x, y.median))
+        {
             match reasons.iter_mut().find(|(known, _)| *known == reason) {
                 Some((_, count)) => *count += 1,
                 None => reasons.push((reason, 1)),
@@ -33,6 +38,13 @@ impl Plot {
         if !text.is_empty() {
             text = format!(" Not shown: {text}.");
         }
+        let is_partial = |(_, y): &&(f64, Summary)| y.median.is_finite() && !y.high.is_finite();
+        let partial = points.filter(is_partial).count();
+        if self.is_of_target && partial > 0 {
+            text.extend([format!(
+                " At {partial} of {total} points, some runs did not reach the target."
+            )]);
+        }
         text.extend(self.point_limit.map(thinning));
         text
     }
@@ -46,6 +58,7 @@ impl Plot {
             });
         }
         coordinate(y, self.y_log).is_none().then(|| match y {
+            f64::INFINITY if self.is_of_target => "that did not reach the target".to_owned(),
             f64::INFINITY | f64::NEG_INFINITY => "that diverged or are off scale".to_owned(),
             _ => format!("whose value is {}", describe(y)),
         })
@@ -72,8 +85,6 @@ fn describe(value: f64) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use harness_formats::summaries::Summary;
-
     use super::super::plot::Curve;
     use super::*;
 

@@ -48,6 +48,9 @@ pub(crate) struct Plot {
     /// Whether each infinite point gets a cross of its own, instead of one on its finite neighbour.
     #[serde(skip)]
     pub(crate) marks_diverged_settings: bool,
+    /// Whether the vertical axis shows a target, so that an infinite value did not reach it.
+    #[serde(skip)]
+    pub(crate) is_of_target: bool,
     /// Whether some of a sweep's values were cut off as explosions.
     #[serde(skip)]
     pub(crate) has_explosions: bool,

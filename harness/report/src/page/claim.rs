@@ -24,13 +24,13 @@ use crate::templates::{escape_literal, escape_markdown};
 const MAX_PARTS_SHOWN: usize = 6;
 
 /// Formats a part's estimate. That of a bound says on which side the worst run lies.
-fn measured_part(claim: &Claim, part: &Part) -> String {
+fn measured_part(manifest: &Manifest, claim: &Claim, part: &Part) -> String {
     let test = claim.tests.iter().find(|test| test.name == part.test);
     match test.and_then(|test| distance_from_bound(&test.statistic, part)) {
         Some(words) if part.estimand == Estimand::Surely => {
             format!("{words} in the worst run, n = {}", part.n)
         }
-        _ => text::measured(part),
+        _ => text::measured_or_bound(manifest, claim, part, escape_literal),
     }
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn claim_view(
     let parts = all.iter().take(MAX_PARTS_SHOWN).map(|part| {
         context! {
             name => text::part_name(manifest, part, escape_literal),
-            measured => measured_part(claim, part),
+            measured => measured_part(manifest, claim, part),
             criterion => text::criterion(part),
             state => text::state(part),
         }
@@ -133,7 +133,7 @@ fn control_view(
             ..part.clone()
         };
         let name = text::part_name(manifest, &part, escape_literal);
-        format!("{name}: {}", measured_part(claim, &part))
+        format!("{name}: {}", measured_part(manifest, claim, &part))
     });
 
     Some(context! {

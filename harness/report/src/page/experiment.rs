@@ -49,7 +49,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
     let tables = experiment
         .tables
         .iter()
-        .filter_map(|spec| table_view(&results.report, experiment, spec));
+        .filter_map(|spec| table_view(results, experiment, spec));
     let metrics = experiment
         .descriptions
         .iter()
@@ -314,7 +314,7 @@ pub(super) fn plot(
     if let Some(study) = manifest.study() {
         study::adapt(manifest, study, figure, rows, &mut plot);
         study::name_counter(study, report, figure, &mut plot);
-    } else if report.has_sweep(&experiment.name) {
+    } else if report.has_sweep(&experiment.name) && !plot.is_of_target {
         let is_over_axis = matches!(figure.x, FigureX::Axis(_));
         plot.cut_explosions(is_over_axis);
         if is_over_axis && figure.lines.is_empty() {
@@ -325,9 +325,14 @@ pub(super) fn plot(
 }
 
 /// Returns the template data of a table; `None` if the report was written without it.
-fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) -> Option<Value> {
+fn table_view(
+    results: &TypedResults<'_>,
+    experiment: &ExperimentSpec,
+    spec: &TableSpec,
+) -> Option<Value> {
     let stem = file_stem(&experiment.name, &spec.id);
-    let table = report.tables.get(&stem)?;
+    let table = results.report.tables.get(&stem)?;
+    let targets = results.manifest.targets(experiment);
     let varying: Vec<&String> = table
         .axes
         .iter()
@@ -353,10 +358,14 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
             let value = axes.get(name);
             value.map_or_else(String::new, |value| escape_literal(&value.to_string()))
         });
-        let numbers = spec.metrics.iter().map(|metric| {
-            let summary = metrics.get(metric.as_str());
-            summary.map_or_else(|| "–".to_owned(), |summary| spread(summary))
-        });
+        let numbers = spec
+            .metrics
+            .iter()
+            .map(|metric| match metrics.get(metric.as_str()) {
+                Some(summary) if targets.iter().any(|it| it.name == *metric) => costs(summary),
+                Some(summary) => spread(summary),
+                None => "–".to_owned(),
+            });
         values.chain(numbers).collect::<Value>()
     });
 
@@ -369,6 +378,18 @@ fn table_view(report: &Report, experiment: &ExperimentSpec, spec: &TableSpec) ->
         long => points.len() > LONG_TABLE,
         file => format!("tables/{stem}.csv"),
     })
+}
+
+/// Like [`spread`], for the costs of reaching a target. A run that diverged has not reached it either.
+pub(super) fn costs(summary: &Summary) -> String {
+    let cost = |value: f64| {
+        if value.is_finite() {
+            significant(value, 3)
+        } else {
+            "not reached".to_owned()
+        }
+    };
+    join_interval([summary.median, summary.low, summary.high].map(cost))
 }
 
 /// Formats a median with its band, as in `0.55 [0.51, 0.60]`.

@@ -39,6 +39,7 @@ pub(crate) use self::statements::is_matched;
 pub(crate) use self::text::statement_of;
 pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub use self::variant::{Variant, missing_number, wider_interval};
+pub use self::words::describe_bound;
 pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
 use self::experiment::{experiment_view, figure_view};

@@ -384,8 +384,8 @@ fn deciding_numbers(results: &TypedResults<'_>, ids: &[String]) -> Vec<Option<St
         } else {
             format!(" ({})", axes_label(results.manifest, &part.group))
         };
-        (part.n > 0 && !part.estimate.is_nan())
-            .then(|| format!("{}{group}: {}", part.test, text::measured(part)))
+        let measured = text::measured_or_bound(results.manifest, claim, part, str::to_owned);
+        (part.n > 0 && !part.estimate.is_nan()).then(|| format!("{}{group}: {measured}", part.test))
     });
     numbers.collect()
 }

@@ -4,7 +4,7 @@ use harness_core::axes::Axes;
 use harness_core::claims::{Basis, Claim, Estimand, Kind, Part, PartState, Verdict};
 use harness_core::manifest::{Format, Manifest, Model};
 
-use super::words::format_criterion;
+use super::words::{describe_bound, format_criterion};
 use crate::figure::value_label;
 use crate::number::{decimal_place_for, place_apart, rounded, significant};
 use crate::templates::{escape_literal, escape_markdown};
@@ -103,6 +103,20 @@ pub(super) fn quoted_estimate(part: &Part) -> f64 {
         [0.0, high] if is_every_run && high.is_finite() => part.largest,
         [low, 0.0] if is_every_run && low.is_finite() => part.smallest,
         _ => part.estimate,
+    }
+}
+
+/// Like [`measured`], but gives the bound of a claim's part whose runs did not all reach a target.
+pub(crate) fn measured_or_bound(
+    manifest: &Manifest,
+    claim: &Claim,
+    part: &Part,
+    escape: Escape,
+) -> String {
+    let test = claim.tests.iter().find(|test| test.name == part.test);
+    match test.and_then(|test| describe_bound(manifest, test, part)) {
+        Some(bound) => format!("{}, n = {}", escape(&bound), part.n),
+        None => measured(part),
     }
 }
 

@@ -49,6 +49,16 @@ pub(super) fn choices_view(
     let check = check(results);
     let at_edge = check.at_edge(experiment);
 
+    let is_target = results
+        .manifest
+        .target(&experiment.name, &spec.metric)
+        .is_some();
+    let spread = if is_target {
+        super::experiment::costs
+    } else {
+        spread
+    };
+
     let rows = choices.all.iter().map(|choice| {
         let mut remarks = Vec::new();
         if !choice.pilots.median.is_finite() {

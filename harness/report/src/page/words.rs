@@ -1,5 +1,6 @@
 //! Formats measurements and criteria for tables of claims and for the manifest's sentences.
 
+mod bound;
 mod close_numbers;
 mod other_runs;
 mod plain_text;
@@ -13,6 +14,7 @@ use harness_core::claims::{
 };
 use harness_core::manifest::{Format, Model, Piece, Sentence, Shown};
 
+pub use self::bound::describe_bound;
 pub(super) use self::other_runs::quoted_estimates;
 pub(super) use self::plain_text::estimate_and_criterion;
 pub(super) use self::references::{
@@ -101,6 +103,9 @@ pub(super) fn measured_under_name(
 /// Formats a part's estimate and criterion.
 fn format_part(manifest: &Model<'_>, test: &Test, part: &Part) -> (String, String) {
     let wanted = criterion_text(test, &part.criterion);
+    if let Some(bound) = describe_bound(manifest, test, part) {
+        return (escape_literal(&bound), wanted);
+    }
     if part.n == 0 || part.estimate.is_nan() {
         return ("–".to_owned(), wanted);
     }

@@ -151,6 +151,7 @@ fn bootstrap(study: &Study, grid: &Grid, chosen: &Chosen<'_>, report: &mut Repor
         let iqm = Mean {
             n,
             values: [iqm, a.min(b), a.max(b)],
+            unreached: 0,
         };
         rows.push(row(
             &method.axes,

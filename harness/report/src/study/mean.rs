@@ -12,6 +12,8 @@ use crate::number::{decimal_place_for, magnitude, with_power};
 
 /// The rows of a quantity in a table are called `NAME:STATISTIC`.
 const STATISTICS: [&str; 3] = ["mean", "ci-low", "ci-high"];
+/// The same for the number of runs that did not reach a target.
+const UNREACHED: &str = "not-reached";
 
 /// The mean of some runs.
 #[derive(Clone, Copy, Debug)]
@@ -19,6 +21,8 @@ pub(super) struct Mean {
     pub(super) n: usize,
     /// The mean and the ends of its 95 % confidence interval.
     pub(super) values: [f64; 3],
+    /// The runs that did not reach a target, if the metric is one.
+    pub(super) unreached: usize,
 }
 
 impl Mean {
@@ -48,6 +52,10 @@ impl Mean {
         Some(Self {
             n,
             values: [centre, widened(interval.low), widened(interval.high)],
+            unreached: values
+                .iter()
+                .filter(|it| metric.is_target && it.is_infinite())
+                .count(),
         })
     }
 
@@ -59,15 +67,23 @@ impl Mean {
         rows
     }
 
+    /// Returns the row that counts the runs which did not reach a target, if there are any.
+    pub(super) fn unreached_row(self, axes: &Axes, name: &str) -> Option<TableRow> {
+        let count = self.unreached as f64;
+        (self.unreached > 0).then(|| row(axes, format!("{name}:{UNREACHED}"), self.n, count))
+    }
+
     /// Reads a mean from the rows of one setting.
     pub(super) fn find(rows: &[TableRow], name: &str) -> Option<Self> {
-        let [centre, low, high] = STATISTICS.map(|statistic| {
+        let find = |statistic: &str| {
             let name = format!("{name}:{statistic}");
             rows.iter().find(|row| row.metric == name).map(|row| row.y)
-        });
+        };
+        let [centre, low, high] = STATISTICS.map(find);
         Some(Self {
             n: centre?.n,
             values: [centre?.median, low?.median, high?.median],
+            unreached: find(UNREACHED).map_or(0, |count| count.median as usize),
         })
     }
 
@@ -304,7 +320,13 @@ mod tests {
     fn a_column_has_one_notation() {
         let column = |rows: [[f64; 3]; 2], higher_is_better| {
             with_limits(
-                &rows.map(|values| Some(Mean { n: 5, values })),
+                &rows.map(|values| {
+                    Some(Mean {
+                        n: 5,
+                        values,
+                        unreached: 0,
+                    })
+                }),
                 higher_is_better,
             )
         };

@@ -252,7 +252,7 @@ pub(crate) fn collect(
     for source in sources {
         let spec = source.experiment;
         let stem = values::stem(&spec.name);
-        let table = values::tabulate(source, &watched_metrics(annotations, spec));
+        let table = values::tabulate(source, &watched_metrics(manifest, annotations, spec));
 
         let has_failures =
             |report: &Report| !failures(manifest, annotations, size, report, spec).is_empty();
@@ -266,11 +266,18 @@ pub(crate) fn collect(
 }
 
 /// Returns the metrics that can show a failure.
-fn watched_metrics(annotations: &Annotations, spec: &ExperimentSpec) -> Vec<String> {
+fn watched_metrics(
+    manifest: &Manifest,
+    annotations: &Annotations,
+    spec: &ExperimentSpec,
+) -> Vec<String> {
+    // A name such as `steps-to-loss` is no loss.
+    let targets = manifest.targets(spec);
     spec.metrics
         .curves
         .iter()
         .chain(&spec.metrics.scalars)
+        .filter(|metric| targets.iter().all(|target| target.name != **metric))
         .filter(|metric| {
             Quantity::of(metric).is_some() || annotations.chance(&spec.name, metric).is_some()
         })
@@ -287,7 +294,7 @@ fn failures(
     spec: &ExperimentSpec,
 ) -> Vec<Failure> {
     let mut failures = Vec::new();
-    for metric in watched_metrics(annotations, spec) {
+    for metric in watched_metrics(manifest, annotations, spec) {
         let points = values::gather(manifest, size, report, spec, &metric);
         let finals: Vec<_> = points.values().map(|values| values.last).collect();
         let reference = Reference::new(&metric, annotations.chance(&spec.name, &metric), &finals);

@@ -98,16 +98,12 @@ fn claims(results: &TypedResults<'_>) -> Table {
 
     let mut table = Table::new(&caption, header);
     for (claim, finding) in results.judged() {
+        let estimate = |part| text::measured_or_bound(results.manifest, claim, part, str::to_owned);
         let measured = match finding.deciding(claim) {
             Some(part) if finding.reason.is_empty() || results.manifest.study().is_none() => {
-                format!("{}: {}", part.test, text::measured(part))
+                format!("{}: {}", part.test, estimate(part))
             }
-            Some(part) => format!(
-                "{}: {}; {}",
-                part.test,
-                text::measured(part),
-                finding.reason
-            ),
+            Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason),
             None => finding.reason.clone(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);
@@ -135,7 +131,7 @@ fn tests(results: &TypedResults<'_>) -> Table {
     ];
 
     let mut table = Table::new(caption, header);
-    for finding in &results.claims {
+    for (claim, finding) in results.judged() {
         for part in &finding.parts {
             let mut name = part.test.clone();
             if !part.group.is_empty() {
@@ -148,7 +144,7 @@ fn tests(results: &TypedResults<'_>) -> Table {
                 finding.claim.as_str(),
                 &name,
                 &text::criterion(part),
-                &text::measured(part),
+                &text::measured_or_bound(results.manifest, claim, part, str::to_owned),
                 part.state.name(),
             ]);
         }

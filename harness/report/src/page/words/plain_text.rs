@@ -4,8 +4,8 @@ use harness_core::claims::{Estimand, Part, Test};
 use harness_core::manifest::Model;
 
 use super::{
-    MeasuredNumber, format_criterion, format_criterion_like, format_estimate, format_number,
-    format_of, unit, with_number,
+    MeasuredNumber, describe_bound, format_criterion, format_criterion_like, format_estimate,
+    format_number, format_of, unit, with_number,
 };
 use crate::page::text;
 
@@ -24,6 +24,13 @@ pub(in crate::page) fn estimate_and_criterion(
         Estimand::Mean | Estimand::Median | Estimand::Deterministic
     );
     let phrase = test.measured.as_ref().filter(|_| is_one_number);
+
+    if let Some(bound) = describe_bound(manifest, test, part) {
+        return match phrase {
+            Some(phrase) => (bound, format_criterion_like(phrase, &part.criterion)),
+            None => (gave(&bound), text::criterion(part)),
+        };
+    }
 
     let Some(phrase) = phrase else {
         let value = match unit(manifest, test) {

@@ -8,6 +8,7 @@ use harness_core::claims::{Criterion, Estimand, Part, PartState, Statistic, Test
 use harness_core::grid;
 use harness_core::manifest::{Format, OtherRun, Piece, Quantity, Sentence, Shown};
 
+use super::bound::Bound;
 use super::close_numbers::format_among;
 use super::other_runs::recorded_estimate;
 use super::{
@@ -31,6 +32,9 @@ pub(crate) fn fill_in_numbers(results: &Results<'_>, sentence: &Sentence) -> Opt
 
 /// Formats a measured number to the digits that its interval allows, and a setting in full.
 fn shown_text(results: &Results<'_>, sentence: &Sentence, shown: &Shown) -> Option<String> {
+    if let Some(bound) = bound(results, shown) {
+        return Some(bound.format(&shown.format));
+    }
     if shown.over.is_none()
         && let Some(number) = setting(results, &shown.quantity)
     {
@@ -49,6 +53,23 @@ fn shown_text(results: &Results<'_>, sentence: &Sentence, shown: &Shown) -> Opti
         _ => None,
     });
     format_among(&shown.format, evaluate(results, shown)?, others)
+}
+
+/// Looks up the bound that replaces an estimate or its reciprocal, if runs did not reach its target.
+fn bound(results: &Results<'_>, shown: &Shown) -> Option<Bound> {
+    let of = |quantity: &Quantity| {
+        let Quantity::Estimate { claim, test, .. } = quantity else {
+            return None;
+        };
+        let test = declared_test(results, claim, test)?;
+        let part = part_of(results, quantity, &shown.format)?;
+        Bound::of(results.manifest, test, &part)
+    };
+    match (&shown.quantity, &shown.over) {
+        (quantity, None) => of(quantity),
+        (Quantity::One, Some(over)) => of(over)?.reciprocal(),
+        _ => None,
+    }
 }
 
 /// Formats a setting below a million, with a comma if it has five or six digits before the point.
@@ -234,7 +255,8 @@ impl<'a> Estimate<'a> {
 }
 
 fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
-    with_interval(&shown.format, Estimate::of(results, shown)?.numbers)
+    let estimate = Estimate::of(results, shown).filter(|_| bound(results, shown).is_none())?;
+    with_interval(&shown.format, estimate.numbers)
 }
 
 /// Returns the criteria that these claims apply to a sentence's estimates, such as ` (passes if at most 2.3)`;

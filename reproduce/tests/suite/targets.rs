@@ -1,0 +1,134 @@
+//! `[targets]` in a Python paper, a table and a script: what the terminal and the pages say, and what runs again.
+
+use std::fs;
+
+use crate::own_programs::Folder;
+use crate::world::json;
+
+const PAPER: &str = r#"schema = 2
+paper.title = "Arrivals"
+worker = { command = ["python3", "experiment.py"], sources = "*.py" }
+targets.steps-to-loss = { metric = "loss", at-most = 0.1 }
+
+[[experiment]]
+name = "descent"
+axes = { method = ["fast", "stuck"], nodes = [1, 2], steps = 100 }
+replicates = 6
+record = { every = 1 }
+streams = { noise = "experiment" }
+metrics = { loss = "the loss" }
+tables = [{ id = "steps", title = "Steps", metrics = ["steps-to-loss"] }]
+figures = [{ id = "steps", title = "Steps", x = "axis:nodes", y = "steps-to-loss", series = "method" }]
+
+[[claim]]
+id = "C1"
+says = "It needs fewer steps."
+experiment = "descent"
+estimand = "median"
+where = { nodes = 1 }
+all = [{ ratio = "steps-to-loss", numerator.method = "fast", denominator.method = "stuck", at-most = 0.2 }]
+"#;
+
+const EXPERIMENT: &str = "import worker
+
+
+def descent(cell, method, nodes, steps):
+    arrival = 10 + cell.replicate if method == 'fast' else 1000
+    for step in cell.checkpoints:
+        cell.at(step, loss=cell.replicate / 1000 + (1 if step < arrival else 0.01))
+
+
+worker.serve(descent)
+";
+
+const STUDY: &str = r#"schema = 2
+paper.title = "Epochs"
+targets.needed = { metric = "val_acc", at-least = 0.9 }
+
+[[claim]]
+test = "adam beats sgd on needed"
+
+[study]
+step = "epoch"
+metrics = { val_acc = "higher" }
+"#;
+
+fn page(folder: &Folder, name: &str) -> String {
+    fs::read_to_string(folder.path().join("reports/quick/halving").join(name)).expect(name)
+}
+
+#[track_caller]
+fn assert_says(text: &str, phrase: &str) {
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(text.contains(phrase), "{text}");
+    assert!(!text.contains("diverged"), "{text}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_paper_shows_the_bound_and_marks_the_runs_that_never_arrive() {
+    let folder = Folder::new();
+    folder.write("paper.toml", PAPER);
+    folder.write("experiment.py", EXPERIMENT);
+
+    // The slowest run needs 15 steps, and the baseline at least 101.
+    for text in [folder.succeed(&["run"]), page(&folder, "claims/C1.md")] {
+        assert_says(&text, "at least 6.7× fewer steps");
+        assert_says(&text, "did not reach the target");
+    }
+    let experiment = page(&folder, "experiments/descent.md");
+    assert_says(&experiment, "| stuck | 1 | not reached |");
+    assert_says(&experiment, "2 of 4 points that did not reach the target");
+    let figure = page(&folder, "figures/descent-steps.svg");
+    assert_says(&figure, "did not reach the target");
+    folder.succeed(&["report", "--check"]);
+
+    folder.write("paper.toml", &PAPER.replace("0.1 }", "0.001 }"));
+    let run = json(&folder.succeed(&["run", "--json"]));
+    assert_eq!(run["cells"]["ran"], 0);
+    assert_eq!(run["papers"][0]["claims"][0]["verdict"], "inconclusive");
+}
+
+#[test]
+fn a_table_shows_the_bound_in_its_own_unit() {
+    let mut rows = vec!["method,seed,epoch,val_acc".to_owned()];
+    for (method, arrival) in [("adam", 4), ("sgd", 99)] {
+        for (seed, epoch) in (0..5).flat_map(|seed| (1..=20).map(move |epoch| (seed, epoch))) {
+            let accuracy = if epoch < arrival { "0.5" } else { "0.9" };
+            rows.push(format!("{method},{seed},{epoch},{accuracy}{seed}"));
+        }
+    }
+    let folder = Folder::new();
+    folder.write("runs.csv", &rows.join("\n"));
+    let source = "results = 'runs.csv'\naxes = ['method']\nseed = 'seed'";
+    folder.write("paper.toml", &format!("{STUDY}{source}"));
+
+    for text in [folder.succeed(&["run"]), page(&folder, "README.md")] {
+        assert_says(&text, "at least 17 fewer epochs");
+        assert_says(&text, "not reached in 5 of 5");
+    }
+    folder.succeed(&["report", "--check"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_script_that_logs_less_often_does_not_win_by_its_count_of_values() {
+    let script = |epoch: &str| {
+        format!(
+            "import sys\n\
+             for step in range(0, 41, 4 if sys.argv[1] == 'adam' else 1):\n    \
+             print('epoch', {epoch}, 'val_acc:', step / 30 + int(sys.argv[2]) % 97 / 1e4)\n"
+        )
+    };
+    let folder = Folder::new();
+    let source = "command = 'python3 train.py {method} {seed}'\naxes.method = ['adam', 'sgd']";
+    folder.write("paper.toml", &format!("{STUDY}{source}"));
+
+    folder.write("train.py", &script("step"));
+    assert_says(&folder.succeed(&["run"]), "record more steps");
+
+    folder.write("train.py", &script("step / 8"));
+    let (code, out, errors) = folder.run(&["run"]);
+    assert_eq!(code, Some(1), "{out}{errors}");
+    assert_says(&(out + &errors), "log an increasing integer");
+}

@@ -12,6 +12,7 @@ use polars_parquet::read::{
     BasicDecompressor, ColumnChunkMetadata, FileMetadata, PageReader, column_iter_to_arrays,
     infer_schema, read_metadata,
 };
+use serde_json::Value;
 
 /// The maximum number of cells that [`parquet_as_csv`] converts; the same as for text tables.
 const MAX_CELLS: usize = 200_000_000;
@@ -88,6 +89,23 @@ impl<'a> ParquetTable<'a> {
                 Ok(_) => format!("x{}", field.name),
                 Err(_) => field.name.to_string(),
             })
+            .collect()
+    }
+
+    /// Returns the indices of the columns in which pandas saved a named index.
+    #[doc(hidden)]
+    pub fn pandas_index(&self) -> Vec<usize> {
+        let mut entries = self.metadata.key_value_metadata.iter().flatten();
+        let entry = entries.find(|entry| entry.key == "pandas");
+        let text = entry.and_then(|entry| entry.value.as_deref());
+        let pandas: Value = serde_json::from_str(text.unwrap_or_default()).unwrap_or_default();
+
+        // A range is described by an object, and has no column.
+        let levels = pandas["index_columns"].as_array().into_iter().flatten();
+        levels
+            .filter_map(Value::as_str)
+            .filter(|name| !name.starts_with("__index_level_"))
+            .filter_map(|name| self.fields.iter().position(|field| field.name == name))
             .collect()
     }
 

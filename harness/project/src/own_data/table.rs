@@ -1,5 +1,8 @@
 //! Reads a user's table and fits it to the dataset that it replaces.
 
+use std::collections::BTreeSet;
+
+use harness_core::user_file::excerpt;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
 use kit_files::memory::read_file;
@@ -90,6 +93,48 @@ fn check_magnitudes(rows: &SparseRows, text: &str) -> Result<(), String> {
     ))
 }
 
+/// Adds the columns of a named pandas index to `without` if they identify the rows. Returns a note on each column of
+/// the index about which the user's options say nothing.
+fn drop_pandas_index(
+    parquet: &mut ParquetTable<'_>,
+    options: &Options,
+    without: &mut Vec<String>,
+) -> Vec<String> {
+    let names = parquet.names();
+    let mut remarks = Vec::new();
+    for index in parquet.pandas_index() {
+        let (name, number) = (&names[index], (index + 1).to_string());
+        let mut given = options
+            .file
+            .without
+            .iter()
+            .chain(&options.preparation.label);
+        if options.file.row_numbers == Some(false)
+            || given.any(|given| given.eq_ignore_ascii_case(name) || *given == number)
+        {
+            continue;
+        }
+
+        // An index with repeated values may hold the labels. An unreadable one, such as a date, is no feature.
+        let mut values = BTreeSet::new();
+        let read = parquet.read_column(index, &mut |value| {
+            values.insert(format!("{value:?}"));
+        });
+        let name = excerpt(name);
+        if read.is_ok() && values.len() < parquet.rows() {
+            remarks.push(format!(
+                "column `{name}` belongs to the pandas index but is kept (`without={number}` drops it)"
+            ));
+        } else {
+            remarks.push(format!(
+                "ignored column `{name}`, which is the pandas index (`row-numbers=no` keeps it)"
+            ));
+            without.push(number);
+        }
+    }
+    remarks
+}
+
 impl Table {
     /// Reads a file in any supported format.
     pub(super) fn read(
@@ -113,7 +158,9 @@ impl Table {
         let mut parquet = ParquetTable::open(&bytes)?;
         let names = parquet.names();
         let rows = parquet.rows();
-        let table = table::Table::from_columns(names, rows, &options.file, |index, sink| {
+        let mut file = options.file.clone();
+        let remarks = drop_pandas_index(&mut parquet, options, &mut file.without);
+        let mut table = table::Table::from_columns(names, rows, &file, |index, sink| {
             parquet.read_column(index, &mut |value| match value {
                 ParquetValue::Number(number) => sink.number(number),
                 ParquetValue::Text(text) => {
@@ -124,6 +171,7 @@ impl Table {
                 }
             })
         })?;
+        table.remarks.extend(remarks);
         Self::prepare(table, options, target)
     }
 

@@ -142,8 +142,15 @@ impl Name {
         self.prefix == "column" && self.words.len() == 2 && self.words[1].parse::<u32>().is_ok()
     }
 
+    /// Returns whether the name is that of an index of one of these things, as in `idx_rep` or `repeat_id`.
+    fn is_index_of(&self, things: &str) -> bool {
+        self.words.len() == 2 && self.has("idx index id i no nr number") && self.has(things)
+    }
+
     pub(crate) fn is_seed(&self) -> bool {
-        self.is(SEEDS) || self.has("seed")
+        self.is(SEEDS)
+            || self.has("seed")
+            || self.is_index_of("replicate replication rep repeat repetition resample")
     }
 
     pub(crate) fn is_run(&self) -> bool {
@@ -198,6 +205,16 @@ mod tests {
             for name in names.split(' ') {
                 assert_eq!(Name::new(name).higher_is_better(), expected, "{name}");
             }
+        }
+    }
+
+    #[test]
+    fn the_index_of_a_repetition_is_a_seed_but_their_count_is_not() {
+        for name in ["idx_rep", "rep_id", "RepeatIndex", "repetition no"] {
+            assert!(Name::new(name).is_seed(), "{name}");
+        }
+        for name in ["n_rep", "num_repeat", "idx", "rep_penalty", "layer_idx"] {
+            assert!(!Name::new(name).is_seed(), "{name}");
         }
     }
 

@@ -16,7 +16,7 @@ const ROOT_FILES: [&str; 3] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml"
 const FOLDERS: [&str; 7] = [
     "datasets", "docs", "examples", "harness", "papers", "races", "reports",
 ];
-/// The only file type embedded from crates, apart from each paper's algorithm. The program already contains the manifests.
+/// The only file type embedded from crates, apart from the papers' sources. The program already contains the manifests.
 const PAGE: &str = "md";
 /// The folders whose pages spell commands for a clone. The manual says `just reproduce` only where it means a clone.
 const SPELLED_FOR_A_CLONE: [&str; 4] = ["datasets", "papers", "races", "reports"];
@@ -53,7 +53,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             &mut files,
         )?;
     }
-    files.extend(algorithms(&root)?);
+    add_sources(&root, &mut files)?;
     files.sort();
     files.dedup();
     let out = env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?;
@@ -84,17 +84,18 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Returns the source file of each paper's algorithm, to which its page links.
-fn algorithms(root: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut files = Vec::new();
-    for paper in fs::read_dir(root.join("papers"))? {
-        let manifest = fs::read_to_string(paper?.path().join("paper.toml")).unwrap_or_default();
-        let mut lines = manifest.lines();
-        let value = lines.find_map(|line| line.strip_prefix("algorithm = \""));
-        let path = value.map(|value| root.join(value.trim_end_matches('"')));
-        files.extend(path.filter(|path| path.is_file()));
+/// Adds the sources of the papers and races. Pages link to them, and the program finds each experiment's file in them.
+fn add_sources(root: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    for collection in ["papers", "races"] {
+        for paper in fs::read_dir(root.join(collection))? {
+            let sources = paper?.path().join("src");
+            if sources.is_dir() {
+                let only_pages = false;
+                add(&sources, only_pages, files)?;
+            }
+        }
     }
-    Ok(files)
+    Ok(())
 }
 
 /// Replaces the links to files that only the repository has by their text. `packed` is sorted.

@@ -213,6 +213,8 @@ pub struct TypedResults<'a> {
     /// The model.
     pub manifest: &'a Model<'a>,
     results: &'a Results<'a>,
+    /// The source file of each experiment's code, relative to the project's root, by the name in `runs`.
+    pub(crate) source_files: Option<&'a BTreeMap<String, String>>,
 }
 
 impl<'a> Deref for TypedResults<'a> {
@@ -223,7 +225,16 @@ impl<'a> Deref for TypedResults<'a> {
     }
 }
 
-impl TypedResults<'_> {
+impl<'a> TypedResults<'a> {
+    /// Returns these results with the source files that the experiments' pages name.
+    #[must_use]
+    pub const fn with_source_files(&self, files: &'a BTreeMap<String, String>) -> Self {
+        Self {
+            source_files: Some(files),
+            ..*self
+        }
+    }
+
     /// See [`Results::conclusion`].
     pub fn conclusion(&self) -> Conclusion {
         Conclusion::of(self.manifest, &self.claims, self.size)
@@ -271,6 +282,7 @@ impl<'a> Results<'a> {
         TypedResults {
             manifest,
             results: self,
+            source_files: None,
         }
     }
 

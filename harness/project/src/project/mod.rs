@@ -17,6 +17,7 @@ pub(crate) mod processor;
 pub(crate) mod provenance;
 pub(crate) mod release;
 pub(crate) mod scratch;
+mod source_files;
 mod unpack;
 pub(crate) mod writable;
 

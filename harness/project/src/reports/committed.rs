@@ -175,6 +175,8 @@ pub(crate) fn write_committed(
     let slug = &results.manifest.paper.slug;
     let origin = committed_origin(project, committed, slug, results.size);
     let seeds = other_seeds(project, results)?;
+    let source_files = project.source_files(results.manifest);
+    let results = results.with_source_files(&source_files);
     Ok(results.write(folder, &origin, seeds.as_deref())?)
 }
 

@@ -103,6 +103,8 @@ pub(crate) fn render_report(
     let mut files = results.report.files();
     let origin = committed_origin(project, folder, slug, size);
     let seeds = other_seeds(project, &results)?;
+    let source_files = project.source_files(&model);
+    let results = results.with_source_files(&source_files);
     files.extend(results.render(&origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)

@@ -135,6 +135,7 @@ impl ReportWriter<'_> {
         } else {
             results
                 .typed(model)
+                .with_source_files(&destination.project.source_files(model))
                 .write(folder, &self.origin(), context.other_seeds.as_deref())?;
             (Vec::new(), None)
         };
@@ -224,6 +225,7 @@ impl ReportWriter<'_> {
         });
 
         let mut variant = variant.clone();
+        variant.source_files = project.source_files(self.model);
         if has_answer && !results.claims.is_empty() {
             let committed_answer = reference.as_ref().map(|reference| reference.answer.clone());
             variant.holds = Some((results.answer(), committed_answer));

@@ -63,6 +63,7 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
 
     context! {
         name => &experiment.name,
+        source_file => results.source_files.and_then(|files| files.get(&experiment.runs)),
         rerun => super::commands::for_experiments(results, &[experiment]),
         question => escape_markdown(experiment.question.trim()),
         analysis => escape_markdown(&experiment.analysis),

@@ -104,3 +104,15 @@ fn a_mistake_in_the_manifest_is_reported_with_its_line() {
     assert!(errors.contains(&format!("{file}:{line}")), "{errors}");
     assert!(errors.contains("`colour`"), "{errors}");
 }
+
+#[test]
+fn every_experiment_has_a_source_file() {
+    let project = open(repository());
+    for paper in PAPERS {
+        let loaded = project.load_whole(paper.slug).expect("a valid manifest");
+        for experiment in &loaded.manifest.experiments {
+            let file = project.source_file(paper.slug, experiment);
+            assert!(file.is_some(), "{}/{}", paper.slug, experiment.name);
+        }
+    }
+}

@@ -45,6 +45,9 @@ pub struct Variant {
     /// The experiments whose table and figure the page shows, in that order; it links to the others.
     #[doc(hidden)]
     pub sweeps: Vec<Sweep>,
+    /// The source file of each experiment's code, by the name in `runs`.
+    #[doc(hidden)]
+    pub source_files: BTreeMap<String, String>,
     /// The paper's answer in this run and in the reference run, if this run has all claims.
     #[doc(hidden)]
     pub holds: Option<(String, Option<String>)>,
@@ -111,8 +114,9 @@ impl Variant {
                 Styles::default(),
             )
         });
+        let typed = results.typed(&model);
         let page = Page {
-            results: &results.typed(&model),
+            results: &typed.with_source_files(&self.source_files),
             variant: self,
             reference,
             comparison: Comparison::new(&model, results.size, runs),

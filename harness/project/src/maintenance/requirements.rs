@@ -90,6 +90,11 @@ pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
             .any(|parent| project.root.join(parent).join(slug).is_dir())
     };
 
+    let remedy = match project.papers.renamed_folder() {
+        Some(_) => "set `paper.slug` to its name, or delete it",
+        None => "delete or rename it",
+    };
+
     let mut problems = Vec::new();
     for size in COMMITTED {
         for entry in fs::read_dir(project.own_reports(size))
@@ -103,7 +108,7 @@ pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
                 && !has_folder(&slug)
             {
                 problems.push(format!(
-                    "reports/{size}/{slug} belongs to no paper; delete or rename it"
+                    "reports/{size}/{slug} belongs to no paper; {remedy}"
                 ));
             }
         }

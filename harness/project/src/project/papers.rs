@@ -12,7 +12,7 @@ use harness_engine::source::Sources;
 use harness_engine::{Program, Store};
 
 use crate::error::usage_error;
-use crate::project::layout::COLLECTIONS;
+use crate::project::layout::{COLLECTIONS, COMMITTED};
 
 /// The papers of a project.
 #[derive(Debug)]
@@ -95,6 +95,29 @@ impl Papers {
                 self.all.push(**paper);
             }
         }
+    }
+
+    /// Returns a remedy if the root's paper takes its slug from the folder's name, but has reports under another one.
+    pub(crate) fn renamed_folder(&self) -> Option<String> {
+        let is_in_root = |paper: &&Paper| self.folders.get(paper.slug) == Some(&self.root);
+        let paper = self.all.iter().find(is_in_root)?;
+
+        let sizes = COMMITTED.map(|size| self.root.join("reports").join(size.name()));
+        let entries = sizes.iter().flat_map(fs::read_dir).flatten().flatten();
+        let reports = entries.filter(|entry| entry.path().join("cells.csv").is_file());
+        let other = reports
+            .filter_map(|entry| entry.file_name().into_string().ok())
+            .filter(|name| !self.folders.contains_key(name.as_str()))
+            .filter(|name| !self.uncompiled.iter().any(|folder| folder.ends_with(name)))
+            .min()?;
+        extends(paper.manifest).paper.is_empty().then(|| {
+            format!(
+                "paper.toml has no `paper.slug`, so the folder's name decides the seeds and makes this paper `{}`, \
+                 but there is a report of `{other}`; if that is the same paper, add `paper.slug = \"{other}\"` (in \
+                 a [paper] table, `slug = \"{other}\"`)",
+                paper.slug
+            )
+        })
     }
 
     /// Returns the folder of a paper.

@@ -35,7 +35,9 @@ pub(super) fn new(
     }
 
     let mut text = read(&examples.join(MANIFEST))?.replacen("../../", "", 1);
-    text = text.replacen(TITLE, &format!("{TITLE}{links}"), 1);
+    // Seeds and reports go by this name, which is otherwise the folder's.
+    let keys = format!("{TITLE}{links}\npaper.slug = {}", json!(slug));
+    text = text.replacen(TITLE, &keys, 1);
     if let Some(title) = title {
         // A JSON string is also a TOML string.
         text = text.replacen(TITLE, &json!(title).to_string(), 1);

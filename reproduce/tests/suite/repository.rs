@@ -51,7 +51,12 @@ fn links_in_written_pages_lead_somewhere() {
         "ARCHITECTURE.md",
         "CHANGELOG.md",
         "CONTRIBUTING.md",
+        ".ci/README.md",
         "harness/README.md",
+        "harness/cluster/README.md",
+        "harness/performance/README.md",
+        "harness/scheduler/README.md",
+        "harness/study/README.md",
         "papers/README.md",
         "datasets/README.md",
         "races/README.md",
@@ -136,6 +141,9 @@ fn printed_commands_work() {
         "docs/cluster.md",
         "docs/tables.md",
         "docs/workers.md",
+        "harness/cluster/README.md",
+        "harness/performance/README.md",
+        ".ci/README.md",
     ];
     let pages = pages.map(|page| fs::read_to_string(repository().join(page)).expect("a page"));
     let help = world.succeed(&["--help"]);

@@ -3,7 +3,11 @@
 # Recipes read their arguments as "$@", which keeps quoted ones intact.
 set positional-arguments
 
-launch := "REPRODUCE_CALL='just reproduce' bash reproduce/launch"
+# With this variable, messages name the recipes.
+call := "REPRODUCE_CALL='just reproduce'"
+launch := call + " bash reproduce/launch"
+# Recipes run in the root, so `reproduce/launch` warns of a path that was meant for the user's folder.
+from := "REPRODUCE_FROM=" + quote(invocation_directory())
 program := '"$(bash reproduce/build-program reproduce)"'
 
 [private]
@@ -13,7 +17,7 @@ default:
 # Run `core`, `all` or a paper such as `mspd`
 [no-exit-message]
 reproduce *ARGS:
-    @{{launch}} "$@"
+    @{{from}} {{launch}} "$@"
 
 # Test the core papers, or a crate such as `swalp`
 test *ARGS:
@@ -26,7 +30,7 @@ test-all *ARGS:
 # Race an optimiser against tuned baselines
 [no-exit-message]
 race *ARGS:
-    @{{launch}} race "$@"
+    @{{from}} {{launch}} race "$@"
 
 # Build the website and open it
 site:
@@ -34,21 +38,21 @@ site:
 
 # Time `core`, `all`, `mspd` or `mspd/outer`
 bench *ARGS:
-    @bash harness/performance/bench "$@"
+    @{{call}} bash harness/performance/bench "$@"
 
 # Compare speed: `main core`, or `A..B mspd`
 [no-exit-message]
 bench-compare *ARGS:
-    @python3 harness/performance/compare.py "$@"
+    @{{call}} python3 harness/performance/compare.py "$@"
 
 # Time the core papers or others, by revision
 bench-history *ARGS:
-    @python3 harness/performance/history.py --render "env {{launch}} bench --stamp" "$@"
+    @{{call}} python3 harness/performance/history.py --render "env {{launch}} bench --stamp" "$@"
 
 # Find invalid manifests and stale reports
 [no-exit-message]
 check *PAPERS:
-    @{{launch}} check "$@"
+    @{{from}} {{launch}} check "$@"
     @{{launch}} report --check "$@"
 
 # Regenerate whatever `just check` names

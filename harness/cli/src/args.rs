@@ -59,7 +59,7 @@ pub(crate) fn command() -> clap::Command {
         return command;
     }
 
-    let call = crate::output::launcher().unwrap_or_else(|| "reproduce".to_owned());
+    let call = crate::call::launcher().unwrap_or_else(|| "reproduce".to_owned());
     // The help of `completions` defines an alias for `cargo reproduce`, which must stay intact.
     with_call(command, &call).mut_subcommands(|subcommand| {
         if subcommand.get_name() == "completions" {

@@ -235,6 +235,6 @@ impl<'a> RunComparison<'a> {
         }
 
         let arguments = shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default();
-        format!("{} compare {arguments}", project.call())
+        format!("{} compare {arguments}", crate::call::of(project))
     }
 }

@@ -10,6 +10,7 @@
 
 mod abort;
 mod args;
+mod call;
 mod changes;
 mod commands;
 mod exit;

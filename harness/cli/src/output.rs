@@ -10,7 +10,7 @@ use console::{Alignment, Term, measure_text_width, pad_str};
 use indicatif::MultiProgress;
 use serde_json::Value;
 
-use crate::remedies;
+use crate::{call, remedies};
 
 /// The number of spaces between two columns.
 const GAP: usize = 2;
@@ -34,7 +34,7 @@ pub(crate) fn line(text: &str) -> Result<()> {
 
 fn write_line(text: &str) -> Result<()> {
     let mut out = anstream::stdout().lock();
-    match writeln!(out, "{}", sanitise(&adapt_commands(text))).and_then(|()| out.flush()) {
+    match writeln!(out, "{}", sanitise(&call::adapt(text))).and_then(|()| out.flush()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         other => other.context("cannot write to standard output"),
     }
@@ -48,28 +48,7 @@ pub(crate) fn json(value: &Value) -> Result<()> {
 }
 
 fn with_options<'a>(text: &'a str, options: &str) -> Cow<'a, str> {
-    remedies::complete(text, options, CALL.get().map(String::as_str))
-}
-
-/// Returns the command by which `reproduce/launch` was started, such as `just reproduce`.
-pub(crate) fn launcher() -> Option<String> {
-    env::var_os("REPRODUCE_CALL")?.into_string().ok()
-}
-
-/// How the user starts the program, if not with `cargo reproduce`.
-static CALL: OnceLock<String> = OnceLock::new();
-
-/// Prints this command instead of `cargo reproduce` from now on.
-pub(crate) fn set_call(call: &str) {
-    CALL.get_or_init(|| call.to_owned());
-}
-
-/// Adapts the commands in a message to how the user starts the program.
-fn adapt_commands(text: &str) -> Cow<'_, str> {
-    match CALL.get() {
-        Some(call) => text.replace("cargo reproduce", call).into(),
-        None => text.into(),
-    }
+    remedies::complete(text, options, call::get())
 }
 
 /// The prefix of every line on standard error; usually unset.
@@ -87,7 +66,7 @@ pub(crate) fn error_line(text: &str) {
         // A failure to write to standard error cannot be reported.
         let prefix = PREFIX.get().map_or("", String::as_str);
         let text = with_options(text, remedies::options());
-        let text = fitted(&sanitise(&adapt_commands(&text)), &Term::stderr());
+        let text = fitted(&sanitise(&call::adapt(&text)), &Term::stderr());
         drop(writeln!(anstream::stderr().lock(), "{prefix}{text}"));
     };
     match &*BARS.lock().unwrap_or_else(PoisonError::into_inner) {
@@ -174,7 +153,7 @@ fn min_width(text: &str) -> usize {
 
 /// Wraps text to the terminal's width.
 pub(crate) fn wrapped(text: &str) -> String {
-    fitted(&adapt_commands(text), &Term::stdout())
+    fitted(&call::adapt(text), &Term::stdout())
 }
 
 fn fitted(text: &str, term: &Term) -> String {

@@ -56,7 +56,7 @@ pub(crate) fn complete<'a>(text: &'a str, options: &str, launcher: Option<&str>)
 fn uses_project(span: &str, launcher: Option<&str>) -> bool {
     // The text may have been wrapped.
     let command = span.split_whitespace().collect::<Vec<_>>().join(" ");
-    let arguments = ["reproduce", "cargo reproduce", "just refresh"]
+    let arguments = ["reproduce", "cargo reproduce"]
         .into_iter()
         .chain(launcher)
         .find_map(|program| command.strip_prefix(program)?.strip_prefix(' '));

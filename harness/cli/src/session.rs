@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::args::GlobalOptions;
 use crate::progress::TerminalObserver;
-use crate::{output, remedies};
+use crate::{call, output, remedies};
 
 /// The state that every command receives.
 pub(crate) struct Session {
@@ -54,12 +54,12 @@ impl Session {
             Some(root) => Project::open(root, self.config.clone())?,
             None => Project::discover(self.config.clone())?,
         };
-        if project.is_release() {
-            output::set_call("reproduce");
-        } else if !self.json
-            && let Some(call) = output::launcher()
+        if !self.json
+            && let Some(typed) = call::typed()
         {
-            output::set_call(&call);
+            call::set(&typed);
+        } else if project.is_release() {
+            call::set("reproduce");
         }
         Ok(self.project.get_or_init(|| project))
     }

@@ -46,7 +46,7 @@ fn full_size_advice(project: &Project, mut papers: Vec<&PaperRun>) -> Vec<String
 
     let manifests: Vec<_> = papers.iter().map(|paper| &paper.manifest).collect();
     let (time, absent) = project.full_size_cost(&manifests);
-    let call = project.call();
+    let call = crate::call::of(project);
     let absent = Vec::from_iter(absent).join(" ");
     let mut lines = vec![format!(
         "This was the quick size. Results whose tests need more runs or an optional dataset are quoted from the \

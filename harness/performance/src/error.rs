@@ -25,7 +25,7 @@ pub enum PerformanceError {
         message: String,
     },
     /// There are no estimates to read.
-    #[error("no benchmark estimates under {}; `just bench` makes them", .0.display())]
+    #[error("no benchmark estimates under {}; `just bench` or `cargo bench -p PAPER` makes them", .0.display())]
     NoEstimates(PathBuf),
 }
 

@@ -58,7 +58,7 @@ pub fn read_counts(folder: &Path) -> Result<Counts, PerformanceError> {
     }
 
     if counts.is_empty() {
-        let message = "no instruction profiles; `just instructions` makes them";
+        let message = "no instruction profiles; `bash .ci/instructions` makes them";
         return Err(PerformanceError::invalid(folder, message));
     }
     Ok(counts)

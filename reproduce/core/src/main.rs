@@ -1,6 +1,6 @@
-//! The program that `just reproduce` starts. It has only the five core papers, so a first result does not wait for the
-//! others to compile. It hands commands that need those over to `reproduce`, with which it shares all compiled crates
-//! and cached results.
+//! The program that `just reproduce` and `cargo reproduce` start. It has only the five core papers, so a first result
+//! does not wait for the others to compile. It hands commands that need those over to `reproduce`, with which it shares
+//! all compiled crates and cached results.
 
 use std::process::ExitCode;
 

@@ -223,7 +223,10 @@ def test_the_three_recipes_select_the_same_papers_and_build_them_alike(names, pa
 
 @pytest.mark.usefixtures("repository")
 @pytest.mark.parametrize("command", ["bench", "compare.py", "history.py --render false"])
-def test_help_builds_nothing(command):
+def test_help_builds_nothing_and_repeats_the_users_command(command, monkeypatch):
+    monkeypatch.delenv("REPRODUCE_CALL", raising=False)
+    assert re.match(rf"usage: (bash|python3) .*/{command.split()[0]}\s", run(f"{command} --help"))
+    monkeypatch.setenv("REPRODUCE_CALL", "just reproduce")
     assert run(f"{command} --help").startswith("usage: just bench")
 
 

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use crate::own_programs::Folder;
-use crate::world::World;
+use crate::world::{World, repository, script};
 
 /// Writes the benchmark runner's output for one benchmark.
 fn estimate(world: &World, id: &str, nanoseconds: f64, spread: f64) {
@@ -189,6 +189,32 @@ fn more_instructions_than_the_limit_fail() {
         text.contains("demo/cells.cold: 10000 -> 10500 instructions (+5.0 %)"),
         "{text}"
     );
+}
+
+#[test]
+fn timings_below_a_crate_are_blamed_on_a_relative_target_folder() {
+    let world = World::new();
+    fs::create_dir_all(world.path().join("papers/mspd/built/criterion")).expect("a new folder");
+    let mut bench = world.command(&["bench", "--dry-run"]);
+    let output = bench.env("CARGO_TARGET_DIR", "built").output();
+    let errors = String::from_utf8(output.expect("it starts").stderr).expect("text");
+    assert!(errors.contains("papers/mspd/built/criterion"), "{errors}");
+    assert!(errors.contains("CARGO_TARGET_DIR is relative"), "{errors}");
+}
+
+#[test]
+fn the_bench_script_gives_criterion_absolute_folders() {
+    let world = World::new();
+    let root = world.path().canonicalize().expect("a folder");
+    fs::write(root.join("Cargo.toml"), "").expect("a file");
+    script(&root, "cargo", "echo \"$CARGO_TARGET_DIR $CRITERION_HOME\"");
+    let line = "PATH=$PWD:$PATH CARGO_TARGET_DIR=built CRITERION_HOME=/times bash \"$0\"";
+    let mut shell = Command::new("sh");
+    shell.args(["-c", line]).current_dir(&root);
+    shell.arg(repository().join("harness/performance/bench"));
+    let printed = shell.output().expect("a shell starts").stdout;
+    let expected = format!("{}/built /times\n", root.display());
+    assert_eq!(String::from_utf8_lossy(&printed), expected);
 }
 
 #[test]

@@ -120,6 +120,28 @@ fn the_whole_program_is_built_only_on_request_and_after_a_notice() {
 }
 
 #[test]
+fn a_path_in_the_users_folder_gets_a_warning() {
+    let clone = Checkout::new();
+    let from = |folder: &str, line: &str| {
+        let line = format!("REPRODUCE_FROM=\"$PWD{folder}\" launch {line} 2>&1");
+        clone.launch(&line).1
+    };
+    for (line, path) in [
+        ("--with constants.toml", "constants.toml"),
+        ("--set graph=file:src/lib.rs:loops=drop", "src/lib.rs"),
+        ("--data=iris=constants.toml,positive=0", "constants.toml"),
+        ("--root more", "more"),
+    ] {
+        let printed = from("/papers/one", line);
+        let remedy = format!("write `papers/one/{path}`");
+        assert!(printed.contains(&remedy), "{printed}");
+    }
+    for (folder, line) in [("", "--with Cargo.lock"), ("/papers", "one --quiet one")] {
+        assert!(!from(folder, line).contains("warning"), "{line}");
+    }
+}
+
+#[test]
 fn a_path_is_unescaped_from_cargos_json() {
     let clone = Checkout::new();
     let cargo = r#"printf '#!/bin/sh\necho started\n' >'a"b\c'; chmod +x 'a"b\c'

@@ -1,5 +1,6 @@
 //! End-to-end tests: the real binary in a folder of its own.
 
+mod advice;
 mod attack;
 mod beginning;
 mod bench;
@@ -40,6 +41,7 @@ mod remedies;
 mod repository;
 mod revisions;
 mod signals;
+mod source_files;
 mod stale_workers;
 mod statements;
 mod studies;

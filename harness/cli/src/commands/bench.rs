@@ -2,9 +2,9 @@
 
 mod comparison;
 
-use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{env, fs};
 
 use anyhow::Result;
 use harness_performance::history::{HISTORY_FILE, History, Point};
@@ -57,6 +57,9 @@ fn record_timings(
         Some(home) if arguments.target.is_none() => project.root().join(home),
         _ => target_folder(project.root(), arguments).join("criterion"),
     };
+    if arguments.target.is_none() {
+        warn_of_stray_timings(project.root());
+    }
     let timings = timings(project, &home, &current_run)?;
     let folder = project.performance_folder();
     let mut history = History::read(&folder)?;
@@ -77,9 +80,46 @@ fn record_timings(
         output::line(&comparison.json().to_string())?;
     } else if !session.quiet {
         let percent = arguments.bar;
-        comparison.print(percent.map_or(DEFAULT_THRESHOLD, |percent| percent / 100.0))?;
+        let threshold = percent.map_or(DEFAULT_THRESHOLD, |percent| percent / 100.0);
+        comparison.print(threshold, &compare_command(project.root()))?;
     }
     Ok(Status::Success)
+}
+
+/// Returns the command that times two revisions in pairs.
+fn compare_command(root: &Path) -> String {
+    let scripts = ["harness/performance/compare.py", "scripts/compare.py"];
+    match scripts.iter().find(|script| root.join(script).is_file()) {
+        Some(script) if crate::call::launcher().is_none() => format!("python3 {script}"),
+        _ => "just bench-compare".to_owned(),
+    }
+}
+
+/// Warns of timings that criterion wrote below a crate, where it resolves a relative folder.
+fn warn_of_stray_timings(root: &Path) {
+    let setting = |name| Some((name, PathBuf::from(env::var_os(name)?)));
+    let in_target =
+        || setting("CARGO_TARGET_DIR").map(|(name, path)| (name, path.join("criterion")));
+    let home = setting("CRITERION_HOME").or_else(in_target);
+    let Some((name, home)) = home.filter(|(_, home)| home.is_relative()) else {
+        return;
+    };
+
+    let parents = ["papers", "races", "harness", "harness/kits"];
+    let crates = parents
+        .iter()
+        .flat_map(|name| fs::read_dir(root.join(name)));
+    let folders = crates
+        .flatten()
+        .flatten()
+        .map(|entry| entry.path().join(&home));
+    if let Some(folder) = folders.filter(|folder| folder.is_dir()).min() {
+        output::error_line(&format!(
+            "warning: the timings in {} are not read; criterion wrote them there because {name} is relative, so \
+             make it absolute and run the benchmarks again",
+            folder.display()
+        ));
+    }
 }
 
 /// Returns the folder of `--target`, or else the target folder as criterion finds it.

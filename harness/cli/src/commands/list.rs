@@ -121,7 +121,7 @@ pub(crate) fn print_details(project: &Project, slug: &str, shows_all: bool) -> R
         )))?;
     }
 
-    let call = project.call();
+    let call = crate::call::of(project);
     let name = &specs[0].name;
     output::line(&format!(
         "see its axes: {call} show {slug}/{name}{options}\nchange one:   {call} run {slug}/{name} --set AXIS=V1,V2{options}",

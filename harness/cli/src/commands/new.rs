@@ -85,6 +85,11 @@ fn new_rust_paper(
     manifest_text: &str,
 ) -> Result<Status> {
     let slug = arguments.slug.as_str();
+    // An installed program cannot run the new paper.
+    if crate::call::launcher().is_none() {
+        crate::call::set(crate::call::ALIAS);
+    }
+
     let mut changes = Changes::default();
     let root = prepare_workspace(session, arguments, &mut changes)?;
     if !root.join(PROGRAM_MAIN).is_file() {

@@ -95,7 +95,9 @@ fn report_line(project: &Project, request: &RunRequest, paper: &PaperRun) -> Str
         .as_deref()
         .or(paper.is_own.then_some(paper.paper.slug));
     match name {
-        Some(name) if request.out.is_none() => format!("Report: {} open {name}", project.call()),
+        Some(name) if request.out.is_none() => {
+            format!("Report: {} open {name}", crate::call::of(project))
+        }
         _ => format!("Report: {}", paper.folder.join("README.md").display()),
     }
 }
@@ -159,7 +161,7 @@ fn list(session: &Session, project: &Project) -> Result<Status> {
         rows.push(vec![race.to_owned(), question]);
     }
 
-    let program = project.call();
+    let program = crate::call::of(project);
     let steps = [
         (format!("{program} race RACE"), "run the baselines"),
         (

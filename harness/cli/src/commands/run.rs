@@ -37,7 +37,7 @@ pub(crate) fn run_request(session: &Session, request: &RunRequest) -> Result<Sta
         session.quiet,
         session.verbose,
         output::width(),
-        output::launcher(),
+        crate::call::typed(),
         crate::remedies::options(),
     );
     let last = if session.json {

@@ -1,5 +1,7 @@
 //! `reproduce show`: describes a paper, an experiment or a cell.
 
+use std::path::Path;
+
 use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::seeds::{ROOT_SEED, Streams};
@@ -11,6 +13,7 @@ use harness_project::text::count;
 use harness_project::{LoadedPaper, Project, experiment, usage_error};
 use serde_json::json;
 
+use crate::call;
 use crate::commands::list::{list, print_details};
 use crate::exit::Status;
 use crate::output;
@@ -103,6 +106,8 @@ fn show_experiment(
         .claims
         .iter()
         .filter(|claim| claim.tests.iter().any(|test| test.experiment == *name));
+    let project = session.project()?;
+    let source_file = project.source_file(slug, spec);
 
     if session.json {
         let axes: Vec<_> = axes.iter().map(|axis| axis_as_json(spec, axis)).collect();
@@ -111,6 +116,7 @@ fn show_experiment(
             "points": points.len(), "axes": axes, "cases": cases, "metrics": spec.descriptions,
             "figures": spec.figures.iter().map(|figure| &figure.id).collect::<Vec<_>>(),
             "claims": claims.map(|claim| &claim.id).collect::<Vec<_>>(),
+            "source_file": source_file,
         }))?;
         return Ok(Status::Success);
     }
@@ -145,6 +151,15 @@ fn show_experiment(
     )?;
     print_section("claims", claims.map(|claim| row(&claim.id, &claim.says)))?;
 
+    if let Some(file) = source_file {
+        // An installed program has the file in its unpacked release.
+        let folder = if project.is_release() {
+            project.root()
+        } else {
+            Path::new("")
+        };
+        output::line(&format!("source file: {}", folder.join(file).display()))?;
+    }
     if let Some(tuning) = manifest.tuning(name) {
         output::line(&format!(
             "{} tuned on {}, with {} more replicates as pilots",
@@ -158,7 +173,7 @@ fn show_experiment(
          change it: {} run {slug}/{name} --set AXIS=V1,V2 --name NAME",
         points.len(),
         size.word(),
-        session.project()?.call(),
+        call::of(project),
     ))?;
     Ok(Status::Success)
 }
@@ -324,7 +339,7 @@ fn draw(project: &Project, loaded: &LoadedPaper, cell: &Cell, size: Size) -> Res
 fn rerun_command(project: &Project, slug: &str, cell: &Cell, size: Size) -> String {
     format!(
         "{} run {slug}/{} --size {word} --cell {}{}",
-        project.call(),
+        call::of(project),
         cell.experiment,
         cell.id().short(),
         crate::remedies::options(),

@@ -40,8 +40,9 @@ pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
     changes.keep();
 
     let text = format!(
-        "wrote {0}; edit it, then run\nreproduce race {0}",
-        file.display()
+        "wrote {0}; edit it, then run\n{1} race {0}",
+        file.display(),
+        crate::call::typed().as_deref().unwrap_or("reproduce")
     );
     session.print_result(&json!({ "schema": 1, "race": race, "file": file }), &text)?;
     Ok(Status::Success)

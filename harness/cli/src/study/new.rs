@@ -47,12 +47,8 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
         None => draft_from_table(results.unwrap_or_default())?,
     };
 
-    // A script's seeds and saved runs go by this name, which is otherwise the folder's.
-    let name = if arguments.command.is_some() {
-        format!("\npaper.slug = {}", json!(slug))
-    } else {
-        String::new()
-    };
+    // Seeds, saved runs and reports go by this name, which is otherwise the folder's.
+    let name = format!("\npaper.slug = {}", json!(slug));
     // A JSON string is also a TOML string.
     let text = format!(
         "#:schema manifest.schema.json\nschema = 2\npaper.title = {}{links}{name}\n\n[study]\n{}\n\n\
@@ -70,11 +66,13 @@ pub(crate) fn new(session: &Session, arguments: &NewArguments, links: &str) -> R
     changes.keep();
 
     let value = json!({ "schema": 1, "paper": slug, "folder": absolute(folder)? });
-    // A launcher always starts the program in the clone's root.
-    let next = output::launcher().map_or_else(
-        || format!("cd {slug} && reproduce"),
-        |call| format!("{call} --root {slug}"),
-    );
+    // A launcher always starts the program in the clone's root, and a relative path holds only in this folder.
+    let next = crate::call::typed()
+        .filter(|call| call != "reproduce")
+        .map_or_else(
+            || format!("cd {slug} && reproduce"),
+            |call| format!("{call} --root {slug}"),
+        );
     session.print_result(
         &value,
         &format!("wrote {slug}/paper.toml\n{message}, then run\n  {next}"),

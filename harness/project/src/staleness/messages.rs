@@ -16,11 +16,7 @@ impl Project {
     /// Returns the command that regenerates whatever is stale in a paper's reports.
     #[doc(hidden)]
     pub fn refresh_command(&self, slug: &str) -> String {
-        if self.is_main_repository() {
-            format!("just refresh {slug}")
-        } else {
-            format!("{} check {slug} --fix", self.call())
-        }
+        format!("{} check {slug} --fix", self.call())
     }
 }
 

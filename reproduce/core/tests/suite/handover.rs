@@ -52,6 +52,24 @@ fn commands_that_need_other_papers_go_to_the_whole_program() {
 }
 
 #[test]
+fn cargo_builds_the_whole_program_only_if_a_command_needs_it() {
+    let workspace = Workspace::new();
+    workspace.write("reproduce/Cargo.toml", "");
+    let printed = |line: &str| {
+        let mut command = workspace.command(line);
+        command.current_dir(workspace.path("papers/mspd"));
+        // In place of Cargo, this prints its arguments.
+        let output = command.env("CARGO", "echo").output();
+        String::from_utf8(output.expect("the program starts").stdout).expect("UTF-8")
+    };
+    assert_eq!(
+        printed("swalp --plan"),
+        "run --release -p reproduce --bin reproduce -- swalp --plan\n"
+    );
+    assert!(printed("sparsified-sgd/demo --plan").contains("to run"));
+}
+
+#[test]
 fn commands_on_the_core_papers_and_on_studies_stay() {
     let workspace = Workspace::new();
     workspace.write("runs.csv", "method,seed,loss\na,0,1\na,1,2\nb,0,3\nb,1,5\n");

@@ -96,7 +96,7 @@ impl Comparison {
     }
 
     /// Prints the changes that exceed `threshold`, and the benchmarks that were not compared.
-    pub(super) fn print(&self, threshold: f64) -> Result<()> {
+    pub(super) fn print(&self, threshold: f64, compare: &str) -> Result<()> {
         let Some(baseline) = &self.baseline else {
             return output::line(&format!(
                 "{}: no saved baseline for this processor",
@@ -127,9 +127,9 @@ impl Comparison {
         ))?;
         if !rows.is_empty() {
             output::line(output::columns(&rows).trim_end())?;
-            output::line(
-                "The runs are unpaired, so this may be noise; `just bench-compare REV` tests for a regression.",
-            )?;
+            output::line(&format!(
+                "The runs are unpaired, so this may be noise; `{compare} REV` tests for a regression."
+            ))?;
         }
 
         for (label, names) in [

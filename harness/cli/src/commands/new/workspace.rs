@@ -241,7 +241,7 @@ fn rewrite_dependency(line: &str, sources: &HarnessSource) -> String {
 
 /// The `cargo reproduce` alias, for `.cargo/config.toml`.
 const ALIAS: &str = "[alias]
-reproduce = \"run --release --bin reproduce --\"
+reproduce = \"run --release -p reproduce --bin reproduce --\"
 ";
 
 const BUILD_FOLDER: &str = "

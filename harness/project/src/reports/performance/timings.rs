@@ -40,7 +40,7 @@ pub fn timings(project: &Project, folder: &Path, now: &Point) -> Result<Timings>
     }
     if points.is_empty() {
         return usage_error(format!(
-            "the timings in {} are older than the sources; run `just bench` again",
+            "the timings in {} are older than the sources; run `just bench` or `cargo bench -p PAPER` again",
             folder.display()
         ));
     }

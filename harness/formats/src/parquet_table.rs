@@ -105,7 +105,11 @@ impl<'a> ParquetTable<'a> {
         levels
             .filter_map(Value::as_str)
             .filter(|name| !name.starts_with("__index_level_"))
-            .filter_map(|name| self.fields.iter().position(|field| field.name == name))
+            .filter_map(|name| {
+                self.fields
+                    .iter()
+                    .position(|field| field.name.as_str() == name)
+            })
             .collect()
     }
 

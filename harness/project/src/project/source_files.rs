@@ -109,7 +109,9 @@ impl Module {
     fn resolve(mut self, src: &Path, mut path: String) -> Option<(Self, String)> {
         for _ in 0..MAX_STEPS {
             let (first, rest) = path.split_at(path.find("::").unwrap_or(path.len()));
-            if let Some(import) = self.import(first) {
+            // A function may be imported under the name of a submodule.
+            let is_submodule = !rest.is_empty() && self.declares(first);
+            if !is_submodule && let Some(import) = self.import(first) {
                 path = import + rest;
                 continue;
             }
@@ -122,11 +124,11 @@ impl Module {
                 "crate" => next.clear(),
                 "super" => drop(next.pop()?),
                 "self" => {}
-                _ if self.declares(first) => next.push(first.to_owned()),
+                _ if is_submodule => next.push(first.to_owned()),
                 _ => return None,
             }
             self = Self::read(src, next)?;
-            path = rest.to_owned();
+            path = String::from(rest);
         }
         None
     }
@@ -211,8 +213,8 @@ mod tests {
     use super::*;
 
     const LIB: &str = r#"use crate::deep::{
-    self,
-    inner::{Run as Renamed, Other},
+    flat,
+    inner::{self, Run as Renamed, Other},
 };
 use other_paper::Run as Foreign;
 use self::Cycle as Loop;
@@ -233,6 +235,7 @@ pub static PAPER: Paper = Paper {
         Runner::with_setup::<Pair<Own, Own>, Renamed<Own, true>>(
             "renamed",
         ),
+        Runner::of::<inner::Others>("by-self"),
         Runner::of::<deep::Exported>("exported"),
         Runner::of::<Other>("only-in-a-test"),
         Runner::of::<Foreign>("foreign"),
@@ -278,6 +281,7 @@ impl Experiment for Own {}
             ("own", "lib.rs"),
             ("flat", "flat.rs"),
             ("renamed", "deep/inner.rs"),
+            ("by-self", "deep/inner.rs"),
             ("exported", "flat.rs"),
         ] {
             assert_eq!(file_of(&files, runner).as_deref(), Some(file), "{runner}");

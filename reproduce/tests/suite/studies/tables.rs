@@ -29,7 +29,7 @@ fn imported(text: &str) -> Folder {
 fn the_usual_layouts_need_no_edit() {
     for (header, row, interval) in [
         ("method,seed,acc", "M,S,Y", "paired by seed"),
-        ("solver_name,idx_rep,acc", "M,S,Y", "paired by idx"),
+        ("solver_name,idx_rep,acc", "M,S,Y", "paired by seed"),
         ("method\tacc", "M\tY", "Welch"),
         ("method,seed,acc", "M,MS,Y", "Welch"),
         (

@@ -33,7 +33,7 @@ impl Plot {
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
             .into_iter()
-            .map(|text| (series_label(manifest, text), text))
+            .map(|text| (series_label(manifest, &experiment.name, text), text))
             .collect();
         series.sort_by_cached_key(|(name, text)| (natural_order(name), *text));
 
@@ -64,7 +64,6 @@ impl Plot {
         let is_of_target = manifest.target(&experiment.name, &figure.y).is_some();
         let mut plot = Self {
             is_of_target,
-            marks_diverged_settings: is_of_target,
             title: figure.title.clone(),
             x_label: x_label(manifest, experiment, figure, x_name),
             y_label: label_or(&figure.y_label, experiment, &figure.y),
@@ -74,6 +73,9 @@ impl Plot {
             y_limits: figure.y_limits,
             x_values: preferred_ticks(figure, rows),
             is_over_steps: matches!(figure.x, FigureX::Step),
+            marks_diverged_settings: is_of_target
+                || matches!(figure.x, FigureX::Axis(_))
+                || figure.is_over_scalar(experiment),
             series: series
                 .into_iter()
                 .map(|(name, text)| Series {
@@ -92,7 +94,8 @@ impl Plot {
             ..Self::default()
         };
 
-        pair_series(&mut plot, figure);
+        let method_style = |axes: &Axes| styles.of(&label_in(manifest, &experiment.name, axes));
+        pair_series(&mut plot, figure, method_style);
         if !is_of_target {
             cut_outliers(&mut plot);
         }
@@ -118,32 +121,33 @@ fn is_drawn_in(line: &ReferenceLine, title: &str, titles: &[String]) -> bool {
     }
 }
 
-/// If each of several methods has the same two options, gives both the method's colour and dashes the second.
-/// Predictions and bounds are dashed too, so a figure that has any keeps one colour for each series.
-fn pair_series(plot: &mut Plot, figure: &Figure) {
+/// Returns the axes of the method and the option, if each of several methods has the same two options. Predictions
+/// and bounds are dashed, so a figure that has any cannot use dashes for an option.
+fn paired_axes<'a>(figure: &'a Figure, series: &[Axes]) -> Option<[&'a str; 2]> {
     let [method, option] = figure.series.as_slice() else {
-        return;
+        return None;
     };
     let count = |axis: &str| {
-        let values = plot.series.iter().map(|series| series.axes.get(axis));
+        let values = series.iter().map(|axes| axes.get(axis));
         values.collect::<BTreeSet<_>>().len()
     };
     let methods = count(method);
-    let is_paired = methods > 1 && count(option) == 2 && plot.series.len() == 2 * methods;
-    if !is_paired || !plot.overlays.is_empty() {
-        return;
-    }
+    let is_paired = methods > 1 && count(option) == 2 && series.len() == 2 * methods;
+    let has_dashes = !figure.overlays.is_empty() || !figure.lines.is_empty();
+    (is_paired && !has_dashes).then_some([method.as_str(), option.as_str()])
+}
 
-    let solid = plot.series[0].axes.get(option).cloned();
-    let is_solid = |series: &Series| series.axes.get(option) == solid.as_ref();
-    let all = plot.series.clone();
+/// Gives both options of a method its colour, and dashes the second.
+fn pair_series(plot: &mut Plot, figure: &Figure, method_style: impl Fn(&Axes) -> usize) {
+    let all: Vec<Axes> = plot.series.iter().map(|one| one.axes.clone()).collect();
+    let Some([method, option]) = paired_axes(figure, &all) else {
+        return;
+    };
+
     for (index, series) in plot.series.iter_mut().enumerate() {
-        let mut partners = all.iter().filter(|other| is_solid(other));
-        if !is_solid(series)
-            && let Some(partner) =
-                partners.find(|other| other.axes.get(method) == series.axes.get(method))
-        {
-            series.look = twin(partner.look);
+        series.look = method_style(&series.axes.only([method]));
+        if series.axes.get(option) != all[0].get(option) {
+            series.look = twin(series.look);
             plot.dashed.push(index);
         }
     }
@@ -202,10 +206,23 @@ fn preferred_ticks(figure: &Figure, rows: &[FigureRow]) -> Vec<f64> {
     }
 }
 
-/// Returns the display names of a figure's series.
-pub(crate) fn series_names(manifest: &Manifest, rows: &[FigureRow]) -> BTreeSet<String> {
+/// Returns the names by which a figure's series get their styles. Both options of a method share its name.
+pub(crate) fn series_names(
+    manifest: &Manifest,
+    experiment: &str,
+    figure: &Figure,
+    rows: &[FigureRow],
+) -> BTreeSet<String> {
     let texts: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
-    let names = texts.into_iter().map(|text| series_label(manifest, text));
+    let decoded = texts.iter().map(|text| decode(text).unwrap_or_default());
+    let series: Vec<Axes> = decoded.collect();
+    if let Some([method, _]) = paired_axes(figure, &series) {
+        let name = |axes: &Axes| label_in(manifest, experiment, &axes.only([method]));
+        return series.iter().map(name).collect();
+    }
+
+    let name = |text| series_label(manifest, experiment, text);
+    let names = texts.into_iter().map(name);
     names.filter(|name| !name.is_empty()).collect()
 }
 
@@ -234,16 +251,25 @@ fn panel(manifest: &Manifest, figure: &Figure, text: &str, curves: Vec<Curve>) -
 }
 
 /// Returns a label such as `wr, batch = 4`. Only numbers need their axis name.
-fn series_label(manifest: &Manifest, text: &str) -> String {
-    decode(text).map_or_else(|_| text.to_owned(), |axes| axes_label(manifest, &axes))
+fn series_label(manifest: &Manifest, experiment: &str, text: &str) -> String {
+    let label = |axes| label_in(manifest, experiment, &axes);
+    decode(text).map_or_else(|_| text.to_owned(), label)
 }
 
 /// Like `series_label`, for axis values that identify a method.
 pub(crate) fn axes_label(manifest: &Manifest, axes: &Axes) -> String {
+    label_in(manifest, "", axes)
+}
+
+/// Like [`axes_label`], but prefers the display names of one experiment.
+fn label_in(manifest: &Manifest, experiment: &str, axes: &Axes) -> String {
     let parts: Vec<String> = axes
         .iter()
         .map(|(name, value)| match value {
-            Value::Text(word) => display_name(manifest, word),
+            Value::Text(word) => match manifest.names.get(&format!("{experiment}.{word}")) {
+                Some(given) => given.clone(),
+                None => display_name(manifest, word),
+            },
             other => value_label(manifest, name, other),
         })
         .collect();

@@ -46,7 +46,7 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
 
     for (index, words) in layout.x_name.iter().rev().enumerate() {
         let baseline = layout.height - 8.0 - LINE_HEIGHT * index as f64;
-        scene.text(Text::new(layout.width / 2.0, baseline, "middle", words));
+        scene.text(Text::new(layout.x_name_centre, baseline, "middle", words));
     }
     if distance > 0.0 {
         note_thinning(&mut scene, plot, layout, distance);

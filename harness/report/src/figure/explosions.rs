@@ -9,7 +9,7 @@ const GAPS: [f64; 2] = [1e2, 1e4];
 impl Plot {
     /// Treats exploded settings as diverged. A setting is a point if the figure `is_over_axis`, and otherwise a curve.
     pub(crate) fn cut_explosions(&mut self, is_over_axis: bool) {
-        self.marks_diverged_settings = is_over_axis;
+        self.marks_diverged_settings |= is_over_axis;
 
         let mut peaks = Vec::new();
         for curve in self.panels.iter().flat_map(Panel::measured) {
@@ -47,6 +47,11 @@ impl Plot {
                 }
             }
         }
+    }
+
+    /// Returns whether an infinite point may be the cost of a target that a run never reached.
+    pub(super) const fn may_miss_target(&self) -> bool {
+        self.marks_diverged_settings && !self.has_explosions
     }
 
     /// Returns the horizontal positions at which a curve gets a cross at the top of its panel. A curve over

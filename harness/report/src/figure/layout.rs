@@ -13,6 +13,8 @@ const TICK_LABEL_HEIGHT: f64 = 26.0;
 /// The length of axis that one tick label gets, horizontally and vertically.
 const X_LABEL_SPACING: f64 = 62.0;
 const Y_LABEL_SPACING: f64 = 38.0;
+/// The number of legend entries that fit beside a plane.
+const MAX_BESIDE: usize = 8;
 /// The length of a legend sample, including the space after it.
 pub(crate) const SAMPLE_WIDTH: f64 = 34.0;
 
@@ -27,6 +29,8 @@ pub(crate) struct Layout {
     pub(crate) y_name_baseline: f64,
     /// The lines of the horizontal axis label, shown below the panels.
     pub(crate) x_name: Vec<String>,
+    /// The horizontal position of its centre.
+    pub(crate) x_name_centre: f64,
     pub(crate) legend: Vec<PlacedLabel>,
     /// The labels at the ends of lines.
     pub(crate) end_labels: Vec<PlacedLabel>,
@@ -80,6 +84,7 @@ impl LegendEntry {
             Self::Series(number) => &plot.series[*number].name,
             Self::Overlay(number) => &plot.overlays[*number],
             Self::Ended if plot.is_of_target => "did not reach the target",
+            Self::Ended if plot.may_miss_target() => "diverged, or target not reached",
             Self::Ended => "diverged, or far beyond",
         }
     }
@@ -89,7 +94,6 @@ impl Layout {
     /// Lays out a plot at this width.
     pub(crate) fn new(plot: &Plot, width: f64) -> Self {
         let y_name = wrapped(&plot.y_label, width - 2.0 * MARGIN);
-        let x_name = wrapped(&plot.x_label, width - 2.0 * MARGIN);
         let grid = PanelGrid::new(plot, width);
         let mut axes = PanelAxes {
             plot,
@@ -113,15 +117,29 @@ impl Layout {
             (name_height, 0.0)
         };
         let mut top = MARGIN + above_legend;
-        let legend = flow(plot, &legend, top, width);
-        if let Some(last) = legend.last() {
+        // A plane keeps its angles, so a wide figure gives the spare width to the legend.
+        let is_legend_beside = plot.has_equal_scales()
+            && width >= WIDE
+            && label_width.is_none()
+            && legend.len() <= MAX_BESIDE;
+        let legend = if is_legend_beside {
+            stack(plot, &legend, width / 2.0 + 32.0, width)
+        } else {
+            flow(plot, &legend, top, width)
+        };
+        if let Some(last) = legend.last().filter(|_| !is_legend_beside) {
             top = last.y + LINE_HEIGHT * last.name.len().saturating_sub(1) as f64;
         }
         let name_top = if plot.has_equal_scales() { top } else { 0.0 };
         top += below_legend + 12.0;
 
         // A study's last tick label can be a long step count.
-        let right_margin = label_width.unwrap_or(if plot.has_legend_above { 32.0 } else { 16.0 });
+        let right_margin = match label_width {
+            Some(label_width) => label_width,
+            None if is_legend_beside => width / 2.0,
+            None if plot.has_legend_above => 32.0,
+            None => 16.0,
+        };
         let columns = axes.fit_columns(width, right_margin);
         let is_titled = plot.panels.iter().any(|panel| !panel.title.is_empty());
         let title_height = if is_titled { LINE_HEIGHT } else { 0.0 };
@@ -140,6 +158,8 @@ impl Layout {
         }
 
         let end_labels = end_labels::place_labels(plot, &end_labels, grid, &panels, width);
+        let name_width = if is_legend_beside { width / 2.0 } else { width };
+        let x_name = wrapped(&plot.x_label, name_width - 2.0 * MARGIN);
         let bottom = top + grid.count.div_ceil(grid.columns) as f64 * row_height;
         Self {
             width,
@@ -147,6 +167,7 @@ impl Layout {
             y_name,
             y_name_baseline: name_top + 4.0 + LINE_HEIGHT,
             x_name,
+            x_name_centre: name_width / 2.0,
             legend,
             end_labels,
             panels,
@@ -326,8 +347,7 @@ impl PanelGrid {
             count,
             columns,
             height: match (columns, is_wide) {
-                // A plane keeps its angles, so more width alone would only add empty space.
-                (_, true) if plot.has_equal_scales() => 480.0,
+                (_, true) if plot.has_equal_scales() => 320.0,
                 (1, _) if count <= 1 => 270.0,
                 (1, _) | (_, true) => 230.0,
                 (_, false) => 170.0,
@@ -358,6 +378,18 @@ fn entries(plot: &Plot) -> Vec<LegendEntry> {
         .chain(overlays.map(LegendEntry::Overlay))
         .chain(has_ended.then_some(LegendEntry::Ended))
         .collect()
+}
+
+/// Arranges legend entries one below another, from `x` to the figure's right edge.
+fn stack(plot: &Plot, entries: &[LegendEntry], x: f64, width: f64) -> Vec<PlacedLabel> {
+    let mut next_y = 3.0 * LINE_HEIGHT;
+    let place = |&entry: &LegendEntry| {
+        let name = wrapped(entry.name(plot), width - x - MARGIN - SAMPLE_WIDTH);
+        let y = next_y;
+        next_y += LINE_HEIGHT * name.len() as f64;
+        PlacedLabel { entry, x, y, name }
+    };
+    entries.iter().map(place).collect()
 }
 
 /// Arranges legend entries left to right, wrapping as needed.

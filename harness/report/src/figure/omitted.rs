@@ -59,6 +59,9 @@ impl Plot {
         }
         coordinate(y, self.y_log).is_none().then(|| match y {
             f64::INFINITY if self.is_of_target => "that did not reach the target".to_owned(),
+            f64::INFINITY if self.may_miss_target() => {
+                "whose runs diverged or missed their target".to_owned()
+            }
             f64::INFINITY | f64::NEG_INFINITY => "that diverged or are off scale".to_owned(),
             _ => format!("whose value is {}", describe(y)),
         })

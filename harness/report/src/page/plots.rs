@@ -28,19 +28,20 @@ fn figures<'a>(
 /// Adds the series of a report to the known styles.
 pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> Styles {
     let further = &manifest.annotations().explanation.figures;
-    let mut groups = Vec::new();
-    let mut on_front_page = BTreeSet::new();
+    let mut groups = vec![BTreeSet::new(); 2];
     for (experiment, figure, rows) in figures(manifest, report) {
-        let names = series_names(manifest, rows);
-        let mut shown = manifest.paper.lead.iter().chain(further);
-        if shown.any(|(name, id)| *name == experiment.name && *id == figure.id) {
-            on_front_page.extend(names.iter().cloned());
+        let names = series_names(manifest, &experiment.name, figure, rows);
+        let is_named = |(name, id): &(String, String)| *name == experiment.name && *id == figure.id;
+        // The first names get the clearest colours.
+        if manifest.paper.lead.iter().any(is_named) {
+            groups[0].clone_from(&names);
+        }
+        // The figures of the front page are read together, so a colour has one meaning in all of them.
+        if manifest.paper.lead.iter().chain(further).any(is_named) {
+            groups[1].extend(names.iter().cloned());
         }
         groups.push(names);
     }
-
-    // The figures of the front page are read together, so a colour has one meaning in all of them.
-    groups.push(on_front_page);
     known.extended(&groups)
 }
 

@@ -209,14 +209,9 @@ impl Tasks {
             y_label: "fraction of runs with a better score".to_owned(),
             ..Figure::default()
         };
-        let styles = Styles::new(&[series_names(manifest, rows)]);
-        let mut plot = Plot::new(
-            manifest,
-            manifest.experiments.first()?,
-            &figure,
-            rows,
-            &styles,
-        );
+        let experiment = manifest.experiments.first()?;
+        let styles = Styles::new(&[series_names(manifest, &experiment.name, &figure, rows)]);
+        let mut plot = Plot::new(manifest, experiment, &figure, rows, &styles);
         relabel(study, &mut plot);
 
         let shown = best_of(MAX_CURVES, self.grid.ranked().count(), "methods");

@@ -500,3 +500,60 @@ fn a_figure_without_a_drawable_point_says_why() {
     );
     assert!(!page.contains("rates-loss.svg"), "{page}");
 }
+
+#[test]
+fn an_infinite_value_over_an_axis_has_its_own_cross() {
+    let mut manifest = paper();
+    manifest.experiments[0].figures[0].x = FigureX::Axis("target".into());
+    let points = [(1.0, f64::INFINITY), (10.0, 50.0), (100.0, 5.0)];
+    let svg = drawn(&manifest, points.map(|(x, y)| row("", 0, x, [y; 3])).into());
+    assert_legible(&svg);
+
+    // The last path of a class is the curve's, and the earlier one its legend's.
+    let start_of = |class: &str| -> f64 {
+        let path = svg.lines().rfind(|line| line.contains(class)).expect(class);
+        let (_, data) = path.split_once("d=\"M").expect("a path");
+        let x = data.split(' ').next().expect("a point");
+        x.parse().expect("a number")
+    };
+    let (cross, line) = (start_of("class=\"cross"), start_of("class=\"line"));
+    assert!(cross < line - 100.0, "{svg}");
+    assert!(svg.contains("diverged, or target not reached"), "{svg}");
+}
+
+#[test]
+fn a_method_keeps_its_colour_where_it_has_options_or_another_name() {
+    let mut manifest = paper();
+    let names = [("rates.m1", "a"), ("rates.m0", "b")];
+    let names = names.map(|(value, name)| (value.to_owned(), name.to_owned()));
+    manifest.names.extend(names);
+    manifest.experiments[1].figures[0].series = vec!["method".into(), "options".into()];
+
+    let mut paired = falling(&[""], 4, 5);
+    for (index, row) in paired.iter_mut().enumerate() {
+        let mut axes = harness_core::Axes::new();
+        axes.set("method", ["b", "a"][index / 10]);
+        axes.set("options", ["best", "standard"][index / 5 % 2]);
+        row.series = harness_formats::axes_text::encode(&axes);
+    }
+    let mut report = Report::default();
+    report.figures.insert("batches-rate".into(), paired);
+    let plain = falling(&["iris"], 2, 5);
+    report.figures.insert("rates-loss".into(), plain);
+    let files = rendered(&manifest, SIZE, &report, &not_measured(&manifest));
+
+    // A legend draws each sample before its name.
+    let colour = |figure: &str, name: &str| {
+        let svg = String::from_utf8_lossy(&files[&format!("figures/{figure}.svg")]);
+        let (before, _) = svg.split_once(&format!(">{name}</text>")).expect(name);
+        let (_, class) = before.rsplit_once("class=\"line ").expect("a sample");
+        class[..2].to_owned()
+    };
+    for (method, expected) in [("a", "c0"), ("b", "c1")] {
+        assert_eq!(colour("rates-loss", method), expected);
+        for option in ["best", "standard"] {
+            let name = format!("{method}, {option}");
+            assert_eq!(colour("batches-rate", &name), expected);
+        }
+    }
+}

@@ -1,6 +1,6 @@
 //! Formats a paper's statements with the numbers that explain their results.
 
-use harness_core::claims::Verdict;
+use harness_core::claims::{Holds, Verdict};
 use harness_project::PaperRun;
 use harness_report::{StatementRow, citation};
 
@@ -88,6 +88,49 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
     lines
 }
 
+/// Returns a paper's answer, what it claims, what we measured, and the statements that failed or left it undecided.
+pub(crate) fn short(paper: &PaperRun, answer: &str) -> String {
+    let model = paper.model();
+    let results = paper.results();
+    let results = results.typed(&model);
+    let conclusion = results.conclusion();
+
+    let central = conclusion.statements.iter().map(|one| &one.statement);
+    let central = central.filter(|one| one.is_central).map(|one| &one.says);
+    let mut says = [&paper.manifest.paper.says].into_iter().chain(central);
+    let says = says.find(|text| !text.is_empty()).cloned();
+    let mut rows = vec![
+        ("It claims", says.unwrap_or_default()),
+        ("We measured", results.we_measured()),
+    ];
+    if conclusion.statements.is_empty() {
+        rows.push(("Main claims", conclusion.main.to_string()));
+    }
+
+    // The manifest's sentence was written for the expected results, and may hide these.
+    for judged in &conclusion.statements {
+        let says = &judged.statement.says;
+        if judged.verdict == Verdict::NotReproduced {
+            rows.push(("Failed", says.clone()));
+        } else if judged.has_failed_substitute {
+            rows.push(("Failed", format!("Our substitute for: {says}")));
+        } else if judged.verdict == Verdict::Inconclusive && conclusion.answer == Holds::Undecided {
+            rows.push(("Inconclusive", says.clone()));
+        }
+    }
+
+    let heading = format!("{}: {} {answer}", paper.paper.slug, results.answer_sign());
+    labelled(&heading, &rows)
+}
+
+/// Formats a heading above its labelled rows. A row without text is left out.
+fn labelled(heading: &str, rows: &[(&str, String)]) -> String {
+    let rows = rows.iter().filter(|(_, text)| !text.is_empty());
+    let rows = rows.map(|(label, text)| vec![format!("  {label}"), output::one_line(text)]);
+    let table = output::columns(&rows.collect::<Vec<_>>());
+    format!("{}\n{table}", output::wrapped(heading))
+}
+
 /// Returns what a paper says, one published number beside this run's, and the answer with the statements that failed
 /// or are inconclusive.
 pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
@@ -95,10 +138,7 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     let results = paper.results();
     let results = results.typed(&model);
 
-    // The summaries of other papers include our reservations.
-    let is_core = model.annotations().featured.is_some();
-    let label = if is_core { "It claims" } else { "In short" };
-    let mut rows = vec![(label, paper.manifest.paper.says.clone())];
+    let mut rows = vec![("It claims", paper.manifest.paper.says.clone())];
     if let Some(lead) = results.lead_statement() {
         let statement = &lead.judged.statement;
         if paper.manifest.paper.says.is_empty() {
@@ -136,11 +176,8 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     );
     rows.extend(doubts(&results.statements()));
 
-    let rows = rows.iter().filter(|(_, text)| !text.is_empty());
-    let rows = rows.map(|(label, text)| vec![format!("  {label}"), output::one_line(text)]);
     let heading = format!("{}: {}", paper.paper.slug, citation(&paper.manifest));
-    let table = output::columns(&rows.collect::<Vec<_>>());
-    format!("{}\n{table}", output::wrapped(&heading))
+    labelled(&heading, &rows)
 }
 
 /// Returns labelled rows on the statements that failed or are inconclusive, if there are any, after those that held.

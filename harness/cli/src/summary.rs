@@ -1,5 +1,6 @@
 //! The summary that is printed after a run.
 
+mod failures;
 mod papers;
 
 use std::path::Path;
@@ -13,7 +14,7 @@ use harness_project::{PaperRun, Project, RunOutcome, RunRequest};
 use harness_report::{SweepTable, TypedResults, citation};
 use serde_json::{Value, json};
 
-use self::papers::{many_papers, table_of_answers};
+use self::papers::{Detail, many_papers, table_of_answers};
 use crate::output;
 use crate::race::leaderboard::leaderboard_text;
 use crate::session::Session;
@@ -98,15 +99,28 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     }
 
     let mut shown = Shown::default();
-    let mut lines = match papers {
+    let mut lines = Vec::new();
+    // Any other summary lists the failed claims with their sentences.
+    for paper in by_rank(papers) {
+        if has_answer(request) && !paper.model().annotations().statements.is_empty() {
+            let prefix = match papers {
+                [_] => String::new(),
+                _ => format!("{}: ", paper.paper.slug),
+            };
+            lines.extend(failures::lines(paper, &prefix, &mut shown));
+        }
+    }
+
+    let detail = Detail::of(papers, session.verbose);
+    lines.extend(match papers {
         [paper] => match Leaderboard::of(&paper.results().typed(&paper.model())) {
             Some(board) if request.claim.is_none() && request.cell.is_none() => {
                 vec![leaderboard_text(&paper.results(), &board)]
             }
             _ => one_paper(project, request, paper, session.verbose, &mut shown),
         },
-        _ => many_papers(project, request, papers, session.verbose, &mut shown),
-    };
+        _ => many_papers(project, request, papers, detail, &mut shown),
+    });
 
     lines.extend(crate::tuning::lines(papers));
     lines.extend(crate::suspect::warnings(papers));
@@ -118,9 +132,11 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
                 .to_owned(),
         );
     }
-    lines.extend(report_paths(project, outcome));
+    lines.extend(report_paths(project, outcome, session.verbose));
     lines.extend(crate::changes::differences(project, outcome, &shown));
-    lines.extend(table_of_answers(project, request, papers));
+    if detail != Detail::Short {
+        lines.extend(table_of_answers(project, request, papers));
+    }
     lines.extend(crate::changes::lines(project, outcome));
     Ok(lines.join("\n"))
 }
@@ -136,7 +152,7 @@ pub(crate) fn tables_line(outcome: &RunOutcome) -> Option<String> {
 }
 
 /// Says where the tables and the reports are.
-fn report_paths(project: &Project, outcome: &RunOutcome) -> Vec<String> {
+fn report_paths(project: &Project, outcome: &RunOutcome, verbose: bool) -> Vec<String> {
     let mut lines = Vec::from_iter(tables_line(outcome));
     if let [paper] = outcome.papers.as_slice() {
         let slug = paper.paper.slug;
@@ -150,6 +166,14 @@ fn report_paths(project: &Project, outcome: &RunOutcome) -> Vec<String> {
         if paper.is_own && project.is_release() {
             lines.push(format!("`reproduce open {slug}` shows it in a browser."));
         }
+        return lines;
+    }
+
+    // An incomplete run is reported elsewhere.
+    let is_in_folder = |paper: &PaperRun| paper.folder == outcome.folder.join(paper.paper.slug);
+    if !verbose && outcome.papers.iter().all(is_in_folder) {
+        let page = outcome.folder.join("<paper>/README.md");
+        lines.push(format!("Reports: {}", page.display()));
         return lines;
     }
 
@@ -184,7 +208,7 @@ fn smoke_summary(project: &Project, outcome: &RunOutcome) -> String {
     let cells = count(summary.cached + summary.ran, "cell");
     let line = match (summary.failed, outcome.is_success) {
         (0, true) if outcome.papers.len() == 1 && outcome.request.is_variant() => {
-            let paths = report_paths(project, outcome).join("\n");
+            let paths = report_paths(project, outcome, false).join("\n");
             return format!("Size smoke: {cells} ran without errors.\n{paths}");
         }
         (0, true) => {
@@ -360,11 +384,9 @@ fn is_failed_self_test(claim: &Claim, finding: &Finding) -> bool {
     claim.kind == Kind::SelfTest && finding.verdict == Verdict::NotReproduced
 }
 
-/// Formats the claims that show a broken run: those that read a failed cell, and failed tests of the implementation.
+/// Formats the claims that read a failed cell.
 fn broken_claims(paper: &PaperRun, shown: &mut Shown) -> Option<String> {
-    let rows = shown.rows(paper, |claim, finding| {
-        finding.has_failed || is_failed_self_test(claim, finding)
-    });
+    let rows = shown.rows(paper, |_, finding| finding.has_failed);
     (!rows.is_empty()).then(|| output::columns(&rows))
 }
 

@@ -26,6 +26,11 @@ impl Shown {
         self.with_statements.insert(slug);
     }
 
+    /// Remembers that a claim was explained.
+    pub(crate) fn add_claim(&mut self, paper: &PaperRun, claim: &Claim) {
+        self.claims.insert((paper.paper.slug, claim.id.clone()));
+    }
+
     /// Returns a row for each claim that is selected or has a note, and remembers those claims.
     pub(crate) fn rows(
         &mut self,
@@ -36,7 +41,7 @@ impl Shown {
             is_selected(claim, finding) || !finding.note().is_empty()
         });
         for (claim, _) in &claims {
-            self.claims.insert((paper.paper.slug, claim.id.clone()));
+            self.add_claim(paper, claim);
         }
         self.format(paper, &claims, paper.model().has_own_summary())
     }

@@ -28,16 +28,6 @@ pub fn citation(manifest: &Manifest) -> String {
     }
 }
 
-/// Formats whatever is known of a paper's authors and year, as in `Scaman et al., 2018`.
-pub(crate) fn authors_and_year(manifest: &Manifest) -> String {
-    let paper = &manifest.paper;
-    match (authors(&paper.authors), paper.year) {
-        (authors, 0) => authors,
-        (authors, year) if authors.is_empty() => year.to_string(),
-        (authors, year) => format!("{authors}, {year}"),
-    }
-}
-
 fn authors(names: &[String]) -> String {
     match names {
         [] => String::new(),

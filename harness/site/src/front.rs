@@ -67,10 +67,8 @@ pub(crate) struct CardView {
     /// The answer with its sign.
     holds: String,
     says: String,
-    /// A published number beside ours; may be empty.
-    numbers: String,
-    /// Why the answer is not a yes; may be empty.
-    reason: String,
+    /// What we measured; may be empty.
+    measured: String,
     headline: String,
     report: String,
     /// The figure that shows the answer.
@@ -81,7 +79,7 @@ pub(crate) struct CardView {
 
 impl CardView {
     pub(crate) fn new(root: &Path, entry: &IndexEntry<'_>, card: &Card, terms: String) -> Self {
-        let [sign, answer, numbers, reason] = card_result(entry);
+        let [sign, answer, measured] = card_result(entry);
         let image = card.figure.as_ref().and_then(|figure| {
             let path = format!("{}/{figure}", card.report);
             let svg = fs::read_to_string(root.join(&path)).ok()?;
@@ -93,8 +91,7 @@ impl CardView {
             slug: card.slug.clone(),
             title: markdown::line(&card.title),
             holds: format!("{} {answer}", marks::icon(&sign)),
-            numbers: markdown::line(&numbers),
-            reason: markdown::line(&reason),
+            measured: markdown::line(&measured),
             says: markdown::line(&card.says),
             headline: card.headline.clone(),
             report: card.report.clone(),
@@ -121,7 +118,7 @@ mod tests {
 
     #[test]
     fn a_cards_summary_precedes_its_numbers() {
-        let card = context! { says => "σ is the condition number.", numbers => "Measured: √σ." };
+        let card = context! { says => "σ is the condition number.", measured => "Measured: √σ." };
         let group = context! { cards => vec![card] };
         let templates = crate::templates().unwrap();
         let template = templates.get_template("claims.html").unwrap();

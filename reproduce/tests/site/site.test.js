@@ -157,7 +157,7 @@ test("the start page opens with the papers, and the rest of the README follows",
   const cards = page.locator("#cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
-    assert.match(await card.textContent(), /Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)[^]*\d/);
+    assert.match(await card.textContent(), /It claims: [^]*Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)/);
   }
   const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
@@ -165,7 +165,7 @@ test("the start page opens with the papers, and the rest of the README follows",
   const order = await tops(page, ["pre.commands", "#filters", "#cards", "#limits", "#change-a-setting", "#design", "#claims"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   for (const card of await page.locator("#cards .featured li").all()) {
-    const numbers = await card.getByText("Measured:").boundingBox();
+    const numbers = await card.locator(".measured").boundingBox();
     const summary = await card.locator(".says").boundingBox();
     assert.ok(summary.y < Math.min(numbers.y, DESK.height), `a core paper's summary starts at ${summary.y} px`);
     assert.equal(await card.locator(".sign").count(), 1);
@@ -181,7 +181,7 @@ test("no two links of the navigation look alike", async () => {
   assert.deepEqual(names, ["Home", "Papers", "Claims", "Races", "Manual", "Performance", "Methodology", "Glossary"]);
 });
 
-test("a paper's first screen has its answer and its first figure, and the method follows", async () => {
+test("a paper's first screen has its answer and the start of a full-size figure, and the method follows", async () => {
   const paths = await papers(await open(FRONT));
   assert.ok(paths.length >= 30);
   const page = await open(PAPER);
@@ -190,7 +190,9 @@ test("a paper's first screen has its answer and its first figure, and the method
     const lead = await page.locator("main img").first().boundingBox();
     const order = await tops(page, ["main .answer", "main img", "main pre", "main table"]);
     assert.deepEqual(order, [...order].sort((a, b) => a - b), path);
-    assert.ok(lead.y + lead.height <= DESK.height, `${path}: the figure ends at ${lead.y + lead.height} px`);
+    assert.ok(lead.y < DESK.height, `${path}: the figure starts at ${lead.y} px`);
+    const height = await page.locator("main picture source").first().getAttribute("height");
+    assert.ok(lead.height >= Number(height) - 1, `${path}: the figure is shrunk from ${height} to ${lead.height} px`);
     assert.ok(lead.width >= 900 && lead.height >= 280, `${path}: the figure is ${lead.width} × ${lead.height} px`);
     const [answer, body] = await Promise.all([".answer", "body"].map(part =>
       page.locator(part).evaluate(element => getComputedStyle(element).backgroundColor)));

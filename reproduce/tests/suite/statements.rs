@@ -151,6 +151,67 @@ fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
     assert_contains(&lead.join("\n"), &changes);
 }
 
+const CHECKED: &str = r#"
+[[claim]]
+id = "C4"
+says = "The error is at most 5."
+experiment = "errors"
+all = [{ name = "error", metric = "error", at-most = 5 }]
+
+[[claim]]
+id = "K1"
+kind = "self-test"
+says = "The implementation gives an error of at most 2."
+experiment = "errors"
+all = [{ name = "error", metric = "error", at-most = 2 }]
+"#;
+
+#[test]
+#[ignore = "needs Python"]
+fn a_broken_edit_starts_with_what_failed_in_words() {
+    let folder = Folder::new();
+    folder.write("paper.toml", &format!("{MANIFEST}{CHECKED}"));
+    folder.write("experiment.py", EXPERIMENT);
+    assert!(!folder.succeed(&["run"]).contains("est failed:"));
+
+    folder.write("experiment.py", &EXPERIMENT.replace("scale +", "7 +"));
+    let self_test = "Self-test failed: The implementation gives an error of at most 2. (K1)\n";
+    let (code, text, _) = folder.run(&["run"]);
+    assert_eq!(code, Some(1), "{text}");
+    let start = format!("{self_test}Test failed: The error is at most 5. (C4)\n\n");
+    assert!(text.starts_with(&start), "{text}");
+    assert!(!text.contains("K1  not reproduced"), "{text}");
+
+    // The self-test is named for as long as it fails.
+    let (_, text, _) = folder.run(&["run"]);
+    assert!(text.starts_with(&format!("{self_test}\n")), "{text}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn controls_are_not_discussed_when_an_edit_makes_a_claim_fail() {
+    let control = r#"
+[[claim]]
+id = "C4"
+says = "The error is at least 0."
+experiment = "errors"
+all = [{ name = "error", metric = "error", at-least = 0 }]
+controls = [{ name = "negative", set = { scale = -5 } }]
+"#;
+    let folder = Folder::new();
+    folder.write("paper.toml", &format!("{MANIFEST}{control}"));
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run"]);
+
+    // Both edits ignore the control's axis, but only the second makes C1 fail.
+    for (level, is_discussed) in [("1 +", true), ("100 +", false)] {
+        folder.write("experiment.py", &EXPERIMENT.replace("scale +", level));
+        let (code, _, errors) = folder.run(&["run"]);
+        assert_eq!(code, Some(1), "{errors}");
+        assert_eq!(errors.contains("vacuous"), is_discussed, "{errors}");
+    }
+}
+
 #[test]
 #[ignore = "needs Python"]
 fn a_failed_statement_does_not_show_only_numbers_that_passed() {
@@ -226,10 +287,20 @@ fn several_papers_name_what_held_and_what_failed() {
         "Held           Central: The error is small.\n",
         "Failed         The error vanishes.\n",
     ];
-    assert_contains(&folder.succeed(&["run", "one", "two"]), &lines);
+    let verbose = ["run", "one", "two", "--verbose"];
+    assert_contains(&folder.succeed(&verbose), &lines);
 
     let table = "Paper  Does it hold?\none    Partly, in our setting\ntwo    Partly, in our setting\n\nIdentical results";
-    assert_contains(&folder.succeed(&["run", "one", "two"]), &[table]);
+    assert_contains(&folder.succeed(&verbose), &[table]);
+
+    let short = folder.succeed(&["run", "one", "two"]);
+    let paragraph = "two: ⚠️ Partly, in our setting
+  It claims    The error is small.
+  We measured  small 1.0 [0.6, 1.4].
+  Failed       The error vanishes.
+";
+    assert_contains(&short, &[paragraph, "quick/<paper>/README.md\nIdentical"]);
+    assert_eq!(short.lines().count(), 13, "{short}");
 }
 
 #[test]
@@ -270,16 +341,15 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     };
     assert_line(
         ".",
-        "**[lpi-gd]",
-        &["Trimbach", "published¹", "σ<sup>0.49", "σ<sup>0.93"],
+        "| [lpi-gd]",
+        &["σ<sup>0.49", "Not tested as published"],
     );
-    assert_line(".", "¹ We", &["only the abstract"]);
+    assert_line("reports", "| [lpi-gd]", &["Not tested as published"]);
     assert_line(
-        ".",
-        "² The",
-        &["central statement held. The paper's linear ODE"],
+        "reports",
+        "| [sparsified-sgd]",
+        &["we replaced 2 failed tests"],
     );
-    assert_line("reports", "[lpi-gd]", &["not the central one"]);
     assert_line(
         "reports/paper/mspd",
         "Use it if",

@@ -12,14 +12,38 @@ use super::{
 use crate::verdicts::Shown;
 use crate::{output, statements};
 
+/// How much is said about each of a few papers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Detail {
+    /// What it claims, what we measured and its answer, so that all fit on one screen.
+    Short,
+    /// A paragraph, in which a variant's numbers stand beside the committed ones.
+    Paragraph,
+    /// That paragraph, and every claim.
+    Verbose,
+}
+
+impl Detail {
+    pub(super) fn of(papers: &[PaperRun], verbose: bool) -> Self {
+        if verbose {
+            Self::Verbose
+        } else if papers.iter().any(|paper| paper.reference.is_some()) {
+            Self::Paragraph
+        } else {
+            Self::Short
+        }
+    }
+}
+
 /// Formats one row per paper, or one paragraph if they are few, and the counts over all papers.
 pub(super) fn many_papers(
     project: &Project,
     request: &RunRequest,
     papers: &[PaperRun],
-    verbose: bool,
+    detail: Detail,
     shown: &mut Shown,
 ) -> Vec<String> {
+    let verbose = detail == Detail::Verbose;
     let papers = by_rank(papers);
     let mut lines = Vec::new();
     for paper in &papers {
@@ -38,16 +62,19 @@ pub(super) fn many_papers(
             lines.push(format!("{}\n{claims}", paper.paper.slug));
         }
         if has_paragraphs {
-            lines.push(statements::brief(
-                paper,
-                &short_answer(project, paper, conclusion),
-            ));
+            let answer = short_answer(project, paper, conclusion);
+            lines.push(match detail {
+                Detail::Short => statements::short(paper, &answer),
+                _ => statements::brief(paper, &answer),
+            });
             if !verbose {
                 lines.extend(broken_claims(paper, shown));
             }
         }
     }
-    if has_paragraphs {
+    if has_paragraphs && detail == Detail::Short {
+        lines.extend(held_out_results(&conclusions));
+    } else if has_paragraphs {
         lines.push(output::wrapped(statements::LEGEND) + "\n");
     } else if !conclusions.is_empty() {
         lines.push(table_of_papers(
@@ -99,6 +126,21 @@ pub(super) fn table_of_answers(
     }
     add_held_out(&mut table, &conclusions);
     Some(format!("\n{}", output::columns(&table)))
+}
+
+/// Lists the counts of held-out problems, with two papers in a line; `None` if no paper has any.
+fn held_out_results(conclusions: &[(&PaperRun, Conclusion)]) -> Option<String> {
+    let mut entries = Vec::new();
+    for (paper, _) in conclusions {
+        let summary = paper.results().typed(&paper.model()).held_out();
+        if let Some(summary) = summary.filter(|summary| !summary.entries.is_empty()) {
+            entries.extend([format!("  {}", paper.paper.slug), summary.counts()]);
+        }
+    }
+
+    let rows: Vec<Vec<String>> = entries.chunks(4).map(<[String]>::to_vec).collect();
+    let heading = "On problems that did not shape the tests (from the full-size reports):";
+    (!rows.is_empty()).then(|| format!("{}\n{}", output::wrapped(heading), output::columns(&rows)))
 }
 
 /// Adds a column with each paper's counts of held-out problems, if any has the key.

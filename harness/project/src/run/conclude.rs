@@ -356,8 +356,16 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
         project, request, ..
     } = destination;
 
+    // The verdicts of a study are expected to change as it is edited.
+    let must_keep_verdicts =
+        request.fail_on_change || paper.is_own && paper.model.study().is_none();
+    let changed = paper.changed_verdicts();
+
+    // Controls say nothing about a method that an edit has broken, and that run fails anyway.
+    let failed = claims::Verdict::NotReproduced.name();
+    let is_broken = must_keep_verdicts && changed.iter().any(|(.., now)| *now == failed);
     // The rules for publishing a manifest, which the smallest size is exempt from, do not apply to a variant.
-    let strictness = if request.is_variant() {
+    let strictness = if request.is_variant() || is_broken {
         Size::Smoke
     } else {
         request.size
@@ -366,11 +374,7 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
     for problem in &problems {
         project.warn(&format!("{}: {problem}", paper.paper.slug));
     }
-
-    // The verdicts of a study are expected to change as it is edited.
-    let must_keep_verdicts =
-        request.fail_on_change || paper.is_own && paper.model.study().is_none();
-    problems.is_empty() && (!must_keep_verdicts || paper.changed_verdicts().is_empty())
+    problems.is_empty() && (!must_keep_verdicts || changed.is_empty())
 }
 
 /// Returns the model with which a paper is judged. The statements of a run with all claims know their full-size results.

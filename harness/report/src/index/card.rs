@@ -1,5 +1,7 @@
 //! The phrases that summarise one paper, on the site's cards and in the lists of papers.
 
+use std::collections::BTreeSet;
+
 use harness_core::claims::{Conclusion, Holds, Kind, Verdict};
 use harness_core::manifest::{Manifest, Model};
 
@@ -54,77 +56,80 @@ fn lead_figure(manifest: &Manifest) -> Option<String> {
     Some(format!("figures/{}.svg", file_stem(experiment, id)))
 }
 
-/// Returns the sign of a paper's answer, the answer with its setting, and its numbers and its reason in Markdown.
+/// Returns the sign of a paper's answer, the answer with its setting, and what we measured in Markdown.
 #[doc(hidden)]
-pub fn card_result(entry: &IndexEntry<'_>) -> [String; 4] {
+pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     let Some(results) = entry.results.values().next_back() else {
         return Default::default();
     };
     let model = Model::new(entry.manifest);
     let results = results.typed(&model);
-    let conclusion = results.conclusion();
-    let sign = answer_sign(conclusion.answer).to_owned();
     [
-        sign,
-        conclusion.headline(),
-        typeset(&lead_numbers(&results)),
-        typeset(&reason(&conclusion)),
+        results.answer_sign().to_owned(),
+        results.conclusion().headline() + &after_failures(&results),
+        typeset(&measured_markdown(&results)),
     ]
 }
 
-/// Explains an answer other than a yes, in Markdown.
-pub(super) fn reason(conclusion: &Conclusion) -> String {
-    if conclusion.answer >= Holds::YesInTheseTests {
+impl TypedResults<'_> {
+    /// Returns the sign that precedes the answer.
+    #[doc(hidden)]
+    pub fn answer_sign(&self) -> &'static str {
+        answer_sign(self.conclusion().answer)
+    }
+
+    /// Returns what we measured as plain text, for lists of papers; may be empty. Without `found`, that is one
+    /// published number beside ours, and the scope of an answer other than a yes.
+    #[doc(hidden)]
+    pub fn we_measured(&self) -> String {
+        let numbers = match self.published_and_measured() {
+            Some([published, ours]) if published.is_empty() => format!("{ours}."),
+            Some([published, ours]) => format!("{ours} (published: {published})."),
+            None => String::new(),
+        };
+        let conclusion = self.conclusion();
+        if conclusion.answer >= Holds::YesInTheseTests {
+            return numbers;
+        }
+        format!("{numbers} {}", conclusion.scope).trim().to_owned()
+    }
+}
+
+pub(super) fn measured_markdown(results: &TypedResults<'_>) -> String {
+    escape_markdown(&results.we_measured())
+}
+
+/// Returns the words that follow a yes if failed tests no longer count, such as `, after we replaced a failed test`.
+pub(super) fn after_failures(results: &TypedResults<'_>) -> String {
+    let conclusion = results.conclusion();
+    if conclusion.answer < Holds::YesInTheseTests {
         return String::new();
     }
 
-    // A list has no space for both, so the failed statements are quoted only if no scope explains the answer.
-    if conclusion.scope.is_empty() {
-        return escape_markdown(&conclusion.failures());
-    }
-    let central = conclusion.central_note().unwrap_or_default();
-    escape_markdown(format!("{central} {}", conclusion.scope).trim())
-}
+    // A reclassified claim has failed, even if its present run does not.
+    let set_aside = [
+        &conclusion.superseded,
+        &conclusion.withdrawn,
+        &conclusion.detached,
+    ];
+    let has_failed = |id: &&String| {
+        let finding = results.finding(id);
+        finding.is_some_and(|finding| finding.verdict == Verdict::NotReproduced)
+    };
+    let failed = set_aside.into_iter().flatten().filter(has_failed);
+    let failed: BTreeSet<&String> = failed.chain(&conclusion.reclassified).collect();
 
-/// Returns one published number beside ours, in Markdown; empty if there is no such pair.
-pub(super) fn lead_numbers(results: &TypedResults<'_>) -> String {
-    match results.lead_statement() {
-        Some(row) if !row.judged.statement.published.is_empty() => {
-            let published = escape_markdown(&row.judged.statement.published);
-            let measured = escape_markdown(&row.own[0]);
-            format!("*Published:* {published}. *Measured:* {measured}.")
-        }
-        _ => String::new(),
-    }
-}
-
-/// Says for how many of the tested statements a second run gave the same result.
-pub(super) fn describe_confirmation(conclusion: &Conclusion) -> String {
-    let runs: Vec<_> = conclusion
-        .statements
-        .iter()
-        .filter(|statement| statement.verdict != Verdict::Untested)
-        .map(|statement| statement.runs)
-        .collect();
-    if runs.is_empty() {
-        return "no tested statement".to_owned();
-    }
-    if runs.iter().all(Option::is_none) {
-        return "not yet".to_owned();
-    }
-
-    let count = runs
-        .iter()
-        .flatten()
-        .filter(|[first, second]| first == second)
-        .count();
-    if conclusion.answer == Holds::NotTestedAsPublished {
-        let total = conclusion.statements.len();
-        format!("{count} of {total} statements, not the central one")
-    } else if count == runs.len() {
-        "yes".to_owned()
-    } else {
-        format!("{count} of {} statements", runs.len())
+    let is_replaced = |id: &&String| conclusion.superseded.contains(id);
+    let replaced = failed.iter().copied().filter(is_replaced).count();
+    let tests = |count| match count {
+        1 => "a failed test".to_owned(),
+        _ => format!("{count} failed tests"),
+    };
+    match (replaced, failed.len() - replaced) {
+        (0, 0) => String::new(),
+        (_, 0) => format!(", after we replaced {}", tests(replaced)),
+        (0, removed) => format!(", after we removed {}", tests(removed)),
+        _ => format!(", after we replaced or removed {}", tests(failed.len())),
     }
 }
 

@@ -1,11 +1,13 @@
 //! Counts over all papers, for the index and the README's limits.
 
 use harness_core::claims::{Holds, Verdict};
-use harness_core::manifest::Setting;
+use harness_core::manifest::{HeldOut, Setting};
 
+use super::card::after_failures;
+use crate::held_out::Summary;
 use crate::results::TypedResults;
 
-/// Returns sentences that count the statements by setting, and the main claims that were revised.
+/// Returns list items that count the statements by setting, the revised main claims and the held-out problems.
 pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
     let conclusions: Vec<_> = papers.iter().map(TypedResults::conclusion).collect();
     let statements = conclusions
@@ -23,28 +25,73 @@ pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
     let main = conclusions.iter().map(|conclusion| &conclusion.main);
     let revised: usize = main.clone().map(|counts| counts.revised.len()).sum();
     let claims: usize = main.map(harness_core::claims::Counts::total).sum();
-    format!(
-        "Of {total} statements, {as_published} ran in the authors' own setting, {} ran in ours, and {} were not \
-         tested.\nWe revised {revised} of {claims} main claims after seeing their first results.",
-        tested - as_published,
-        total - tested,
-    )
+    let mut items = vec![
+        format!(
+            "We tested {tested} of the papers' {total} main results, but only {as_published} in the authors' own setting."
+        ),
+        format!(
+            "We revised {revised} of our {claims} main tests after seeing their first results."
+        ),
+    ];
+
+    let held_out = papers.iter().filter_map(TypedResults::held_out);
+    let entries: Vec<_> = held_out.flat_map(|summary| summary.entries).collect();
+    if !entries.is_empty() {
+        let mut all = Summary::new(HeldOut::default(), None);
+        all.entries = entries;
+        items.push(format!(
+            "We also tried {} problems that did not shape the tests: {}.",
+            all.entries.len(),
+            all.counts()
+        ));
+    }
+    format!("- {}", items.join("\n- "))
 }
 
-/// Counts the papers with a positive answer in which a claim that failed no longer decides a statement.
+/// Counts the papers with this answer in which a failed test no longer counts.
 pub(super) fn after_a_failure(papers: &[TypedResults<'_>], answer: Holds) -> usize {
     let has_failure = |results: &&TypedResults<'_>| {
-        let conclusion = results.conclusion();
-        let set_aside = [
-            conclusion.superseded,
-            conclusion.withdrawn,
-            conclusion.detached,
-        ]
-        .concat();
-        let mut findings = set_aside.iter().filter_map(|id| results.finding(id));
-        conclusion.answer == answer
-            && answer >= Holds::YesInTheseTests
-            && findings.any(|finding| finding.verdict == Verdict::NotReproduced)
+        results.conclusion().answer == answer && !after_failures(results).is_empty()
     };
     papers.iter().filter(has_failure).count()
+}
+
+/// Says in how many papers a second run gave the same results, and names the others; empty if none had one.
+pub(super) fn confirmations(papers: &[TypedResults<'_>]) -> String {
+    let (mut same, mut changed, mut incomplete) = (0, Vec::new(), Vec::new());
+    for results in papers {
+        let statements = results.conclusion().statements;
+        let tested = statements
+            .iter()
+            .filter(|judged| judged.verdict != Verdict::Untested);
+        let runs: Vec<_> = tested.map(|judged| judged.runs).collect();
+        let slug = results.manifest.paper.slug.as_str();
+        if runs.iter().flatten().any(|[first, second]| first != second) {
+            changed.push(slug);
+        } else if runs.contains(&None) {
+            incomplete.push(slug);
+        } else if !runs.is_empty() {
+            same += 1;
+        }
+    }
+    if same + changed.len() == 0 {
+        return String::new();
+    }
+
+    let noun = if same == 1 { "paper" } else { "papers" };
+    let mut sentences = vec![format!(
+        "With the tests frozen, a second run on new seeds gave the same results for {same} {noun}."
+    )];
+    for (slugs, start) in [
+        (
+            changed,
+            "It changed a result, which we call inconclusive, for",
+        ),
+        (incomplete, "It is missing or incomplete for"),
+    ] {
+        if !slugs.is_empty() {
+            sentences.push(format!("{start} {}.", slugs.join(", ")));
+        }
+    }
+    sentences.join(" ")
 }

@@ -305,6 +305,37 @@ fn several_papers_name_what_held_and_what_failed() {
 
 #[test]
 #[ignore = "needs Python"]
+fn the_lists_quote_what_was_found_and_name_a_replaced_test() {
+    let folder = Folder::new();
+    let keys = "[paper]\nfeatured = 1\nsays = \"Errors stay small.\"\nfound = \"The error was {C1.error}.\"";
+    let manifest = MANIFEST
+        .replace("[paper]", keys)
+        .replace("id = \"C2\"", "id = \"C2\"\nsuperseded-by = \"C4\"");
+    let successor = r#"
+[[experiment]]
+name = "again"
+like = "errors"
+runs = "errors"
+
+[[claim]]
+id = "C4"
+says = "The error is at most 5."
+experiment = "again"
+all = [{ name = "error", metric = "error", at-most = 5 }]
+"#;
+    folder.write("paper.toml", &(manifest + successor));
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run", "--size", "full"]);
+
+    let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a page");
+    let row = "| Errors stay small. | The error was 1.0. | ✅&nbsp;Yes, in these tests";
+    assert_contains(&read("README.md"), &[&format!("{row} |")]);
+    let row = format!("{row}, after we replaced a failed test |");
+    assert_contains(&read("reports/README.md"), &[&row]);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn another_seed_shows_two_sets_of_numbers() {
     let folder = levels();
     folder.succeed(&["run"]);

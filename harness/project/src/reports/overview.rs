@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use harness_core::Size;
+use harness_core::manifest::{Quantity, Sentence};
 use harness_engine::par_map;
 use harness_report::{
     IndexEntry, OtherReports, Overview, PaperList, Provenance, SeedsByPaper, parquet_as_csv,
@@ -184,11 +185,17 @@ pub(crate) fn entries<'a>(
 
 /// Evaluates the committed measurements of a paper.
 fn entry<'a>(project: &Project, paper: &'a ParsedPaper) -> Result<IndexEntry<'a>> {
+    // The numbers that represent a paper may come from its tables, which take longer to read.
+    let annotations = paper.model.annotations();
+    let quotes_table = Sentence::parse(&annotations.explanation.found).is_some_and(|found| {
+        let mut quantities = found.quantities();
+        quantities.any(|quantity| matches!(quantity, Quantity::Last { .. }))
+    });
+
     let mut results = BTreeMap::new();
     for size in COMMITTED {
         if committed_folder(project, size, paper.slug()).is_dir() {
-            // The numbers that represent a core paper may come from its tables.
-            let claims = if size == Size::Paper && paper.model.annotations().featured.is_some() {
+            let claims = if quotes_table || size == Size::Paper && annotations.featured.is_some() {
                 committed_results(project, &paper.model, size)?
             } else {
                 let context = context(project, &paper.model, size)?;

@@ -67,7 +67,7 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     [
         results.answer_sign().to_owned(),
         results.conclusion().headline() + &after_failures(&results),
-        typeset(&measured_markdown(&results)),
+        measured_markdown(&results),
     ]
 }
 
@@ -82,6 +82,10 @@ impl TypedResults<'_> {
     /// published number beside ours, and the scope of an answer other than a yes.
     #[doc(hidden)]
     pub fn we_measured(&self) -> String {
+        if let Some(found) = self.found() {
+            return found;
+        }
+
         let numbers = match self.published_and_measured() {
             Some([published, ours]) if published.is_empty() => format!("{ours}."),
             Some([published, ours]) => format!("{ours} (published: {published})."),
@@ -96,7 +100,7 @@ impl TypedResults<'_> {
 }
 
 pub(super) fn measured_markdown(results: &TypedResults<'_>) -> String {
-    escape_markdown(&results.we_measured())
+    typeset(&escape_markdown(&results.we_measured()))
 }
 
 /// Returns the words that follow a yes if failed tests no longer count, such as `, after we replaced a failed test`.

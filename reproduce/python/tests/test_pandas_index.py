@@ -34,7 +34,7 @@ def test_a_named_index_is_dropped_or_noted(index, options, features, note):
     frame = pd.DataFrame({name: columns[name] for name in ["width", "height", "label", *index]})
     frame.set_index(index).to_parquet("mine.parquet")
 
-    command = [PROGRAM, "sgd-max-margin", "--plan", "--data", f"mine.parquet{options}"]
+    command = [PROGRAM, "sparsified-sgd/stationary", "--plan", "--data", f"mine.parquet{options}"]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     printed = done.stdout + done.stderr
     assert f"{ROWS} rows of {features} numbers" in printed

@@ -327,6 +327,7 @@ pub(super) fn phrases(
     for sentence in &sentences {
         let mut phrase = fill_in_intervals(results, sentence);
         if let Some(text) = &mut phrase {
+            text.truncate(text.trim_end_matches('.').len());
             let note = criteria_note(results, sentence, &claims);
             // Consecutive phrases with the same criterion name it once.
             if note != previous_note {

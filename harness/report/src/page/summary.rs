@@ -179,14 +179,15 @@ fn row_view(
     }
 }
 
-/// Joins phrases by semicolons, and complete sentences by spaces.
+/// Joins phrases by semicolons, or by a full stop before a capital letter.
 fn join_phrases(phrases: &[String]) -> String {
     let mut text = String::new();
     for phrase in phrases {
         if !text.is_empty() {
-            text.push_str(if text.ends_with('.') { " " } else { "; " });
+            let is_sentence = phrase.starts_with(|c: char| c.is_ascii_uppercase());
+            text.push_str(if is_sentence { ". " } else { "; " });
         }
         text.push_str(phrase);
     }
-    escape_markdown(text.trim_end_matches('.'))
+    escape_markdown(&text)
 }

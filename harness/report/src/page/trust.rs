@@ -1,6 +1,7 @@
 //! The items of the section "How far to trust this" on a paper's page.
 
 use harness_core::claims::{Basis, Conclusion, JudgedStatement, Verdict};
+use harness_core::manifest::Statement;
 
 use super::paper::sources;
 use super::text;
@@ -104,11 +105,16 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
         .iter()
         .filter_map(|entry| entry.declared.as_ref());
     let tests = problems.flat_map(|problem| &problem.tests);
-    let claims: Vec<&str> = tests.map(|test| test.claim.as_str()).collect();
-    let is_tested = |judged: &JudgedStatement| {
-        let lineages = annotations.lineages(&judged.statement);
-        lineages.iter().flatten().any(|id| claims.contains(id))
-    };
+    // A claim that decides several rows vouches for only one of them, preferably the central one.
+    let tested = tests.filter_map(|test| {
+        let statements = annotations.statements.iter().filter(|statement| {
+            let lineages = annotations.lineages(statement);
+            lineages.concat().contains(&test.claim.as_str())
+        });
+        statements.min_by_key(|statement| !statement.is_central)
+    });
+    let tested: Vec<&Statement> = tested.collect();
+    let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
     let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
     let mut sentences = format!(
         "We also tested {subject} on [problems that did not shape the tests](evidence.md#held-out-problems): {}.",

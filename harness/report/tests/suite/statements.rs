@@ -237,3 +237,33 @@ fn the_references_of_the_page_are_checked() {
         assert!(problems.contains(message), "{problems}");
     }
 }
+
+#[test]
+fn a_criterion_names_its_number_unless_that_is_the_last() {
+    let statement = STATEMENT.replace(r#"["C1", "C3"]"#, r#""C1""#).replace(
+        "iris]}",
+        "iris]}, and {C3.spread over batches[sampler=reshuffled]}",
+    );
+    let text = [include_str!("fixtures/descent.toml"), &statement].concat();
+    let manifest = parse("descent.toml", &text).expect("a valid manifest");
+    let row = &results(&manifest, Size::Quick).statements()[0];
+    let (_, note) = row.measured.rsplit_once(" (").expect("a criterion");
+    assert!(
+        note.starts_with('−') && note.contains(" passes if between −1.05"),
+        "{note}"
+    );
+}
+
+#[test]
+fn no_section_precedes_the_first_table_of_claims() {
+    let mut manifest =
+        parse("descent.toml", include_str!("fixtures/descent.toml")).expect("a valid manifest");
+    for claim in &mut manifest.claims {
+        claim.kind = Kind::Secondary;
+    }
+    let files = results(&manifest, Size::Quick).render(&Origin::committed("descent", Size::Quick));
+    let files = files.expect("the templates fit");
+    let page = String::from_utf8_lossy(&files["README.md"]);
+    let (before, _) = page.split_once("| | Claim |").expect("a table");
+    assert!(!before.contains("\n## "), "{page}");
+}

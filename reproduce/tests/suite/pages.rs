@@ -108,7 +108,7 @@ fn the_page_and_the_terminal_show_the_same_statements() {
     for text in [
         "Halving converges",
         "no lower bound is known",
-        "Published numbers: 1 matched, 1 missed",
+        "We compared 2 of the paper’s numbers with this smaller run, and 1 agreed",
     ] {
         assert!(
             terminal.contains(text) && page.contains(text),

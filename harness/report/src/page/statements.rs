@@ -143,7 +143,7 @@ impl TypedResults<'_> {
             .iter()
             .map(|statement| {
                 let measured = phrases(self, statement, true).into_iter().flatten();
-                measured.collect::<Vec<_>>().join("; ")
+                join_phrases(&measured.collect::<Vec<_>>())
             });
         (claims.collect(), statements.collect())
     }
@@ -221,8 +221,14 @@ impl TypedResults<'_> {
         let matched = matches.iter().filter(|is_matched| **is_matched).count();
         let missed = matches.len() - matched;
         if !matches.is_empty() && missed >= min_missed {
+            let run = if self.size < Size::Paper {
+                "this smaller run"
+            } else {
+                "our results"
+            };
             sentences.push(format!(
-                "Published numbers: {matched} matched, {missed} missed."
+                "We compared {} of the paper’s numbers with {run}, and {matched} agreed.",
+                matches.len()
             ));
         }
         sentences
@@ -345,8 +351,8 @@ fn only_at_full_size(judged: &JudgedStatement, own: &[Option<String>]) -> Option
     judged.at_full_size.as_ref()?;
     let pairs = own.iter().zip(&judged.statement.full_size_phrases);
     let missing = pairs.filter(|(own, _)| own.is_none());
-    let quoted: Vec<&str> = missing.filter_map(|(_, full)| full.as_deref()).collect();
-    (!quoted.is_empty()).then(|| quoted.join("; "))
+    let quoted: Vec<String> = missing.filter_map(|(_, full)| full.clone()).collect();
+    (!quoted.is_empty()).then(|| join_phrases(&quoted))
 }
 
 /// Joins a statement's phrases, or says why there are none.
@@ -366,7 +372,20 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
         };
         return reason.to_owned();
     }
-    phrases.join("; ")
+    join_phrases(&phrases)
+}
+
+/// Joins phrases by semicolons, or by a full stop before a capital letter.
+pub(super) fn join_phrases(phrases: &[String]) -> String {
+    let mut text = String::new();
+    for phrase in phrases {
+        if !text.is_empty() {
+            let is_sentence = phrase.starts_with(|c: char| c.is_ascii_uppercase());
+            text.push_str(if is_sentence { ". " } else { "; " });
+        }
+        text.push_str(phrase);
+    }
+    text
 }
 
 /// Returns the test that decides each of these claims with its number, for a statement without `measured`.

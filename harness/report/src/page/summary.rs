@@ -8,7 +8,7 @@ use minijinja::{Value, context};
 use super::example::{link_sources, unlink_manual};
 use super::failures::{cause, failed_self_tests};
 use super::prose::at_full_size;
-use super::statements::StatementRow;
+use super::statements::{StatementRow, join_phrases};
 use super::text::symbol;
 use super::trust::trust;
 use super::{Origin, front_figures, named_figure};
@@ -169,25 +169,12 @@ fn row_view(
         is_central => statement.is_central,
         // A manifest that was written for this page has the published number in `says`.
         published => (!has_prose).then(|| escape_markdown(&statement.published)),
-        measured => join_phrases(&measured),
-        quoted => join_phrases(&quoted),
+        measured => escape_markdown(&join_phrases(&measured)),
+        quoted => escape_markdown(&join_phrases(&quoted)),
         sign => symbol(Kind::Headline, judged.verdict),
         result => (judged.verdict != Verdict::Reproduced).then(|| judged.result()),
         has_failed_substitute => judged.has_failed_substitute,
         is_partial => judged.is_partial && judged.at_full_size.is_none(),
         is_quoted => judged.at_full_size.is_some(),
     }
-}
-
-/// Joins phrases by semicolons, or by a full stop before a capital letter.
-fn join_phrases(phrases: &[String]) -> String {
-    let mut text = String::new();
-    for phrase in phrases {
-        if !text.is_empty() {
-            let is_sentence = phrase.starts_with(|c: char| c.is_ascii_uppercase());
-            text.push_str(if is_sentence { ". " } else { "; " });
-        }
-        text.push_str(phrase);
-    }
-    escape_markdown(&text)
 }

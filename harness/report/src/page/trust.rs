@@ -49,26 +49,29 @@ fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
         (false, false) => format!("We read {}, but not the full text.", list(&read)),
     };
     if sources.contains(&Basis::Recalled) {
-        sentences.push_str(" Some details rest on a language model’s memory of the paper.");
+        sentences.push_str(
+            " Some details rest on a language model’s memory of the paper, which may be wrong.",
+        );
     }
     Some(sentences)
 }
 
 fn revisions(conclusion: &Conclusion) -> Option<String> {
-    let tests = match (conclusion.main.revised.len(), conclusion.main.total()) {
-        (0, _) => return None,
-        (_, 1) => "our main test".to_owned(),
-        (revised, total) => format!("{revised} of our {total} main tests"),
-    };
-    Some(format!("We revised {tests} after seeing results."))
+    match (conclusion.main.revised.len(), conclusion.main.total()) {
+        (0, _) => None,
+        (_, 1) => Some("We changed our main test after seeing its first results.".to_owned()),
+        (revised, total) => Some(format!(
+            "We judge the paper by {total} main tests, and changed {revised} of them after seeing results."
+        )),
+    }
 }
 
 fn demotions(conclusion: &Conclusion) -> Option<String> {
     match conclusion.reclassified.len() {
         0 => None,
-        1 => Some("One earlier main test failed, and we replaced or demoted it.".to_owned()),
+        1 => Some("One earlier test failed, and no longer counts as a main test.".to_owned()),
         count => Some(format!(
-            "We replaced or demoted {count} earlier main tests that had failed."
+            "Another {count} tests failed earlier, and no longer count as main tests."
         )),
     }
 }
@@ -83,7 +86,7 @@ fn second_run(conclusion: &Conclusion) -> Option<String> {
         None => "gave the same verdicts".to_owned(),
     };
     let mut sentences =
-        format!("With the tests frozen, a second full-size run on new seeds {outcome}.");
+        format!("With the tests unchanged, a second full-size run on new random seeds {outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;
@@ -96,7 +99,7 @@ fn second_run(conclusion: &Conclusion) -> Option<String> {
 fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
     let summary = results.held_out()?;
     if summary.entries.is_empty() {
-        return Some("We ran no problems other than those that shaped the tests.".to_owned());
+        return Some("We did not try the finished tests on any new problem.".to_owned());
     }
 
     let annotations = results.manifest.annotations();
@@ -117,7 +120,7 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
     let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
     let mut sentences = format!(
-        "We also tested {subject} on [problems that did not shape the tests](evidence.md#held-out-problems): {}.",
+        "Once the tests were final, we also ran those of {subject} on [new problems](evidence.md#held-out-problems): {}.",
         summary.counts()
     );
 

@@ -93,5 +93,5 @@ fn sentences(table: &Table<'_>, key: &str) -> Vec<String> {
 fn sentences_in_one_line(table: &Table<'_>, key: &str) -> String {
     let valid = table.get(key).filter(|node| sentence(*node).is_some());
     let text = valid.and_then(Node::text).unwrap_or_default();
-    Vec::from_iter(text.split_ascii_whitespace()).join(" ")
+    text.split_ascii_whitespace().collect::<Vec<_>>().join(" ")
 }

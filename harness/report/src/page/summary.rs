@@ -38,7 +38,7 @@ pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value
     let is_described = !explanation.result.is_empty() && result.is_some() && unconfirmed.is_empty();
 
     let is_committed = origin.method.starts_with("../../../docs");
-    let program = Command::parse(&origin.command).program().to_owned();
+    let program = Command::parse(&origin.command).program();
     let localise = |text: &str| {
         let text = text.replace("just reproduce ", &format!("{program} "));
         if is_committed && program == "cargo reproduce" {

@@ -77,7 +77,7 @@ fn only_the_evidence_names_the_criterion_of_a_row_that_passed() {
 
 const PROSE: &str = r#"
 found = "A slope of {C1.slope[method=sgd, data=iris]}."
-result = "It converged. The slope was {C1.slope[method=sgd, data=iris]}[CI]."
+result = "It converged. The slope was {C1.slope[method=sgd, data=iris]}."
 why = """
 Steps descend.
 
@@ -107,8 +107,7 @@ fn the_sections_follow_in_order() {
     let [page, _] = pages(&results(&manifest(PROSE), Size::Quick), None);
     let mut rest = page.as_str();
     for part in [
-        "It converged. The slope was −",
-        "].",
+        "It converged. The slope was −1.",
         "<picture>",
         "## Why it works\n\nSteps descend.\n\n```math\n\\sum_{t< T} x_t\n```\n\n## What we found",
         "|\n\nA remark.\n\n## Slopes\n\nIt fell as follows:\n\n- As t<sup>−",
@@ -155,7 +154,7 @@ fn a_smaller_run_quotes_the_full_size_report_and_says_so() {
 
     let [page, _] = pages(&smaller, Some(Size::Paper));
     for part in [
-        "] (in the full-size run).",
+        "−1 (in the full-size run).",
         "<img src=\"../../paper/descent/figures/batches-rate.svg\"",
         "This figure is from the full-size run.",
         "| *At full size:* exponent −",

@@ -110,7 +110,7 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
                     .iter()
                     .flat_map(|all| &all.problems);
                 let readers = all.filter(|problem| problem.reads(claim, test));
-                let names = Vec::from_iter(readers.map(|one| OtherRun::short_name(&one.name)));
+                let names: Vec<_> = readers.map(|one| OtherRun::short_name(&one.name)).collect();
                 if names.iter().filter(|other| **other == name).count() != 1 {
                     location.unknown("held-out problem of this test", &name, names);
                 } else if !group.is_empty() {

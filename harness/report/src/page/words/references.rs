@@ -308,7 +308,7 @@ pub(in crate::page) fn criteria_note(
             let numbers = judged
                 .iter()
                 .filter_map(|shown| shown_text(results, sentence, shown));
-            Vec::from_iter(numbers).join(", then ") + " "
+            numbers.collect::<Vec<_>>().join(", then ") + " "
         }
     };
     format!(" ({subject}passes if {})", criteria.join(", and "))

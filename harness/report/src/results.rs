@@ -242,14 +242,15 @@ impl<'a> TypedResults<'a> {
 
     /// See [`Results::answer`].
     pub fn answer(&self) -> String {
-        crate::page::answer(self, |conclusion| {
+        crate::page::answer(self, true, |conclusion| {
             format!("{} {}", conclusion.failures(), conclusion.scope)
         })
     }
 
-    /// Like [`Self::answer`], but leaves the failed statements to a table that follows.
+    /// Like [`Self::answer`], but leaves the failed statements to a table that follows. The held-out problems
+    /// are left out with the scope.
     pub fn answer_above_statements(&self, has_scope: bool) -> String {
-        crate::page::answer(self, |conclusion| {
+        crate::page::answer(self, has_scope, |conclusion| {
             let scope = if has_scope { &*conclusion.scope } else { "" };
             format!("{} {scope}", conclusion.central_note().unwrap_or_default())
         })

@@ -355,6 +355,7 @@ pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
 /// Returns the answer to "Does it hold?" as one line of plain text. `details` follow the counts of the statements.
 pub(crate) fn answer(
     results: &TypedResults<'_>,
+    has_held_out: bool,
     details: impl Fn(&Conclusion) -> String,
 ) -> String {
     let conclusion = results.conclusion();
@@ -369,11 +370,8 @@ pub(crate) fn answer(
         (None, None) => {}
     }
 
-    parts.extend(
-        results
-            .held_out()
-            .map(|summary| summary.sentences(str::to_owned)),
-    );
+    let held_out = results.held_out().filter(|_| has_held_out);
+    parts.extend(held_out.map(|summary| summary.sentences(str::to_owned)));
 
     let words: Vec<&str> = parts
         .iter()

@@ -243,13 +243,6 @@ impl Summary {
         categories
     }
 
-    /// Returns the fraction that passed, such as `5 of 6`; `None` if no problem has a current result.
-    pub fn held(&self) -> Option<String> {
-        let passed = self.categories().get(&Standing::Passed).map_or(0, Vec::len);
-        let has_result = self.entries.iter().any(Entry::is_current);
-        has_result.then(|| format!("{passed} of {}", self.entries.len()))
-    }
-
     /// Counts every problem once, as in `9 passed, 1 failed` or `3 inconclusive`.
     pub fn counts(&self) -> String {
         if self.entries.is_empty() {

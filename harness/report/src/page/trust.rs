@@ -127,7 +127,7 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     let failed = summary
         .entries
         .iter()
-        .filter(|entry| entry.result().contains("failed"));
+        .filter(|entry| entry.failure().is_some());
     let names: Vec<String> = failed
         .map(|entry| format!("“{}”", escape_literal(&entry.name)))
         .collect();

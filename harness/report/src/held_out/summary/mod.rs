@@ -92,7 +92,7 @@ impl Entry {
     }
 
     /// Returns its latest run that failed.
-    fn failure(&self) -> Option<&HeldOutRun> {
+    pub(crate) fn failure(&self) -> Option<&HeldOutRun> {
         let mut runs = self.runs.iter().rev();
         runs.find(|run| run.outcome() == Verdict::NotReproduced)
     }

@@ -23,7 +23,7 @@
 //! let mut request = RunRequest::new("my-paper/rates", Size::Smoke);
 //! request.set.push("step-size=0.05".to_owned());
 //! let runs = project.frame(&request)?;
-//! println!("{runs}"); // the axes, replicate, outcome, step and loss
+//! println!("{runs}"); // the axes, replicate, outcome, step and metrics
 //! assert_eq!(runs.column("method")?.n_unique()?, 2);
 //!
 //! // `run` also judges the claims and writes a report.

@@ -75,7 +75,7 @@ fn the_example_passes_and_every_omission_is_named() {
         "{text}"
     );
 
-    let statement = "[[statement]]\nsays = \"Averaging gives a lower loss than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"A {C3.ratio:higher|lower} loss\"";
+    let statement = "[[statement]]\nsays = \"Averaging reaches a low loss in fewer steps than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"{C3.ratio:more|fewer} steps\"";
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
         (own("SHEET.md"), None, "", "SHEET.md is missing"),

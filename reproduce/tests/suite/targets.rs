@@ -111,6 +111,32 @@ fn a_table_shows_the_bound_in_its_own_unit() {
 }
 
 #[test]
+fn a_tuned_baseline_that_never_arrives_has_not_diverged() {
+    let mut rows = vec!["method,lr,seed,epoch,val_acc".to_owned()];
+    for (method, lr, arrival) in [
+        ("adam", 1, 4),
+        ("adam", 2, 99),
+        ("sgd", 1, 99),
+        ("sgd", 2, 99),
+    ] {
+        for (seed, epoch) in (0..5).flat_map(|seed| (1..=20).map(move |epoch| (seed, epoch))) {
+            let accuracy = if epoch < arrival { "0.5" } else { "0.9" };
+            rows.push(format!("{method},{lr},{seed},{epoch},{accuracy}{seed}"));
+        }
+    }
+    let folder = Folder::new();
+    folder.write("runs.csv", &rows.join("\n"));
+    let study = STUDY.replace("on needed\"", "on needed\"\ntune = 'lr'");
+    let source = "results = 'runs.csv'\naxes = ['method', 'lr']\nseed = 'seed'";
+    folder.write("paper.toml", &format!("{study}{source}"));
+
+    let (_, out, errors) = folder.run(&["run"]);
+    let printed = out + &errors;
+    assert_says(&printed, "at least 17 fewer epochs");
+    assert_says(&printed, "did not reach the target at any tuned value");
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn a_script_that_logs_less_often_does_not_win_by_its_count_of_values() {
     let script = |epoch: &str| {

@@ -152,7 +152,9 @@ fn phrase(kind: &Change, names: &str) -> String {
     match kind {
         Change::Grid(_) => format!("the grid of {names} has changed"),
         Change::Setup(_) => {
-            format!("the code, checkpoints, streams or chance levels of {names} have changed")
+            format!(
+                "the code, checkpoints, streams, targets or chance levels of {names} have changed"
+            )
         }
         Change::Results(_) => format!("the results of {names} have changed"),
         Change::Unverified(_) => format!("no smoke result of {names} can be compared"),

@@ -37,6 +37,7 @@ pub fn take_looks<E>(
         guards: judge(&problem.guards),
         tests: judge(&problem.tests),
         measurements,
+        manifest: manifest.clone(),
     };
     record(1, &judged)?;
 
@@ -102,6 +103,8 @@ pub struct Judged {
     pub tests: Vec<Finding>,
     /// The measurements of both.
     pub measurements: Vec<Measurement>,
+    /// The problem's manifest at the first look.
+    pub(super) manifest: Manifest,
 }
 
 fn is_met(findings: &[Finding]) -> bool {

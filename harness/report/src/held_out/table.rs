@@ -106,6 +106,12 @@ impl Judged {
         let replicates = self.replicates(finding, part);
         let reason = format!("{} {note}", reason(finding, part, &replicates));
 
+        let manifest = &self.manifest;
+        let measured = match manifest.claims.iter().find(|it| it.id == finding.claim) {
+            Some(claim) => text::measured_or_bound(manifest, claim, part, str::to_owned),
+            None => text::measured(part),
+        };
+
         let mut fields = vec![
             role.to_owned(),
             finding.claim.clone(),
@@ -116,7 +122,7 @@ impl Judged {
         fields.extend([part.estimate, part.low, part.high, part.margin].map(number));
         fields.extend([
             part.n.to_string(),
-            text::measured(part),
+            measured,
             text::criterion(part),
             reason.trim().to_owned(),
             encode_replicates(&replicates),

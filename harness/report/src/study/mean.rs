@@ -49,13 +49,13 @@ impl Mean {
             ..2 => end,
             _ => centre + fold_correction(n, folds) * (end - centre),
         };
+        // A run that diverged has not reached a target either, but a setting without other misses is called diverged.
+        let has_misses = metric.is_target && values.iter().any(|value| value.is_infinite());
+        let misses = values.iter().filter(|it| has_misses && !it.is_finite());
         Some(Self {
             n,
             values: [centre, widened(interval.low), widened(interval.high)],
-            unreached: values
-                .iter()
-                .filter(|it| metric.is_target && it.is_infinite())
-                .count(),
+            unreached: misses.count(),
         })
     }
 

@@ -136,10 +136,11 @@ impl<'a> Check<'a> {
                     let own = one_line.iter().find(|it| it.group == part.group);
                     let comparison = own.map(|it| of_one_line(it, part));
                     let profiles = comparison.iter().flat_map(|it| &it.profiles);
+                    let is_target = self.model.target_of(test).is_some();
                     remarks.extend(
                         profiles
                             .filter(|it| it.is_lost())
-                            .map(|it| wording.lost(it)),
+                            .map(|it| wording.lost(it).about_target(is_target)),
                     );
                     comparison
                 };
@@ -234,7 +235,10 @@ impl<'a> Check<'a> {
                 continue;
             };
             if !choice.pilots.median.is_finite() {
-                remarks.push(wording.lost(&profile));
+                let target = self
+                    .model
+                    .target(&tuner.experiment.name, &tuner.spec.metric);
+                remarks.push(wording.lost(&profile).about_target(target.is_some()));
             } else if !read.contains(pool) {
                 remarks.extend(describe_unread(&wording, &profile, &read));
             }

@@ -170,6 +170,17 @@ fn toml(value: &Value) -> String {
     }
 }
 
+impl Remark {
+    /// Rewords a remark on lost runs if a target ranks them. Its costs do not show in which direction to search.
+    pub(super) fn about_target(mut self, is_target: bool) -> Self {
+        if is_target {
+            self.cause = Cause::Lost("did not reach the target at any tuned value".to_owned());
+            self.values.clear();
+        }
+        self
+    }
+}
+
 /// How the runs of a candidate were lost.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Loss {
@@ -292,6 +303,9 @@ impl Wording<'_> {
         best: usize,
         is_alone: bool,
     ) -> String {
+        if self.model.tunes_in_claims() && self.model.target_of(test).is_some() {
+            return "run that setting until all of its runs reach the target".to_owned();
+        }
         if self.model.tunes_in_claims() {
             return "add `accept = \"diverged-runs\"` to the claim".to_owned();
         }

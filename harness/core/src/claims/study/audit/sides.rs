@@ -449,7 +449,8 @@ impl<'a> Sides<'a> {
         let mut incomplete = Vec::new();
         let mut cut_off = Vec::new();
         for setting in others {
-            if setting.diverged() > 0 {
+            // Poor settings usually miss a target, and its interval allows for that.
+            if setting.diverged() > 0 && !self.question.reads_target {
                 diverged.push(setting.label());
             }
             if !setting.missing.is_empty() {
@@ -460,13 +461,8 @@ impl<'a> Sides<'a> {
             }
         }
 
-        let lost = if self.question.reads_target {
-            "did not reach the target"
-        } else {
-            "diverged"
-        };
         for (what, labels) in [
-            (lost, diverged),
+            ("diverged", diverged),
             ("are missing", incomplete),
             ("end early", cut_off),
         ] {

@@ -196,7 +196,8 @@ fn intervals_equal_those_of_the_earliest_and_latest_costs() {
             (0..SEEDS as usize).map(pair).collect::<Vec<_>>()
         });
 
-        let differences = |pairs: &[(f64, f64)]| Vec::from_iter(pairs.iter().map(|(a, b)| a - b));
+        let differences =
+            |pairs: &[(f64, f64)]| pairs.iter().map(|(a, b)| a - b).collect::<Vec<_>>();
         let part = &finding(&one_line, loss).parts[0];
         for (found, expected) in [
             (part.low, mean_interval(&differences(&lowest), 0.95).low),
@@ -206,9 +207,9 @@ fn intervals_equal_those_of_the_earliest_and_latest_costs() {
             assert!(is_same || (found - expected).abs() < 1e-9, "{part:?}");
         }
 
-        let ratios = |pairs: &[(f64, f64)]| Vec::from_iter(pairs.iter().map(|(a, b)| a / b));
+        let ratios = |pairs: &[(f64, f64)]| pairs.iter().map(|(a, b)| a / b).collect::<Vec<_>>();
         let exact = arrivals[0].iter().zip(arrivals[1]);
-        let exact = Vec::from_iter(exact.map(|(a, b)| *a as f64 / b as f64));
+        let exact: Vec<f64> = exact.map(|(a, b)| *a as f64 / b as f64).collect();
         let exact = median_interval(&exact, 0.95);
         for manifest in &medians {
             let part = &finding(manifest, loss).parts[0];

@@ -171,23 +171,28 @@ fn each_budget_is_a_separate_training_whose_input_vectors_are_scored() {
 }
 
 #[test]
-fn the_budget_needed_is_interpolated_and_flagged_if_it_is_outside_the_sweep() {
+fn the_budget_needed_is_bisected_and_flagged_if_it_is_outside_the_sweep() {
+    let cells = Cells::new(&PAPER).with_tolerance(1e-4, 0.0);
     let run = |level: f64| {
         let axes = format!(
             "{SHAPE} data=blocks arrangement=independent rate=0.2 shortest=2400 budgets=4 \
              per-doubling=2 level={level}"
         );
-        Cells::new(&PAPER).run("word2vec", &axes, &[1, 2, 3, 4])
+        cells.run("word2vec", &axes, &[1, 2, 3, 4])
     };
     let quality = run(0.4).records.curves["quality"].values.clone();
     assert!(quality[0] > 0.0 && quality[..3].is_sorted(), "{quality:?}");
 
+    // The sweep has the budgets 16,971 and 24,000, and their midpoint is not on the chord.
+    let blocks = instance(&cells, "blocks");
+    let arrangement = Arrangement::Independent;
+    let model = Model::train(&cells, &blocks.associations, arrangement, 0.2, 20_486);
+    let at_midpoint = class_contrast(&blocks, model.inputs.split_at(24).into());
+    let fraction = (at_midpoint - quality[1]) / (quality[2] - quality[1]);
+    assert!((0.01..0.5).contains(&(fraction - 0.5).abs()), "{fraction}");
+
     for (level, needed, bracketed) in [
-        (
-            0.2 * quality[1] + 0.8 * quality[2],
-            0.2 * 16_971.0 + 0.8 * 24_000.0,
-            1.0,
-        ),
+        (at_midpoint, 20_486.0, 1.0),
         (0.5 * quality[0], 12_000.0, 0.0),
         (2.0, 33_941.0, 0.0),
     ] {

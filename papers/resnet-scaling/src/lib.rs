@@ -14,8 +14,8 @@ use harness_cell::{Paper, Runner};
 
 use crate::experiments::study::Study;
 use crate::experiments::{
-    demo, exponents, mnist, ode_limits, plain_depths, power_laws, random_weights, scalar_limit,
-    system_limit, weights,
+    demo, exponents, mnist, ode_limits, odes, plain_depths, power_laws, random_weights,
+    scalar_limit, system_limit, weights,
 };
 use crate::problems::embedding::EmbeddedMnist;
 use crate::supplementary::{fractional, hidden_path};
@@ -48,6 +48,7 @@ pub static PAPER: Paper = Paper {
         Runner::of::<demo::Demo>("demo"),
         Runner::with_setup::<Study, exponents::Exponents>("study"),
         Runner::with_setup::<Study, power_laws::PowerLaws>("power-laws"),
+        Runner::with_setup::<Study, odes::Odes>("odes"),
         Runner::of::<plain_depths::PlainDepths>("plain-depths"),
         Runner::of::<weights::Weights>("weights"),
         Runner::with_setup::<EmbeddedMnist, mnist::Mnist>("mnist-network"),

@@ -5,6 +5,7 @@ pub(crate) mod depths;
 pub(crate) mod exponents;
 pub(crate) mod mnist;
 pub(crate) mod ode_limits;
+pub(crate) mod odes;
 pub(crate) mod plain_depths;
 pub(crate) mod power_laws;
 pub(crate) mod random_weights;

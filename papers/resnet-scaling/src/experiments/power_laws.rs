@@ -6,8 +6,8 @@ use serde::Deserialize;
 
 use super::study::Study;
 use super::summary::{
-    DepthRange, NetworkSummary, alpha, beta, increment_slope, neural_over_linear, slope,
-    squares_slope,
+    DepthRange, NetworkSummary, alpha, beta, calibrated_over_linear, increment_slope,
+    neural_over_linear, slope, squares_slope,
 };
 use crate::fast::library::log_log_slope;
 
@@ -27,6 +27,7 @@ impl Experiment for PowerLaws {
                 ("root-sum-of-squares", network.norms.root_sum_of_squares),
                 ("linear-reading", network.diagnostics.linear),
                 ("neural-reading", network.diagnostics.neural),
+                ("calibrated-reading", network.calibrated),
                 ("training-loss", network.outcome.loss),
             ];
             cell.at(network.depth as u64, &values)?;
@@ -50,6 +51,10 @@ impl Experiment for PowerLaws {
             ("squares-slope", squares_slope(networks)),
             ("increment-slope-of-all", increment_slope(networks)),
             ("neural-over-linear-of-all", neural_over_linear(networks)),
+            (
+                "calibrated-over-linear-of-all",
+                calibrated_over_linear(networks),
+            ),
             ("unconverged", unconverged.count() as f64),
             ("median-loss", median(&losses)),
         ])?;

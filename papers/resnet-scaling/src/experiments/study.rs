@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::depths::depths;
 use super::summary::NetworkSummary;
-use crate::fast::diagnostics::Diagnostics;
+use crate::fast::diagnostics::{Diagnostics, neural_error};
 use crate::fast::network::{Activation, Delta, Identity, Network, Relu, Softplus, Tanh};
 use crate::fast::passes::Passes;
 use crate::fast::training::{Plan, Steps, Stop, adam, train_with};
@@ -40,6 +40,10 @@ const TABLE: &str = "breast-cancer";
 /// The number of digits that fills complete batches.
 const DIGITS_SAMPLES: usize = 1792;
 const MNIST_SAMPLES: usize = 2048;
+
+/// The neural ODE has δ = c/L for some constant c. It takes c from the shallowest network with at
+/// least this many layers, and is compared with the deeper ones.
+const CALIBRATION_DEPTH: usize = 16;
 
 /// The kernel size and stride that reduce 8 × 8 pixels to 5 × 5.
 const DIGITS_EMBEDDING: &[[usize; 2]] = &[[4, 1]];
@@ -166,15 +170,23 @@ impl Study {
 
         let depths = self.depths();
         let mut passes = Passes::new(depths.last().copied().unwrap_or_default());
-        depths
-            .into_iter()
-            .map(|depth| train(self, depth, samples, &mut passes, setup))
-            .collect()
+        let mut networks = Vec::new();
+        let mut constant = None;
+        for depth in depths {
+            let network = train(self, depth, constant, samples, &mut passes, setup)?;
+            if depth >= CALIBRATION_DEPTH && self.delta != Delta::Layered {
+                constant.get_or_insert(depth as f64 * network.scale);
+            }
+            networks.push(network);
+        }
+        Ok(networks)
     }
 
+    /// Trains and measures one network. `constant` is the neural ODE's c, once that is known.
     fn train_and_measure<A: Activation, const D: usize, const P: usize>(
         &self,
         depth: usize,
+        constant: Option<f64>,
         samples: &Samples<D>,
         passes: &mut Passes<f32, D, P>,
         setup: &Setup<'_, '_>,
@@ -203,6 +215,7 @@ impl Study {
             norms: network.norms(),
             sum_norm: network.sum_norm(),
             diagnostics: Diagnostics::of::<A, D>(&network, samples),
+            calibrated: constant.map_or(f64::NAN, |c| neural_error::<A, D>(&network, samples, c)),
         })
     }
 }

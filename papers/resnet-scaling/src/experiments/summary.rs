@@ -19,6 +19,9 @@ pub(crate) struct NetworkSummary {
     /// ‖Σₖ Aₖ‖.
     pub(crate) sum_norm: f64,
     pub(crate) diagnostics: Diagnostics,
+    /// The error of the neural ODE that takes its constant from a shallower network. NaN if there
+    /// is no such network, or if each layer has its own δₖ.
+    pub(crate) calibrated: f64,
 }
 
 impl NetworkSummary {
@@ -89,4 +92,9 @@ pub(crate) fn deepest(networks: &[NetworkSummary], value: fn(&NetworkSummary) ->
 /// Returns the ratio of the neural to the linear ODE's error for the deepest network.
 pub(crate) fn neural_over_linear(networks: &[NetworkSummary]) -> f64 {
     deepest(networks, |n| n.diagnostics.neural / n.diagnostics.linear)
+}
+
+/// Returns that ratio for the neural ODE that takes its constant from a shallower network.
+pub(crate) fn calibrated_over_linear(networks: &[NetworkSummary]) -> f64 {
+    deepest(networks, |n| n.calibrated / n.diagnostics.linear)
 }

@@ -72,8 +72,7 @@ impl Diagnostics {
 
         let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
         for batch_index in 0..BATCHES {
-            let rows: Vec<u32> = (batch_index * BATCH as u32..).take(BATCH).collect();
-            samples.gather(&rows, &mut batch);
+            gather(samples, batch_index, &mut batch);
             let [x, y] = &batch;
             path.previous = None;
             let outputs = forward::<A, D>(network, x, |step| path.add_step(step));
@@ -103,6 +102,33 @@ impl Diagnostics {
             },
         }
     }
+}
+
+/// Returns the error of the neural ODE with the constant c, in the unit of [`Diagnostics::linear`].
+pub(crate) fn neural_error<A: Activation, const D: usize>(
+    network: &Network<f64, D>,
+    samples: &Samples<D>,
+    constant: f64,
+) -> f64 {
+    let neural = network.neural_with(constant);
+    let mut target_distance = 0.0;
+    let mut neural_distance = 0.0;
+
+    let mut batch: [Panel<f64, D>; 2] = [[[0.0; BATCH]; D]; 2];
+    for batch_index in 0..BATCHES {
+        gather(samples, batch_index, &mut batch);
+        let [x, y] = &batch;
+        let outputs = output::<A, D>(network, x);
+        target_distance += squared_distance(x, y);
+        neural_distance += squared_distance(&outputs, &output::<A, D>(&neural, x));
+    }
+    (neural_distance / target_distance).sqrt()
+}
+
+/// Copies the batch of consecutive samples with this index.
+fn gather<const D: usize>(samples: &Samples<D>, index: u32, batch: &mut [Panel<f64, D>; 2]) {
+    let rows: Vec<u32> = (index * BATCH as u32..).take(BATCH).collect();
+    samples.gather(&rows, batch);
 }
 
 /// Returns the distinct smoothings of a network, or none if it is too shallow.

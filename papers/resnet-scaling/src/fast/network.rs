@@ -279,17 +279,23 @@ impl<const D: usize> Network<f64, D> {
     /// factor L δₖ moved inside σ.
     #[must_use]
     pub fn neural(&self) -> Self {
+        self.neural_with(1.0)
+    }
+
+    /// Returns the Euler scheme of the neural ODE dh/dt = c σ((L δₖ / c)(h A + b)), whose steps are
+    /// c/L.
+    pub(crate) fn neural_with(&self, constant: f64) -> Self {
         let length = self.depth() as f64;
         let mut neural = self.clone();
         for (layer, block) in neural.weights.chunks_exact_mut(Self::BLOCK).enumerate() {
-            let factor = length * self.scale(layer);
+            let factor = length * self.scale(layer) / constant;
             for entry in block {
                 *entry *= factor;
             }
         }
 
         neural.delta = Delta::Held;
-        neural.scales = vec![1.0 / length];
+        neural.scales = vec![constant / length];
         neural
     }
 

@@ -127,10 +127,17 @@ impl NaiveNetwork {
             increment_ratio: maximum(&increments) / maximum(&norms),
             weight_variation: dot(&increments, &increments),
             linear_error: self.distance_from(&self.linear_ode(), samples) / root_mean_square(&gaps),
-            neural_error: self.distance_from(&self.neural_ode(), samples) / root_mean_square(&gaps),
+            neural_error: self.neural_error(1.0, samples),
             path_variation: dot(&steps, &steps) / dot(&gaps, &gaps),
             bend: root_mean_square(&second_differences) / root_mean_square(&steps),
         }
+    }
+
+    /// Returns the relative error of the neural ODE with the constant c on the first 64 samples.
+    pub(super) fn neural_error(&self, c: f64, samples: &[Sample]) -> f64 {
+        let samples = &samples[..64];
+        let gaps: Vec<f64> = samples.iter().map(|s| distance(&s.x, &s.y)).collect();
+        self.distance_from(&self.neural_ode(c), samples) / root_mean_square(&gaps)
     }
 
     /// Returns the root-mean-square distance between the outputs of two networks.
@@ -150,11 +157,11 @@ impl NaiveNetwork {
         }
     }
 
-    /// Returns Euler's method for dh/dt = σ(L δ (h A + b)).
-    fn neural_ode(&self) -> Self {
+    /// Returns Euler's method for dh/dt = c σ((L δ / c) (h A + b)).
+    fn neural_ode(&self, c: f64) -> Self {
         let mut ode = self.clone();
         for layer in &mut ode.layers {
-            layer.rescale(1.0 / self.layers.len() as f64);
+            layer.rescale(c / self.layers.len() as f64);
         }
         ode
     }

@@ -19,6 +19,7 @@ struct Row {
     updates: usize,
     is_converged: bool,
     metrics: Metrics,
+    calibrated_error: f64,
     trend: f64,
     trend_by_sign: f64,
 }
@@ -32,7 +33,7 @@ fn recompute(cell: &TestCell, samples: &[Sample], depths: &[usize]) -> Vec<Row> 
         (smoothing, _) => smoothing,
     };
 
-    let mut rows = Vec::new();
+    let mut rows: Vec<Row> = Vec::new();
     for &depth in depths {
         let init = cell.substream("init", &format!("depth={depth}"));
         let order = cell.substream("order", &format!("depth={depth}"));
@@ -42,6 +43,13 @@ fn recompute(cell: &TestCell, samples: &[Sample], depths: &[usize]) -> Vec<Row> 
         };
         let epochs = trained.losses.len();
         let loss = trained.losses[epochs - 1];
+        let calibrated_error = match within(&rows, 16..).first() {
+            Some(row) if cell.text("delta") != "layered" => {
+                let c = row.depth as f64 * row.metrics.scale;
+                trained.network.neural_error(c, samples)
+            }
+            _ => f64::NAN,
+        };
         rows.push(Row {
             depth,
             loss,
@@ -49,6 +57,7 @@ fn recompute(cell: &TestCell, samples: &[Sample], depths: &[usize]) -> Vec<Row> 
             updates: trained.updates,
             is_converged: loss < cell.number("tolerance"),
             metrics: trained.network.measure(samples),
+            calibrated_error,
             trend: trained.network.trend_ratio(smoothing, samples),
             trend_by_sign: trained.network.trend_ratio("by-sign", samples),
         });
@@ -179,7 +188,11 @@ fn check_power_laws(cell: &TestCell, rows: &[Row]) {
     for row in rows {
         let mean_norm = row.metrics.sum_norm / row.depth as f64;
         cell.assert_at(row.depth, "mean-norm", mean_norm);
+        cell.assert_at(row.depth, "calibrated-reading", row.calibrated_error);
     }
+    let last = rows[rows.len() - 1];
+    let ratio = last.calibrated_error / last.metrics.linear_error;
+    cell.assert("calibrated-over-linear-of-all", ratio);
 
     let shallow = within(rows, ..=256);
     let deep = within(rows, 512..);
@@ -219,6 +232,38 @@ fn shallow_and_deep_networks_are_fitted_together_and_apart() {
         check_study(&cell, &rows);
     }
     check_power_laws(&TestCell::run("power-laws", axes), &rows);
+}
+
+const CALIBRATED_NETWORKS: &str =
+    "data=synthetic activation=tanh steps=released min-depth=8 max-depth=64 depth-ratio=2";
+
+#[test]
+fn the_neural_ode_takes_its_constant_from_16_layers() {
+    let axes = format!("{CALIBRATED_NETWORKS} delta=shared tolerance=0.02 max-epochs=9");
+    let cell = TestCell::run("odes", &axes);
+    let samples = synthetic(1024, 10, &mut cell.stream("data"));
+    let rows = recompute(&cell, &samples, &[8, 16, 32, 64]);
+    for row in &rows {
+        cell.assert_at(row.depth, "linear-reading", row.metrics.linear_error);
+        cell.assert_at(row.depth, "neural-reading", row.metrics.neural_error);
+        cell.assert_at(row.depth, "calibrated-reading", row.calibrated_error);
+        assert_eq!(row.calibrated_error.is_nan(), row.depth <= 16);
+    }
+
+    let metrics = rows[3].metrics;
+    let errors = [metrics.neural_error, rows[3].calibrated_error];
+    cell.assert("neural-over-linear", errors[0] / metrics.linear_error);
+    cell.assert("calibrated-over-linear", errors[1] / metrics.linear_error);
+}
+
+#[test]
+fn the_calibrated_ode_is_exact_if_the_step_is_inverse_to_the_depth() {
+    let axes = format!("{CALIBRATED_NETWORKS} delta=held tolerance=1e-9 max-epochs=1");
+    let cell = TestCell::run("odes", &axes);
+    cell.assert_at(64, "calibrated-reading", 0.0);
+
+    // No network reached the target loss.
+    cell.assert("calibrated-over-linear", f64::NAN);
 }
 
 #[test]

@@ -186,9 +186,9 @@ pub(crate) fn axpy(a: f32, x: &[f32], y: &mut [f32]) {
         .iter()
         .zip(y.as_chunks_mut::<LANES>().0)
     {
-        for (x, y) in x.iter().zip(y) {
-            *y += a * x;
-        }
+        // The compiler cannot tell that x and y are disjoint, and vectorises only if both are read first.
+        let (x, old) = (*x, *y);
+        *y = std::array::from_fn(|lane| old[lane] + a * x[lane]);
     }
 }
 

@@ -18,11 +18,11 @@ def train(optimiser: str, lr: float, condition: int, scale: float, seed: int) ->
     for step, (i, h) in itertools.product(range(1, STEPS + 1), enumerate(curvature)):
         gradient = h * x[i] + NOISE * math.sqrt(h) * rng.gauss(0, 1)
         first[i] += 0.1 * (gradient - first[i])
-        second[i] += 0.01 * (gradient**2 - second[i])
+        second[i] += 0.01 * (gradient * gradient - second[i])
         adam = first[i] / (1 - 0.9**step) / math.sqrt(second[i] / (1 - 0.99**step))
         direction = {"sgd": gradient, "momentum": first[i], "sign": math.copysign(1, gradient), "adam": adam}
         x[i] -= lr * (1 - step / STEPS) * direction[optimiser]
-    return scale * sum(h * xi**2 for h, xi in zip(curvature, x)) / 2
+    return scale * sum(h * (xi * xi) for h, xi in zip(curvature, x)) / 2
 
 
 RATES = {"sgd": [0.3, 1, 3], "momentum": [1.0, 3, 10], "sign": [0.01, 0.03, 0.1], "adam": [0.01, 0.03, 0.1]}

@@ -55,6 +55,7 @@ fn run_as_json(outcome: &RunOutcome) -> Value {
 }
 
 fn paper_as_json(paper: &PaperRun, reports: &Path) -> Value {
+    let warnings = paper.results().typed(&paper.model()).warnings();
     let claims = paper.claims.iter().map(|finding| {
         let committed = if paper.has_commit {
             paper.committed.get(&finding.claim)
@@ -63,11 +64,12 @@ fn paper_as_json(paper: &PaperRun, reports: &Path) -> Value {
         };
         json!({
             "id": finding.claim, "verdict": finding.verdict.name(), "reason": finding.reason,
-            "committed": committed,
+            "committed": committed, "warnings": warnings.get(&finding.claim).unwrap_or(&Vec::new()),
         })
     });
     let mut value =
         json!({ "paper": paper.manifest.paper.slug, "claims": claims.collect::<Vec<_>>() });
+    value["warnings"] = warnings.into_values().flatten().collect();
 
     // An incomplete run is reported under `scratch`.
     if !paper.folder.starts_with(reports) {

@@ -152,9 +152,16 @@ pub fn part_range(part: &Part) -> Option<[f64; 2]> {
     is_range.then_some([part.low, part.high])
 }
 
+/// The warnings of each claim, by id.
+#[doc(hidden)]
+pub type Warnings = std::collections::BTreeMap<String, Vec<String>>;
+
 /// Builds a run's table `parts`, which has a column for each axis of the groups, and for each kind of interval.
 #[doc(hidden)]
-pub fn typed_parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
+pub fn typed_parts<'a>(
+    claims: impl IntoIterator<Item = &'a Finding>,
+    warnings: &Warnings,
+) -> DataFrame {
     FrameBuilder::new(&part_rows(claims))
         .text("claim", |(claim, ..)| claim.claim.as_str())
         .text("verdict", |(claim, ..)| claim.verdict.name())
@@ -167,6 +174,7 @@ pub fn typed_parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFra
         .count("replicates", |(.., part)| part.n)
         .float("margin", |(.., part)| part.margin)
         .text("state", |(.., part)| part.state.name())
+        .lines("warnings", |(claim, ..)| warnings.get(&claim.claim))
         .finish()
 }
 
@@ -207,4 +215,16 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
         column("margin", parts().map(|part| part.margin)),
         column("state", parts().map(|part| part.state.name())),
     ])
+}
+
+/// Builds the table `parts`, with the `warnings` of each claim.
+#[doc(hidden)]
+pub fn warned_parts(claims: &[&Finding], warnings: &Warnings) -> DataFrame {
+    let rows = part_rows(claims.iter().copied());
+    let lines = rows
+        .iter()
+        .map(|(claim, ..)| Some(warnings.get(&claim.claim)?.join("\n")));
+    let mut columns = parts(claims.iter().copied()).into_columns();
+    columns.push(column("warnings", lines));
+    table(columns)
 }

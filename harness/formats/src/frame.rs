@@ -1,8 +1,11 @@
 //! Builds the frames that a run writes, column by column. `docs/tables.md` describes them.
 
-use harness_core::axes::Axes;
-use polars::prelude::{Column, DataFrame};
+use std::collections::BTreeSet;
 
+use harness_core::axes::Axes;
+use polars::prelude::{Column, DataFrame, DataType};
+
+use crate::csv::AXIS_PREFIX;
 use crate::tidy::axis_columns;
 use crate::{column, table};
 
@@ -44,6 +47,12 @@ impl<'a, Row> FrameBuilder<'a, Row> {
         self.with(texts(name, values))
     }
 
+    /// Adds a column of text with a line for each element of a list.
+    pub fn lines<'t>(self, name: &str, lines: impl Fn(&'a Row) -> Option<&'t Vec<String>>) -> Self {
+        let values = self.rows.iter().map(|row| Some(lines(row)?.join("\n")));
+        self.with(column(name, values))
+    }
+
     /// Adds a column of floats.
     pub fn float<T: Into<Option<f64>>>(self, name: &str, value: impl Fn(&'a Row) -> T) -> Self {
         let values = self.rows.iter().map(|row| value(row).into()).collect();
@@ -77,6 +86,20 @@ impl<'a, Row> FrameBuilder<'a, Row> {
     pub fn finish(self) -> DataFrame {
         assemble(self.columns, self.axes.0, &self.axes.1)
     }
+}
+
+/// Converts the integer columns of the `real` axes to floats, so that the tables of all runs have the same types.
+pub fn with_real_axes(frame: DataFrame, real: &BTreeSet<String>) -> DataFrame {
+    let convert = |column: Column| {
+        let name = column.name().as_str();
+        let axis = name.strip_prefix(AXIS_PREFIX).unwrap_or(name);
+        if *column.dtype() == DataType::Int64 && real.contains(axis) {
+            column.cast(&DataType::Float64).unwrap_or(column)
+        } else {
+            column
+        }
+    };
+    table(frame.into_columns().into_iter().map(convert).collect())
 }
 
 // These functions are not generic, so they are optimised with this crate.

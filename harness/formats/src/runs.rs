@@ -3,7 +3,7 @@
 //! Rows are ordered by cell, then scalars before curves, then metric name and step. Cells are converted in batches,
 //! so that memory use does not grow with their number.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{once, repeat_n};
 
 use harness_core::axes::Axes;
@@ -18,6 +18,7 @@ use polars::prelude::{Column, DataFrame, DataType};
 use crate::Files;
 use crate::csv::{self, AXIS_PREFIX};
 use crate::error::ReportError;
+use crate::frame::with_real_axes;
 use crate::outcomes::{reason, step};
 use crate::{column, parquet, table};
 
@@ -30,7 +31,15 @@ pub const VALUES_FILE: &str = "values.parquet";
 const MAX_BATCH_ROWS: usize = 1 << 16;
 
 /// The sorted grid points of each experiment, and the controls of the claims that read it.
-pub struct Grids<'a>(BTreeMap<&'a str, (Vec<Axes>, Vec<&'a Control>)>);
+pub struct Grids<'a> {
+    experiments: BTreeMap<&'a str, (Vec<Axes>, Vec<&'a Control>)>,
+    /// The settings that tuning chose, for each experiment that has any.
+    #[doc(hidden)]
+    pub winners: BTreeMap<&'a str, Vec<Axes>>,
+    /// The axes that are always columns of floats.
+    #[doc(hidden)]
+    pub real_axes: BTreeSet<String>,
+}
 
 impl<'a> Grids<'a> {
     /// Lists the grids of a paper at one size.
@@ -44,7 +53,11 @@ impl<'a> Grids<'a> {
                 .collect();
             (spec.name.as_str(), (grid::points(spec, size), controls))
         });
-        Self(grids.collect())
+        Self {
+            experiments: grids.collect(),
+            winners: BTreeMap::new(),
+            real_axes: BTreeSet::new(),
+        }
     }
 
     /// Returns whether a cell ran only for a control. Other cells outside the grid come from an earlier manifest.
@@ -52,13 +65,26 @@ impl<'a> Grids<'a> {
         let Cell {
             experiment, axes, ..
         } = cell;
-        let Some((points, controls)) = self.0.get(experiment.as_str()) else {
+        let Some((points, controls)) = self.experiments.get(experiment.as_str()) else {
             return false;
         };
         points.binary_search(axes).is_err()
             && controls
                 .iter()
                 .any(|control| control.apply(experiment, axes) == *axes)
+    }
+
+    /// Returns whether a cell is a measured run of the grid, at a setting that tuning has not rejected.
+    fn is_winner(&self, cell: &Cell) -> bool {
+        let has = |setting: &Axes| {
+            setting
+                .iter()
+                .all(|(axis, it)| cell.axes.get(axis) == Some(it))
+        };
+        let winners = self.winners.get(cell.experiment.as_str());
+        !is_pilot(cell.replicate)
+            && !self.is_control(cell)
+            && winners.is_none_or(|all| all.iter().any(has))
     }
 }
 
@@ -72,7 +98,7 @@ pub fn values_frame(runs: &RunTable) -> DataFrame {
     values(runs.runs())
 }
 
-/// Encodes both tables as Parquet files. With `grids`, the cells get a column `control`, and `pilot` if there are any.
+/// Encodes both tables as Parquet files. With `grids`, the cells get the columns `control`, `winner` and perhaps `pilot`.
 pub fn as_parquet(runs: &RunTable, grids: Option<&Grids<'_>>) -> Result<Files, ReportError> {
     let [cells, values] = parts(runs.runs(), grids);
     Ok(Files::from([
@@ -148,18 +174,24 @@ fn cells(
             .map(|(name, kind)| axis(name, kind, points(runs))),
     );
 
+    let Some(grids) = grids else {
+        return table(columns);
+    };
+
     // Last, so that the released columns keep their positions.
-    if let Some(grids) = grids {
-        columns.push(column(
-            "control",
-            all().map(|run| grids.is_control(&run.cell)),
-        ));
-    }
+    columns.push(column(
+        "control",
+        all().map(|run| grids.is_control(&run.cell)),
+    ));
     if marks_pilots {
         let pilots = all().map(|run| is_pilot(run.cell.replicate));
         columns.push(column("pilot", pilots));
     }
-    table(columns)
+    columns.push(column(
+        "winner",
+        all().map(|run| grids.is_winner(&run.cell)),
+    ));
+    with_real_axes(table(columns), &grids.real_axes)
 }
 
 /// Returns one row per recorded number. A scalar has no step.

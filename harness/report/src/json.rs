@@ -42,7 +42,7 @@ impl Serialize for OrderedJson {
 }
 
 /// Returns the text of `claims.json`.
-pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
+pub(crate) fn claims(results: &TypedResults<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let coverage = manifest.coverage.iter().map(|covered| {
         context! {
@@ -51,9 +51,10 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
             untested => covered.untested.as_ref(),
         }
     });
+    let warnings = results.warnings();
     let claims = results
         .judged()
-        .map(|(claim, finding)| claim_object(results, claim, finding));
+        .map(|(claim, finding)| claim_object(results, claim, finding, warnings.get(&claim.id)));
 
     let document = context! {
         schema => CLAIMS_SCHEMA,
@@ -211,7 +212,12 @@ fn control_object(declared: &Control, finding: &JudgedClaim, size: Size) -> Valu
     }
 }
 
-fn claim_object(results: &Results<'_>, claim: &Claim, finding: &JudgedClaim) -> Value {
+fn claim_object(
+    results: &Results<'_>,
+    claim: &Claim,
+    finding: &JudgedClaim,
+    warnings: Option<&Vec<String>>,
+) -> Value {
     let deciding = finding.deciding(claim);
     let tests = finding.tests(claim, results.size);
     let controls = claim
@@ -227,6 +233,7 @@ fn claim_object(results: &Results<'_>, claim: &Claim, finding: &JudgedClaim) -> 
         source => &claim.source,
         verdict => finding.verdict.name(),
         reason => &finding.reason,
+        warnings,
         // Its index among the parts.
         deciding_part => deciding
             .and_then(|part| finding.parts.iter().position(|other| std::ptr::eq(other, part))),

@@ -34,6 +34,7 @@ mod sweep;
 mod tally;
 mod templates;
 mod tuning;
+mod warnings;
 
 pub use citation::citation;
 pub use collect::collect;
@@ -53,6 +54,8 @@ pub use files::lock as lock_folder;
 pub use files::{Files, Synced, check_place, is_same_file, write_atomically};
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};
+#[doc(hidden)]
+pub use harness_formats::frame::with_real_axes;
 pub use harness_formats::outcomes::CellRow;
 pub use harness_formats::parquet_table::{ParquetTable, ParquetValue, parquet_as_csv};
 pub use harness_formats::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame};

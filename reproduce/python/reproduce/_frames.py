@@ -31,11 +31,12 @@ def open_frame(rows: Sequence[Mapping[str, Any]], /, **columns: type) -> pl.Data
     return frame(rows, **columns)
 
 
-def sweep_table(rows: Sequence[Mapping[str, Any]]) -> pl.DataFrame:
-    """Returns the table of a sweep, with a column for each axis."""
+def sweep_table(rows: Sequence[Mapping[str, Any]], cells: pl.DataFrame) -> pl.DataFrame:
+    """Returns the table of a sweep, with a column for each axis. Those that are floats in `cells` are so here."""
     last = {"metric": str, "median": float, "low": float, "high": float, "replicates": int, "diverged": int}
     table = open_frame(rows, experiment=str, **last)
     names = _axis_names(table.columns, {*table.columns})
+    table = table.cast({name: pl.Float64 for name in names if cells.schema.get(name) == pl.Float64})
     return table.rename(names).select("experiment", *names.values(), *last)
 
 
@@ -52,9 +53,10 @@ def tidy(cells: pl.DataFrame, values: pl.DataFrame) -> tuple[pl.DataFrame, pl.Da
     """
     names = _axis_names(cells.columns, {*cells.columns, *values.columns})
     keys = ["experiment", *names.values(), "replicate", "control"]
-    cells = cells.rename(names).select(*keys, "outcome", "step", "reason", "cell")
-    joined = values.drop("experiment").with_row_index(_AXIS).join(cells.select(*keys, "cell"), on="cell").sort(_AXIS)
+    cells = cells.rename(names).select(*keys, "outcome", "step", "reason", "cell", "winner")
+    numbered = values.drop("experiment").with_row_index(_AXIS)
+    joined = numbered.join(cells.select(*keys, "cell", "winner"), on="cell").sort(_AXIS)
     is_curve = pl.col("step").is_not_null()
-    curves = joined.filter(is_curve).select(*keys, "metric", "step", "value", "cell")
-    scalars = joined.filter(~is_curve).select(*keys, "metric", "value", "cell")
+    curves = joined.filter(is_curve).select(*keys, "metric", "step", "value", "cell", "winner")
+    scalars = joined.filter(~is_curve).select(*keys, "metric", "value", "cell", "winner")
     return cells, curves, scalars

@@ -32,13 +32,16 @@ class Run:
     report: Path
     """The folder of the report."""
     cells: pl.DataFrame
-    """One row for each cell: `experiment`, the axes, `replicate`, `control`, `outcome`, `step`, `reason`, `cell`."""
+    """One row for each cell: `experiment`, the axes, `replicate`, `control`, `outcome`, `step`, `reason`, `cell`,
+    `winner`."""
     curves: pl.DataFrame
-    """One row for each point: `experiment`, the axes, `replicate`, `control`, `metric`, `step`, `value`, `cell`."""
+    """One row for each point: `experiment`, the axes, `replicate`, `control`, `metric`, `step`, `value`, `cell`,
+    `winner`. The rows with `winner` are the curves of the report."""
     scalars: pl.DataFrame
     """Like `curves`, without `step`, for metrics that are recorded once."""
     claims: pl.DataFrame
-    """One row for each claim, with the estimate and confidence interval of the test that decides it."""
+    """One row for each claim, with the estimate and confidence interval of the test that decides it, and its
+    `warnings`."""
     parts: pl.DataFrame
     """One row for each test, group and control of each claim."""
     computed: int
@@ -47,6 +50,8 @@ class Run:
     table: pl.DataFrame = field(default_factory=pl.DataFrame)
     """The table that a sweep or a single experiment prints, with one row for each setting and metric: `experiment`,
     the axes, `metric`, `median`, `low`, `high`, `replicates`, `diverged`. It is empty for other runs."""
+    warnings: tuple[str, ...] = ()
+    """What to know before trusting the verdicts, such as a tuned value at the edge of its grid."""
 
     @property
     def figures(self) -> dict[str, Path]:
@@ -66,11 +71,12 @@ class Run:
         return ", ".join(f"{count} {verdict}" for verdict, count in counts) or "none"
 
     def __repr__(self) -> str:
-        return f"<Run of {self.paper} at size {self.size}: {self.cells.height} cells; claims: {self._verdicts()}>"
+        summary = f"<Run of {self.paper} at size {self.size}: {self.cells.height} cells; claims: {self._verdicts()}>"
+        return "\nwarning: ".join([summary, *self.warnings])
 
     def _repr_html_(self) -> str:
         table = self.claims.select("claim", "verdict", "estimate", "low", "high", "says")
-        sentence = f"{self.cells.height} cells. Claims: {self._verdicts()}."
+        sentence = " ⚠️ ".join([f"{self.cells.height} cells. Claims: {self._verdicts()}.", *self.warnings])
         figure = _html.lead_figure(self.report)
         return _html.summary(f"{self.paper}, size {self.size}", sentence, figure, table, self.report)
 
@@ -141,7 +147,8 @@ def run(
         parts=tables["parts"].filter(pl.col("claim").is_in(ids)),
         computed=document["cells"]["ran"],
         root=root,
-        table=sweep_table(judged.get("table", [])),
+        table=sweep_table(judged.get("table", []), tables["cells"]),
+        warnings=tuple(judged["warnings"]),
     )
 
 
@@ -172,8 +179,10 @@ def _claims(report: Path, ids: list[str]) -> pl.DataFrame:
         if claim["id"] in ids:
             part = claim["parts"][claim["deciding_part"]] if "deciding_part" in claim else {}
             low, high = part.get("interval", (None, None))
+            claim["warnings"] = "\n".join(claim.get("warnings", [])) or None
             rows.append(
                 {**part, **claim, "claim": claim["id"], "estimate": part.get("value"), "low": low, "high": high}
             )
     numbers = {"estimate": float, "low": float, "high": float, "n": int}
-    return frame(rows, claim=str, kind=str, verdict=str, test=str, group=str, **numbers, says=str, reason=str)
+    texts = {"says": str, "reason": str, "warnings": str}
+    return frame(rows, claim=str, kind=str, verdict=str, test=str, group=str, **numbers, **texts)

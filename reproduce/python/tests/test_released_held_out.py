@@ -34,9 +34,10 @@ def commit():
         subprocess.run(git + line.split(), check=True)
 
 
-def assert_same_columns(old, new):
+def assert_same_columns(old, new, real_axes=()):
+    """Checks that `new` has every column of `old`, with its type. The release stored some real axes as integers."""
     old, new = pl.read_parquet_schema(old), pl.read_parquet_schema(new)
-    assert {name: new.get(name) for name in old} == dict(old)
+    assert {name: new.get(name) for name in old} == {**old, **dict.fromkeys(real_axes, pl.Float64)}
 
 
 def assert_same_table(old, new):
@@ -162,4 +163,4 @@ def test_shipped_experiments_keep_their_columns(monkeypatch):
         assert_same_columns(f"race/{name}.parquet", new / f"{name}.parquet")
 
     new = tables_folder(succeed("run sparsified-sgd --data points.csv --size smoke --name own"))
-    assert_same_columns("own-table/methods.parquet", new / "methods.parquet")
+    assert_same_columns("own-table/methods.parquet", new / "methods.parquet", ["momentum", "step-size"])

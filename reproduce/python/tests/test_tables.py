@@ -209,6 +209,21 @@ def test_only_the_choices_of_the_grid_are_winners(unstable):
     assert tuning.filter("for_claim", role="chosen").select("method", "momentum").rows() == [("stable", 0)]
     assert cells.filter(pilot=False, control=False).height == 8 * 5 < cells.height
 
+    # One filter gives the runs behind the report's table.
+    finals = frames["values"].filter(step=10).join(cells.filter("winner"), on="cell")
+    assert cells.filter("winner").height == 2 * 5
+    assert finals.filter(pl.col("axis.method") == "stable")["value"].median() == 0.82
+
+
+def test_a_real_axis_is_a_float_column_in_every_sweep(unstable):
+    # The Rust code takes a real number, and the worker's grid has a fraction.
+    for line, axis in [("run sgd-max-margin/demo --size smoke", "learning-rate"), ("--root trial run", "lr")]:
+        whole, halves = (run(f"{line} --set {axis}={values} --name types") for values in ["1,4", "0.5,2"])
+        assert whole["sweep"].schema[axis] == whole["cells"].schema[f"axis.{axis}"] == pl.Float64
+        for name, frame in whole.items():
+            assert frame.schema == halves[name].schema, name
+    assert whole["sweep"].schema["steps"] == pl.Int64
+
 
 def test_a_run_leaves_no_table_of_an_earlier_one(unstable):
     assert set(run("--root trial run --set steps=10 --name mine")) == ALWAYS | {"tuning", "sweep"}
@@ -232,6 +247,8 @@ def test_a_study_has_the_means_of_its_table():
     assert set(frames["tasks"].select(axes).rows()) == set(best.select(axes).rows())
     compared = best.filter(pl.col("optimiser").is_in(["adam", "sgd"]))
     assert set(means.filter("winner").select(axes).rows()) == set(compared.select(axes).rows())
+    cells = frames["cells"].filter("winner").select(f"axis.{axis}" for axis in axes)
+    assert set(cells.rows()) == set(compared.select(axes).rows())
     assert frames["ranks"]["mean_rank"].sum() == pytest.approx(1 + 2 + 3 + 4)
 
 
@@ -259,8 +276,10 @@ def test_a_paper_on_a_users_table_lists_every_setting_and_escapes_the_name_of_th
     table.write_csv("__a]b__.csv")
     result = json.loads(succeed("run sparsified-sgd --data __a]b__.csv --size smoke --name own --jobs 1 --json"))
 
-    methods = load(Path(result["tables"], "sparsified-sgd"))["methods"]
+    frames = load(Path(result["tables"], "sparsified-sgd"))
+    methods, cells = frames["methods"], frames["cells"].filter(experiment="your-table")
     winners = methods.filter("winner")
+    assert cells.filter("winner").height == winners["replicates"].sum() < cells.height
     assert set(winners["name"]) == set(methods["name"]) and winners.height < methods.height
     assert (
         winners.group_by("name")
@@ -291,4 +310,5 @@ def test_the_committed_table_has_the_verdict_of_every_claim():
         document = json.loads((ROOT / f"reports/paper/{slug}/claims.json").read_text(encoding="utf-8"))
         expected += [(slug, claim["id"], claim["verdict"]) for claim in document["claims"]]
     assert sorted(claims.select("paper", "claim", "verdict").rows()) == sorted(expected)
-    assert claims.filter(verdict="reproduced")["estimate"].null_count() == 0
+    for column in ["estimate", "says", "criterion"]:
+        assert claims.filter(verdict="reproduced")[column].null_count() == 0

@@ -180,16 +180,18 @@ fn narrow_and_coarse_grids_get_values_to_add_and_keep_their_verdicts() {
         let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", grid);
         folder.write("paper.toml", &manifest.replace("below = 1", limit));
         assert_says(&folder.succeed(&["run"]), &["Yes", warning]);
-        for page in ["README.md", "claims/C1.md", "experiments/runs.md"] {
-            assert_says(
-                &read(&folder, &format!("reports/quick/halving/{page}")),
-                &[warning],
-            );
+        for (page, link) in [
+            ("README.md", "[C1](claims/C1.md)"),
+            ("claims/C1.md", "C1"),
+            ("experiments/runs.md", "[C1](../claims/C1.md)"),
+        ] {
+            let text = read(&folder, &format!("reports/quick/halving/{page}"));
+            assert_says(&text, &[&warning.replace("C1", link)]);
         }
     }
     assert_says(
         &printed(&valleys(), "run --set lr=64,128"),
-        &["diverged at every `lr`: try 16 and 32 for `method=new`"],
+        &["diverged at every `lr`: try 8 and 32 for `method=new`"],
     );
 }
 

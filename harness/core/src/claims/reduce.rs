@@ -94,7 +94,7 @@ pub(crate) fn number(
 }
 
 /// Returns the best reading among the baselines. One that diverged is `None`, and counts as the worst.
-fn best_baseline(
+pub(super) fn best_baseline(
     reading: &Reading,
     baselines: &[Option<Vec<Labelled<'_>>>],
     larger_is_better: bool,
@@ -151,7 +151,7 @@ fn not_computable(run: &Run, problem: &str) -> Measured {
     Measured::NotComputable(format!("{}: {problem}", run.cell))
 }
 
-fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
+pub(super) fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
     combine_runs(reading.combine, runs, |run| {
         read(run, &reading.metric, &reading.at)
     })

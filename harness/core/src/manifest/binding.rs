@@ -20,12 +20,14 @@ const MAX_REJECTIONS: usize = 8;
 /// Checks that manifest, code and datasets agree. An external worker's code cannot be inspected. Only the paper's
 /// own manifest sets `require_all_used`: it must use every statistic that the code defines.
 pub(super) fn check(
-    draft: &Draft<'_>,
+    draft: &mut Draft<'_>,
     grids: &Grids,
     paper: &Paper,
     datasets: &[String],
     require_all_used: bool,
 ) {
+    super::domains::probe(draft, grids, paper);
+
     let slug = draft.node.child("paper").child("slug");
     let given = draft.manifest.paper.slug.as_str();
     if !given.is_empty() && given != paper.slug {

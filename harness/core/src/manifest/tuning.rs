@@ -41,7 +41,7 @@ pub(super) fn read(
         return None;
     };
 
-    let mut axes = table.names("tune");
+    let mut axes = node.distinct_strings(|item| item.child("name").name());
     for (index, axis) in axes.iter().enumerate() {
         check_axis(spec, axis, node.nth(index), table.node.has("tune"));
     }

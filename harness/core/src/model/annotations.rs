@@ -89,6 +89,14 @@ pub struct Annotations {
     pub explanation: Explanation,
     /// The reason that a claim reads failed runs on purpose, by claim id.
     pub expects_failed_runs: BTreeMap<String, String>,
+    /// The axes that are real numbers, even in a run that has only integers.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub real_axes: BTreeSet<String>,
+    /// The values that tuned axes accept, by experiment and axis.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub domains: BTreeMap<String, BTreeMap<String, super::Domain>>,
     /// The bits of each declared chance level, keyed by `EXPERIMENT.METRIC`.
     pub(crate) chance: BTreeMap<String, u64>,
     /// The metrics whose higher values are better, by experiment.
@@ -183,6 +191,12 @@ impl Annotations {
             .flat_map(|statement| self.lineages(statement))
             .flatten()
             .collect()
+    }
+
+    /// Returns whether a claim of a study has `tune`.
+    #[doc(hidden)]
+    pub fn tunes_one_line(&self) -> bool {
+        self.rules.values().any(|rules| !rules.tuned.is_empty())
     }
 
     /// Returns whether a claim was changed after its results were seen.

@@ -8,6 +8,29 @@ use super::{
 use crate::axes::Axes;
 use crate::size::Size;
 
+/// The values that a tuned axis is known to accept.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Domain {
+    /// The bits of the lower and the upper limit.
+    limits: [Option<u64>; 2],
+    /// Whether it accepts only integers.
+    pub is_whole: bool,
+}
+
+impl Domain {
+    /// Returns the upper or the lower limit.
+    pub fn limit(self, upwards: bool) -> Option<f64> {
+        self.limits[usize::from(upwards)].map(f64::from_bits)
+    }
+
+    /// Sets a limit, unless it is already known.
+    pub fn declare(&mut self, upwards: bool, limit: Option<f64>) {
+        let known = &mut self.limits[usize::from(upwards)];
+        *known = known.or(limit.map(f64::to_bits));
+    }
+}
+
 /// The axes on which an experiment gives each setting its best value.
 ///
 /// A test, figure or table that names such an axis sees all its values. The others are *free*, and pilots choose them.

@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::run::{Run, RunTable};
 use harness_core::tuning::is_pilot;
 use harness_core::{Size, grid};
-use harness_report::{frame_as_csv, tidy_frame, write_atomically};
+use harness_report::{frame_as_csv, tidy_frame, with_real_axes, write_atomically};
 use polars::prelude::DataFrame;
 
 use crate::error::usage_error;
@@ -50,7 +50,9 @@ impl Project {
         let is_in_grid = |run: &&Run| {
             points.binary_search(&run.cell.axes).is_ok() && !is_pilot(run.cell.replicate)
         };
-        Ok(tidy_frame(runs.iter().filter(is_in_grid)))
+        let model = self.model_of(&selection.papers[0].manifest);
+        let frame = tidy_frame(runs.iter().filter(is_in_grid));
+        Ok(with_real_axes(frame, &model.annotations().real_axes))
     }
 
     /// Returns the numbers of a paper's committed report as the tables `claims`, `parts`, `figures` and `tables`,

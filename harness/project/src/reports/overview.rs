@@ -192,10 +192,16 @@ fn entry<'a>(project: &Project, paper: &'a ParsedPaper) -> Result<IndexEntry<'a>
         quantities.any(|quantity| matches!(quantity, Quantity::Last { .. }))
     });
 
+    let mut experiments = paper.model.experiments.iter();
+    let is_tuned = experiments.any(|spec| paper.model.tuning(&spec.name).is_some());
+    let full_size = committed_folder(project, Size::Paper, paper.slug());
     let mut results = BTreeMap::new();
     for size in COMMITTED {
         if committed_folder(project, size, paper.slug()).is_dir() {
-            let claims = if quotes_table || size == Size::Paper && annotations.featured.is_some() {
+            // The warnings about tuning need the tables too.
+            let is_warned = is_tuned && (size == Size::Paper || !full_size.is_dir());
+            let is_core = size == Size::Paper && annotations.featured.is_some();
+            let claims = if quotes_table || is_core || is_warned {
                 committed_results(project, &paper.model, size)?
             } else {
                 let context = context(project, &paper.model, size)?;
@@ -204,7 +210,6 @@ fn entry<'a>(project: &Project, paper: &'a ParsedPaper) -> Result<IndexEntry<'a>
             results.insert(size, claims);
         }
     }
-    let full_size = committed_folder(project, Size::Paper, paper.slug());
     Ok(IndexEntry {
         manifest: &paper.model,
         results,

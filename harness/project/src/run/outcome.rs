@@ -9,6 +9,7 @@ use harness_core::{Cell, Paper, RunTable, Size, grid};
 use harness_engine::{Engine, Estimate, LastRun, Plan, Summary};
 use harness_report::{
     JudgedClaim, Report, Results, StatementRow, SweepTable, cells_frame, values_frame,
+    with_real_axes,
 };
 use polars::prelude::DataFrame;
 
@@ -137,7 +138,8 @@ impl PaperRun {
 
     /// Returns a table with one row per cell: its id, replicate, outcome and axes.
     pub fn cells(&self) -> DataFrame {
-        cells_frame(&self.runs.without_pilots())
+        let frame = cells_frame(&self.runs.without_pilots());
+        with_real_axes(frame, &self.model.annotations().real_axes)
     }
 
     /// Returns a table with one row per recorded value: `cell`, `experiment`, `metric`, `step`, `value`.

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
+use harness_core::manifest::Model;
 use harness_formats::error::ReportError;
+use harness_formats::frame::with_real_axes;
 use harness_formats::summaries::Summary;
 use harness_formats::tidy::axis_columns;
 use harness_formats::{column, csv, parquet, table};
@@ -27,9 +29,11 @@ impl Results<'_> {
     /// Returns the frames `claims`, `parts`, `figures` and `tables`.
     #[doc(hidden)]
     pub fn frames(&self) -> BTreeMap<&'static str, DataFrame> {
-        let mut frames = BTreeMap::from(claim_tables(self));
-        frames.insert("figures", self.figures_frame());
-        frames.insert("tables", self.tables_frame());
+        let model = Model::new(self.manifest);
+        let real = &model.annotations().real_axes;
+        let mut frames = BTreeMap::from(claim_tables(&self.typed(&model)));
+        frames.insert("figures", with_real_axes(self.figures_frame(), real));
+        frames.insert("tables", with_real_axes(self.tables_frame(), real));
         frames
     }
 

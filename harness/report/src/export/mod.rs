@@ -8,19 +8,22 @@ mod ro_crate;
 use std::path::Path;
 use std::str::FromStr;
 
-use harness_core::claims::Verdict;
-use harness_core::manifest::Manifest;
+use harness_core::claims::{Verdict, tuned_settings};
+use harness_core::grid;
+use harness_core::manifest::Model;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
+use harness_core::tuning::Tuner;
 use minijinja::{Value, context};
 use polars::prelude::DataFrame;
 
 pub use self::folder::write_export;
 pub use self::ro_crate::RoCrate;
 use crate::files::{Files, write_atomically};
+use crate::own_data::comparison::{Comparison, Group};
 use crate::page::seen;
 use crate::race;
-use crate::results::Results;
+use crate::results::{Results, TypedResults};
 use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, json, parquet, runs};
@@ -124,8 +127,10 @@ pub fn export(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     let mut files = Files::new();
+    let model = Model::new(results.manifest);
+    let results = &results.typed(&model);
+    let grids = grids(&model, results.size, table);
     let table = &*table.without_pilots();
-    let grids = runs::Grids::new(results.manifest, results.size);
     let is_crate = format == Format::RoCrate;
 
     if is_crate || format == Format::Parquet {
@@ -169,19 +174,50 @@ fn race_files(results: &Results<'_>, about: &RoCrate) -> Files {
 }
 
 /// Returns the measurements of the claims, and their evaluated parts.
-fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
+fn claim_tables(results: &TypedResults<'_>) -> [(&'static str, DataFrame); 2] {
+    let findings: Vec<_> = results.claims.iter().map(|claim| &claim.finding).collect();
     [
         ("claims", claims::frame(&results.report.measurements)),
         (
             "parts",
-            claims::parts(results.claims.iter().map(|claim| &claim.finding)),
+            claims::warned_parts(&findings, &results.warnings()),
         ),
     ]
 }
 
+/// Returns a paper's grids, with the settings that an experiment, a study's claims or `[own-data]` have tuned.
+fn grids<'a>(model: &'a Model<'_>, size: Size, table: &RunTable) -> runs::Grids<'a> {
+    let mut grids = runs::Grids::new(model, size);
+    grids.real_axes.clone_from(&model.annotations().real_axes);
+    let own_data = Comparison::new(model, size, table);
+
+    for spec in &model.experiments {
+        let winners = if let Some(tuner) = Tuner::new(model, spec, size) {
+            tuner.chosen(&grid::points(spec, size), &tuner.spec.axes, table)
+        } else if let Some(own_data) = own_data.as_ref().filter(|it| it.spec.name == spec.name) {
+            let groups = own_data.groups.iter();
+            groups
+                .flat_map(Group::entries)
+                .map(|it| it.point.clone())
+                .collect()
+        } else if model.annotations().tunes_one_line() {
+            Vec::from_iter(tuned_settings(
+                model,
+                size,
+                &model.measure(&[], size, table),
+            ))
+        } else {
+            continue;
+        };
+        grids.winners.insert(&spec.name, winners);
+    }
+    grids
+}
+
 /// Returns the verdicts as `JUnit` XML, with a test case for each claim.
-fn junit(results: &Results<'_>) -> Result<String, ReportError> {
+fn junit(results: &TypedResults<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
+    let warnings = results.warnings();
     let count = |wanted: &[Verdict]| {
         results
             .claims
@@ -191,7 +227,13 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     };
     let claims = results.judged().map(|(claim, finding)| {
         let name = format!("{}: {}", claim.id, claim.says);
-        (name, finding.verdict.name(), seen(manifest, claim, finding))
+        let warning = warnings.get(&claim.id).map(|lines| lines.join("\n"));
+        (
+            name,
+            finding.verdict.name(),
+            seen(manifest, claim, finding),
+            warning,
+        )
     });
 
     let suite = context! {
@@ -212,15 +254,15 @@ pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> 
     write_files(folder, &runs::as_parquet(runs, None)?)
 }
 
-/// Like [`write_parquet`], but marks the cells of controls and the pilots.
+/// Like [`write_parquet`], but marks the cells of controls, the pilots and the winners of tuning.
 #[doc(hidden)]
 pub fn write_runs_parquet(
     folder: &Path,
     runs: &RunTable,
-    manifest: &Manifest,
+    model: &Model<'_>,
     size: Size,
 ) -> Result<(), ReportError> {
-    let grids = runs::Grids::new(manifest, size);
+    let grids = grids(model, size, runs);
     write_files(folder, &runs::as_parquet(runs, Some(&grids))?)
 }
 

@@ -10,7 +10,7 @@ use std::path::Path;
 
 use harness_core::RunTable;
 use harness_formats::error::ReportError;
-use harness_formats::frame::{FrameBuilder, RANGE};
+use harness_formats::frame::{FrameBuilder, RANGE, with_real_axes};
 use harness_formats::{claims, parquet};
 use polars::prelude::DataFrame;
 
@@ -28,6 +28,7 @@ impl TypedResults<'_> {
         for (name, frame) in self.run_frames(runs) {
             let path = folder.join(format!("{name}.parquet"));
             if let Some(frame) = frame {
+                let frame = with_real_axes(frame, &self.manifest.annotations().real_axes);
                 write_atomically(&path, &parquet::write([frame])?)?;
             } else if path.is_file() {
                 fs::remove_file(&path).map_err(ReportError::io("remove", &path))?;
@@ -45,7 +46,10 @@ impl TypedResults<'_> {
 
         let mut frames = vec![
             ("claims", Some(claims::typed_frame(measurements))),
-            ("parts", Some(claims::typed_parts(findings))),
+            (
+                "parts",
+                Some(claims::typed_parts(findings, &self.warnings())),
+            ),
             ("figures", Some(figures::frame(self))),
             ("tables", Some(self.declared_tables())),
             ("sweep", sweep::frame(&self.report)),

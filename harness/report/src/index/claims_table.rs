@@ -10,6 +10,8 @@ use harness_formats::frame::{FrameBuilder, INTERVAL, RANGE};
 use harness_formats::parquet;
 
 use super::PaperList;
+use crate::page::text::criterion;
+use crate::tuning::Check;
 
 struct Row<'a> {
     model: &'a Model<'a>,
@@ -20,6 +22,9 @@ struct Row<'a> {
     lead: Option<&'a Part>,
     /// The group of that part as text, because the papers have few axes in common.
     group: Option<String>,
+    criterion: Option<String>,
+    /// The warnings about its tuning.
+    warnings: Vec<String>,
 }
 
 impl PaperList<'_> {
@@ -33,7 +38,9 @@ impl PaperList<'_> {
             let Some(results) = entry.results.values().next_back() else {
                 continue;
             };
+            let check = Check::new(model, results.size, &results.report, &results.claims);
             for (claim, finding) in results.judged() {
+                let warnings = check.of_claim(claim, finding).into_iter();
                 let lead = finding
                     .deciding(claim)
                     .filter(|part| !part.estimate.is_nan());
@@ -44,6 +51,8 @@ impl PaperList<'_> {
                     verdict: finding.verdict.name(),
                     lead,
                     group: lead.map(|part| encode(&part.group)),
+                    criterion: lead.map(criterion),
+                    warnings: warnings.map(|warning| warning.text).collect(),
                 });
             }
         }
@@ -73,7 +82,12 @@ impl PaperList<'_> {
             .text("group", |row| row.group.as_deref())
             .float("estimate", |row| row.lead.map(|part| part.estimate))
             .ends(INTERVAL, |row| row.lead.and_then(part_interval))
-            .ends(RANGE, |row| row.lead.and_then(part_range));
+            .ends(RANGE, |row| row.lead.and_then(part_range))
+            .text("says", |row| row.claim.says.as_str())
+            .text("criterion", |row| row.criterion.as_deref())
+            .lines("warnings", |row| {
+                Some(&row.warnings).filter(|it| !it.is_empty())
+            });
         parquet::write([frame.finish()])
     }
 }

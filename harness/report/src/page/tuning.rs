@@ -9,15 +9,6 @@ use crate::results::TypedResults;
 use crate::templates::code;
 use crate::tuning::{Check, Choices};
 
-fn check<'a>(results: &'a TypedResults<'_>) -> Check<'a> {
-    Check::new(
-        results.manifest,
-        results.size,
-        &results.report,
-        &results.claims,
-    )
-}
-
 /// Returns the template data of all warnings: those on which the paper's answer depends, and the others.
 pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
     let annotations = results.manifest.annotations();
@@ -28,11 +19,11 @@ pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
     };
 
     let (mut answer_warnings, mut tuning_warnings) = (Vec::new(), Vec::new());
-    for warning in check(results).all() {
+    for warning in Check::of(results).all() {
         if warning.claim.as_deref().is_some_and(decides_answer) {
-            answer_warnings.push(warning.text);
+            answer_warnings.push(warning.linked("claims"));
         } else {
-            tuning_warnings.push(warning.text);
+            tuning_warnings.push(warning.linked("claims"));
         }
     }
     context! { answer_warnings, tuning_warnings }
@@ -46,7 +37,7 @@ pub(super) fn choices_view(
     let choices = Choices::read(results.manifest, experiment, results.size, &results.report)?;
     let spec = &choices.tuner.spec;
     let values = |point| code(&choices.values(point).to_string());
-    let check = check(results);
+    let check = Check::of(results);
     let at_edge = check.at_edge(experiment);
 
     let is_target = results
@@ -86,7 +77,7 @@ pub(super) fn choices_view(
     });
 
     let warnings = check.of_experiment(experiment).into_iter();
-    let warnings: Vec<String> = warnings.map(|warning| warning.text).collect();
+    let warnings: Vec<String> = warnings.map(|it| it.linked("../claims")).collect();
     Some(context! {
         metric => &spec.metric,
         best => if spec.larger_is_better { "highest" } else { "lowest" },
@@ -139,7 +130,7 @@ pub(super) fn claim_paragraphs(
         }
     }
 
-    let warnings = check(results).of_claim(claim, finding);
+    let warnings = Check::of(results).of_claim(claim, finding);
     paragraphs.extend(
         warnings
             .iter()

@@ -15,7 +15,7 @@ use super::comparisons::{TunedExperiment, of_one_line};
 use super::doubt::{Comparison, Doubt, deciding_value, limits};
 use super::profile::{Profile, Ranges};
 use super::warnings::{Remark, Warning, Wording, sentences};
-use crate::results::{JudgedClaim, Report};
+use crate::results::{JudgedClaim, Report, TypedResults};
 
 /// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
 /// the experiment's page.
@@ -53,6 +53,11 @@ impl<'a> Check<'a> {
         }
     }
 
+    pub(crate) fn of(results: &'a TypedResults<'_>) -> Self {
+        let (report, findings) = (&results.report, &results.claims);
+        Self::new(results.manifest, results.size, report, findings)
+    }
+
     fn judged(&self) -> impl Iterator<Item = (&'a Claim, &'a JudgedClaim)> + use<'a> {
         self.model.claims.iter().zip(self.findings)
     }
@@ -71,16 +76,14 @@ impl<'a> Check<'a> {
         let choices = Choices::read(self.model, experiment, self.size, self.report)?;
         (self.size != Size::Smoke).then(|| TunedExperiment {
             candidates: Candidates::read(&choices, self.report),
+            domains: self.model.annotations().domains.get(&experiment.name),
             choices,
         })
     }
 
     /// Returns the warnings about the claims, and then those about the experiments' own grids.
     pub(crate) fn all(&self) -> Vec<Warning> {
-        let mut warnings = Vec::new();
-        for (claim, finding) in self.judged() {
-            warnings.extend(self.of_claim(claim, finding));
-        }
+        let mut warnings = self.of_claims();
         for experiment in &self.model.experiments {
             warnings.extend(self.of_choices(experiment, false));
         }
@@ -89,19 +92,15 @@ impl<'a> Check<'a> {
 
     /// Returns the warnings about one experiment, including its controls.
     pub(crate) fn of_experiment(&self, experiment: &'a ExperimentSpec) -> Vec<Warning> {
-        let mut warnings = Vec::new();
-        for (claim, finding) in self.judged() {
-            if claim
-                .tests
-                .iter()
-                .any(|test| test.experiment == experiment.name)
-            {
-                warnings.extend(self.of_claim(claim, finding));
-            }
-        }
+        let mut warnings = self.of_claims();
         warnings.retain(|warning| warning.experiment == experiment.name);
         warnings.extend(self.of_choices(experiment, true));
         warnings
+    }
+
+    fn of_claims(&self) -> Vec<Warning> {
+        let of_claim = |(claim, finding): (_, &JudgedClaim)| self.of_claim(claim, finding);
+        self.judged().flat_map(of_claim).collect()
     }
 
     /// Warns of whatever tuning left untried or unchosen that could change a claim's verdict.
@@ -121,6 +120,7 @@ impl<'a> Check<'a> {
             };
             let wording = self.wording(experiment);
             let tuned = self.tuned(experiment);
+            let domains = self.model.annotations().domains.get(&experiment.name);
             let one_line = match tuned {
                 Some(_) => Vec::new(),
                 None => tuned_parts(self.model, self.size, claim, &self.report.measurements),
@@ -134,7 +134,7 @@ impl<'a> Check<'a> {
                     tuned.comparison(test, part, estimate)
                 } else {
                     let own = one_line.iter().find(|it| it.group == part.group);
-                    let comparison = own.map(|it| of_one_line(it, part));
+                    let comparison = own.map(|it| of_one_line(it, part, domains));
                     let profiles = comparison.iter().flat_map(|it| &it.profiles);
                     let is_target = self.model.target_of(test).is_some();
                     remarks.extend(
@@ -207,20 +207,14 @@ impl<'a> Check<'a> {
 
         let tuner = &tuned.choices.tuner;
         let mut read = BTreeSet::new();
-        for (claim, finding) in self
+        let tested = self
             .judged()
-            .filter(|(_, it)| it.verdict != Verdict::Untested)
-        {
-            for test in claim
-                .tests
-                .iter()
-                .filter(|test| test.experiment == experiment.name)
-            {
-                let parts = finding.parts.iter().filter(|part| part.test == test.name);
-                if !test.statistic.reads_outcomes() {
-                    read.extend(
-                        parts.flat_map(|part| tuner.part_pools(test, &part.group).concat()),
-                    );
+            .filter(|(_, it)| it.verdict != Verdict::Untested);
+        for (claim, finding) in tested {
+            for test in &claim.tests {
+                if test.experiment == experiment.name && !test.statistic.reads_outcomes() {
+                    let parts = finding.parts.iter().filter(|part| part.test == test.name);
+                    read.extend(parts.flat_map(|it| tuner.part_pools(test, &it.group).concat()));
                 }
             }
         }
@@ -251,7 +245,7 @@ impl<'a> Check<'a> {
         let Some(tuned) = self.tuned(experiment) else {
             return BTreeSet::new();
         };
-        let is_at_edge = |profile: &Profile| {
+        let is_at_edge = |profile: &Profile<'_>| {
             let openings =
                 profile.openings(profile.chosen, Ranges::of(std::slice::from_ref(profile)));
             openings.iter().any(|opening| opening.is_edge)
@@ -295,7 +289,11 @@ fn describe_doubts(
 }
 
 /// Describes what would materially improve a choice that no claim reads.
-fn describe_unread(wording: &Wording<'_>, profile: &Profile, read: &BTreeSet<Pool>) -> Vec<Remark> {
+fn describe_unread(
+    wording: &Wording<'_>,
+    profile: &Profile<'_>,
+    read: &BTreeSet<Pool>,
+) -> Vec<Remark> {
     let ranges = Ranges::of(std::slice::from_ref(profile));
     let best = profile.best(ranges);
     let openings = profile.openings(best, ranges);

@@ -10,17 +10,18 @@ use harness_core::tuning::{Pool, Quantity, Tuner};
 use super::Choices;
 use super::candidates::Candidates;
 use super::doubt::{Comparison, Shift};
-use super::profile::{Candidate, Profile, summarise};
+use super::profile::{Candidate, Domains, Profile, summarise};
 
 /// An experiment with `tune`, as a report stores it.
 pub(super) struct TunedExperiment<'a> {
     pub(super) choices: Choices<'a>,
     pub(super) candidates: Candidates<'a>,
+    pub(super) domains: Domains<'a>,
 }
 
-impl TunedExperiment<'_> {
+impl<'a> TunedExperiment<'a> {
     /// Returns the profile of a pool in the metric that tunes; `None` if nothing was chosen there.
-    pub(super) fn profile(&self, pool: &[Axes]) -> Option<Profile> {
+    pub(super) fn profile(&self, pool: &[Axes]) -> Option<Profile<'a>> {
         let tuner = &self.choices.tuner;
         let last = tuner.quantity(&tuner.spec.metric, &At::Last);
         self.profile_of(pool, 0, &last, &last)
@@ -32,7 +33,7 @@ impl TunedExperiment<'_> {
         side: usize,
         ranking: &Quantity,
         judged: &Quantity,
-    ) -> Option<Profile> {
+    ) -> Option<Profile<'a>> {
         let winner = self.choices.winner(pool)?;
         let candidate = |point| {
             self.candidates
@@ -44,6 +45,7 @@ impl TunedExperiment<'_> {
             is_maximised: self.is_maximised(ranking.metric(), pool, &winner),
             reads_score: ranking == judged,
             side,
+            domains: self.domains,
         })
     }
 
@@ -104,7 +106,7 @@ impl TunedExperiment<'_> {
     }
 }
 
-fn chosen_values(profiles: &[Profile]) -> Vec<f64> {
+fn chosen_values(profiles: &[Profile<'_>]) -> Vec<f64> {
     profiles.iter().map(|it| it.value(it.chosen)).collect()
 }
 
@@ -112,7 +114,7 @@ fn chosen_values(profiles: &[Profile]) -> Vec<f64> {
 fn statistic_shift<'a>(
     tuner: &'a Tuner<'a>,
     test: &'a Test,
-    profiles: &[Profile],
+    profiles: &[Profile<'_>],
     estimate: f64,
 ) -> Shift<'a> {
     let chosen = chosen_values(profiles);
@@ -153,7 +155,7 @@ fn statistic_shift<'a>(
 }
 
 /// Takes a statistic in the paper's own code to change by the same factor as the metric that tunes, towards its limit.
-fn proportional_shift(profiles: &[Profile], part: &Part, estimate: f64) -> Shift<'static> {
+fn proportional_shift(profiles: &[Profile<'_>], part: &Part, estimate: f64) -> Shift<'static> {
     let chosen = chosen_values(profiles);
     let [to_low, to_high] = [part.criterion.low, part.criterion.high].map(|it| it - estimate);
     let distance = if to_low.abs() < to_high.abs() {
@@ -176,10 +178,14 @@ fn proportional_shift(profiles: &[Profile], part: &Part, estimate: f64) -> Shift
 }
 
 /// Returns one part of a one-line claim whose own `tune` chose its settings.
-pub(super) fn of_one_line(part: &TunedPart, judged: &Part) -> Comparison<'static> {
+pub(super) fn of_one_line<'a>(
+    part: &TunedPart,
+    judged: &Part,
+    domains: Domains<'a>,
+) -> Comparison<'a> {
     let sides = || part.tasks.iter().flat_map(|task| task.iter().enumerate());
-    let profiles: Vec<Profile> = sides()
-        .map(|(side, it)| profile_of_side(side, it))
+    let profiles: Vec<_> = sides()
+        .map(|(side, it)| profile_of_side(side, it, domains))
         .collect();
     let chosen = chosen_values(&profiles);
     let per_task = part.tasks.first().map_or(1, Vec::len);
@@ -225,7 +231,7 @@ fn difference(sides: &[f64], is_relative: bool) -> f64 {
     }
 }
 
-fn profile_of_side(side: usize, tuned: &TunedSide) -> Profile {
+fn profile_of_side<'a>(side: usize, tuned: &TunedSide, domains: Domains<'a>) -> Profile<'a> {
     let candidates = tuned.settings.iter().map(|setting| {
         let score = summarise(&setting.scores, mean);
         Candidate {
@@ -244,5 +250,6 @@ fn profile_of_side(side: usize, tuned: &TunedSide) -> Profile {
             .unwrap_or(tuned.is_higher_better),
         reads_score: tuned.is_higher_score_better.is_none(),
         side,
+        domains,
     }
 }

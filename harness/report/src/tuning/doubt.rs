@@ -10,7 +10,7 @@ pub(super) type Shift<'a> = Box<dyn Fn(&[f64]) -> f64 + 'a>;
 
 /// One part of a claim, with the tuned settings that it reads.
 pub(super) struct Comparison<'a> {
-    pub(super) profiles: Vec<Profile>,
+    pub(super) profiles: Vec<Profile<'a>>,
     /// The criterion, if it is in the units of the profiles' values.
     pub(super) criterion: Option<Criterion>,
     pub(super) shift: Shift<'a>,

@@ -1,7 +1,10 @@
 //! The candidates of one choice, and what other values could do to the number that a test reads there.
 
+use std::collections::BTreeMap;
+
 use harness_core::Axes;
 use harness_core::claims::Criterion;
+use harness_core::manifest::Domain;
 use harness_formats::summaries::Summary;
 
 use super::number;
@@ -10,6 +13,9 @@ use super::suggest::Grid;
 
 /// The improvement of a metric that deserves a warning even if no claim reads it.
 const MATERIAL: f64 = 0.05;
+
+/// The values that the tuned axes of an experiment accept, if any are known.
+pub(super) type Domains<'a> = Option<&'a BTreeMap<String, Domain>>;
 
 /// Summarises the finite values. Their `centre` is NaN unless they are the majority.
 pub(super) fn summarise(values: &[f64], centre: fn(&[f64]) -> f64) -> Summary {
@@ -46,7 +52,7 @@ pub(super) struct Ranges {
 }
 
 impl Ranges {
-    pub(super) fn of(profiles: &[Profile]) -> Self {
+    pub(super) fn of(profiles: &[Profile<'_>]) -> Self {
         let range = |part: fn(&Candidate) -> Option<Summary>| {
             let candidates = profiles.iter().flat_map(|profile| &profile.candidates);
             let centres = candidates.filter_map(part).map(|summary| summary.median);
@@ -90,6 +96,8 @@ pub(super) struct Opening {
     pub(super) is_edge: bool,
     /// The values to add.
     pub(super) additions: Vec<f64>,
+    /// See [`Grid::excluding`].
+    pub(super) range: Option<String>,
     /// The value that the test could then read.
     pub(super) value: f64,
     /// Whether the score clearly falls towards them, and could improve materially.
@@ -97,7 +105,7 @@ pub(super) struct Opening {
 }
 
 /// The candidates among which one setting was tuned.
-pub(super) struct Profile {
+pub(super) struct Profile<'a> {
     pub(super) candidates: Vec<Candidate>,
     pub(super) chosen: usize,
     /// Whether the highest score wins.
@@ -106,9 +114,10 @@ pub(super) struct Profile {
     pub(super) reads_score: bool,
     /// 0 for the method, and from 1 for the baselines.
     pub(super) side: usize,
+    pub(super) domains: Domains<'a>,
 }
 
-impl Profile {
+impl Profile<'_> {
     /// Returns the axes on which the candidates differ.
     pub(super) fn tuned_axes(&self) -> Vec<String> {
         let first = &self.candidates[0].point;
@@ -183,9 +192,12 @@ impl Profile {
         line.sort_by(|a, b| a.0.total_cmp(&b.0));
 
         let (values, candidates): (Vec<f64>, Vec<&Candidate>) = line.into_iter().unzip();
-        Some(Section {
-            index: candidates.iter().position(|it| it.point == *point)?,
-            grid: Grid::new(axis, values)?,
+        let index = candidates.iter().position(|it| it.point == *point)?;
+        let domain = self.domains.and_then(|all| all.get(axis).copied());
+        let domain = domain.unwrap_or_default();
+        (values.len() > 1).then_some(Section {
+            index,
+            grid: Grid { values, domain },
             candidates,
         })
     }
@@ -224,6 +236,7 @@ impl Profile {
                     openings.push(Opening {
                         axis: axis.clone(),
                         is_edge: next.is_none(),
+                        range: section.grid.excluding(&additions),
                         additions,
                         value,
                         is_material: scores.falls_towards(section.index, upwards)

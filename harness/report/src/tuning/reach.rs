@@ -3,10 +3,14 @@
 //! The trend of the values that lead up to a gap is continued into it. Inside the grid, the trends from both sides must
 //! allow a fall, which makes the estimate exact for a V and generous for a parabola.
 
+use std::iter::successors;
+
 use harness_formats::summaries::Summary;
 
 /// The distance for which a trend is continued beyond the edge: two decades.
 const HORIZON: f64 = 2.0 * std::f64::consts::LN_10;
+/// The least distance over which a trend is measured: a factor of 1.35. Closer candidates differ mostly by noise.
+const CLOSE: f64 = 0.3;
 /// The number of pieces into which a gap is divided to find its lowest point.
 const PIECES: u32 = 16;
 
@@ -146,43 +150,40 @@ impl Line<'_> {
         (next < self.costs.len()).then_some(next)
     }
 
-    /// Returns the fall in the step that arrives at a candidate, with its width and whether it is clear.
-    fn step(&self, index: usize, upwards: bool) -> Option<(f64, f64, bool)> {
-        let previous = self.next(index, !upwards)?;
-        let (from, to) = (self.costs[previous]?, self.costs[index]?);
-        let drop = from.median - to.median;
-        let width = (self.positions[index] - self.positions[previous]).abs();
-        drop.is_finite()
-            .then(|| (drop, width, is_clearly_below(&to, &from)))
+    /// Returns the distance between two candidates.
+    fn distance(&self, a: usize, b: usize) -> f64 {
+        (self.positions[a] - self.positions[b]).abs()
+    }
+
+    /// Returns the fall in the step that arrives at a candidate, with the index at which it starts.
+    fn step(&self, index: usize, upwards: bool) -> Option<(f64, usize)> {
+        let behind = successors(self.next(index, !upwards), |it| self.next(*it, !upwards));
+        let is_close = |it: usize| self.distance(index, it) < CLOSE;
+        let from = behind.reduce(|near, far| if is_close(near) { far } else { near })?;
+        let drop = self.costs[from]?.median - self.costs[index]?.median;
+        drop.is_finite().then_some((drop, from))
     }
 
     /// Returns the trend that arrives at a candidate; `None` without two finite costs.
     fn trend(&self, index: usize, upwards: bool) -> Option<Trend> {
-        let (drop, width, is_clear) = self.step(index, upwards)?;
+        let (drop, from) = self.step(index, upwards)?;
+        let width = self.distance(from, index);
 
         // While a step size is too small, progress is proportional to it, so the slope may grow as fast as the value.
         let fastest = if upwards { 1.0 } else { 0.0 };
-        let growth = is_clear.then(|| {
-            let earlier = self.next(index, !upwards);
-            match earlier.and_then(|index| self.step(index, upwards)) {
-                Some((earlier_drop, earlier_width, _)) if earlier_drop > 0.0 => {
-                    let ratio = (drop / width) / (earlier_drop / earlier_width);
-                    (libm::log(ratio) / width.midpoint(earlier_width)).min(fastest)
-                }
-                // A report of version 0.9 omits the earlier candidate, which is no sign of acceleration.
-                _ if earlier
-                    .and_then(|it| self.next(it, !upwards))
-                    .is_some_and(|it| self.costs[it].is_none()) =>
-                {
-                    0.0
-                }
-                _ => fastest,
+        let growth = match self.step(from, upwards) {
+            Some((earlier_drop, start)) if earlier_drop > 0.0 => {
+                let earlier_width = self.distance(start, from);
+                let ratio = (drop / width) / (earlier_drop / earlier_width);
+                (libm::log(ratio) / width.midpoint(earlier_width)).min(fastest)
             }
-        });
+            _ => fastest,
+        };
+        let is_clear = is_clearly_below(&self.costs[index]?, &self.costs[from]?);
         Some(Trend {
             drop: drop.max(0.0),
             width,
-            growth,
+            growth: is_clear.then_some(growth),
         })
     }
 
@@ -209,7 +210,7 @@ impl Line<'_> {
             return 0.0;
         };
 
-        let width = (self.positions[next] - self.positions[index]).abs();
+        let width = self.distance(index, next);
         let rise = far.median - near.median;
         let gain = match (own, self.trend(next, !upwards)) {
             // A method is often best just before it diverges.

@@ -21,6 +21,17 @@ pub(crate) struct Warning {
     pub(crate) text: String,
 }
 
+impl Warning {
+    /// Returns the text with a link to its claim's page, which is in `folder`.
+    pub(crate) fn linked(&self, folder: &str) -> String {
+        let Some(id) = &self.claim else {
+            return self.text.clone();
+        };
+        let link = format!(" of [{id}]({folder}/{id}.md)");
+        self.text.replacen(&format!(" of {id}"), &link, 1)
+    }
+}
+
 /// The subject of a warning. Its texts are Markdown.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
@@ -38,7 +49,7 @@ enum Cause {
     Coarse(String),
 }
 
-/// One setting's share of a warning.
+/// The part of a warning that concerns one setting.
 pub(super) struct Remark {
     experiment: String,
     cause: Cause,
@@ -46,7 +57,7 @@ pub(super) struct Remark {
     subject: String,
     /// Values to add to the setting's grid.
     values: Vec<f64>,
-    /// The remedy, if it is something else.
+    /// Any other remedy, such as the range that would exclude those values.
     remedy: String,
 }
 
@@ -83,9 +94,16 @@ pub(super) fn sentences(
 
 fn sentence(cause: &Cause, claim: Option<&str>, remarks: &[&Remark]) -> String {
     let subjects = first_few(remarks.iter().map(|it| it.subject.clone()).collect());
-    let remedies = first_few(remarks.iter().map(|it| it.remedy.clone()).collect());
+    let remedies = remarks.iter().map(|it| it.remedy.clone());
+    let remedies = first_few(remedies.filter(|it| !it.is_empty()).collect());
     let additions = additions(remarks);
     let id = claim.unwrap_or_default();
+    let add = match remedies.as_str() {
+        "" => format!("add {additions}."),
+        range => format!(
+            "add {additions}. If the axis has no such values, write it as {range} in `tune`."
+        ),
+    };
     let better = |fact: String| match claim {
         Some(id) => {
             format!("{fact}. That could change the verdict of {id}. To find out, {remedies}.")
@@ -95,8 +113,8 @@ fn sentence(cause: &Cause, claim: Option<&str>, remarks: &[&Remark]) -> String {
 
     match cause {
         Cause::FailedPilots => format!(
-            "pilots failed, so the tuned results leave out {subjects}. Fix the error that `cells.csv` gives, or remove \
-             {remedies}."
+            "runs for tuning failed, so the results leave out {subjects}. Fix the error that `cells.csv` gives, or \
+             remove {remedies}."
         ),
         Cause::Lost(how) if additions.is_empty() => {
             format!("at least half of the runs {how}{}.", for_setting(&subjects))
@@ -112,18 +130,16 @@ fn sentence(cause: &Cause, claim: Option<&str>, remarks: &[&Remark]) -> String {
             "tuning ruled out a better value because a few of its runs diverged or did not finish: {subjects}"
         )),
         Cause::Unlucky => better(format!(
-            "the measured replicates clearly favour another value than the pilots did: {subjects}"
+            "the measured replicates clearly favour another value than the separate runs for tuning did: {subjects}"
         )),
-        Cause::Edge(axis) => {
-            let effect =
-                claim.map(|id| format!(", and a wider one could change the verdict of {id}"));
-            format!(
-                "the best {axis} lies at the edge of its grid{}: add {additions}.",
-                effect.unwrap_or_default()
-            )
+        Cause::Edge(axis) if claim.is_none() => {
+            format!("the best {axis} lies at the edge of its grid: {add}")
         }
+        Cause::Edge(axis) => format!(
+            "the best {axis} lies at the edge of its grid, and a wider one could change the verdict of {id}: {add}"
+        ),
         Cause::Coarse(axis) => format!(
-            "the grid of {axis} is so coarse that a finer one could change the verdict of {id}: add {additions}."
+            "the grid of {axis} is so coarse that a finer one could change the verdict of {id}: {add}"
         ),
     }
 }
@@ -209,13 +225,10 @@ impl Wording<'_> {
     }
 
     /// Returns an axis's name as the manifest spells it.
-    fn axis(&self, name: &str) -> String {
+    fn axis<'n>(&'n self, name: &'n str) -> &'n str {
         let mut fields = self.model.study().into_iter().flat_map(|study| &study.axes);
-        code(
-            fields
-                .find(|field| field.name == name)
-                .map_or(name, |field| &field.column),
-        )
+        let field = fields.find(|field| field.name == name);
+        field.map_or(name, |field| &field.column)
     }
 
     /// Returns the values of a point that distinguish its setting, which are none of the `tuned` ones.
@@ -231,7 +244,7 @@ impl Wording<'_> {
     }
 
     /// Names a profile's setting; empty if the experiment has only one.
-    fn name(&self, profile: &Profile) -> String {
+    fn name(&self, profile: &Profile<'_>) -> String {
         let setting = self.setting(&profile.candidates[0].point, &profile.tuned_axes());
         if setting.is_empty() {
             String::new()
@@ -240,25 +253,22 @@ impl Wording<'_> {
         }
     }
 
-    pub(super) fn untried(&self, profile: &Profile, opening: &Opening) -> Remark {
+    pub(super) fn untried(&self, profile: &Profile<'_>, opening: &Opening) -> Remark {
         let axis = self.axis(&opening.axis);
         let cause = if opening.is_edge {
-            Cause::Edge(axis)
+            Cause::Edge(code(axis))
         } else {
-            Cause::Coarse(axis)
+            Cause::Coarse(code(axis))
         };
-        self.remark(
-            cause,
-            self.name(profile),
-            opening.additions.clone(),
-            String::new(),
-        )
+        let entry = |range| code(&format!("{{ name = {}, {range} }}", toml(&axis.into())));
+        let remedy = opening.range.as_ref().map(entry).unwrap_or_default();
+        self.remark(cause, self.name(profile), opening.additions.clone(), remedy)
     }
 
     /// Describes a candidate that `ranking` puts above the chosen one. `naming` says how to judge the claim there.
     pub(super) fn better(
         &self,
-        profile: &Profile,
+        profile: &Profile<'_>,
         best: usize,
         ranking: Option<&Quantity>,
         naming: String,
@@ -270,10 +280,8 @@ impl Wording<'_> {
         let (cause, remedy) = if profile.is_ruled_out(best) || self.model.tunes_in_claims() {
             (Cause::RuledOut, naming)
         } else if let Some((ranking, at)) = earlier {
-            (
-                Cause::OtherStep(code(&ranking.name)),
-                self.ending_at(at).unwrap_or(naming),
-            )
+            let remedy = self.ending_at(at).unwrap_or(naming);
+            (Cause::OtherStep(code(&ranking.name)), remedy)
         } else {
             (Cause::Unlucky, naming)
         };
@@ -299,7 +307,7 @@ impl Wording<'_> {
         &self,
         claim: &Claim,
         test: &Test,
-        profile: &Profile,
+        profile: &Profile<'_>,
         best: usize,
         is_alone: bool,
     ) -> String {
@@ -343,11 +351,11 @@ impl Wording<'_> {
             Statistic::Compare { .. } => "denominator",
             _ => "where",
         };
-        format!("add {entries} to its `{key}`")
+        format!("add {entries} to the claim's `{key}` in the manifest")
     }
 
     /// Says how to see the results of a candidate that no claim reads.
-    pub(super) fn showing(&self, profile: &Profile, best: usize) -> String {
+    pub(super) fn showing(&self, profile: &Profile<'_>, best: usize) -> String {
         let values = profile.tuned_values(best);
         let options = values
             .iter()
@@ -362,7 +370,7 @@ impl Wording<'_> {
             format!("{axis} = [{}]", values.join(", "))
         });
         let entries = code(&entries.collect::<Vec<_>>().join(", "));
-        let remedy = format!("add {entries} to its `where`");
+        let remedy = format!("add {entries} to the claim's `where` in the manifest");
         self.remark(Cause::IdleCombine, String::new(), Vec::new(), remedy)
     }
 
@@ -386,18 +394,14 @@ impl Wording<'_> {
                 code(&setting.to_string())
             };
             let values = point.only(tuning.axes.iter().map(String::as_str));
-            self.remark(
-                Cause::FailedPilots,
-                subject,
-                Vec::new(),
-                code(&values.to_string()),
-            )
+            let remedy = code(&values.to_string());
+            self.remark(Cause::FailedPilots, subject, Vec::new(), remedy)
         };
         points.into_iter().map(remark).collect()
     }
 
     /// Describes a setting whose candidates all lost half of their runs, with values in the direction that could help.
-    pub(super) fn lost(&self, profile: &Profile) -> Remark {
+    pub(super) fn lost(&self, profile: &Profile<'_>) -> Remark {
         // Of several axes, the one with the most values is probably the step size.
         let axes = profile.tuned_axes();
         let sections = axes
@@ -419,7 +423,7 @@ impl Wording<'_> {
             .join(" or ");
 
         let (axis, values) = match section {
-            Some((axis, section)) => (self.axis(axis), self.rescuing_values(&section)),
+            Some((axis, section)) => (code(self.axis(axis)), self.rescuing_values(&section)),
             None => ("tuned value".to_owned(), Vec::new()),
         };
         let cause = Cause::Lost(format!("{how} at every {axis}"));
@@ -428,21 +432,14 @@ impl Wording<'_> {
 
     /// Returns values below those that diverge, and above those that are only too slow.
     fn rescuing_values(&self, section: &Section<'_>) -> Vec<f64> {
-        let losses: Vec<Loss> = section
-            .candidates
-            .iter()
-            .map(|it| self.loss(&it.point))
-            .collect();
         let grid = &section.grid;
-        match losses.iter().position(|loss| *loss == Loss::Diverged) {
+        let losses = || section.candidates.iter().map(|it| self.loss(&it.point));
+        match losses().position(|loss| loss == Loss::Diverged) {
             Some(0) => grid.beyond(false),
             Some(first) => grid.after(first - 1),
-            None if !losses.contains(&Loss::NoValue) => grid.beyond(true),
+            None if losses().all(|loss| loss == Loss::OutOfBudget) => grid.beyond(true),
             // An infinite result may be an overflow or a target that was never reached.
-            None => [false, true]
-                .iter()
-                .filter_map(|upwards| grid.beyond(*upwards).first().copied())
-                .collect(),
+            None => [grid.beyond(false), grid.beyond(true)].concat(),
         }
     }
 

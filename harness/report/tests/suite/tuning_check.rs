@@ -54,11 +54,10 @@ fn bowl(lr: f64, best: f64, minimum: f64) -> f64 {
 
 /// Simulates a run, in which the new method has its minimum of 1 at 0.01.
 fn run(cell: Cell, old: Loss) -> Run {
-    let lr = cell
-        .axes
-        .get("lr")
-        .and_then(Value::as_f64)
-        .expect("a number");
+    let tuned = ["lr", "beta", "k"]
+        .iter()
+        .find_map(|name| cell.axes.get(name));
+    let lr = tuned.and_then(Value::as_f64).expect("a number");
     let is_new = cell.axes.get("method") == Some(&"new".into());
     let digit = cell.replicate % 10;
     let noise = exp(0.002 * f64::from(if is_new { digit } else { digit * 7 % 10 }));
@@ -114,6 +113,10 @@ fn check(body: &str, old: Loss) -> String {
         .render(&Origin::committed("tuned", Size::Quick))
         .expect("the templates fit");
     let page = String::from_utf8_lossy(&files["README.md"]);
+    let page = page.replace("of [C1](claims/C1.md)", "of C1");
+    let claims = String::from_utf8_lossy(&files["claims.json"]);
+    let has_own = lines.iter().any(|warning| warning.contains("of C1"));
+    assert!(!has_own || claims.contains("\"warnings\""), "{claims}");
     for warning in &lines {
         assert_eq!(
             page.matches(warning.as_str()).count(),
@@ -169,7 +172,7 @@ fn a_value_that_rare_divergence_ruled_out_is_named() {
         }
     };
     let body = paper(WIDE, RATIO);
-    let remedy = "add `lr = 1` to its `denominator`.";
+    let remedy = "add `lr = 1` to the claim's `denominator` in the manifest.";
     assert_warns(
         &check(&body, old),
         "reproduced",
@@ -276,4 +279,95 @@ fn a_failed_pilot_and_an_idle_combine_are_not_silent() {
     );
     let named = worst.replace("\"new\"", &format!("\"new\", {values}"));
     assert_eq!(check(&paper(WIDE, &named), |_, _, _| 2.0), "not reproduced");
+}
+
+#[test]
+fn only_zero_or_a_declared_limit_ends_an_axis() {
+    let rising: Loss = |lr, _, _| 1.5 * lr;
+    let falling: Loss = |lr, _, _| 1.5 / (lr + 0.01);
+    let cases = [
+        ("[1, 10, 100]", rising, "at-least = 1"),
+        ("[1, 2, 4]", rising, "at-least = 1"),
+        ("[0.01, 0.1, 1]", falling, "at-most = 1"),
+        ("[0, 0.01, 0.1, 1]", falling, "at-most = 1"),
+    ];
+    for (grid, old, range) in cases {
+        // The old method alone is at an edge.
+        let own = "metric = \"loss\", where = { method = \"old\" }, above = 1";
+        let study = study(grid).replace("new beats old", "old reaches 1");
+        for (body, name) in [paper(grid, own), study]
+            .into_iter()
+            .flat_map(|body| ["lr", "beta", "k"].map(|name| (body.clone(), name)))
+        {
+            let body = body.replace("lr", name);
+            let entry = format!("{{ name = \"{name}\", {range} }}");
+            let text = check(&body, old);
+            assert_warns(
+                &text,
+                "",
+                "could change the verdict of C1",
+                &format!("write it as `{entry}` in `tune`"),
+            );
+
+            let declared = body.replace(&format!("tune = \"{name}\""), &format!("tune = {entry}"));
+            let text = check(&declared, old);
+            assert!(!text.contains("C1"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_linear_grid_is_widened_several_times_over() {
+    let text = check(&study("[0.001, 0.002, 0.003, 0.004, 0.005]"), |lr, _, _| {
+        0.1 / lr
+    });
+    assert_warns(
+        &text,
+        "reproduced",
+        "edge of its grid",
+        "add 0.01 and 0.04 for `method=old`.",
+    );
+}
+
+#[test]
+fn an_axis_of_integers_needs_nothing_between_them() {
+    let old: Loss = |lr, _, _| {
+        if lr > 2.0 {
+            f64::NAN
+        } else {
+            3.0 / (lr * lr * lr)
+        }
+    };
+    let body = paper(
+        "[1, 2, 3]",
+        "metric = \"loss\", where = { method = \"old\" }, above = 0.3",
+    );
+    let entry = "{ name = \"lr\", whole = true }";
+    assert_warns(&check(&body, old), "reproduced", "add 2.4 for", entry);
+    let declared = check(
+        &body.replace("tune = \"lr\"", &format!("tune = [{entry}]")),
+        old,
+    );
+    assert!(!declared.contains("C1"), "{declared}");
+}
+
+#[test]
+fn a_comparison_of_rounding_errors_is_untested() {
+    let native = |tolerance: &str, test: &str| {
+        let body = paper(WIDE, test);
+        let body = format!(
+            "paper.native-arithmetic = {{ relative = 1e-9, absolute = {tolerance} }}\n{body}"
+        );
+        check(&body, |lr, _, _| bowl(lr, 0.01, 2.0))
+    };
+    // The losses are about 1 and 2.
+    let difference = RATIO
+        .replace("ratio", "difference")
+        .replace("below = 1", "below = 0");
+    for test in [RATIO, &RATIO.replace("below", "above"), &difference] {
+        assert!(native("3", test).starts_with("untested"), "{test}");
+        assert!(!native("1.5", test).starts_with("untested"), "{test}");
+    }
+    let agreement = difference.replace("below = 0", "within = [-5, 5]");
+    assert!(native("3", &agreement).starts_with("reproduced"));
 }

@@ -17,7 +17,8 @@ use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
 const TRIALS: u64 = 1500;
-const HALF_DECADE: f64 = 3.17;
+/// Half a decade, with room for the rounding of a grid.
+const HALF_DECADE: f64 = 3.5;
 /// The minimum loss at which every claim is on its limit.
 const LIMIT: f64 = 0.1;
 
@@ -55,8 +56,8 @@ struct Setting {
 }
 
 impl Setting {
-    fn draw(rng: &mut ChaCha8Rng, shape: Shape, minimum: f64) -> Self {
-        let best_step = 1e-3 * exp(uniform(rng, -1.15, 1.15));
+    fn draw(rng: &mut ChaCha8Rng, shape: Shape, minimum: f64, typical_step: f64) -> Self {
+        let best_step = typical_step * exp(uniform(rng, -1.15, 1.15));
         Self {
             shape,
             steepness: [(); 2].map(|()| pow(2.0, uniform(rng, -1.0, 1.0))),
@@ -94,6 +95,40 @@ impl Setting {
         };
         let is_surrounded = (steps[0]..steps[steps.len() - 1]).contains(&self.best_step);
         within(1.1) > 0 && (is_surrounded || within(1.01) > 1)
+    }
+}
+
+/// The way in which a user chooses the values of a grid.
+#[derive(Clone, Copy, Debug)]
+enum Spacing {
+    /// Equal factors.
+    Geometric,
+    /// Integers from 1 on, such as 1, 10, 100, on an axis that accepts any positive number.
+    Integers,
+    /// Equal steps, such as 0.001 to 0.005.
+    Linear,
+}
+
+impl Spacing {
+    /// Returns the step size around which the optima lie.
+    fn typical_step(self, rng: &mut ChaCha8Rng) -> f64 {
+        match self {
+            Self::Geometric | Self::Linear => 1e-3,
+            Self::Integers => exp(uniform(rng, -1.5, 3.5)),
+        }
+    }
+
+    fn draw(self, rng: &mut ChaCha8Rng) -> Vec<f64> {
+        let (factor, most) = pick(rng, &[(1.5, 9), (2.0, 9), (3.16, 7), (10.0, 5)]);
+        let count = 3 + uniform_below(rng, most - 2);
+        let centre = 1e-3 * exp(uniform(rng, -2.5, 2.5));
+        let steps = (0..count).map(f64::from).map(|index| match self {
+            Self::Geometric => centre * pow(factor, index - f64::from(count - 1) / 2.0),
+            Self::Integers => pow(factor, index).floor().max(index + 1.0),
+            Self::Linear => centre * (index + 1.0) / f64::from(count).sqrt(),
+        });
+        let rounded = steps.map(|step| format!("{step:.2e}").parse().expect("a number"));
+        rounded.collect()
     }
 }
 
@@ -168,7 +203,6 @@ struct Trial {
     is_true: bool,
     settings: Vec<Setting>,
     steps: Vec<f64>,
-    spacing: f64,
     /// The standard deviation of the logarithm of a run's loss.
     noise: f64,
     /// The fraction of its variance that all runs of a replicate share.
@@ -176,7 +210,7 @@ struct Trial {
 }
 
 impl Trial {
-    fn draw(rng: &mut ChaCha8Rng, forms: &[Form]) -> Self {
+    fn draw(rng: &mut ChaCha8Rng, forms: &[Form], spacing: Spacing) -> Self {
         use Shape::{Bowl, Cliff, Plateau, PowerLaws, Transient};
 
         let form = pick(rng, forms);
@@ -184,26 +218,19 @@ impl Trial {
         // The first setting's minimum is 5 % to 4.5 times away from the limit.
         let lead = pick(rng, &[-1.0, 1.0]) * uniform(rng, 0.05, 1.5);
         let last = (form.settings() - 1).max(1) as f64;
+        let typical_step = spacing.typical_step(rng);
         let settings = (0..form.settings())
             .map(|index| {
                 let minimum = LIMIT * exp(-lead * (1.0 - index as f64 / last));
-                Setting::draw(rng, shape, minimum)
+                Setting::draw(rng, shape, minimum, typical_step)
             })
             .collect();
 
-        let (spacing, most) = pick(rng, &[(1.5, 9), (2.0, 9), (3.16, 7), (10.0, 5)]);
-        let count = 3 + uniform_below(rng, most - 2);
-        let centre = 1e-3 * exp(uniform(rng, -2.5, 2.5));
-        let steps = (0..count).map(|index| {
-            let step = centre * pow(spacing, f64::from(index) - f64::from(count - 1) / 2.0);
-            format!("{step:.2e}").parse().expect("a number")
-        });
         Self {
             form,
             is_true: lead > 0.0,
             settings,
-            steps: steps.collect(),
-            spacing,
+            steps: spacing.draw(rng),
             noise: pick(rng, &[0.02, 0.1, 0.25]),
             shared: pick(rng, &[0.0, 0.8]),
         }
@@ -211,7 +238,11 @@ impl Trial {
 
     fn is_adequate(&self) -> bool {
         let is_covered = |setting: &Setting| setting.is_covered_by(&self.steps);
-        self.spacing <= HALF_DECADE && self.settings.iter().all(is_covered)
+        let is_fine = self
+            .steps
+            .windows(2)
+            .all(|pair| pair[1] <= HALF_DECADE * pair[0]);
+        is_fine && self.settings.iter().all(is_covered)
     }
 
     /// Simulates one run. `luck` is the part of its noise that its replicate shares.
@@ -264,12 +295,12 @@ struct Count {
 }
 
 /// Returns the counts of wrong verdicts, and of right ones on adequate grids.
-fn simulate(forms: &[Form], seed: u64) -> [Count; 2] {
+fn simulate(forms: &[Form], spacing: Spacing, seed: u64) -> [Count; 2] {
     let [mut wrong, mut right] = [Count::default(), Count::default()];
     for index in 0..TRIALS {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         rng.set_stream(index);
-        let trial = Trial::draw(&mut rng, forms);
+        let trial = Trial::draw(&mut rng, forms, spacing);
         let (verdict, is_warned) = trial.judge(&mut rng);
         let count = match (verdict, trial.is_true) {
             (Verdict::Reproduced, false) | (Verdict::NotReproduced, true) => &mut wrong,
@@ -283,10 +314,10 @@ fn simulate(forms: &[Form], seed: u64) -> [Count; 2] {
 }
 
 #[track_caller]
-fn assert_rates(forms: &[Form], seed: u64) {
-    let [wrong, right] = simulate(forms, seed);
+fn assert_rates(forms: &[Form], spacing: Spacing, seed: u64) {
+    let [wrong, right] = simulate(forms, spacing, seed);
     let counts = format!("wrong: {wrong:?}; right on adequate grids: {right:?}");
-    eprintln!("{:?}, seed {seed}: {counts}", forms[0]);
+    eprintln!("{spacing:?}, {:?}, seed {seed}: {counts}", forms[0]);
     assert!(wrong.verdicts >= 50 && right.verdicts >= 50, "{counts}");
     assert!(10 * wrong.warned >= 9 * wrong.verdicts, "{counts}");
     assert!(10 * right.warned <= right.verdicts, "{counts}");
@@ -294,10 +325,30 @@ fn assert_rates(forms: &[Form], seed: u64) {
 
 #[test]
 fn papers_warn_of_wrong_verdicts_and_spare_right_ones() {
-    assert_rates(&PAPERS, 1);
+    assert_rates(&PAPERS, Spacing::Geometric, 1);
 }
 
 #[test]
 fn studies_warn_of_wrong_verdicts_and_spare_right_ones() {
-    assert_rates(&STUDIES, 2);
+    assert_rates(&STUDIES, Spacing::Geometric, 2);
+}
+
+#[test]
+fn papers_warn_of_wrong_verdicts_and_spare_right_ones_on_integers() {
+    assert_rates(&PAPERS, Spacing::Integers, 3);
+}
+
+#[test]
+fn studies_warn_of_wrong_verdicts_and_spare_right_ones_on_integers() {
+    assert_rates(&STUDIES, Spacing::Integers, 4);
+}
+
+#[test]
+fn papers_warn_of_wrong_verdicts_and_spare_right_ones_on_linear_grids() {
+    assert_rates(&PAPERS, Spacing::Linear, 5);
+}
+
+#[test]
+fn studies_warn_of_wrong_verdicts_and_spare_right_ones_on_linear_grids() {
+    assert_rates(&STUDIES, Spacing::Linear, 6);
 }

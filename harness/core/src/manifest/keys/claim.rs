@@ -1,7 +1,7 @@
 //! The keys of claims.
 
 use super::annotations::REVISION;
-use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, WHERE};
+use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, TUNED_AXIS, WHERE};
 use super::form::Kind::{
     Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,
 };
@@ -38,7 +38,8 @@ pub(in crate::manifest) static CLAIM: Form = Form {
             .unless("it has a `test`"),
         optional("test", Line, "A [one-line claim](studies.md#claims) about means, instead of `all`.",
             "\"adam beats sgd on loss\""),
-        optional("tune", OneOrMore(&Line), "Axes on which each side of `test` gets its best value.", "\"lr\""),
+        optional("tune", OneOrMore(&Either(&[Line, Table(&TUNED_AXIS)])), "Axes on which each side of `test` gets its \
+             best value.", "\"lr\""),
         optional("at", Either(&[Words(&["last", "max", "min"]), Table(&CLAIM_AT)]), "Where `test` reads a curve.",
             "{ best = \"val_loss\" }").or("that of `[study]`, or last"),
         optional("tune-on", Line, "The metric by which `tune` chooses.", "\"val_loss\"")

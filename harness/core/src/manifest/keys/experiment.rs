@@ -1,6 +1,6 @@
 //! The keys of experiments. As a size, `paper` is the manifest's name for `full`.
 
-use super::common::{AXIS, ESTIMAND, LIMITS, METRIC_TEXT, SCALE, WHERE};
+use super::common::{AXIS, ESTIMAND, LIMITS, METRIC_TEXT, SCALE, TUNED_AXIS, WHERE};
 use super::form::Kind::{
     Either, Flag, Line, List, Map, Name, Number, OneOrMore, Sizes, Table, Text, Value, Integer, Words,
 };
@@ -78,9 +78,9 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
             "[{ graph = \"path\", nodes = 9 }]"),
         optional("defaults", Map(&Value), "Values for the axes that a case omits.",
             "{ momentum = 0 }"),
-        optional("tune", OneOrMore(&Name), "Axes on which each combination of the other axes gets its \
-             [best value](methodology.md#tuning). A test, figure, table or sweep sees only that value, unless it names \
-             the axis. `[]` cancels an inherited `tune`.", "\"step-size\""),
+        optional("tune", OneOrMore(&Either(&[Name, Table(&TUNED_AXIS)])), "Axes on which each combination of the other \
+             axes gets its [best value](methodology.md#tuning). A test, figure, table or sweep sees only that value, \
+             unless it names the axis. `[]` cancels an inherited `tune`.", "\"step-size\""),
         optional("tune-on", Name, "The metric whose final value `tune` minimises, or maximises if its `better` is `higher`.",
             "\"loss\"").or("the only metric"),
         optional("control-axes", OneOrMore(&Name), "Axes outside the grid that only controls set. Each needs \

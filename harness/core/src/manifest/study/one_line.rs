@@ -8,7 +8,7 @@ use self::sentence::{FORMS, Sentence};
 use crate::diagnostics::{Problem, list};
 use crate::grid::{self, MAX_POINTS};
 use crate::manifest::experiment::ExperimentDraft;
-use crate::manifest::reader::{Node, Table};
+use crate::manifest::reader::Table;
 use crate::model::{At, Checkpoint, Choice, Combine, Rules, Scale, Statistic, Study, Test};
 use crate::size::Size;
 
@@ -91,7 +91,9 @@ pub(in crate::manifest) fn statement(
         let metric = metric.map_or_else(String::new, |metric| format!(" on {}", metric.column));
         parts.push(format!(
             "with {} tuned{metric}",
-            tuned.distinct_strings(Node::line).join(" and ")
+            tuned
+                .distinct_strings(|item| item.child("name").line())
+                .join(" and ")
         ));
     }
 

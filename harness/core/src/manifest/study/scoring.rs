@@ -44,7 +44,7 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
         let tuned = table.get("tune").map(Node::items).unwrap_or_default();
         rules.tuned = tuned
             .iter()
-            .filter_map(|item| find(&study.axes, item.value.as_str()?))
+            .filter_map(|item| find(&study.axes, item.child("name").value.as_str()?))
             .map(|axis| axis.name.clone())
             .collect();
 

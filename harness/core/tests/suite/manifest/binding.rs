@@ -4,6 +4,7 @@ use harness_core::axes::AxisError;
 use harness_core::claims::CheckView;
 use harness_core::experiment::Experiment;
 use harness_core::manifest::{Manifest, check};
+use harness_core::ranges::{AtLeastOne, Fraction, Positive};
 use harness_core::{CellContext, CellResult, Check, Diagnostics, Outcome, Paper, Runner};
 use harness_tools::insta::assert_snapshot;
 use serde::Deserialize;
@@ -229,4 +230,57 @@ fn large_grids_are_checked_without_listing_their_cells() {
         )
         .replace("replicates = 6", "replicates = 1000000");
     assert_eq!(bind(&PAPER, &text).map(|_| ()), Ok(()));
+}
+
+#[derive(Deserialize)]
+#[expect(dead_code, reason = "only the types matter")]
+struct Ranged {
+    rate: Positive,
+    momentum: Fraction,
+    depth: AtLeastOne,
+    batch: usize,
+}
+
+impl Experiment for Ranged {
+    fn validate(&self) -> Result<(), AxisError> {
+        let divides = self.batch > 0 && 80 % self.batch == 0;
+        divides
+            .then_some(())
+            .ok_or_else(|| AxisError::invalid("batch", "it must divide 80"))
+    }
+
+    fn run(&self, _cell: &CellContext<'_>) -> CellResult {
+        Ok(Outcome::Done)
+    }
+}
+
+#[test]
+fn the_code_decides_which_axes_are_real_and_where_they_end() {
+    const RANGED: Paper = Paper {
+        slug: "toy",
+        manifest: "",
+        experiments: &[Runner::of::<Ranged>("runs")],
+        checks: &[],
+    };
+    let text = r#"schema = 2
+paper.title = "Ranges"
+[[experiment]]
+name = "runs"
+axes = { rate = [1, 4], momentum = [0, 1], depth = [1, 2], batch = [4, 16] }
+tune = [{ name = "rate", at-most = 8 }, "momentum", "depth", "batch"]
+replicates = 2
+scalars = { loss = "the loss" }
+"#;
+    let annotations = bind(&RANGED, text).expect("it is valid").annotations();
+    assert_eq!(Vec::from_iter(&annotations.real_axes), ["momentum", "rate"]);
+
+    let domain = |axis: &str| {
+        let domain = annotations.domains["runs"][axis];
+        (domain.limit(false), domain.limit(true), domain.is_whole)
+    };
+    assert_eq!(domain("rate"), (None, Some(8.0), false));
+    assert_eq!(domain("momentum"), (None, Some(1.0), false));
+    assert_eq!(domain("depth"), (Some(1.0), None, true));
+    // The code refuses 3, 17 and 32, but accepts 2 and 20.
+    assert_eq!(domain("batch"), (None, None, true));
 }

@@ -133,8 +133,9 @@ impl Variant {
             let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
-        let tuning_warnings =
-            crate::tuning_warnings(&model, results.size, &results.report, &results.claims);
+        let check =
+            crate::tuning::Check::new(&model, results.size, &results.report, &results.claims);
+        let tuning_warnings = Vec::from_iter(check.all().iter().map(|it| it.linked("claims")));
         let text = templates::render(
             environment,
             "variant.md",

@@ -326,7 +326,7 @@ impl Names<'_> {
         node.map(Node::items)
             .unwrap_or_default()
             .into_iter()
-            .filter_map(|item| Some(self.axis(item.line()?, item.span)))
+            .filter_map(|item| Some(self.axis(item.child("name").line()?, item.span)))
             .collect()
     }
 

@@ -237,6 +237,15 @@ pub(crate) fn part_name(manifest: &Model<'_>, part: &Part, escape: Escape) -> St
     format!("{test}, {}", axes(manifest, &part.group, escape))
 }
 
+/// Joins words as in `a, b and c`.
+pub(crate) fn list(words: impl IntoIterator<Item = impl ToString>) -> String {
+    let words: Vec<String> = words.into_iter().map(|word| word.to_string()).collect();
+    match words.as_slice() {
+        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
+        _ => words.concat(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use harness_core::claims::Criterion;

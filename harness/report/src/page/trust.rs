@@ -4,7 +4,7 @@ use harness_core::claims::{Basis, Conclusion, JudgedStatement, Verdict};
 use harness_core::manifest::Statement;
 
 use super::paper::sources;
-use super::text;
+use super::text::{self, list};
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
 
@@ -154,13 +154,5 @@ fn rows(conclusion: &Conclusion, is_named: impl Fn(&JudgedStatement) -> bool) ->
         1 => Some(format!("the {} row", names[0])),
         count if count == conclusion.statements.len() => Some("every row".to_owned()),
         _ => Some(format!("the {} rows", list(&names))),
-    }
-}
-
-/// Joins words as in `a, b and c`.
-fn list(words: &[String]) -> String {
-    match words {
-        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        _ => words.concat(),
     }
 }

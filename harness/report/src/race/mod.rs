@@ -39,6 +39,7 @@ pub use self::speedup::Speedup;
 pub use self::standing::{ProblemStanding, Standing, StepTime, StepTimes};
 pub(crate) use self::tables::{TextTable, tables};
 pub use self::tuning::{settings, trials};
+use crate::page::text::list;
 
 /// The name of the experiment that ranks the methods.
 pub const EXPERIMENT: &str = Race::LEADERBOARD;
@@ -95,13 +96,4 @@ fn display_name<'a>(manifest: &'a Manifest, value: &'a str) -> &'a str {
 /// Returns the unit of the budget.
 fn unit(manifest: &Manifest) -> &str {
     manifest.units.get("budget").map_or("units", String::as_str)
-}
-
-/// Joins words as in `a, b and c`.
-fn list(words: impl IntoIterator<Item = impl ToString>) -> String {
-    let words: Vec<String> = words.into_iter().map(|word| word.to_string()).collect();
-    match words.as_slice() {
-        [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),
-        _ => words.concat(),
-    }
 }

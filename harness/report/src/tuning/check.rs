@@ -137,11 +137,8 @@ impl<'a> Check<'a> {
                     let comparison = own.map(|it| of_one_line(it, part, domains));
                     let profiles = comparison.iter().flat_map(|it| &it.profiles);
                     let is_target = self.model.target_of(test).is_some();
-                    remarks.extend(
-                        profiles
-                            .filter(|it| it.is_lost())
-                            .map(|it| wording.lost(it).about_target(is_target)),
-                    );
+                    let lost = profiles.filter(|it| it.is_lost());
+                    remarks.extend(lost.map(|it| wording.lost(it, is_target)));
                     comparison
                 };
                 if is_refuted && part.state != PartState::Missed {
@@ -229,10 +226,8 @@ impl<'a> Check<'a> {
                 continue;
             };
             if !choice.pilots.median.is_finite() {
-                let target = self
-                    .model
-                    .target(&tuner.experiment.name, &tuner.spec.metric);
-                remarks.push(wording.lost(&profile).about_target(target.is_some()));
+                let target = self.model.target(&experiment.name, &tuner.spec.metric);
+                remarks.push(wording.lost(&profile, target.is_some()));
             } else if !read.contains(pool) {
                 remarks.extend(describe_unread(&wording, &profile, &read));
             }

@@ -9,6 +9,7 @@ use harness_core::{Axes, Outcome, Size, Value};
 
 use super::first_few;
 use super::profile::{Opening, Profile, Section};
+use crate::page::text::list;
 use crate::results::Report;
 use crate::templates::code;
 
@@ -158,15 +159,9 @@ fn additions(remarks: &[&Remark]) -> String {
         }
     }
 
-    let phrases = settings.iter().map(|(name, values)| {
-        let values: Vec<String> = values.iter().map(ToString::to_string).collect();
-        match values.as_slice() {
-            [others @ .., last] if !others.is_empty() => {
-                format!("{} and {last}{}", others.join(", "), for_setting(name))
-            }
-            _ => values.concat() + &for_setting(name),
-        }
-    });
+    let phrases = settings
+        .iter()
+        .map(|(name, values)| list(values) + &for_setting(name));
     first_few(phrases.collect())
 }
 
@@ -183,17 +178,6 @@ fn toml(value: &Value) -> String {
     match value.as_text() {
         Some(text) => serde_json::Value::from(text).to_string(),
         None => value.to_string(),
-    }
-}
-
-impl Remark {
-    /// Rewords a remark on lost runs if a target ranks them. Its costs do not show in which direction to search.
-    pub(super) fn about_target(mut self, is_target: bool) -> Self {
-        if is_target {
-            self.cause = Cause::Lost("did not reach the target at any tuned value".to_owned());
-            self.values.clear();
-        }
-        self
     }
 }
 
@@ -401,7 +385,13 @@ impl Wording<'_> {
     }
 
     /// Describes a setting whose candidates all lost half of their runs, with values in the direction that could help.
-    pub(super) fn lost(&self, profile: &Profile<'_>) -> Remark {
+    pub(super) fn lost(&self, profile: &Profile<'_>, is_target: bool) -> Remark {
+        // The costs of a target do not show in which direction to search.
+        if is_target {
+            let cause = Cause::Lost("did not reach the target at any tuned value".to_owned());
+            return self.remark(cause, self.name(profile), Vec::new(), String::new());
+        }
+
         // Of several axes, the one with the most values is probably the step size.
         let axes = profile.tuned_axes();
         let sections = axes

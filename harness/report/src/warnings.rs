@@ -11,7 +11,9 @@ impl TypedResults<'_> {
     /// Returns the warnings about tuning and failed runs, by claim id. Those that concern no claim have an empty id.
     pub fn warnings(&self) -> Warnings {
         let mut all = Warnings::new();
-        for warning in Check::of(self).all() {
+        let check = Check::of(self);
+        let general = check.all().into_iter().filter(|it| it.claim.is_none());
+        for warning in check.of_claims().into_iter().chain(general) {
             let claim = warning.claim.unwrap_or_default();
             all.entry(claim).or_default().push(warning.text);
         }

@@ -2,19 +2,24 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use toml::de::DeValue;
+
 use super::keys::TUNED_AXIS;
 use super::paper::Draft;
 use super::reader::Node;
 use super::rules::Grids;
 use crate::axes::Axes;
-use crate::model::{Annotations, Study};
+use crate::diagnostics::Problem;
+use crate::model::{Annotations, ExperimentSpec, Study};
 use crate::paper::Paper;
+use crate::size::Size;
+use crate::value::Value;
 
 /// A distance that leads from an integer to a number that is none.
 const NUDGE: f64 = 1.0 / 1024.0;
 
 /// Reads the ranges in the `tune` of an experiment or a claim. Any other node has none.
-pub(super) fn read(tune: Node<'_>, experiment: &str, into: &mut Annotations) {
+pub(super) fn read(tune: Node<'_>, experiment: &ExperimentSpec, into: &mut Annotations) {
     let items = tune.items().into_iter();
     let tables = items.filter(|item| item.key == "tune" && item.value.is_table());
     for range in tables.filter_map(|item| item.table(&TUNED_AXIS)) {
@@ -23,17 +28,49 @@ pub(super) fn read(tune: Node<'_>, experiment: &str, into: &mut Annotations) {
         let field = fields.find(|field| field.column == given);
         let axis = field.map_or_else(|| Study::name_of(&given), |field| field.name.clone());
 
-        let domains = into.domains.entry(experiment.to_owned()).or_default();
+        let values = Size::ALL.map(|size| experiment.axis_values(&axis, size));
+        let values: Vec<f64> = values.iter().flatten().filter_map(Value::as_f64).collect();
+        let forbid = |key: &str, is_excluded: &dyn Fn(f64) -> bool| {
+            if let Some(value) = values.iter().find(|value| is_excluded(**value)) {
+                let message = format!("`{key}` excludes {value}, which is a value of `{given}`");
+                let problem = Problem::new(range.node.child(key).span, message);
+                range
+                    .node
+                    .push(problem.note(format!("correct or remove `{key}`")));
+            }
+        };
+
+        let domains = into.domains.entry(experiment.name.clone()).or_default();
         let domain = domains.entry(axis).or_default();
-        domain.is_whole |= range.flag("whole");
-        for (upwards, key) in [(false, "at-least"), (true, "at-most")] {
-            domain.declare(upwards, range.get(key).and_then(Node::number));
+        if range.flag("whole") {
+            forbid("whole", &|value| value.fract() != 0.0);
+            domain.is_whole = true;
+        }
+        for (sign, key) in [(-1.0, "at-least"), (1.0, "at-most")] {
+            if let Some(limit) = range.get(key).and_then(Node::number) {
+                forbid(key, &|value| sign * value > sign * limit);
+                domain.declare(sign > 0.0, Some(limit));
+            }
         }
     }
 }
 
+/// Returns whether a table, or one within it, gives an axis a value with a decimal point, such as `1.0`.
+fn has_float(value: &DeValue<'_>, axis: &str, is_of_axis: bool) -> bool {
+    match value {
+        DeValue::Float(_) => is_of_axis,
+        DeValue::Array(items) => items
+            .iter()
+            .any(|item| has_float(item.get_ref(), axis, is_of_axis)),
+        DeValue::Table(table) => table.iter().any(|(key, item)| {
+            has_float(item.get_ref(), axis, is_of_axis || key.get_ref() == axis)
+        }),
+        _ => false,
+    }
+}
+
 /// Finds the axes that are real numbers, and the limits of the tuned ones, by trying values beside the grid. An
-/// external worker's code cannot be asked, so its axis is real if any size has a fraction.
+/// external worker's code cannot be asked, so its axis is real if a value is written with a decimal point.
 pub(super) fn probe(draft: &mut Draft<'_>, grids: &Grids, paper: &Paper) {
     for experiment in &draft.experiments {
         let spec = &experiment.spec;
@@ -54,7 +91,15 @@ pub(super) fn probe(draft: &mut Draft<'_>, grids: &Grids, paper: &Paper) {
                 continue;
             };
 
+            let is_written_real = |key| {
+                let node = experiment.locate(key);
+                node.key == key && has_float(node.value, axis, false)
+            };
             let is_real = values.iter().any(|value| value.fract() != 0.0)
+                || runner.is_none()
+                    && ["axes", "cases", "defaults"]
+                        .into_iter()
+                        .any(is_written_real)
                 || points()
                     .find(|point| number(point) == Some(first))
                     .is_some_and(|it| accepts(it, first + NUDGE) || accepts(it, first - NUDGE));

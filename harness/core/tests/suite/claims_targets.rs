@@ -351,6 +351,20 @@ fn a_divergence_after_the_arrival_is_the_worst_value() {
 }
 
 #[test]
+fn a_method_does_not_win_by_stopping_before_both_would_diverge() {
+    let manifest = manifest(STUDY, &format!("{TARGET}, stays = false"), BEATS);
+    let found = finding(&manifest, |side, seed| {
+        let mut loss = arriving(1, [50, 100][side], 20 + 2 * u64::from(seed), seed);
+        loss.values
+            .iter_mut()
+            .skip(89)
+            .for_each(|value| *value = f64::NAN);
+        loss
+    });
+    assert_eq!(found.verdict, Inconclusive);
+}
+
+#[test]
 fn constant_costs_get_a_verdict_unless_the_curves_are_copies() {
     for claim in [BEATS.to_owned(), ratio("'mean'", "below = 1")] {
         let manifest = manifest(STUDY, TARGET, &claim);

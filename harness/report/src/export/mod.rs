@@ -5,15 +5,16 @@ mod frames;
 pub mod latex;
 mod ro_crate;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::str::FromStr;
 
-use harness_core::claims::{Verdict, tuned_settings};
-use harness_core::grid;
-use harness_core::manifest::Model;
+use harness_core::claims::{Verdict, tuned_parts, tuned_settings};
+use harness_core::manifest::{ExperimentSpec, Model};
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 use harness_core::tuning::Tuner;
+use harness_core::{Axes, grid};
 use minijinja::{Value, context};
 use polars::prelude::DataFrame;
 
@@ -201,17 +202,34 @@ fn grids<'a>(model: &'a Model<'_>, size: Size, table: &RunTable) -> runs::Grids<
                 .map(|it| it.point.clone())
                 .collect()
         } else if model.annotations().tunes_one_line() {
-            Vec::from_iter(tuned_settings(
-                model,
-                size,
-                &model.measure(&[], size, table),
-            ))
+            unrejected(model, size, spec, table)
         } else {
             continue;
         };
         grids.winners.insert(&spec.name, winners);
     }
     grids
+}
+
+/// Returns the grid points of a study, without the candidates that the tuning of no claim has chosen.
+fn unrejected(model: &Model<'_>, size: Size, spec: &ExperimentSpec, table: &RunTable) -> Vec<Axes> {
+    let measurements = model.measure(&[], size, table);
+    let chosen = tuned_settings(model, size, &measurements);
+    let claims = model.claims.iter();
+    let parts = claims.flat_map(|claim| tuned_parts(model, size, claim, &measurements));
+    let sides = parts.flat_map(|part| part.tasks).flatten();
+    let candidates: BTreeSet<Axes> = sides
+        .flat_map(|it| it.settings)
+        .map(|it| it.point)
+        .collect();
+
+    let mut points = grid::points(spec, size);
+    points.retain(|point| {
+        let has = |setting: &Axes| point.only(setting.names()) == *setting;
+        let is_among = |settings: &BTreeSet<Axes>| settings.iter().any(has);
+        is_among(&chosen) || !is_among(&candidates)
+    });
+    points
 }
 
 /// Returns the verdicts as `JUnit` XML, with a test case for each claim.

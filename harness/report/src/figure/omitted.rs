@@ -58,7 +58,8 @@ impl Plot {
             });
         }
         coordinate(y, self.y_log).is_none().then(|| match y {
-            f64::INFINITY if self.is_of_target => "that did not reach the target".to_owned(),
+            // A run that diverged has no cost.
+            _ if self.is_of_target && !y.is_finite() => "that did not reach the target".to_owned(),
             f64::INFINITY if self.may_miss_target() => {
                 "whose runs diverged or missed their target".to_owned()
             }

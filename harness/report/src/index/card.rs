@@ -103,13 +103,11 @@ pub(super) fn measured_markdown(results: &TypedResults<'_>) -> String {
     typeset(&escape_markdown(&results.we_measured()))
 }
 
-/// Returns the words that follow a yes if failed tests no longer count, such as `, after we replaced a failed test`.
-pub(super) fn after_failures(results: &TypedResults<'_>) -> String {
-    let conclusion = results.conclusion();
-    if conclusion.answer < Holds::YesInTheseTests {
-        return String::new();
-    }
-
+/// Returns the claims that failed, and were then superseded, withdrawn or reclassified.
+pub(crate) fn set_aside_failures<'a>(
+    results: &TypedResults<'_>,
+    conclusion: &'a Conclusion,
+) -> BTreeSet<&'a String> {
     // A reclassified claim has failed, even if its present run does not.
     let set_aside = [
         &conclusion.superseded,
@@ -121,8 +119,17 @@ pub(super) fn after_failures(results: &TypedResults<'_>) -> String {
         finding.is_some_and(|finding| finding.verdict == Verdict::NotReproduced)
     };
     let failed = set_aside.into_iter().flatten().filter(has_failed);
-    let failed: BTreeSet<&String> = failed.chain(&conclusion.reclassified).collect();
+    failed.chain(&conclusion.reclassified).collect()
+}
 
+/// Returns the words that follow a yes if failed tests no longer count, such as `, after we replaced a failed test`.
+pub(super) fn after_failures(results: &TypedResults<'_>) -> String {
+    let conclusion = results.conclusion();
+    if conclusion.answer < Holds::YesInTheseTests {
+        return String::new();
+    }
+
+    let failed = set_aside_failures(results, &conclusion);
     let is_replaced = |id: &&String| conclusion.superseded.contains(id);
     let replaced = failed.iter().copied().filter(is_replaced).count();
     let tests = |count| match count {

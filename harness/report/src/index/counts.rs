@@ -25,12 +25,16 @@ pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
     let main = conclusions.iter().map(|conclusion| &conclusion.main);
     let revised: usize = main.clone().map(|counts| counts.revised.len()).sum();
     let claims: usize = main.map(harness_core::claims::Counts::total).sum();
+    let setting = match as_published {
+        0 => "none".to_owned(),
+        count => format!("only {count}"),
+    };
     let mut items = vec![
         format!(
-            "We tested {tested} of the papers' {total} main results, but only {as_published} in the authors' own setting."
+            "We tested {tested} of the papers' {total} main results, but {setting} exactly in the authors' own setting."
         ),
         format!(
-            "We revised {revised} of our {claims} main tests after seeing their first results."
+            "Those results rest on {claims} tests, of which we changed {revised} after seeing their first results."
         ),
     ];
 

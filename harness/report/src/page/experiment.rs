@@ -382,7 +382,7 @@ fn table_view(
 }
 
 /// Like [`spread`], for the costs of reaching a target. A run that diverged has not reached it either.
-pub(super) fn costs(summary: &Summary) -> String {
+pub(crate) fn costs(summary: &Summary) -> String {
     let cost = |value: f64| {
         if value.is_finite() {
             significant(value, 3)

@@ -42,6 +42,7 @@ pub use self::variant::{Variant, missing_number, wider_interval};
 pub use self::words::describe_bound;
 pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
+pub(crate) use self::experiment::costs;
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;

@@ -83,10 +83,23 @@ fn unconfirmed_failures<'a>(results: &TypedResults<'a>, rows: &[StatementRow]) -
         let has_failed = judged.verdict == Verdict::NotReproduced || judged.has_failed_substitute;
         has_failed && judged.at_full_size.is_none()
     });
+    let second = |id: &str| annotations.second_run.get(id).copied();
     let ids: Vec<&str> = failed
-        .flat_map(|judged| annotations.lineages(&judged.statement))
-        .filter_map(|lineage| lineage.last().copied())
-        .filter(|id| annotations.second_run.get(*id) != Some(&Verdict::NotReproduced))
+        .flat_map(|judged| {
+            let lineages = annotations.lineages(&judged.statement);
+            let mut ids: Vec<&str> = lineages
+                .iter()
+                .filter_map(|it| it.last().copied())
+                .collect();
+            // In a row that is known to fail, only a test that had passed is news.
+            if ids
+                .iter()
+                .any(|id| second(id) == Some(Verdict::NotReproduced))
+            {
+                ids.retain(|id| second(id) == Some(Verdict::Reproduced));
+            }
+            ids
+        })
         .filter(|id| !annotations.withdrawn.contains_key(*id))
         .filter(|id| !annotations.reclassified.contains_key(*id))
         .collect();

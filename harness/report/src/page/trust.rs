@@ -5,6 +5,7 @@ use harness_core::manifest::Statement;
 
 use super::paper::sources;
 use super::text::{self, list};
+use crate::index::set_aside_failures;
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
 
@@ -13,7 +14,7 @@ pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String
     let conclusion = results.conclusion();
     let history = [
         revisions(&conclusion),
-        demotions(&conclusion),
+        demotions(results, &conclusion),
         second_run(&conclusion),
     ];
     let history: Vec<String> = history.into_iter().flatten().collect();
@@ -57,21 +58,30 @@ fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
 }
 
 fn revisions(conclusion: &Conclusion) -> Option<String> {
-    match (conclusion.main.revised.len(), conclusion.main.total()) {
-        (0, _) => None,
-        (_, 1) => Some("We changed our main test after seeing its first results.".to_owned()),
-        (revised, total) => Some(format!(
-            "We judge the paper by {total} main tests, and changed {revised} of them after seeing results."
-        )),
-    }
+    const CHANGED: &str = "We changed the setup or the pass threshold";
+    let subject = match (conclusion.main.revised.len(), conclusion.main.total()) {
+        (0, _) => return None,
+        (_, 1) => "our test".to_owned(),
+        (revised, total) => format!("{revised} of the {total} tests behind the table"),
+    };
+    Some(format!(
+        "{CHANGED} of {subject} after seeing results, which can make a pass easier."
+    ))
 }
 
-fn demotions(conclusion: &Conclusion) -> Option<String> {
-    match conclusion.reclassified.len() {
+fn demotions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+    let mut failed = set_aside_failures(results, conclusion);
+    // A reclassified claim can still make its row fail.
+    let rows = conclusion.statements.iter();
+    for row in rows.filter(|row| row.verdict == Verdict::NotReproduced) {
+        failed
+            .retain(|id| !row.statement.claims.contains(id) || conclusion.superseded.contains(id));
+    }
+    match failed.len() {
         0 => None,
-        1 => Some("One earlier test failed, and no longer counts as a main test.".to_owned()),
+        1 => Some("We replaced or removed one test that had failed.".to_owned()),
         count => Some(format!(
-            "Another {count} tests failed earlier, and no longer count as main tests."
+            "We replaced or removed {count} tests that had failed."
         )),
     }
 }
@@ -86,7 +96,7 @@ fn second_run(conclusion: &Conclusion) -> Option<String> {
         None => "gave the same verdicts".to_owned(),
     };
     let mut sentences =
-        format!("With the tests unchanged, a second full-size run on new random seeds {outcome}.");
+        format!("We then froze the tests, and a second full-size run on new seeds {outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;
@@ -119,20 +129,28 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     let tested: Vec<&Statement> = tested.collect();
     let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
     let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
+    let methods = if summary.has_stand_ins {
+        "our substitutes for "
+    } else {
+        ""
+    };
     let mut sentences = format!(
-        "Once the tests were final, we also ran those of {subject} on [new problems](evidence.md#held-out-problems): {}.",
+        "We also tested {methods}{subject} on [new problems](evidence.md#held-out-problems), which did not shape the tests: {}.",
         summary.counts()
     );
 
-    let failed = summary
-        .entries
-        .iter()
-        .filter(|entry| entry.failure().is_some());
-    let names: Vec<String> = failed
-        .map(|entry| format!("“{}”", escape_literal(&entry.name)))
-        .collect();
-    if !names.is_empty() {
-        sentences.extend([" A test failed on ", &list(&names), "."]);
+    for (has_passed, start) in [
+        (false, " The test failed on "),
+        (true, " Before the correction, it failed on "),
+    ] {
+        let failed = summary
+            .entries
+            .iter()
+            .filter(|entry| entry.failure().is_some() && entry.is_corrected() == has_passed);
+        let names = list(failed.map(|entry| format!("“{}”", escape_literal(&entry.name))));
+        if !names.is_empty() {
+            sentences.extend([start, &names, "."]);
+        }
     }
     Some(sentences)
 }

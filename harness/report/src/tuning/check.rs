@@ -87,6 +87,8 @@ impl<'a> Check<'a> {
         for experiment in &self.model.experiments {
             warnings.extend(self.of_choices(experiment, false));
         }
+        let mut seen = BTreeSet::new();
+        warnings.retain(|warning| seen.insert(warning.text.clone()));
         warnings
     }
 
@@ -98,7 +100,7 @@ impl<'a> Check<'a> {
         warnings
     }
 
-    fn of_claims(&self) -> Vec<Warning> {
+    pub(crate) fn of_claims(&self) -> Vec<Warning> {
         let of_claim = |(claim, finding): (_, &JudgedClaim)| self.of_claim(claim, finding);
         self.judged().flat_map(of_claim).collect()
     }

@@ -170,14 +170,13 @@ impl Line<'_> {
         let width = self.distance(from, index);
 
         // While a step size is too small, progress is proportional to it, so the slope may grow as fast as the value.
-        let fastest = if upwards { 1.0 } else { 0.0 };
         let growth = match self.step(from, upwards) {
             Some((earlier_drop, start)) if earlier_drop > 0.0 => {
                 let earlier_width = self.distance(start, from);
                 let ratio = (drop / width) / (earlier_drop / earlier_width);
-                (libm::log(ratio) / width.midpoint(earlier_width)).min(fastest)
+                (libm::log(ratio) / width.midpoint(earlier_width)).min(1.0)
             }
-            _ => fastest,
+            _ => f64::from(u8::from(upwards)),
         };
         let is_clear = is_clearly_below(&self.costs[index]?, &self.costs[from]?);
         Some(Trend {

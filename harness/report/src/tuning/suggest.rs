@@ -1,7 +1,7 @@
 //! Suggests values that widen or refine a grid. Only 0 and the limits of its [`Domain`] end an axis.
 
 use harness_core::manifest::Domain;
-use libm::{log, pow};
+use libm::{asinh, log, pow};
 
 /// The values of one tuned axis.
 pub(super) struct Grid {
@@ -15,13 +15,15 @@ impl Grid {
         self.values.iter().all(|value| value.fract() == 0.0)
     }
 
-    /// Returns the logarithms of positive values, and otherwise their indices.
+    /// Returns the values on a logarithmic scale. If they reach 0, it is linear below their smallest magnitude.
     pub(super) fn positions(&self) -> Vec<f64> {
-        if self.values[0] > 0.0 {
-            self.values.iter().copied().map(log).collect()
-        } else {
-            (0..self.values.len()).map(|index| index as f64).collect()
-        }
+        let sizes = self.values.iter().map(|value| value.abs());
+        let unit = sizes.filter(|size| *size > 0.0).fold(f64::MAX, f64::min);
+        let position = |value: &f64| match self.values[0] {
+            first if first > 0.0 => log(*value),
+            _ => asinh(value / unit),
+        };
+        self.values.iter().map(position).collect()
     }
 
     /// Returns up to two values beyond an edge; none at a known limit. They are at least 2 and 8 times the edge, so
@@ -38,10 +40,10 @@ impl Grid {
         let ratio = (edge / neighbour).max(neighbour / edge).clamp(2.0, 10.0);
         let steps = [1.0, (log(8.0) / log(ratio)).max(2.0)];
         let continued = |steps: f64| {
-            if edge > 0.0 && neighbour > 0.0 {
+            if edge > 0.0 {
                 edge * pow(ratio, sign * steps)
             } else {
-                edge + steps * (edge - neighbour)
+                edge + sign * steps * (edge - neighbour).abs().min(-edge)
             }
         };
 
@@ -130,6 +132,7 @@ mod tests {
         assert_eq!(grid(&[0.004, 0.005]).beyond(true), [0.01, 0.04]);
         assert_eq!(grid(&[-4.0, -3.0]).beyond(false), [-5.0, -7.0]);
         assert_eq!(grid(&[1.0, 10.0]).beyond(false), [0.1, 0.01]);
+        assert_eq!(grid(&[0.0, 1.0]).beyond(true), [10.0, 100.0]);
     }
 
     #[test]

@@ -35,6 +35,7 @@ impl Notes<'_> {
             self.repeated(),
             self.copies(),
             self.short(),
+            self.without_step(),
         ];
         notes.extend(self.missing());
         for (metric, values) in self.table.study.metrics.iter().zip(&self.table.metrics) {
@@ -176,6 +177,19 @@ impl Notes<'_> {
             short.map(move |run| format!("{} at {} of {last}", self.name(&run[0]), last_step(run)))
         });
         note("Runs that end early", short)
+    }
+
+    /// Names the rows that a target cannot place on a curve.
+    fn without_step(&self) -> Option<String> {
+        let Table { rows, study, .. } = self.table;
+        let has_targets = study.with_targets().metrics.len() > study.metrics.len();
+        let rows = rows
+            .iter()
+            .filter(|row| has_targets && row.step.is_infinite());
+        note(
+            "Rows without a step count for no target",
+            rows.map(|row| self.name(row)),
+        )
     }
 
     /// Names the runs that lack a metric in all or in some of their rows.

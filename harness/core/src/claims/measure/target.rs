@@ -104,6 +104,7 @@ struct Costs<'a> {
     members: &'a [Member<'a>],
     /// The target's `stays`, unless the runs are logged unevenly.
     stays: Option<bool>,
+    is_even: bool,
 }
 
 impl<'a> Costs<'a> {
@@ -112,9 +113,11 @@ impl<'a> Costs<'a> {
             target,
             members,
             stays: target.stays,
+            is_even: true,
         };
+        costs.is_even = costs.are_logged_alike();
         // On a noisy curve, more checkpoints see an earlier first hit, and fewer or shorter ones an earlier last crossing.
-        if costs.stays.is_some() && !costs.are_logged_alike() {
+        if !costs.is_even {
             costs.stays = None;
         }
         costs
@@ -154,11 +157,30 @@ impl<'a> Costs<'a> {
         }
     }
 
+    /// Returns the earliest cost of a run that diverged only after another run had ended, and might have done so too.
+    fn before_late_divergence(&self, run: &Run) -> Option<f64> {
+        let metric = &self.target.metric;
+        let mut records = run.records.clone();
+        let curve = records.curves.get_mut(metric)?;
+        let length = curve.values.iter().rposition(|value| value.is_finite())? + 1;
+        curve.steps.truncate(length);
+        curve.values.truncate(length);
+
+        let end = curve.steps[length - 1];
+        let mut runs = self.members.iter().map(|member| member.run);
+        let has_outlasted = runs.any(|other| {
+            self.arrival(other).is_some_and(|it| !it.value.is_nan())
+                && other.records.curves[metric].steps.last() <= Some(&end)
+        });
+        let arrival = self.target.arrival(&records, None)?;
+        has_outlasted.then_some(arrival.earliest)
+    }
+
     fn kind(&self, arrival: Arrival) -> Kind {
         match arrival.value {
             value if value.is_nan() => Kind::Diverged,
             f64::INFINITY => Kind::Unreached,
-            value if value < arrival.latest && self.stays != self.target.stays => Kind::Uneven,
+            value if value < arrival.latest && !self.is_even => Kind::Uneven,
             value if value < arrival.latest => Kind::Left,
             value if value <= 0.0 => Kind::AtStart,
             value if value > arrival.earliest => Kind::Between,
@@ -199,7 +221,10 @@ impl<'a> Costs<'a> {
             let cost = match self.arrival(&run) {
                 None => return run,
                 // A divergence stays the worst value at one end, so it can refute its own side but never wins for the other.
-                Some(arrival) if arrival.value.is_nan() && !is_late => {
+                Some(arrival) if arrival.value.is_nan() && !is_late => 'lost: {
+                    if let Some(cost) = self.before_late_divergence(&run) {
+                        break 'lost cost;
+                    }
                     if !matches!(run.outcome, Outcome::Diverged { .. }) {
                         let steps = &run.records.curves[&self.target.metric].steps;
                         let step = steps.last().copied().unwrap_or_default();

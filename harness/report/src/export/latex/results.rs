@@ -6,7 +6,7 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec}
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::number::{join_interval, significant};
-use crate::page::{fill_in_caption, plots, text, verdict_word};
+use crate::page::{costs, fill_in_caption, plots, text, verdict_word};
 use crate::race::{self, Leaderboard};
 use crate::results::{Results, TypedResults, file_stem};
 use crate::study::StudySummary;
@@ -199,6 +199,7 @@ fn summary_table(
         experiment.name
     );
 
+    let targets = manifest.targets(experiment);
     let mut table = Table::new(&caption, header.chain(metrics));
     for rows in data.rows.chunk_by(|a, b| a.axes == b.axes) {
         let values = axes.iter().map(|name| {
@@ -209,7 +210,11 @@ fn summary_table(
         });
         let numbers = spec.metrics.iter().map(|metric| {
             let row = rows.iter().find(|row| row.metric == *metric);
-            row.map_or_else(|| "–".to_owned(), |row| median_and_range(&row.y))
+            match row {
+                Some(row) if targets.iter().any(|it| it.name == *metric) => costs(&row.y),
+                Some(row) => median_and_range(&row.y),
+                None => "–".to_owned(),
+            }
         });
         table.row(values.chain(numbers));
     }

@@ -97,6 +97,11 @@ impl Entry {
         runs.find(|run| run.outcome() == Verdict::NotReproduced)
     }
 
+    /// Returns whether it passed only after a measurement was corrected.
+    pub(crate) fn is_corrected(&self) -> bool {
+        self.standing() == Standing::Corrected
+    }
+
     /// Returns the outcome under which it is counted; `None` if it has no current result.
     pub(crate) fn outcome(&self) -> Option<Verdict> {
         self.standing().outcome()
@@ -200,7 +205,7 @@ pub struct Summary {
     /// The declared problems in order, then those that are only recorded.
     pub entries: Vec<Entry>,
     /// Whether the paper's own method was not run, so that the results concern our substitutes.
-    has_stand_ins: bool,
+    pub(crate) has_stand_ins: bool,
 }
 
 impl Summary {

@@ -135,7 +135,7 @@ impl Variant {
         }
         let check =
             crate::tuning::Check::new(&model, results.size, &results.report, &results.claims);
-        let tuning_warnings = Vec::from_iter(check.all().iter().map(|it| it.linked("claims")));
+        let tuning_warnings: Vec<_> = check.all().iter().map(|it| it.linked("claims")).collect();
         let text = templates::render(
             environment,
             "variant.md",

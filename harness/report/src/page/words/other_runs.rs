@@ -51,7 +51,12 @@ pub(super) fn recorded_estimate(
             let summary = results.typed(&model).held_out()?;
             let mut current = summary.entries.iter().filter(|entry| entry.is_current());
             let entry = current.find(|entry| OtherRun::short_name(&entry.name) == name)?;
-            let mut tests = entry.runs.first()?.tests.iter();
+            let run = if entry.is_corrected() {
+                entry.runs.last()
+            } else {
+                entry.runs.first()
+            };
+            let mut tests = run?.tests.iter();
             parse_estimate(&tests.find(|one| one.name.is(claim, &test.name))?.measured)
         }
     }

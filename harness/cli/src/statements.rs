@@ -2,7 +2,7 @@
 
 use harness_core::claims::{Holds, Verdict};
 use harness_project::PaperRun;
-use harness_report::{StatementRow, citation};
+use harness_report::{StatementRow, citation, join_phrases};
 
 use crate::output;
 use crate::verdicts::colour;
@@ -64,7 +64,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
     match (judged.verdict, &judged.at_full_size) {
         (Verdict::Untested, _) if row.own.is_empty() => add("Reason", &row.measured),
         (Verdict::Untested, _) => add("Measured instead", &row.measured),
-        (_, Some(_)) => add("Measured", &row.own.join("; ")),
+        (_, Some(_)) => add("Measured", &join_phrases(&row.own)),
         (_, None) => add(&format!("Measured{}", row.qualifier), &row.measured),
     }
 
@@ -74,7 +74,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         } else {
             format!("In the committed report ({})", before.judged.result())
         };
-        add(&label, &before.own.join("; "));
+        add(&label, &join_phrases(&before.own));
     }
 
     if judged.at_full_size.is_some() {
@@ -83,7 +83,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         if committed.is_none() || row.own.is_empty() {
             quoted.extend(row.shipped.clone());
         }
-        add("From the full-size report", &quoted.join("; "));
+        add("From the full-size report", &join_phrases(&quoted));
     }
     lines
 }

@@ -72,7 +72,7 @@ pub use page::{
     symbol, verdict_word,
 };
 #[doc(hidden)]
-pub use page::{deciding_test, describe_bound, wider_interval};
+pub use page::{deciding_test, describe_bound, join_phrases, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, TypedResults};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};

@@ -383,18 +383,18 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     );
     assert_line(
         "reports/paper/mspd",
-        "Use it if",
+        "Use a modified MSPD if",
         &["last iterate", "breast-cancer"],
     );
     assert_line(
         "reports/paper/resnet-scaling",
-        "afterwards",
-        &["gives 0.63", "give 0.68"],
+        "From 256 to 2,580 layers",
+        &["chosen afterwards", "0.87"],
     );
     assert_line(
         "reports/paper/sparsified-sgd",
-        "signs_only",
-        &["from 89.7", "to 80.4", "PyTorch hook"],
+        "Does it hold?",
+        &["669×", "A convolutional network lost 0.89 points"],
     );
 }
 

@@ -376,7 +376,8 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
 }
 
 /// Joins phrases by semicolons, or by a full stop before a capital letter.
-pub(super) fn join_phrases(phrases: &[String]) -> String {
+#[doc(hidden)]
+pub fn join_phrases(phrases: &[String]) -> String {
     let mut text = String::new();
     for phrase in phrases {
         if !text.is_empty() {

@@ -3,6 +3,7 @@
 use std::error::Error;
 
 use polars::prelude::{CompatLevel, DataFrame};
+use polars_arrow::datatypes::ArrowDataType;
 use polars_parquet::write::{
     CompressionOptions, Encoding, FileWriter, StatisticsOptions, Version, WriteOptions,
     row_group_iter,
@@ -36,8 +37,8 @@ fn encode(parts: impl Iterator<Item = DataFrame>) -> Result<Vec<u8>, Box<dyn Err
     for part in parts.filter(|part| part.height() > 0) {
         for batch in part.iter_chunks(CompatLevel::newest(), false) {
             let rows = batch.len();
-            // polars is compiled without optimisation, so its search for dictionaries would slow a cached run by a tenth.
-            let encodings = vec![vec![Encoding::Plain]; batch.width()].into();
+            let encodings = batch.arrays().iter().map(|column| encoding(column.dtype()));
+            let encodings = encodings.collect::<Vec<_>>().into();
             let fields = file.parquet_schema().fields().to_vec();
             file.write(
                 rows as u64,
@@ -47,4 +48,12 @@ fn encode(parts: impl Iterator<Item = DataFrame>) -> Result<Vec<u8>, Box<dyn Err
     }
     file.end(None)?;
     Ok(file.into_inner())
+}
+
+/// Returns the encoding of a column. Only texts repeat often enough for a dictionary.
+fn encoding(dtype: &ArrowDataType) -> Vec<Encoding> {
+    match dtype {
+        ArrowDataType::Utf8View => vec![Encoding::RleDictionary],
+        _ => vec![Encoding::Plain],
+    }
 }

@@ -15,15 +15,14 @@ impl Grid {
         self.values.iter().all(|value| value.fract() == 0.0)
     }
 
-    /// Returns the values on a logarithmic scale. If they reach 0, it is linear below their smallest magnitude.
+    /// Returns the values on a logarithmic scale, which is linear near a 0. Negative values may be exponents already.
     pub(super) fn positions(&self) -> Vec<f64> {
-        let sizes = self.values.iter().map(|value| value.abs());
-        let unit = sizes.filter(|size| *size > 0.0).fold(f64::MAX, f64::min);
-        let position = |value: &f64| match self.values[0] {
-            first if first > 0.0 => log(*value),
-            _ => asinh(value / unit),
+        let position = |(index, value): (usize, &f64)| match self.values[0] {
+            0.0 => asinh(value / self.values[1]),
+            ..0.0 => index as f64,
+            _ => log(*value),
         };
-        self.values.iter().map(position).collect()
+        self.values.iter().enumerate().map(position).collect()
     }
 
     /// Returns up to two values beyond an edge; none at a known limit. They are at least 2 and 8 times the edge, so

@@ -3,9 +3,6 @@
 //! A gap such as f(x) − f* ends at 0 or slightly below, where it has no logarithm. That is the best possible result,
 //! so it must not count like the NaN of a run that diverged.
 
-use super::finding::Measured;
-use super::reduce::{Labelled, best_baseline, read_all};
-use crate::model::{Comparison, Model, NativeArithmetic, Statistic, Test};
 use crate::run::Curve;
 
 /// The largest fraction of a curve's peak that counts as rounding error. It allows for single precision.
@@ -13,7 +10,7 @@ const ROUNDING: f64 = 1e-6;
 /// The fraction of its peak to which a curve must fall before it reaches 0. A sudden drop has no rate.
 const DECAY: f64 = 0.01;
 /// The rounding error of a sum of many terms of order 1.
-const TINY: f64 = 1e-12;
+pub(super) const TINY: f64 = 1e-12;
 
 /// Returns the first step at which a curve is lost in rounding error; `None` unless it decays to 0 and stays there.
 pub(super) fn first_step(curve: &Curve) -> Option<u64> {
@@ -37,38 +34,4 @@ pub(super) fn ratio(method: f64, baseline: f64) -> f64 {
     } else {
         method / baseline
     }
-}
-
-/// Refuses a comparison that rounding errors would decide. An external program that declares no tolerance gets [`TINY`].
-pub(super) fn check_sides(
-    model: &Model<'_>,
-    test: &Test,
-    runs: &[Labelled<'_>],
-    against: &[Option<Vec<Labelled<'_>>>],
-) -> Result<(), Measured> {
-    let Statistic::Compare {
-        reading,
-        comparison,
-        larger_is_better,
-        ..
-    } = &test.statistic
-    else {
-        return Ok(());
-    };
-    let declared = model.annotations().native_arithmetic;
-    let default = if model.worker.is_some() { TINY } else { 0.0 };
-    let floor = declared.map_or(default, NativeArithmetic::absolute);
-
-    let method = read_all(reading, runs)?.abs();
-    let baseline = best_baseline(reading, against, *larger_is_better)?.abs();
-    let needs_sign = test.criterion.holds(-floor) != test.criterion.holds(floor);
-    let are_tiny = method <= floor && baseline <= floor && method + baseline > 0.0;
-    if are_tiny && (needs_sign || *comparison == Comparison::Ratio) {
-        return Err(Measured::Absent(format!(
-            "both values of `{}` are within {floor:e} of 0, so they may be rounding errors; compare them at an \
-             earlier step, or lower `absolute` in `paper.native-arithmetic`",
-            reading.metric
-        )));
-    }
-    Ok(())
 }

@@ -12,9 +12,11 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::finding::Measured;
-use super::floor;
+use super::floor::{self, TINY};
 use crate::axes::Axes;
-use crate::model::{At, Combine, Comparison, ENDED, Reading, Statistic};
+use crate::model::{
+    At, Combine, Comparison, ENDED, Model, NativeArithmetic, Reading, Statistic, Test,
+};
 use crate::paper::{Check, CheckView};
 use crate::run::{Curve, Run};
 use crate::statistics::{fit_line, mean, median};
@@ -93,8 +95,42 @@ pub(crate) fn number(
     }
 }
 
+/// Refuses a comparison that rounding errors would decide. An external program that declares no tolerance gets [`TINY`].
+pub(super) fn check_sides(
+    model: &Model<'_>,
+    test: &Test,
+    runs: &[Labelled<'_>],
+    against: &[Option<Vec<Labelled<'_>>>],
+) -> Result<(), Measured> {
+    let Statistic::Compare {
+        reading,
+        comparison,
+        larger_is_better,
+        ..
+    } = &test.statistic
+    else {
+        return Ok(());
+    };
+    let declared = model.annotations().native_arithmetic;
+    let default = if model.worker.is_some() { TINY } else { 0.0 };
+    let floor = declared.map_or(default, NativeArithmetic::absolute);
+
+    let method = read_all(reading, runs)?.abs();
+    let baseline = best_baseline(reading, against, *larger_is_better)?.abs();
+    let needs_sign = test.criterion.holds(-floor) != test.criterion.holds(floor);
+    let are_tiny = method <= floor && baseline <= floor && method + baseline > 0.0;
+    if are_tiny && (needs_sign || *comparison == Comparison::Ratio) {
+        return Err(Measured::Absent(format!(
+            "both values of `{}` are within {floor:e} of 0, so they may be rounding errors; compare them at an \
+             earlier step, or lower `absolute` in `paper.native-arithmetic`",
+            reading.metric
+        )));
+    }
+    Ok(())
+}
+
 /// Returns the best reading among the baselines. One that diverged is `None`, and counts as the worst.
-pub(super) fn best_baseline(
+fn best_baseline(
     reading: &Reading,
     baselines: &[Option<Vec<Labelled<'_>>>],
     larger_is_better: bool,
@@ -151,7 +187,7 @@ fn not_computable(run: &Run, problem: &str) -> Measured {
     Measured::NotComputable(format!("{}: {problem}", run.cell))
 }
 
-pub(super) fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
+fn read_all(reading: &Reading, runs: &[Labelled<'_>]) -> Result<f64, Measured> {
     combine_runs(reading.combine, runs, |run| {
         read(run, &reading.metric, &reading.at)
     })

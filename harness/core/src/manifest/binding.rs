@@ -26,7 +26,7 @@ pub(super) fn check(
     datasets: &[String],
     require_all_used: bool,
 ) {
-    super::domains::probe(draft, grids, paper);
+    super::domains::code::probe(draft, grids, paper);
 
     let slug = draft.node.child("paper").child("slug");
     let given = draft.manifest.paper.slug.as_str();

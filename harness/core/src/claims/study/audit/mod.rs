@@ -32,6 +32,8 @@ const OFF_PEAK: &str = "audit: at another run's peak";
 const DIVERGED_LATER: &str = "audit: diverged later";
 const TUNING: &str = "audit: tuning metric";
 pub(in crate::claims) const CONFIRMATION: &str = "audit: confirmation";
+/// The start of the names of the rows that count a target's runs by what is known about their costs.
+pub(in crate::claims) const COUNT: &str = "audit: runs that ";
 pub(in crate::claims) const CURVE: &str = "audit: weighted mean of the curve";
 
 /// The start of every remedy.

@@ -6,7 +6,6 @@ use super::{
     PATIENCE, TUNING, contains_any,
 };
 use crate::axes::Axes;
-use crate::claims::bracket;
 use crate::claims::finding::{Measured, Measurement, Part};
 use crate::claims::part::{self, Levels};
 use crate::grid;
@@ -33,7 +32,7 @@ impl<'a> Facts<'a> {
     /// Returns whether the test reads a target.
     pub(in crate::claims) fn reads_target(&self) -> bool {
         let mut names = self.0.iter().filter_map(|row| row.control.as_deref());
-        names.any(bracket::is_count)
+        names.any(|name| name.starts_with(super::COUNT))
     }
 
     /// Returns the lengths that were recorded for a grid point, with their unit.

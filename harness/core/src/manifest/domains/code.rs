@@ -1,0 +1,94 @@
+//! Finds the values that axes accept by asking the paper's code.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use toml::de::DeValue;
+
+use crate::axes::Axes;
+use crate::manifest::paper::Draft;
+use crate::manifest::rules::Grids;
+use crate::paper::Paper;
+
+/// A distance that leads from an integer to a number that is none.
+const NUDGE: f64 = 1.0 / 1024.0;
+
+/// Returns whether a table, or one within it, gives an axis a value with a decimal point, such as `1.0`.
+fn has_float(value: &DeValue<'_>, axis: &str, is_of_axis: bool) -> bool {
+    match value {
+        DeValue::Float(_) => is_of_axis,
+        DeValue::Array(items) => items
+            .iter()
+            .any(|item| has_float(item.get_ref(), axis, is_of_axis)),
+        DeValue::Table(table) => table.iter().any(|(key, item)| {
+            has_float(item.get_ref(), axis, is_of_axis || key.get_ref() == axis)
+        }),
+        _ => false,
+    }
+}
+
+/// Finds the axes that are real numbers, and the limits of the tuned ones, by trying values beside the grid. An
+/// external worker's code cannot be asked, so its axis is real if a value is written with a decimal point.
+pub(in crate::manifest) fn probe(draft: &mut Draft<'_>, grids: &Grids, paper: &Paper) {
+    for experiment in &draft.experiments {
+        let spec = &experiment.spec;
+        let runner = paper.runner(&spec.runs);
+        let sizes = || grids.subject(experiment).sizes();
+
+        for axis in spec.axis_names() {
+            let number = |point: &Axes| point.get(axis)?.as_f64();
+            let accepts = |point: &Axes, value: f64| {
+                let point = point.clone().with(axis, value);
+                let validate = || runner.map(|it| (it.validate)(&point, spec.schedule_axis()));
+                matches!(catch_unwind(AssertUnwindSafe(validate)), Ok(Some(Ok(()))))
+            };
+            let points = || sizes().flat_map(|(_, points)| points);
+            let values = sizes().flat_map(|(size, _)| spec.axis_values(axis, size));
+            let values: Vec<f64> = values.filter_map(|value| value.as_f64()).collect();
+            let Some(&first) = values.first() else {
+                continue;
+            };
+
+            let is_written_real = |key| {
+                let node = experiment.locate(key);
+                node.key == key && has_float(node.value, axis, false)
+            };
+            let is_real = values.iter().any(|value| value.fract() != 0.0)
+                || runner.is_none()
+                    && ["axes", "cases", "defaults"]
+                        .into_iter()
+                        .any(is_written_real)
+                || points()
+                    .find(|point| number(point) == Some(first))
+                    .is_some_and(|it| accepts(it, first + NUDGE) || accepts(it, first - NUDGE));
+            if is_real {
+                draft.annotations.real_axes.insert(axis.to_owned());
+            }
+
+            let mut tuned = experiment.tuning.iter().flat_map(|tuning| &tuning.axes);
+            if runner.is_none() || !tuned.any(|name| name == axis) {
+                continue;
+            }
+            let domains = draft.annotations.domains.entry(spec.name.clone());
+            let domain = domains.or_default().entry(axis.to_owned()).or_default();
+            domain.is_whole |= !is_real;
+            for sign in [-1.0, 1.0] {
+                let edge = sign * values.iter().fold(f64::MIN, |a, b| a.max(sign * b));
+                let limit = limit(edge, sign, |value| {
+                    points().any(|point| number(point) == Some(edge) && accepts(point, value))
+                });
+                domain.declare(sign > 0.0, limit);
+            }
+        }
+    }
+}
+
+/// Returns the first integer from an edge on, if the code accepts nothing beyond it. The ranges of all types end at
+/// integers. One refusal proves no limit, because a condition such as divisibility has gaps.
+fn limit(edge: f64, sign: f64, accepts: impl Fn(f64) -> bool) -> Option<f64> {
+    let limit = sign * (sign * edge).ceil();
+    let mut beyond = (1..=64).map(f64::from).flat_map(|step| {
+        let multiple = limit * libm::pow(step + 1.0, sign);
+        [limit + sign * step, limit + sign * step * NUDGE, multiple]
+    });
+    (limit != 0.0 && !beyond.any(accepts)).then_some(limit)
+}

@@ -1,0 +1,60 @@
+//! Connects the targets with the experiments that record their curves.
+
+use super::{Targets, curves};
+use crate::diagnostics::{Problem, list};
+use crate::manifest::experiment::ExperimentDraft;
+use crate::manifest::metrics::Metrics;
+use crate::model::Study;
+
+impl Targets<'_> {
+    /// Adds the scalars to a study's experiment, whose descriptions are the names that the user wrote.
+    pub(in crate::manifest) fn declare_in_study(
+        &self,
+        study: &Study,
+        draft: &mut ExperimentDraft<'_>,
+    ) {
+        let directions = study.metrics.iter();
+        let directions = directions.map(|it| (it.name.clone(), it.higher_is_better));
+        let mut metrics = Metrics {
+            declared: draft.spec.metrics.clone(),
+            descriptions: draft.spec.descriptions.clone(),
+            directions: directions.collect(),
+        };
+        draft.targets = self.declare(&mut metrics);
+        draft.spec.metrics = metrics.declared;
+        draft.metrics_valid &= self.is_valid;
+        for name in &draft.targets {
+            draft.spec.descriptions.insert(name.clone(), name.clone());
+        }
+    }
+
+    /// Reports each target that no experiment has.
+    pub(in crate::manifest) fn check_used(&self, experiments: &mut [ExperimentDraft<'_>]) {
+        if self.entries.is_empty() || experiments.iter().any(|draft| !draft.metrics_valid) {
+            return;
+        }
+
+        let specs = || experiments.iter().map(|draft| &draft.spec);
+        let mut recorded: Vec<&str> = specs()
+            .flat_map(|spec| spec.metrics.curves.iter().map(String::as_str))
+            .collect();
+        recorded.sort_unstable();
+        recorded.dedup();
+
+        let mut is_valid = true;
+        for (target, node) in &self.entries {
+            if specs().any(|spec| curves(target).all(|it| spec.metrics.curves.contains(it))) {
+                continue;
+            }
+            let names: Vec<&str> = curves(target).map(String::as_str).collect();
+            let names = names.join("` and `");
+            let problem = Problem::new(node.span, format!("`metrics` must list `{names}`"));
+            let known = list(&recorded);
+            node.push(problem.note(format!("recorded over steps: {known}")));
+            is_valid = false;
+        }
+        for draft in experiments {
+            draft.metrics_valid = is_valid;
+        }
+    }
+}

@@ -96,7 +96,7 @@ fn second_run(conclusion: &Conclusion) -> Option<String> {
         None => "gave the same verdicts".to_owned(),
     };
     let mut sentences =
-        format!("We then froze the tests, and a second full-size run on new seeds {outcome}.");
+        format!("We froze the tests, and a second full-size run on new seeds {outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;

@@ -5,7 +5,6 @@ use harness_core::manifest::ExperimentSpec;
 use minijinja::{Value, context};
 
 use super::experiment::spread;
-use super::text::list;
 use crate::results::TypedResults;
 use crate::templates::code;
 use crate::tuning::{Check, Choices};
@@ -20,22 +19,20 @@ pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
     };
 
     let (mut answer_warnings, mut tuning_warnings) = (Vec::new(), Vec::new());
-    // The short page only links the other claims that have a warning.
-    let (mut doubted, mut general_warnings) = (Vec::new(), Vec::new());
+    // The short page only mentions the warnings about other claims.
+    let mut general_warnings = Vec::new();
     for warning in Check::of(results).all() {
         let text = warning.linked("claims");
-        match &warning.claim {
-            Some(id) if decides_answer(id) => {
-                answer_warnings.push(text);
-                continue;
-            }
-            Some(id) => doubted.push(format!("[{id}](claims/{id}.md)")),
-            None => general_warnings.push(text.clone()),
+        if warning.claim.is_none() {
+            general_warnings.push(text.clone());
         }
-        tuning_warnings.push(text);
+        if warning.claim.as_deref().is_some_and(decides_answer) {
+            answer_warnings.push(text);
+        } else {
+            tuning_warnings.push(text);
+        }
     }
-    doubted.dedup();
-    context! { answer_warnings, tuning_warnings, general_warnings, doubted => list(doubted) }
+    context! { answer_warnings, tuning_warnings, general_warnings }
 }
 
 /// Returns the template data of an experiment's choices; `None` if it has none.

@@ -163,4 +163,4 @@ def test_shipped_experiments_keep_their_columns(monkeypatch):
         assert_same_columns(f"race/{name}.parquet", new / f"{name}.parquet")
 
     new = tables_folder(succeed("run sparsified-sgd --data points.csv --size smoke --name own"))
-    assert_same_columns("own-table/methods.parquet", new / "methods.parquet", ["momentum", "step-size"])
+    assert_same_columns("own-table/methods.parquet", new / "methods.parquet", ["momentum", "percent", "step-size"])

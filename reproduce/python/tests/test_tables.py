@@ -248,7 +248,8 @@ def test_a_study_has_the_means_of_its_table():
     compared = best.filter(pl.col("optimiser").is_in(["adam", "sgd"]))
     assert set(means.filter("winner").select(axes).rows()) == set(compared.select(axes).rows())
     cells = frames["cells"].filter("winner").select(f"axis.{axis}" for axis in axes)
-    assert set(cells.rows()) == set(compared.select(axes).rows())
+    untuned = means.filter(~pl.col("optimiser").is_in(["adam", "sgd"]))
+    assert set(cells.rows()) == set(pl.concat([compared, untuned]).select(axes).rows())
     assert frames["ranks"]["mean_rank"].sum() == pytest.approx(1 + 2 + 3 + 4)
 
 

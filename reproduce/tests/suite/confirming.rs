@@ -138,7 +138,7 @@ fn other_seeds_count_only_for_the_numbers_that_they_repeated() {
             let page = report(&folder, size, "evidence.md");
             assert_eq!(page.contains("second full-size run"), is_counted, "{page}");
             let page = report(&folder, size, "README.md");
-            let sentence = "a second full-size run on new random seeds gave the same verdicts";
+            let sentence = "a second full-size run on new seeds gave the same verdicts";
             assert_eq!(page.contains(sentence), is_counted, "{page}");
             let page = report(&folder, size, "claims/C1.md");
             assert_eq!(page.contains("2 other seeds"), is_counted, "{page}");

@@ -172,6 +172,7 @@ fn a_merge_conflict_stops_a_run_and_its_remedy_keeps_both_sides() {
         .last()
         .and_then(|line| line.split(" && ").next());
     shell(&folder, remedy.expect("a remedy"));
+    folder.run(&["run", "--size", "quick"]);
     folder.succeed(&["report"]);
     folder.succeed(&["check"]);
     let printed = json(&folder.succeed(&["stability", "--held-out", "--json"]));

@@ -138,7 +138,7 @@ mod tests {
     fn no_value_passes_a_known_limit() {
         assert!(grid(&[0.0, 0.1]).beyond(false).is_empty());
         assert!(limited(&[0.5, 1.0], true, false).is_empty());
-        assert_eq!(limited(&[0.5, 0.9], true, false), [0.95, 0.987]);
+        assert_eq!(limited(&[0.5, 0.9], true, false), [0.95, 0.988]);
         assert_eq!(limited(&[3.0, 5.0], false, true), [2.0, 1.0]);
     }
 

@@ -54,10 +54,13 @@ fn cells_outside_the_grid_are_marked_as_controls() {
         cells
             .lines()
             .next()
-            .is_some_and(|header| header.ends_with(",control"))
+            .is_some_and(|header| header.ends_with(",control,winner"))
     );
     assert_eq!(
-        cells.lines().filter(|line| line.ends_with(",true")).count(),
+        cells
+            .lines()
+            .filter(|line| line.ends_with(",true,false"))
+            .count(),
         controls
     );
     let json = String::from_utf8(exported(&manifest, "json")["run.json"].clone()).expect("text");

@@ -196,7 +196,7 @@ id = "C4"
 says = "The error is at least 0."
 experiment = "errors"
 all = [{ name = "error", metric = "error", at-least = 0 }]
-controls = [{ name = "negative", set = { scale = -5 } }]
+controls = [{ name = "negative", set = { scale = -5 }, because = "The error is negative." }]
 "#;
     let folder = Folder::new();
     folder.write("paper.toml", &format!("{MANIFEST}{control}"));
@@ -328,7 +328,7 @@ all = [{ name = "error", metric = "error", at-most = 5 }]
     folder.succeed(&["run", "--size", "full"]);
 
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a page");
-    let row = "| Errors stay small. | The error was 1.0. | ✅&nbsp;Yes, in these tests";
+    let row = "| Errors stay small. | The error was 1. | ✅&nbsp;Yes, in these tests";
     assert_contains(&read("README.md"), &[&format!("{row} |")]);
     let row = format!("{row}, after we replaced a failed test |");
     assert_contains(&read("reports/README.md"), &[&row]);

@@ -353,8 +353,8 @@ fn a_sweep_names_its_problem_and_its_fixed_settings() {
     assert!(!read("figures/demo-error.svg").contains("conference"));
 
     let page = swept("lpi-gd/accelerations", "samples=77").1("README.md");
-    assert!(page.contains("caption: “Logistic regression on"), "{page}");
-    assert!(!page.contains("regression on 77"), "{page}");
+    assert!(page.contains("caption: “The untuned methods"), "{page}");
+    assert!(!page.contains("regression to 77"), "{page}");
 }
 
 #[test]
@@ -408,7 +408,7 @@ fn the_cells_of_a_named_run_do_not_become_controls_when_a_default_changes() {
     );
     world.succeed(&["export", "old", "--format", "csv", "out"]);
     let cells = fs::read_to_string(world.path().join("out/cells.csv")).expect("a table");
-    assert_eq!(cells.matches(",false\n").count(), 4, "{cells}");
+    assert_eq!(cells.matches(",false,true\n").count(), 4, "{cells}");
 }
 
 #[test]

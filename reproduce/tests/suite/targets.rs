@@ -84,7 +84,8 @@ fn a_paper_shows_the_bound_and_marks_the_runs_that_never_arrive() {
     folder.succeed(&["report", "--check"]);
 
     folder.write("paper.toml", &PAPER.replace("0.1 }", "0.001 }"));
-    let run = json(&folder.succeed(&["run", "--json"]));
+    // The changed verdict gives exit code 1.
+    let run = json(&folder.run(&["run", "--json"]).1);
     assert_eq!(run["cells"]["ran"], 0);
     assert_eq!(run["papers"][0]["claims"][0]["verdict"], "inconclusive");
 }

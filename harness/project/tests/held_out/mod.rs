@@ -399,6 +399,9 @@ fn nothing_runs_with_a_stale_report_or_uncommitted_code() {
     let toy = Toy::new(&problem("Near", "tests = 'C1'; set = { shift = 0.5 }"));
     fs::create_dir(toy.0.path().join("papers/my-paper/src")).expect("made");
     toy.write("papers/my-paper/src/lib.rs", "");
+    let error = toy.held_out(&[]).expect_err("untracked");
+    assert!(error.contains("git add papers/my-paper/src"), "{error}");
+
     toy.edit("[0.01, 0.02]", "[0.01, 0.03]");
     let error = toy.held_out(&[]).expect_err("stale");
     assert!(error.contains("reports/paper/my-paper is stale"), "{error}");

@@ -245,7 +245,10 @@ fn require_committed(project: &Project, slug: &str) -> Result<()> {
     // The smoke cells of a Rust paper may miss an edit that only a held-out setting reaches.
     let sources = Path::new(&project.manifest_name(slug)).with_file_name("src");
     let sources = sources.to_string_lossy();
-    if provenance::is_modified(root, &sources) {
+    let library = format!("{sources}/lib.rs");
+    let is_untracked =
+        root.join(&library).is_file() && provenance::committed_hash(root, &library).is_empty();
+    if is_untracked || provenance::is_modified(root, &sources) {
         uncommitted.push(quoted(&sources));
     }
     if uncommitted.is_empty() {

@@ -142,9 +142,11 @@ impl Name {
         self.prefix == "column" && self.words.len() == 2 && self.words[1].parse::<u32>().is_ok()
     }
 
-    /// Returns whether the name is that of an index of one of these things, as in `idx_rep` or `repeat_id`.
+    /// Returns whether the name is that of an index of one of these things, as in `idx_rep` or `repeat_id`. `no_repeat`
+    /// is a flag or a count.
     fn is_index_of(&self, things: &str) -> bool {
-        self.words.len() == 2 && self.has("idx index id i no nr number") && self.has(things)
+        let is_index = self.has("idx index id i") || self.ends_with("no nr number");
+        self.words.len() == 2 && is_index && self.has(things)
     }
 
     pub(crate) fn is_seed(&self) -> bool {
@@ -213,7 +215,15 @@ mod tests {
         for name in ["idx_rep", "rep_id", "RepeatIndex", "repetition no"] {
             assert!(Name::new(name).is_seed(), "{name}");
         }
-        for name in ["n_rep", "num_repeat", "idx", "rep_penalty", "layer_idx"] {
+        for name in [
+            "n_rep",
+            "num_repeat",
+            "no_resample",
+            "nr_rep",
+            "idx",
+            "rep_penalty",
+            "layer_idx",
+        ] {
             assert!(!Name::new(name).is_seed(), "{name}");
         }
     }

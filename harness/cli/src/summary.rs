@@ -103,8 +103,9 @@ pub(crate) fn summary(session: &Session, outcome: &RunOutcome) -> Result<String>
     let mut shown = Shown::default();
     let mut lines = Vec::new();
     // Any other summary lists the failed claims with their sentences.
-    for paper in by_rank(papers) {
-        if has_answer(request) && !paper.model().annotations().statements.is_empty() {
+    let has_statements = |paper: &PaperRun| !paper.model().annotations().statements.is_empty();
+    if has_answer(request) && papers.iter().any(has_statements) {
+        for paper in by_rank(papers) {
             let prefix = match papers {
                 [_] => String::new(),
                 _ => format!("{}: ", paper.paper.slug),

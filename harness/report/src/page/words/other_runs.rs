@@ -62,8 +62,12 @@ pub(super) fn recorded_estimate(
     }
 }
 
-/// Reads a recorded estimate, such as `1.45 [1.39, 1.51], n = 20`. A count of runs gives `None`.
+/// Reads a recorded estimate, such as `1.45 [1.39, 1.51], n = 20`. A count of runs or an infinite estimate gives `None`.
 fn parse_estimate(text: &str) -> Option<[f64; 3]> {
+    // An infinite estimate is recorded as the range of its runs, which may start with a number.
+    if text.contains(" over n = ") {
+        return None;
+    }
     let words = text
         .trim_start_matches("worst ")
         .split([' ', ',', '[', ']']);
@@ -88,6 +92,7 @@ mod tests {
             ("worst 0.4 (0.3 … 0.4), n = 6", Some([0.4; 3])),
             ("3, the same in all 6", Some([3.0; 3])),
             ("9 of 10 meet it [55 %, 100 %]", None),
+            ("0.3 … ∞ over n = 6 (∞ stands for a run)", None),
             ("–", None),
         ] {
             assert_eq!(parse_estimate(text), numbers, "{text}");

@@ -249,12 +249,8 @@ impl Renderer<'_> {
 
     /// Adds the wide versions of the front page's figures, and returns the template data of those figures.
     fn add_front_figures(&mut self) -> Result<Vec<Value>, ReportError> {
-        let manifest = self.results.manifest;
         let mut views = Vec::new();
-        for name in front_figures(manifest) {
-            let Some((experiment, figure)) = named_figure(manifest, Some(&name)) else {
-                continue;
-            };
+        for (experiment, figure) in front_figures(self.results.manifest) {
             let stem = file_stem(&experiment.name, &figure.id);
             if let Some(plot) = self.plots.get(&stem) {
                 self.add_plot(&format!("figures/{stem}-wide.svg"), plot, WIDE)?;
@@ -347,12 +343,9 @@ impl Renderer<'_> {
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
-fn front_figures(manifest: &Model<'_>) -> Vec<(String, String)> {
-    let mut all = manifest.experiments.iter().flat_map(|spec| {
-        spec.figures
-            .iter()
-            .map(|figure| (spec.name.clone(), figure.id.clone()))
-    });
+fn front_figures<'a>(manifest: &'a Model<'_>) -> Vec<(&'a ExperimentSpec, &'a Figure)> {
+    let experiments = manifest.experiments.iter();
+    let mut all = experiments.flat_map(|spec| spec.figures.iter().map(move |it| (spec, it)));
     if manifest.is_draft() {
         return all.collect();
     }
@@ -362,9 +355,10 @@ fn front_figures(manifest: &Model<'_>) -> Vec<(String, String)> {
     } else if manifest.paper.lead.is_none() && manifest.worker.is_some() {
         all.next()
     } else {
-        manifest.paper.lead.clone()
+        named_figure(manifest, manifest.paper.lead.as_ref())
     };
-    let further = manifest.annotations().explanation.figures.iter().cloned();
+    let names = manifest.annotations().explanation.figures.iter();
+    let further = names.filter_map(|name| named_figure(manifest, Some(name)));
     lead.into_iter().chain(further).collect()
 }
 

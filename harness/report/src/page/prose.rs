@@ -3,9 +3,9 @@
 use harness_core::manifest::{Block, Prose, Sentence};
 
 use super::experiment::front_caption;
+use super::front_figures;
 use super::statements::phrases;
 use super::words::{fill_in_numbers, split_sentences};
-use super::{front_figures, named_figure};
 use crate::results::{Results, TypedResults, file_stem};
 use crate::templates::escape_markdown;
 
@@ -37,8 +37,8 @@ impl TypedResults<'_> {
         };
         let limits = explanation.limits();
         let statements = annotations.statements.iter();
-        let captions = front_figures(self.manifest).into_iter().filter_map(|name| {
-            let (experiment, figure) = named_figure(self.manifest, Some(&name))?;
+        let figures = front_figures(self.manifest).into_iter();
+        let captions = figures.filter_map(|(experiment, figure)| {
             let caption = front_caption(self, experiment, figure)?;
             Some((file_stem(&experiment.name, &figure.id), caption))
         });

@@ -11,7 +11,7 @@ use super::prose::at_full_size;
 use super::statements::{StatementRow, join_phrases};
 use super::text::symbol;
 use super::trust::trust;
-use super::{Origin, front_figures, named_figure};
+use super::{Origin, front_figures};
 use crate::command::Command;
 use crate::results::{TypedResults, file_stem};
 use crate::templates::escape_markdown;
@@ -131,10 +131,9 @@ fn figures_view(
     full: Option<&Prose>,
     unconfirmed: &[&Claim],
 ) -> Value {
-    let manifest = results.manifest;
     let failed = [failed_self_tests(results).as_slice(), unconfirmed].concat();
-    let views = front_figures(manifest).into_iter().filter_map(|name| {
-        let (experiment, figure) = named_figure(manifest, Some(&name))?;
+    let figures = front_figures(results.manifest).into_iter();
+    let views = figures.filter_map(|(experiment, figure)| {
         let stem = file_stem(&experiment.name, &figure.id);
         let is_own = own.captions.contains_key(&stem);
         let caption = if is_own { own } else { full? }.captions.get(&stem)?;

@@ -394,6 +394,6 @@ pub(crate) fn costs(summary: &Summary) -> String {
 }
 
 /// Formats a median with its band, as in `0.55 [0.51, 0.60]`.
-pub(super) fn spread(summary: &Summary) -> String {
+pub(crate) fn spread(summary: &Summary) -> String {
     join_interval([summary.median, summary.low, summary.high].map(|value| significant(value, 3)))
 }

@@ -29,6 +29,7 @@ use minijinja::{Environment, Value, context};
 
 pub(crate) use self::claim::claim_view;
 pub use self::claim::seen;
+pub(crate) use self::experiment::{costs, spread};
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
 pub use self::numbers::{Numbers, numbers};
@@ -42,7 +43,6 @@ pub use self::variant::{Variant, missing_number, wider_interval};
 pub use self::words::describe_bound;
 pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
-pub(crate) use self::experiment::costs;
 use self::experiment::{experiment_view, figure_view};
 use self::paper::paper_view;
 use crate::command::Command;

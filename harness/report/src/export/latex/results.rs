@@ -5,12 +5,11 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec}
 
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
-use crate::number::{join_interval, significant};
-use crate::page::{costs, fill_in_caption, plots, text, verdict_word};
+use crate::page::{costs, fill_in_caption, plots, spread, text, verdict_word};
 use crate::race::{self, Leaderboard};
 use crate::results::{Results, TypedResults, file_stem};
 use crate::study::StudySummary;
-use harness_formats::summaries::{Band, Summary, TableRows};
+use harness_formats::summaries::{Band, TableRows};
 
 impl Document {
     /// Creates a document with the claims, figures and tables of a report.
@@ -212,7 +211,7 @@ fn summary_table(
             let row = rows.iter().find(|row| row.metric == *metric);
             match row {
                 Some(row) if targets.iter().any(|it| it.name == *metric) => costs(&row.y),
-                Some(row) => median_and_range(&row.y),
+                Some(row) => spread(&row.y),
                 None => "–".to_owned(),
             }
         });
@@ -227,8 +226,4 @@ fn display_name(manifest: &Manifest, word: &str) -> String {
         .get(word)
         .map_or(word, String::as_str)
         .to_owned()
-}
-
-fn median_and_range(summary: &Summary) -> String {
-    join_interval([summary.median, summary.low, summary.high].map(|y| significant(y, 3)))
 }

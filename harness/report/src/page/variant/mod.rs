@@ -133,9 +133,8 @@ impl Variant {
             let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
-        let check =
-            crate::tuning::Check::new(&model, results.size, &results.report, &results.claims);
-        let tuning_warnings: Vec<_> = check.all().iter().map(|it| it.linked("claims")).collect();
+        let warnings = crate::tuning::Check::of(&typed).all();
+        let tuning_warnings: Vec<_> = warnings.iter().map(|it| it.linked("claims")).collect();
         let text = templates::render(
             environment,
             "variant.md",

@@ -31,15 +31,9 @@ pub(crate) fn print_plan(session: &Session, plan: &RunPlan) -> Result<Status> {
 
     output::line(output::columns(&count_rows(plan, session.verbose)).trim_end())?;
 
-    let misses = plan
-        .cells
-        .iter()
-        .filter(|(_, is_stored)| !is_stored)
-        .count();
-    let total = plan.cells.len();
     let text = plan_text(
-        total,
-        misses,
+        plan.cells.len(),
+        plan.uncached(),
         &plan.reasons,
         plan.estimate,
         &plan.untimed_axes,

@@ -105,7 +105,7 @@ fn plan(session: &Session, request: &StabilityRequest, rerun: &[String]) -> Resu
     if session.json {
         let cost = |plan: &RunPlan| {
             let seconds = (plan.estimate.unknown == 0).then_some(plan.estimate.cpu.as_secs_f64());
-            json!({ "cells": uncached(plan), "cpu_seconds": seconds })
+            json!({ "cells": plan.uncached(), "cpu_seconds": seconds })
         };
         let problems = plans.iter().map(|plan| {
             json!({
@@ -137,14 +137,9 @@ fn plan(session: &Session, request: &StabilityRequest, rerun: &[String]) -> Resu
     Ok(Status::Success)
 }
 
-fn uncached(plan: &RunPlan) -> usize {
-    let cells = plan.cells.iter();
-    cells.filter(|(_, is_cached)| !is_cached).count()
-}
-
 fn cost_text(plan: &RunPlan) -> String {
-    let cells = count(uncached(plan), "cell");
-    if plan.estimate.unknown > 0 || uncached(plan) == 0 {
+    let cells = count(plan.uncached(), "cell");
+    if plan.estimate.unknown > 0 || plan.uncached() == 0 {
         return cells;
     }
     format!("{cells}, {}", approximate_time(plan.estimate.cpu))

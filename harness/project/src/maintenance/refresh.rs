@@ -23,7 +23,6 @@ use crate::reports::inputs::Inputs;
 use crate::reports::render::render_report;
 use crate::reports::verdicts::{Verdicts, verdicts};
 use crate::request::RunRequest;
-use crate::run::RunPlan;
 use crate::staleness::change::{Change, is_stale};
 use crate::staleness::recording::record_smoke_results;
 use crate::staleness::{Stamp, current, leaks, memo, report_changes};
@@ -282,19 +281,14 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
     let is_from_cache =
         Inputs::cached(project, &committed_folder(project, Size::Paper, slug)).is_some();
     if is_from_cache
-        && uncached(&project.plan(&RunRequest::new(slug, Size::Paper))?)
-            <= uncached(&project.plan_update(&request)?)
+        && project
+            .plan(&RunRequest::new(slug, Size::Paper))?
+            .uncached()
+            <= project.plan_update(&request)?.uncached()
     {
         return Ok(Rerun::Whole);
     }
     Ok(Rerun::Parts(request))
-}
-
-fn uncached(plan: &RunPlan) -> usize {
-    plan.cells
-        .iter()
-        .filter(|(_, is_cached)| !is_cached)
-        .count()
 }
 
 /// Lists the long runs with one estimate, and the confirmations that will have to follow.

@@ -226,4 +226,11 @@ impl RunPlan {
             ),
         }
     }
+
+    /// Returns the number of cells that are not cached.
+    #[doc(hidden)]
+    pub fn uncached(&self) -> usize {
+        let cells = self.cells.iter();
+        cells.filter(|(_, is_cached)| !is_cached).count()
+    }
 }

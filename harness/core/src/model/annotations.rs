@@ -349,6 +349,7 @@ impl Manifest {
         annotations.explanation.figures.clear();
         annotations.explanation.limits.clear();
         annotations.explanation.found.clear();
+        annotations.explanation.try_it.clear();
         annotations.explanation.clear_prose();
         for scope in &mut annotations.scopes {
             scope.take_if(|scope| !matches!(scope, Scope::NotRun(_)));

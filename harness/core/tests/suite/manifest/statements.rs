@@ -6,8 +6,8 @@ use harness_core::claims::Verdict::{
 use harness_core::claims::{
     Conclusion, Finding, Holds, Kind, Measured, Measurement, Verdict, judge,
 };
-use harness_core::manifest::{Manifest, leave_untested, parse};
-use harness_core::{Axes, Size};
+use harness_core::manifest::{Manifest, leave_untested, override_axis, parse};
+use harness_core::{Axes, Size, Value};
 
 const TESTS: &str =
     r#"all = [{ name = "x", experiment = "e", metric = "x", estimand = "mean", at-most = 1 }]"#;
@@ -61,6 +61,20 @@ fn conclude_quick(manifest: &Manifest, quick: &[Finding], full: [Verdict; 4]) ->
     let mut manifest = manifest.clone();
     manifest.set_full_size(rows.map(|row| (row, "numbers".to_owned())));
     Conclusion::new(&manifest, quick, Size::Quick)
+}
+
+#[test]
+fn a_changed_grid_keeps_no_text_that_quotes_numbers() {
+    for key in ["found", "result", "why", "discussion", "try"] {
+        let paper = format!("paper = {{ {key} = \"It gave {{C0.x}}.\",");
+        let mut manifest = manifest(&[("paper = {", &paper)]);
+        assert_eq!(manifest.annotations().explanation.passages().len(), 1);
+
+        let values = vec![Value::parse("2")];
+        override_axis(&mut manifest, Size::Smoke, "e", "n", values).unwrap();
+        let passages = manifest.annotations().explanation.passages();
+        assert!(passages.is_empty(), "{key}");
+    }
 }
 
 #[test]

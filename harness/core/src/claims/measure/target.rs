@@ -60,11 +60,7 @@ impl Source<'_> {
                 // The audit's other facts do not depend on the costs.
                 let mut renamed = |row: Option<&str>, axes: &Axes, replicate, value| {
                     if row == control_name || row == Some(CONFIRMATION) {
-                        let name = match row {
-                            Some(CONFIRMATION) => format!("{name}, {CONFIRMATION}"),
-                            _ => bracket::row_name(name, row),
-                        };
-                        sink(Some(&name), axes, replicate, value);
+                        sink(Some(&bracket::row_name(name, row)), axes, replicate, value);
                     }
                 };
                 if claim.is_one_line {

@@ -48,15 +48,17 @@ pub(in crate::manifest) fn probe(draft: &mut Draft<'_>, grids: &Grids, paper: &P
                 continue;
             };
 
-            let is_written_real = |key| {
+            let has_real_case = |key| {
                 let node = experiment.locate(key);
                 node.key == key && has_float(node.value, axis, false)
             };
+            let is_written_real = || {
+                let own = experiment.axes.get(axis);
+                own.is_some_and(|node| has_float(node.value, axis, true))
+                    || ["cases", "defaults"].into_iter().any(has_real_case)
+            };
             let is_real = values.iter().any(|value| value.fract() != 0.0)
-                || runner.is_none()
-                    && ["axes", "cases", "defaults"]
-                        .into_iter()
-                        .any(is_written_real)
+                || runner.is_none() && is_written_real()
                 || points()
                     .find(|point| number(point) == Some(first))
                     .is_some_and(|it| accepts(it, first + NUDGE) || accepts(it, first - NUDGE));

@@ -284,3 +284,25 @@ scalars = { loss = "the loss" }
     // The code refuses 3, 17 and 32, but accepts 2 and 20.
     assert_eq!(domain("batch"), (None, None, true));
 }
+
+#[test]
+fn a_workers_shared_axis_is_real_if_it_has_a_decimal_point() {
+    const WORKER: Paper = Paper {
+        slug: "toy",
+        manifest: "",
+        experiments: &[],
+        checks: &[],
+    };
+    let text = r#"schema = 2
+paper.title = "Shared axes"
+worker.command = ["python3", "paper.py"]
+axes = { rate = [1.0, 4.0], depth = [1, 2] }
+[[experiment]]
+name = "runs"
+axes = ["rate", "depth"]
+replicates = 2
+scalars = { loss = "the loss" }
+"#;
+    let annotations = bind(&WORKER, text).expect("it is valid").annotations();
+    assert_eq!(Vec::from_iter(&annotations.real_axes), ["rate"]);
+}

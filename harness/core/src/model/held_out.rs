@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::statistics::best::MIN_RUNS;
 use crate::value::Value;
 use crate::verdict::Verdict;
 
@@ -189,9 +190,17 @@ pub struct HeldOutTest {
     pub criterion: String,
     /// Why some replicates have no number, or the group is undecided; may be empty.
     pub reason: String,
+    /// Whether the group is undecided for a reason that more replicates do not remove.
+    #[serde(skip)]
+    pub is_undecidable: bool,
 }
 
 impl HeldOutTest {
+    /// Returns whether a group with so many replicates stays undecided with more, given its finding's cause.
+    pub const fn stays_undecided(cause: &str, replicates: usize) -> bool {
+        !cause.is_empty() && replicates >= MIN_RUNS
+    }
+
     /// Returns whether some group was refuted.
     pub fn is_missed(&self) -> bool {
         self.state == "missed"

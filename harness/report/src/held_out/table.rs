@@ -50,6 +50,9 @@ const GUARD: &str = "guard";
 /// Starts the sentence in `reason` that gives a run's `first_setting`. It is a stored format.
 const FIRST_SETTING: &str = "The first run had ";
 
+/// The words in `reason` that count the replicates with the worst value. They are a stored format.
+const NO_NUMBER: &str = "replicates have no number";
+
 const RESULTS: [Verdict; 4] = [
     Verdict::Reproduced,
     Verdict::NotReproduced,
@@ -146,7 +149,7 @@ fn reason(finding: &Finding, part: &Part, replicates: &[&Measurement]) -> String
     });
     match causes.clone().next() {
         Some(first) => format!(
-            "{} of {} replicates have no number, such as: {first}",
+            "{} of {} {NO_NUMBER}, such as: {first}",
             causes.count(),
             replicates.len()
         ),
@@ -335,6 +338,10 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
     let (rank, _, row) = ranked[0];
     let text = |column: &str| row.text(column).map(str::to_owned);
     let alike = ranked.iter().filter(|(other, ..)| *other == rank).count();
+    let reason = split_reason(row)?.0;
+    let is_undecidable = states[rank] == PartState::Undecided.name()
+        && !reason.contains(NO_NUMBER)
+        && HeldOutTest::stays_undecided(reason, row.value("replicates")?);
     Ok(HeldOutTest {
         name: TestName {
             claim: text("claim")?,
@@ -347,6 +354,7 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
         estimate: text("estimate")?,
         measured: text("measured")?,
         criterion: text("criterion")?,
-        reason: split_reason(row)?.0.to_owned(),
+        reason: reason.to_owned(),
+        is_undecidable,
     })
 }

@@ -166,11 +166,13 @@ impl Entry {
         self.runs.last().map_or(0, |run| run.looks.len() as u32)
     }
 
-    /// Returns its latest run if that is current, inconclusive and has looks left.
+    /// Returns its latest run if that is current and inconclusive, and a further look may decide one of its tests.
     pub fn unfinished(&self) -> Option<&HeldOutRun> {
-        let has_looks = self.is_current() && self.looks() < LOOKS;
-        let latest = self.runs.last();
-        latest.filter(|run| has_looks && run.outcome() == Verdict::Inconclusive)
+        let run = self.runs.last()?;
+        let mut tests = run.tests.iter();
+        let is_open = run.outcome() == Verdict::Inconclusive
+            && tests.any(|test| test.is_undecided() && !test.is_undecidable);
+        (is_open && self.is_current() && self.looks() < LOOKS).then_some(run)
     }
 
     /// Returns the reasons why its latest run is outdated.

@@ -17,6 +17,7 @@ fn run(problem: char, result: Verdict) -> HeldOutRun {
         measured: String::new(),
         criterion: "at most 1".to_owned(),
         reason: String::new(),
+        is_undecidable: false,
     };
     HeldOutRun {
         problem: problem.to_string(),

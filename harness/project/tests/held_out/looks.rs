@@ -224,17 +224,15 @@ fn a_plan_counts_the_cells_of_the_next_look_and_of_all_looks() {
     assert!(plan().is_empty());
     toy.write(TABLE, &head(&toy.read(TABLE), 3));
     assert_eq!(plan(), [(3, 80, 160)]);
-}
 
-#[test]
-fn no_look_is_planned_if_more_replicates_cannot_decide() {
-    let identical = "tests = 'C1.upper'; set = { shift = 0.5, spread = 0 }";
-    let toy = Toy::new(&problem("Identical", identical));
-    toy.sentences(&[]);
-    let table = toy.read(TABLE);
-    assert!(table.contains("replicates are identical"), "{table}");
-
-    let request = StabilityRequest::new(1, Size::Paper);
-    let plans = toy.project().plan_held_out(&request, &[]).expect("a plan");
-    assert!(plans.is_empty());
+    // Only a reason that more replicates cannot remove ends the run early.
+    let first_look = head(&toy.read(TABLE), 2);
+    for (reason, looks) in [
+        ("3 of 20 replicates have no number", 1),
+        ("all 20 replicates are identical", 0),
+    ] {
+        let fields = format!("at most 1,{reason},");
+        toy.write(TABLE, &first_look.replace("at most 1,,", &fields));
+        assert_eq!(plan().len(), looks, "{reason}");
+    }
 }

@@ -295,7 +295,7 @@ fn a_workers_shared_axis_is_real_if_it_has_a_decimal_point() {
     };
     let text = r#"schema = 2
 paper.title = "Shared axes"
-worker.command = ["python3", "paper.py"]
+worker = { command = ["python3", "paper.py"], sources = ["paper.py"] }
 axes = { rate = [1.0, 4.0], depth = [1, 2] }
 [[experiment]]
 name = "runs"

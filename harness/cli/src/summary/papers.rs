@@ -139,7 +139,7 @@ fn held_out_results(conclusions: &[(&PaperRun, Conclusion)]) -> Option<String> {
     }
 
     let rows: Vec<Vec<String>> = entries.chunks(4).map(<[String]>::to_vec).collect();
-    let heading = "On problems that did not shape the tests (from the full-size reports):";
+    let heading = "On new problems (from the full-size reports):";
     (!rows.is_empty()).then(|| format!("{}\n{}", output::wrapped(heading), output::columns(&rows)))
 }
 

@@ -34,7 +34,7 @@ pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
             "We tested {tested} of the papers' {total} main results, but {setting} exactly in the authors' own setting."
         ),
         format!(
-            "Those results rest on {claims} tests, of which we changed {revised} after seeing their first results."
+            "We defined {claims} tests of the main results, and changed {revised} after seeing their first results."
         ),
     ];
 
@@ -44,7 +44,7 @@ pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
         let mut all = Summary::new(HeldOut::default(), None);
         all.entries = entries;
         items.push(format!(
-            "We also tried {} problems that did not shape the tests: {}.",
+            "We also tried {} new problems with the finished tests: {}.",
             all.entries.len(),
             all.counts()
         ));

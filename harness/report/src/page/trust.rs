@@ -5,6 +5,7 @@ use harness_core::manifest::Statement;
 
 use super::paper::sources;
 use super::text::{self, list};
+use crate::held_out::Entry;
 use crate::index::set_aside_failures;
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
@@ -134,14 +135,20 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     } else {
         ""
     };
+    // A problem that passed after a correction may have revealed the error.
+    let independence = if summary.entries.iter().any(Entry::is_corrected) {
+        ""
+    } else {
+        ", which did not shape the tests"
+    };
     let mut sentences = format!(
-        "We also tested {methods}{subject} on [new problems](evidence.md#held-out-problems), which did not shape the tests: {}.",
+        "We also tested {methods}{subject} on [new problems](evidence.md#held-out-problems){independence}: {}.",
         summary.counts()
     );
 
     for (has_passed, start) in [
         (false, " The test failed on "),
-        (true, " Before the correction, it failed on "),
+        (true, " Before the correction, the test failed on "),
     ] {
         let failed = summary
             .entries

@@ -3,11 +3,12 @@
 use std::convert::Infallible;
 
 use harness_core::claims::{Measured, Measurement, Verdict};
-use harness_core::manifest::{Model, held_out_manifests};
+use harness_core::manifest::{HeldOutDigests, Model, held_out_manifests};
 use harness_core::{Axes, Paper};
 use harness_numerics::random::standard_normal;
 use harness_project::{Size, StabilityRequest};
-use harness_report::held_out::{Judged, take_looks};
+use harness_report::held_out::{Judged, RunLabels, append_look, read_runs, take_looks};
+use harness_testkit::tempfile::tempdir;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
@@ -234,5 +235,29 @@ fn a_plan_counts_the_cells_of_the_next_look_and_of_all_looks() {
         let fields = format!("at most 1,{reason},");
         toy.write(TABLE, &first_look.replace("at most 1,,", &fields));
         assert_eq!(plan().len(), looks, "{reason}");
+    }
+}
+
+#[test]
+fn a_table_keeps_the_cause_beside_replicates_without_a_number() {
+    let labels = RunLabels {
+        problem: "Toy".to_owned(),
+        revision: "0".repeat(12),
+        digests: HeldOutDigests::default(),
+        first_setting: String::new(),
+    };
+    let mut judged = looks_of("tests = 'C1.upper'", "mean")(&around(1.0), &[]).remove(0);
+    judged.measurements[0].value = Measured::Worst("diverged. See the log".to_owned());
+
+    for cause in ["", "the baseline diverged"] {
+        cause.clone_into(&mut judged.tests[0].reason);
+        let folder = tempdir().expect("a folder");
+        let table = folder.path().join("table.csv");
+        append_look(&table, &labels, 1, &judged).expect("written");
+
+        let test = &read_runs(&table).expect("read")[0].tests[0];
+        assert!(test.reason.starts_with(cause), "{test:?}");
+        assert!(test.reason.contains("1 of 8 replicates have no number"));
+        assert_eq!(test.is_undecidable, !cause.is_empty(), "{test:?}");
     }
 }

@@ -141,20 +141,29 @@ fn values_digest(rows: impl Iterator<Item = [String; 4]>) -> String {
     blake3::hash(text.as_bytes()).to_hex()[..16].to_owned()
 }
 
-/// Says why replicates have the worst value, which refutes as a wrong number does, or else why a part is undecided.
+/// Says why a part is undecided, and why replicates have the worst value, which refutes as a wrong number does.
 fn reason(finding: &Finding, part: &Part, replicates: &[&Measurement]) -> String {
+    let mut sentences = Vec::new();
+    if part.state == PartState::Undecided && !finding.cause().is_empty() {
+        sentences.push(finding.cause().to_owned());
+    }
+
     let causes = replicates.iter().filter_map(|row| match &row.value {
         Measured::Worst(cause) | Measured::OutOfBudget(cause) => Some(cause),
         _ => None,
     });
-    match causes.clone().next() {
-        Some(first) => format!(
-            "{} of {} {NO_NUMBER}, such as: {first}",
-            causes.count(),
-            replicates.len()
-        ),
-        None if part.state == PartState::Undecided => finding.cause().to_owned(),
-        None => String::new(),
+    if let Some(first) = causes.clone().next() {
+        let (count, all) = (causes.count(), replicates.len());
+        sentences.push(format!("{count} of {all} {NO_NUMBER}, such as: {first}"));
+    }
+    sentences.join(". ")
+}
+
+/// Returns the finding's cause from the text of [`reason`]; empty if it had none.
+fn cause_in(reason: &str) -> &str {
+    match reason.split_once(NO_NUMBER) {
+        Some((start, _)) => start.rsplit_once(". ").map_or("", |(cause, _)| cause),
+        None => reason,
     }
 }
 
@@ -340,8 +349,7 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
     let alike = ranked.iter().filter(|(other, ..)| *other == rank).count();
     let reason = split_reason(row)?.0;
     let is_undecidable = states[rank] == PartState::Undecided.name()
-        && !reason.contains(NO_NUMBER)
-        && HeldOutTest::stays_undecided(reason, row.value("replicates")?);
+        && HeldOutTest::stays_undecided(cause_in(reason), row.value("replicates")?);
     Ok(HeldOutTest {
         name: TestName {
             claim: text("claim")?,

@@ -1,6 +1,6 @@
 //! Formats a paper's statements with the numbers that explain their results.
 
-use harness_core::claims::{Holds, Verdict};
+use harness_core::claims::{Conclusion, Holds, Verdict};
 use harness_project::PaperRun;
 use harness_report::{StatementRow, citation, join_phrases};
 
@@ -104,7 +104,7 @@ pub(crate) fn short(paper: &PaperRun, answer: &str) -> String {
         ("We measured", results.we_measured()),
     ];
     if conclusion.statements.is_empty() {
-        rows.push(("Main claims", conclusion.main.to_string()));
+        rows.push(deciding_claims(&conclusion));
     }
 
     // The manifest's sentence was written for the expected results, and may hide these.
@@ -121,6 +121,14 @@ pub(crate) fn short(paper: &PaperRun, answer: &str) -> String {
 
     let heading = format!("{}: {} {answer}", paper.paper.slug, results.answer_sign());
     labelled(&heading, &rows)
+}
+
+/// Returns the label and the counts of the claims that decide the answer of a paper without statements.
+fn deciding_claims(conclusion: &Conclusion) -> (&'static str, String) {
+    match conclusion.main.total() {
+        0 => ("Claims", conclusion.other.to_string()),
+        _ => ("Main claims", conclusion.main.to_string()),
+    }
 }
 
 /// Formats a heading above its labelled rows. A row without text is left out.
@@ -159,7 +167,7 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
 
     let conclusion = results.conclusion();
     let counts = conclusion.statement_counts();
-    let counts = counts.unwrap_or_else(|| conclusion.main.to_string());
+    let counts = counts.unwrap_or_else(|| deciding_claims(&conclusion).1);
     rows.push(("Does it hold?", format!("{answer}. {counts}.")));
     if conclusion
         .statements

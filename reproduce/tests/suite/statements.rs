@@ -189,6 +189,30 @@ fn a_broken_edit_starts_with_what_failed_in_words() {
 
 #[test]
 #[ignore = "needs Python"]
+fn a_run_of_several_papers_names_the_self_test_of_one_without_statements() {
+    let (head, rest) = MANIFEST.split_once("[[statement]]").expect("a statement");
+    let experiments = &rest[rest.find("[[experiment]]").expect("an experiment")..];
+    let bare = format!("{head}{experiments}{CHECKED}");
+
+    let folder = Folder::new();
+    fs::remove_file(folder.path().join("paper.toml")).expect("removed");
+    for (slug, manifest) in [("stated", MANIFEST), ("bare", &bare)] {
+        let paper = folder.path().join("papers").join(slug);
+        fs::create_dir_all(&paper).expect("a folder");
+        fs::copy(folder.path().join("worker.py"), paper.join("worker.py")).expect("a client");
+        folder.write(&format!("papers/{slug}/paper.toml"), manifest);
+        let experiment = EXPERIMENT.replace("scale +", "7 +");
+        folder.write(&format!("papers/{slug}/experiment.py"), &experiment);
+    }
+
+    let text = folder.succeed(&["run"]);
+    let line = "bare: Self-test failed: The implementation gives an error of at most 2. (K1)\n";
+    assert!(text.starts_with(line), "{text}");
+    assert_contains(&text, &["stated: ", "Claims  1 of 4 reproduced"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn controls_are_not_discussed_when_an_edit_makes_a_claim_fail() {
     let control = r#"
 [[claim]]

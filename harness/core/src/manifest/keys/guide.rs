@@ -79,7 +79,7 @@ const NUMBERS: &str = "
 `found`, `result`, `against-baseline`, `why`, `discussion`, `trust`, `limits`, `try`, `answers`, `ours` and `measured` refer to numbers in \
 braces, except in fenced blocks. In code spans and formulas, braces that name no result are literal. Elsewhere, a literal brace \
 needs a backslash. Numbers are rounded to two or three \
-digits, as their interval allows. `check` reports unknown names, and axis \
+digits, as their interval allows, but an integer part below 100,000 is written in full. `check` reports unknown names, and axis \
 values that match several groups or rows at some size. In `measured`, and in a featured paper's `gain`, the number is followed by its \
 confidence interval. `{C1.slope}[CI]` adds the interval elsewhere, and `{C1.slope}[no CI]` omits it. On the evidence page, a tested \
 statement also names the criterion of each mean or median that it quotes from its own claims, \

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use harness_project::VerifyRequest;
+use harness_project::text::count;
 use serde_json::json;
 
 use crate::args::VerifyArguments;
@@ -41,10 +42,10 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
         "not_compared": result.not_compared, "differences": result.differences, "notes": result.notes,
         "uncommitted": result.uncommitted,
     });
-    let count = result.differences.len();
+    let differences = count(result.differences.len(), "difference");
     let mut text = format!("{cells} cells and {files} files compared");
     if result.uncommitted.is_empty() {
-        text = format!("{text}: {count} differences");
+        text = format!("{text}: {differences}");
     } else {
         let warning = format!(
             "the reference differs from Git's HEAD in {}; `{} compare HEAD` shows the changed numbers",
@@ -54,9 +55,9 @@ pub(crate) fn verify(session: &Session, arguments: VerifyArguments) -> Result<St
         if session.quiet || session.json {
             output::error_line(&warning);
         }
-        text = match count {
+        text = match result.differences.len() {
             0 => format!("{text}; they equal the files on disk, but {warning}"),
-            _ => format!("{text}: {count} differences; {warning}"),
+            _ => format!("{text}: {differences}; {warning}"),
         };
     }
     session.print_result(&value, &output::wrapped(&text))?;

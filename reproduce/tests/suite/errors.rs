@@ -84,7 +84,7 @@ fn a_typo_in_a_manifest_names_file_line_and_key() {
     world.edit_manifest(SLUG, "\nquestion =", "\nqestion =");
     let errors = world.fail(2, &["check"]);
     assert!(
-        errors.contains("papers/sgd-max-margin/experiments.toml:"),
+        errors.contains("papers/sgd-max-margin/manifest/experiments.toml:"),
         "{errors}"
     );
     assert!(

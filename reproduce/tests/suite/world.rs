@@ -47,9 +47,10 @@ impl World {
         let (here, there) = (folder.path(), repository());
         for slug in slugs() {
             let paper = here.join("papers").join(&slug);
-            fs::create_dir_all(paper.join("supplementary")).expect("a new folder");
             for (name, text) in split_files(&whole_manifest(&there, &slug)) {
-                fs::write(paper.join(name), text).expect("a manifest to copy");
+                let file = paper.join(name);
+                fs::create_dir_all(file.parent().expect("a folder")).expect("a new folder");
+                fs::write(file, text).expect("a manifest to copy");
             }
         }
         copy_folder(&there.join("datasets"), &here.join("datasets"));

@@ -37,7 +37,7 @@ fn a_criterion_in_the_manifest_decides_the_verdict_from_cached_runs() {
     assert!(of_claim(&measured).len() > 100);
     assert_eq!(of_claim(&measured), of_claim(&committed));
 
-    let file = "papers/sgd-max-margin/paper.toml";
+    let file = "papers/sgd-max-margin/manifest/claims.toml";
     let criterion = "at-most = 0.05, measured = \"the loss falls";
     let stricter = criterion.replace("0.05", "0.001");
     workspace.write(file, &workspace.read(file).replace(criterion, &stricter));
@@ -93,7 +93,7 @@ fn the_committed_pages_are_those_of_the_committed_measurements() {
 #[test]
 fn a_mistake_in_the_manifest_is_reported_with_its_line() {
     let workspace = Workspace::new();
-    let file = "papers/sgd-max-margin/paper.toml";
+    let file = "papers/sgd-max-margin/manifest/claims.toml";
     let text = workspace.read(file);
     let line = 1 + text.lines().take_while(|it| *it != "id = \"C1\"").count();
     workspace.write(

@@ -1,4 +1,4 @@
-//! The code that only the manifests in `supplementary/` run. The paper's page needs none of it.
+//! The code that only `manifest/supplementary/` runs. The paper's page needs none of it.
 
 pub(crate) mod counterexample;
 pub(crate) mod gradient_bound;

@@ -1,4 +1,4 @@
-//! The searches of `supplementary/superseded.toml`, in which only subgradient descent decays its step size.
+//! The searches of `superseded.toml`, in which only subgradient descent decays its step size.
 
 mod compass;
 

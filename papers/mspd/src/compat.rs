@@ -7,6 +7,7 @@ use harness_numerics::kernels::{axpy, dot, norm};
 use kit_files::network::Network as EdgeList;
 use kit_tables::views::BREAST_CANCER;
 
+use crate::extremes::max_or_nan;
 use crate::fast::fused::Descent;
 use crate::problems::network::connected;
 use crate::problems::{LocalFunctions, scale};
@@ -116,7 +117,9 @@ impl LocalFunctions for Hinge {
     }
 
     fn value(&self, node: usize, x: &[f64]) -> f64 {
-        let losses = self.rows(node).map(|row| (1.0 - dot(row, x)).max(0.0));
+        let losses = self
+            .rows(node)
+            .map(|row| max_or_nan(1.0 - dot(row, x), 0.0));
         losses.sum::<f64>() / Self::ROWS_PER_NODE as f64
     }
 

@@ -7,6 +7,7 @@
 
 use harness_numerics::kernels::inlined::{axpy, dot};
 
+use crate::extremes::max_or_nan;
 use crate::problems::scale;
 
 /// The last iterate and the running average of a method. Both are n × d and start at 0.
@@ -63,7 +64,7 @@ impl Iterates {
             let column = self.last.iter().skip(index).step_by(self.dimension);
             let mean = column.clone().sum::<f64>() / nodes as f64;
             for x in column {
-                largest = largest.max((x - mean).abs());
+                largest = max_or_nan(largest, (x - mean).abs());
             }
         }
         largest

@@ -9,6 +9,7 @@ use rand::Rng;
 
 use crate::fast::iterates::project;
 use crate::problems::LocalFunctions;
+use crate::problems::errors::suboptimality;
 
 /// The state of DRS for R = `L_g` = 1.
 #[derive(Clone, Debug)]
@@ -117,6 +118,6 @@ impl<'a, P: LocalFunctions> RandomisedSmoothing<'a, P> {
 
     /// Returns the suboptimality f̄(x) − f*.
     pub fn error(&self) -> f64 {
-        self.problem.average(&self.point) - self.problem.optimum()
+        suboptimality(self.problem, &self.point)
     }
 }

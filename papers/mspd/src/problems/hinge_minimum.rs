@@ -7,6 +7,8 @@
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::kernels::{axpy, dot, matrix_vector, norm, squared_norm, transposed_vector};
 
+use crate::extremes::max_or_nan;
+
 /// The duality gap at which the solver stops.
 const TARGET_GAP: f64 = 1e-10;
 /// The largest duality gap that is accepted if rounding errors keep the solver from its target.
@@ -169,7 +171,10 @@ impl<'a> Barrier<'a> {
     }
 
     fn loss(&self) -> f64 {
-        let losses = self.margins.iter().map(|margin| (1.0 - margin).max(0.0));
+        let losses = self
+            .margins
+            .iter()
+            .map(|margin| max_or_nan(1.0 - margin, 0.0));
         losses.sum::<f64>() / self.margins.len() as f64
     }
 

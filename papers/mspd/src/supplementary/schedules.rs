@@ -7,6 +7,7 @@ use harness_cell::{AxisError, CellContext, CellError, CellResult, Experiment, Ou
 use serde::Deserialize;
 
 use crate::experiments::reaching::{Hard, Method, Pairs, outer_iterations};
+use crate::extremes::{max_or_nan, min_or_nan};
 use crate::fast::fused::{Descent, PrimalDual, bound, decreasing};
 use crate::fast::gossip::Gossip;
 use crate::problems::LocalFunctions;
@@ -53,8 +54,8 @@ impl Experiment for Scheduled {
             }
             let error = method.iterates.errors(problem).mean;
             let certificate = bound(problem, &gossip, t, f64::INFINITY) + defects / t as f64;
-            over_bound = over_bound.max(error / bound(problem, &gossip, t, count));
-            over_certificate = over_certificate.max(error / certificate);
+            over_bound = max_or_nan(over_bound, error / bound(problem, &gossip, t, count));
+            over_certificate = max_or_nan(over_certificate, error / certificate);
         }
 
         let errors = method.iterates.errors(problem);
@@ -205,8 +206,8 @@ impl ErrorAfterRounds {
 
             let errors = method.iterates.errors(problem);
             worst = errors.worst;
-            lowest = lowest.min(errors.best);
-            lowest = lowest.min(method.iterates.last_errors(problem).best);
+            lowest = min_or_nan(lowest, errors.best);
+            lowest = min_or_nan(lowest, method.iterates.last_errors(problem).best);
         }
         Ok((worst, lowest))
     }
@@ -234,8 +235,8 @@ impl ErrorAfterRounds {
                     cell.check_stop()?;
                     method.step();
                     worst = worst.min(method.iterates.error(problem));
-                    lowest = lowest.min(method.iterates.errors(problem).best);
-                    lowest = lowest.min(method.iterates.last_errors(problem).best);
+                    lowest = min_or_nan(lowest, method.iterates.errors(problem).best);
+                    lowest = min_or_nan(lowest, method.iterates.last_errors(problem).best);
                 }
             }
         }

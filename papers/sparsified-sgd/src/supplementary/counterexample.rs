@@ -5,6 +5,7 @@ use harness_cell::{CellContext, CellResult, Experiment};
 use harness_numerics::kernels::norm;
 use serde::Deserialize;
 
+use crate::extremes::max_or_nan;
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::Method;
 use crate::problems::quadratics::Counterexample;
@@ -33,7 +34,7 @@ impl Experiment for Divergence {
                 cluster.step(&mut Counterexample, *self.step_size);
                 let expected = exact(cluster.steps);
                 for entry in &cluster.parameters {
-                    deviation = deviation.max((entry - expected).abs() / expected);
+                    deviation = max_or_nan(deviation, (entry - expected).abs() / expected);
                 }
             },
             |cluster, step| {

@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use crate::experiments::nonconvex::{CANCER, NODES};
 use crate::experiments::watch::Watch;
+use crate::extremes::max_or_nan;
 use crate::fast::cluster::{Cluster, Streams};
 use crate::fast::compressors::{Method, kept};
 use crate::problems::nonconvex::{Nonconvex, PENALTY_WEIGHT};
@@ -56,7 +57,7 @@ impl Experiment for GradientBound {
             .readings
             .iter()
             .map(|reading| reading.disagreement)
-            .fold(0.0, f64::max);
+            .fold(0.0, max_or_nan);
         let gamma = (1.0 - kept as f64 / dimension as f64).sqrt();
         let c = (gamma + xi) / (1.0 - gamma);
         let m = max_gradient_norm(dimension);

@@ -70,7 +70,13 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         (Verdict::Untested, _) if row.own.is_empty() => add("Reason", &row.measured),
         (Verdict::Untested, _) => add("Measured instead", &row.measured),
         (_, Some(_)) => add("Measured", &join_phrases(&row.own)),
-        (_, None) => add(&format!("Measured{}", row.qualifier), &row.measured),
+        (_, None) if row.own.is_empty() => {
+            add(&format!("Measured{}", row.qualifier), &row.measured)
+        }
+        (_, None) => add(
+            &format!("Measured{}", row.qualifier),
+            &join_phrases(&row.failure_first),
+        ),
     }
 
     if let Some(before) = committed {

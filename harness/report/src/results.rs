@@ -252,7 +252,8 @@ impl<'a> TypedResults<'a> {
     /// See [`Results::answer`].
     pub fn answer(&self) -> String {
         crate::page::answer(self, true, |conclusion| {
-            format!("{} {}", conclusion.failures(), conclusion.scope)
+            let note = conclusion.central_note().unwrap_or_default();
+            format!("{note} {} {}", conclusion.failures(), conclusion.scope)
         })
     }
 

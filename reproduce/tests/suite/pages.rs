@@ -120,7 +120,7 @@ fn the_page_and_the_terminal_show_the_same_statements() {
         "{page}"
     );
     for text in [&page, &read(evidence)] {
-        assert!(text.contains("[C1](claims/C1.md)"), "{text}");
+        assert!(text.contains("](claims/C1.md)"), "{text}");
     }
     let conclusion = json(&read("reports/quick/halving/conclusion.json"));
     assert_eq!(conclusion["statements"][1]["result"], "not tested");

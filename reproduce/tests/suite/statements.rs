@@ -74,7 +74,7 @@ def errors(cell, scale):
 worker.serve(errors)
 ";
 
-const REASON: &str = "The central statement held. Failed: “The error vanishes”.";
+const REASON: &str = "The main result held.** Failed: “The error vanishes”.";
 
 fn levels() -> Folder {
     let folder = Folder::new();
@@ -96,7 +96,7 @@ fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
     let folder = levels();
     let text = folder.succeed(&["run"]);
     let answer = "1 passed and 1 failed where the full size fails too";
-    assert_contains(&text, &[answer, "The central statement held."]);
+    assert_contains(&text, &[answer, "The main result held."]);
     assert_eq!(text.matches("The error vanishes").count(), 1, "{text}");
     assert_contains(&text, &["in claim C2, the test “error” gave 1.0"]);
     assert!(
@@ -134,10 +134,7 @@ fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
     let page = fs::read_to_string(quick.join("halving/README.md")).expect("a page");
 
     for text in [&run, &comparison, &page] {
-        assert_contains(
-            text,
-            &["in claim C1, the test “error” gave no finite value"],
-        );
+        assert_contains(text, &["the test “error” gave no finite value"]);
         assert!(!text.contains("not measured"), "{text}");
     }
     assert!(!run.contains("C1  not reproduced"), "{run}");
@@ -243,7 +240,10 @@ fn a_failed_statement_does_not_show_only_numbers_that_passed() {
     let manifest = MANIFEST.replace(r#"["C1", "C3"]"#, r#"["C1", "C2", "C3"]"#);
     folder.write("paper.toml", &manifest);
     folder.write("experiment.py", EXPERIMENT);
-    let parts = ["(passes if at most 10); in claim C2, the test “error” gave 1.0"];
+    let parts = [
+        "Measured in our setting: in claim C2, the test “error” gave 1.0",
+        "; small 1.0",
+    ];
     assert_contains(&folder.succeed(&["run"]), &parts);
 }
 
@@ -257,7 +257,7 @@ fn a_failed_substitute_is_named_beside_an_untested_statement() {
     );
     folder.write("paper.toml", &manifest);
     folder.write("experiment.py", &EXPERIMENT.replace("scale +", "100 +"));
-    let answer = "Our substitute for the central statement failed.";
+    let answer = "Our substitute for the main result failed.";
     let lines = [
         "Not tested as published. 0 of 2 statements held, 1 failed, 1 not tested.",
         answer,
@@ -267,7 +267,10 @@ fn a_failed_substitute_is_named_beside_an_untested_statement() {
     assert_contains(&folder.succeed(&["run"]), &lines);
 
     let page = fs::read_to_string(folder.path().join("reports/quick/halving/README.md"));
-    let parts = [answer, "not tested; our substitute failed"];
+    let parts = [
+        answer,
+        "➖ Not tested, and our substitute failed: small 100",
+    ];
     assert_contains(&page.expect("a page"), &parts);
 }
 

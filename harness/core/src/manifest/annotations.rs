@@ -1,6 +1,6 @@
 //! Reads the keys that make up [`Annotations`].
 
-use super::axes::{min_size, per_size};
+use super::axes::{min_size, per_size, values};
 use super::keys::{NATIVE_ARITHMETIC, PUBLISHED, REVISION, SCOPE};
 use super::reader::{Node, Table};
 use super::sentence::sentence;
@@ -162,7 +162,7 @@ pub(super) fn claim(table: &Table<'_>, id: &str, into: &mut Annotations) {
     }
 }
 
-/// Reads an experiment's `note` and `chance`, and the scales that its figures declare.
+/// Reads an experiment's `note` and `chance`, and the scales and points that its figures declare.
 pub(super) fn experiment(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annotations) {
     if let Some(note) = node.get("note").and_then(Node::text) {
         into.notes.insert(spec.name.clone(), note.trim().to_owned());
@@ -172,6 +172,11 @@ pub(super) fn experiment(node: Node<'_>, spec: &ExperimentSpec, into: &mut Annot
     }
 
     for (table, figure) in node.child("figures").items().iter().zip(&spec.figures) {
+        if let Some(points) = table.get("points").and_then(values) {
+            let points = points.iter().map(ToString::to_string).collect();
+            into.points
+                .insert(format!("{}.{}", spec.name, figure.id), points);
+        }
         for key in ["x-scale", "y-scale"] {
             if table.child(key).value.as_str() == Some("log") {
                 into.log_scales

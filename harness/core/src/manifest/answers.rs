@@ -14,7 +14,7 @@ pub(super) fn answers(node: Node<'_>) -> Option<Answers> {
     Some(Answers {
         holds: answer(&table, "holds", "Does it hold?")?,
         gain: answer(&table, "gain", "What does it gain?")?,
-        usage: answer(&table, "use", "When should I use it?")?,
+        usage: answer(&table, "use", "When should I use it?").unwrap_or_default(),
     })
 }
 

@@ -69,6 +69,7 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
         algorithm: paper.line("algorithm"),
         figures: figures.into_iter().filter_map(lead).collect(),
         limits: sentences(paper, "limits"),
+        short_title: paper.line("short-title"),
         found: line("found"),
         result: line("result"),
         against_baseline: line("against-baseline"),

@@ -9,7 +9,7 @@ pub struct Answers {
     pub holds: Answer,
     /// What does it gain, or how large is the effect?
     pub gain: Answer,
-    /// When should a reader use it?
+    /// When should a reader use it? It has no sentences if the manifest omits it.
     pub usage: Answer,
 }
 

@@ -102,6 +102,10 @@ pub struct Explanation {
     /// The figures after the lead figure: experiment and id.
     pub figures: Vec<(String, String)>,
     pub(crate) limits: Vec<String>,
+    /// The paper's name in the README's table.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub short_title: String,
     /// What we measured, in one short sentence with references, for lists of papers.
     #[doc(hidden)]
     #[serde(default)]
@@ -114,11 +118,11 @@ pub struct Explanation {
     #[doc(hidden)]
     #[serde(default)]
     pub method_heading: String,
-    /// The Markdown before the table of statements, with references.
+    /// The Markdown before "What we found", with references.
     #[doc(hidden)]
     #[serde(default)]
     pub why: String,
-    /// The Markdown after that table, with references.
+    /// The Markdown under that heading, with references.
     #[doc(hidden)]
     #[serde(default)]
     pub discussion: String,
@@ -126,7 +130,7 @@ pub struct Explanation {
     #[doc(hidden)]
     #[serde(default)]
     pub try_it: String,
-    /// The answer to "Does it beat a tuned baseline?", with references.
+    /// The comparison with other methods, with references.
     #[doc(hidden)]
     #[serde(default)]
     pub against_baseline: String,

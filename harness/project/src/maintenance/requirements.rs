@@ -194,10 +194,6 @@ pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
     let has_figures = (1..=2).contains(&explanation.figures.len());
 
     let keys = [
-        (
-            paper.answers.is_some() || !explanation.discussion.is_empty(),
-            "`discussion` in [paper]",
-        ),
         (paper.lead.is_some(), "`lead` in [paper]"),
         (
             paper.formula.is_some() || !explanation.why.is_empty(),

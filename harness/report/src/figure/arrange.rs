@@ -94,6 +94,12 @@ impl Plot {
             ..Self::default()
         };
 
+        let annotations = manifest.annotations();
+        for (index, series) in plot.series.iter().enumerate() {
+            if annotations.draws_points(&experiment.name, &figure.id, &series.axes) {
+                plot.unconnected.push(index);
+            }
+        }
         let method_style = |axes: &Axes| styles.of(&label_in(manifest, &experiment.name, axes));
         pair_series(&mut plot, figure, method_style);
         if !is_of_target {

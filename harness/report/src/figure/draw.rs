@@ -133,9 +133,12 @@ fn draw_axes(scene: &mut Scene, frame: &PanelFrame) {
 fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame, distance: f64) {
     let style = |curve: &Curve| curve.series.map(|series| plot.series[series].look);
     let mut measured: Vec<&Curve> = panel.measured().collect();
-    measured.sort_by_key(|curve| plot.weight(curve.series));
+    measured.sort_by_key(|curve| (plot.is_unconnected(curve.series), plot.weight(curve.series)));
 
     for &curve in &measured {
+        if plot.is_unconnected(curve.series) {
+            continue;
+        }
         let pieces = pieces(curve, frame, distance);
         let path = pieces.iter().map(|piece| band(piece)).collect();
         let opacity = match plot.weight(curve.series) {
@@ -150,12 +153,12 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
     let mut crosses = Vec::new();
     for curve in measured {
         let style = style(curve).unwrap_or(0);
-        draw_median(
-            scene,
-            &pieces(curve, frame, distance),
-            style,
-            stroke(plot, curve.series),
-        );
+        let pieces = pieces(curve, frame, distance);
+        if plot.is_unconnected(curve.series) {
+            draw_points(scene, &pieces.concat(), style);
+        } else {
+            draw_median(scene, &pieces, style, stroke(plot, curve.series));
+        }
         let path = divergence_marks(plot, curve, frame, &mut crosses);
         scene.path(format!("cross {}", colour(style)), path);
     }
@@ -170,6 +173,15 @@ fn draw_curves(scene: &mut Scene, plot: &Plot, panel: &Panel, frame: &PanelFrame
             scene.path(overlay_class(overlay, style(curve)), path);
         }
     }
+}
+
+/// Draws a marker at every point, with an error bar where the replicates differ.
+fn draw_points(scene: &mut Scene, points: &[Point], style: usize) {
+    let spread = points.iter().filter(|point| point.low - point.high > 0.3);
+    let bars = spread.map(|point| line([(point.x, point.low), (point.x, point.high)]));
+    scene.path(format!("line {}", colour(style)), bars.collect());
+    let markers = points.iter().map(|point| marker(style, point.x, point.y));
+    scene.path(format!("mark {}", colour(style)), markers.collect());
 }
 
 /// Draws a curve's median and its markers.
@@ -312,7 +324,9 @@ fn draw_sample(scene: &mut Scene, plot: &Plot, entry: LegendEntry, left: f64, y:
         LegendEntry::Series(series) => {
             let style = plot.series[series].look;
             let stroke = stroke(plot, Some(series));
-            scene.styled_path(format!("line {}", colour(style)), stroke, piece);
+            if !plot.is_unconnected(Some(series)) {
+                scene.styled_path(format!("line {}", colour(style)), stroke, piece);
+            }
             scene.path(format!("mark {}", colour(style)), marker(style, middle, y));
         }
         LegendEntry::Overlay(overlay) => scene.path(overlay_class(overlay, None), piece),

@@ -1,7 +1,7 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
 use harness_core::claims::{Claim, Finding, JudgedStatement, Kind, PartState, Verdict};
-use harness_core::manifest::{Model, Quantity, Statement};
+use harness_core::manifest::{Model, Quantity, Sentence, Statement};
 
 use super::statements::StatementRow;
 use super::words::{estimate_and_criterion, fill_in_intervals, has_values};
@@ -13,8 +13,38 @@ use crate::results::TypedResults;
 pub(super) struct Cause {
     /// Their ids.
     pub(super) claims: Vec<String>,
-    /// The phrase that the row needs besides the statement's own.
-    pub(super) phrase: Option<String>,
+    /// The deciding test of the only claim, if the row needs it besides the statement's own phrases.
+    pub(super) test: Option<String>,
+}
+
+impl Cause {
+    /// Returns that test with the id of its claim.
+    pub(super) fn phrase(&self) -> Option<String> {
+        let (id, test) = self.claims.first().zip(self.test.as_ref())?;
+        Some(format!("in claim {id}, {test}"))
+    }
+
+    /// Returns the `texts` of a statement's phrases, with those last whose numbers do not show the failure.
+    pub(super) fn failure_first(
+        &self,
+        results: &TypedResults<'_>,
+        statement: &Statement,
+        texts: Vec<Option<String>>,
+    ) -> Vec<String> {
+        let phrases = statement.measured();
+        let is_beside_failure = |phrase: &Sentence| {
+            let mut findings = self.claims.iter().filter_map(|id| results.finding(id));
+            phrase.quantities().next().is_some()
+                && !findings.any(|finding| quotes_failure(results, phrase, finding))
+        };
+        let mut texts: Vec<_> = texts.into_iter().enumerate().collect();
+        if !self.claims.is_empty() {
+            texts.sort_by_cached_key(|(index, _)| {
+                phrases.get(*index).is_some_and(is_beside_failure)
+            });
+        }
+        texts.into_iter().filter_map(|(_, text)| text).collect()
+    }
 }
 
 /// Describes the test that decided a failed statement, unless its phrases quote a failed test. That of an
@@ -41,23 +71,25 @@ pub(super) fn cause(
             let finding = results.finding(id);
             finding.is_some_and(|finding| finding.verdict == Verdict::NotReproduced)
         });
-        return Cause {
-            claims,
-            phrase: None,
-        };
+        return Cause { claims, test: None };
     }
 
     let mut causes = standing_claims(results, statement);
     causes.retain(|(_, finding)| finding.verdict == verdict);
+    let phrases = statement.measured();
     let quoted: Vec<String> = causes
         .iter()
-        .filter(|(_, finding)| quotes_failure(results, statement, finding))
+        .filter(|(_, finding)| {
+            phrases
+                .iter()
+                .any(|one| quotes_failure(results, one, finding))
+        })
         .map(|(claim, _)| claim.id.clone())
         .collect();
     if !quoted.is_empty() {
         return Cause {
             claims: quoted,
-            phrase: None,
+            test: None,
         };
     }
 
@@ -71,7 +103,7 @@ pub(super) fn cause(
     {
         return Cause {
             claims: vec![claim.id.clone()],
-            phrase: Some(format!("in claim {}, {test}", claim.id)),
+            test: Some(test),
         };
     }
     Cause::default()
@@ -155,8 +187,8 @@ fn standing_claims<'a>(
     claims
 }
 
-/// Returns whether a phrase that can be shown has the number of a test that this claim missed.
-fn quotes_failure(results: &TypedResults<'_>, statement: &Statement, finding: &Finding) -> bool {
+/// Returns whether a phrase can be shown, and has the number of a test that this claim missed.
+fn quotes_failure(results: &TypedResults<'_>, phrase: &Sentence, finding: &Finding) -> bool {
     let is_missed = |quantity: &Quantity| match quantity {
         Quantity::Estimate { claim, test, group } if *claim == finding.claim => {
             finding.parts.iter().any(|part| {
@@ -167,13 +199,8 @@ fn quotes_failure(results: &TypedResults<'_>, statement: &Statement, finding: &F
         }
         _ => false,
     };
-    statement.measured().iter().any(|phrase| {
-        phrase
-            .resolved(results.manifest)
-            .quantities()
-            .any(is_missed)
-            && fill_in_intervals(results, phrase).is_some()
-    })
+    let resolved = phrase.resolved(results.manifest);
+    resolved.quantities().any(is_missed) && fill_in_intervals(results, phrase).is_some()
 }
 
 /// Describes the deciding test of a claim as plain text, with its estimate and its criterion.

@@ -11,6 +11,7 @@ mod numbers;
 mod paper;
 mod plots;
 mod prose;
+mod row;
 mod sheet;
 mod statements;
 mod summary;

@@ -143,6 +143,7 @@ fn claim_links(results: &TypedResults<'_>, ids: &[String], sign: Sign) -> Value 
 /// Returns the template data of the manifest's three answers.
 fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
     let answers = answers(results).into_iter().flat_map(Answers::all);
+    let answers = answers.filter(|answer| !answer.says.is_empty());
     let answers = answers.enumerate().map(|(index, answer)| {
         // The first answer is followed by separate lists of these.
         let is_listed = |id| main.not_reproduced.contains(id) || main.inconclusive.contains(id);

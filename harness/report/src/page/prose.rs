@@ -1,6 +1,7 @@
 //! Fills in the text of a paper's page, and leaves out the passages whose numbers were not measured.
 
-use harness_core::manifest::{Block, Sentence};
+use harness_core::claims::Verdict;
+use harness_core::manifest::{Block, Placement, Quantity, Sentence};
 
 use super::words::fill_in_numbers;
 use crate::results::{Results, TypedResults};
@@ -11,15 +12,44 @@ pub(super) struct Prose {
     /// The sentences of `result` that have their numbers.
     pub(super) result: String,
     pub(super) against_baseline: Option<String>,
-    pub(super) why: String,
+    pub(super) why: Vec<Part>,
     /// The part of `discussion` before its first section.
-    pub(super) remarks: String,
-    pub(super) sections: String,
+    remarks: Vec<Part>,
+    sections: Vec<Part>,
     pub(super) trust: Option<String>,
     pub(super) limits: Vec<String>,
     pub(super) try_it: String,
     /// Whether a passage was left out, apart from the sentences of `result`.
     pub(super) has_gaps: bool,
+}
+
+/// A part of `why` or `discussion`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Part {
+    Text(String),
+    Placed(Placement),
+}
+
+impl Prose {
+    /// Returns the one of the page's `figures` that follows the box, and the parts under "What we found". These
+    /// include the table and the other figures, unless the text places them.
+    pub(super) fn layout<'a>(
+        &self,
+        figures: &[&'a Placement],
+    ) -> (Option<&'a Placement>, Vec<Part>) {
+        let is_free = |placement: &&Placement| {
+            let mut parts = self.why.iter().chain(&self.remarks).chain(&self.sections);
+            !parts.any(|part| matches!(part, Part::Placed(placed) if placed == *placement))
+        };
+        let place = |placement: &Placement| Part::Placed(placement.clone());
+
+        let table = Some(&Placement::Table).filter(is_free);
+        let mut parts = Vec::from_iter(table.map(place));
+        parts.extend_from_slice(&self.remarks);
+        parts.extend(figures.iter().copied().skip(1).filter(is_free).map(place));
+        parts.extend_from_slice(&self.sections);
+        (figures.first().copied().filter(is_free), parts)
+    }
 }
 
 impl TypedResults<'_> {
@@ -39,8 +69,24 @@ impl TypedResults<'_> {
     }
 
     /// Returns `against-baseline` as plain text; `None` if the key is absent, or if this run lacks its numbers.
+    /// Its words do not follow the run, so a warning precedes them if a claim that they quote did not pass.
     pub fn against_baseline(&self) -> Option<String> {
-        self.filled_in(&self.manifest.annotations().explanation.against_baseline)
+        let text = &self.manifest.annotations().explanation.against_baseline;
+        let filled = self.filled_in(text)?;
+        let sentence = Sentence::parse(text)?.resolved(self.manifest);
+        let quotes = |verdict: Verdict| {
+            sentence.quantities().any(|quantity| {
+                matches!(quantity, Quantity::Estimate { claim, .. }
+                    if self.finding(claim).is_some_and(|finding| finding.verdict == verdict))
+            })
+        };
+        Some(if quotes(Verdict::NotReproduced) {
+            format!("⚠️ A test of this comparison failed. {filled}")
+        } else if quotes(Verdict::Inconclusive) {
+            format!("⚠️ A test of this comparison was inconclusive. {filled}")
+        } else {
+            filled
+        })
     }
 
     fn filled_in(&self, text: &str) -> Option<String> {
@@ -62,22 +108,23 @@ impl TypedResults<'_> {
             .map(|text| escape_markdown(text.trim()))
             .collect();
 
+        let against_baseline = self.against_baseline();
         let mut filler = Filler {
             results: self,
-            has_gaps: false,
+            has_gaps: against_baseline.is_none() && !explanation.against_baseline.is_empty(),
         };
         let limits = explanation.limits();
-        let discussion = filler.blocks(&explanation.discussion);
+        let discussion = filler.placed_blocks(&explanation.discussion);
         let first_section = discussion
             .iter()
             .position(|block| block.level == 2 && block.text.is_some());
         let (remarks, sections) = discussion.split_at(first_section.unwrap_or(discussion.len()));
         Prose {
             result: result.join(" "),
-            against_baseline: filler.line(&explanation.against_baseline),
-            why: join(&filler.blocks(&explanation.why)),
-            remarks: join(remarks),
-            sections: join(sections),
+            against_baseline: against_baseline.as_deref().map(escape_markdown),
+            why: parts(&filler.placed_blocks(&explanation.why)),
+            remarks: parts(remarks),
+            sections: parts(sections),
             trust: filler.line(&explanation.trust),
             limits: limits
                 .iter()
@@ -115,6 +162,24 @@ impl Filler<'_> {
         without_announcements(blocks.map(|block| self.block(block)).collect())
     }
 
+    /// Like [`Self::blocks`], for a text that may place the table and the figures.
+    fn placed_blocks(&mut self, text: &str) -> Vec<Filled> {
+        let mut blocks = Vec::new();
+        for (piece, placement) in Placement::split(text) {
+            blocks.extend(
+                Block::split(piece)
+                    .into_iter()
+                    .map(|block| self.block(block)),
+            );
+            blocks.extend(placement.map(|placement| Filled {
+                level: 0,
+                text: Some(String::new()),
+                placement: Some(placement),
+            }));
+        }
+        without_announcements(blocks)
+    }
+
     fn block(&mut self, block: Block) -> Filled {
         let mut fill = |passage: &String| self.fill(&Sentence::parse(passage)?);
         let (level, kept): (_, Vec<String>) = match block {
@@ -129,7 +194,11 @@ impl Filler<'_> {
             }
         };
         let text = (!kept.is_empty()).then(|| kept.join("\n").trim_end().to_owned());
-        Filled { level, text }
+        Filled {
+            level,
+            text,
+            placement: None,
+        }
     }
 }
 
@@ -139,13 +208,15 @@ struct Filled {
     level: usize,
     /// `None` if it is left out.
     text: Option<String>,
+    /// What the block places instead of having a text.
+    placement: Option<Placement>,
 }
 
 /// Leaves out the lines that introduce a missing block, and the headings of sections that have lost everything.
 fn without_announcements(mut blocks: Vec<Filled>) -> Vec<Filled> {
     for index in (1..blocks.len()).rev() {
         let (before, rest) = blocks.split_at_mut(index);
-        let Filled { level, text } = &mut before[index - 1];
+        let Filled { level, text, .. } = &mut before[index - 1];
         let mut section = rest
             .iter()
             .take_while(|next| !(1..=*level).contains(&next.level));
@@ -165,6 +236,18 @@ fn without_announcements(mut blocks: Vec<Filled>) -> Vec<Filled> {
 fn join(blocks: &[Filled]) -> String {
     let texts = blocks.iter().filter_map(|block| block.text.as_deref());
     escape_markdown(&texts.collect::<Vec<_>>().join("\n\n"))
+}
+
+/// Joins the blocks between the placements.
+fn parts(blocks: &[Filled]) -> Vec<Part> {
+    let runs = blocks.chunk_by(|one, next| one.placement.is_none() && next.placement.is_none());
+    let parts = runs.map(|run| match &run[0].placement {
+        Some(placement) => Part::Placed(placement.clone()),
+        None => Part::Text(join(run)),
+    });
+    parts
+        .filter(|part| *part != Part::Text(String::new()))
+        .collect()
 }
 
 #[cfg(test)]
@@ -188,6 +271,7 @@ mod tests {
         let blocks = blocks.map(|block| Filled {
             level: block.matches('#').count(),
             text: (!block.is_empty()).then(|| block.to_owned()),
+            placement: None,
         });
         assert_eq!(
             join(&without_announcements(blocks.into())),

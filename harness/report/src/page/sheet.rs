@@ -10,7 +10,7 @@ use minijinja::{Value, context};
 use super::experiment::figure_view;
 use super::failures::unconfirmed_failures;
 use super::front_figures;
-use super::summary::{measured, test_links};
+use super::row::{describe, test_links};
 use super::text::{self, list, symbol};
 use crate::results::{TypedResults, file_stem};
 use crate::templates::escape_markdown;
@@ -153,7 +153,7 @@ impl TypedResults<'_> {
     pub(super) fn as_full_size(&self) -> FullSizeReport {
         let rows = self.statements().into_iter().map(|row| {
             let sign = symbol(Kind::Headline, row.judged.verdict);
-            format!("{sign} {}", measured(self, &row))
+            format!("{sign} {}", describe(self, &row, None))
         });
         let mut statements = self.conclusion().statements;
         statements.retain(|judged| judged.verdict == Verdict::NotReproduced);
@@ -235,13 +235,13 @@ pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
             && (is_larger || row.judged.at_full_size.is_some());
         let own = match symbol(Kind::Headline, row.own_verdict) {
             _ if is_waiting && row.own.is_empty() => "Not run at this size".to_owned(),
-            sign => format!("{sign} {}", measured(results, row)),
+            sign => format!("{sign} {}", describe(results, row, None)),
         };
         context! {
             says => escape_markdown(statement.says.trim_end_matches('.')),
             is_central => statement.is_central,
             own,
-            tests => test_links(results, statement),
+            tests => test_links(results, row),
             full => full.and_then(|full| full.rows.get(index)),
         }
     });

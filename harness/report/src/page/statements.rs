@@ -41,6 +41,9 @@ pub struct StatementRow {
     /// The ids of the claims whose numbers in this row explain that it did not hold.
     #[doc(hidden)]
     pub causes: Vec<String>,
+    /// The same numbers as `own`, but those of a failure first.
+    #[doc(hidden)]
+    pub failure_first: Vec<String>,
 }
 
 impl Results<'_> {
@@ -77,9 +80,11 @@ impl TypedResults<'_> {
         let is_tested = judged.verdict != Verdict::Untested || judged.has_failed_substitute;
         let phrases = phrases(self, &judged.statement, is_tested);
         let shipped = only_at_full_size(&judged, &phrases);
-        let mut own: Vec<String> = phrases.into_iter().flatten().collect();
+        let mut own: Vec<String> = phrases.iter().flatten().cloned().collect();
         let cause = cause(self, &judged, !own.is_empty());
-        own.extend(cause.phrase);
+        own.extend(cause.phrase());
+        let mut failure_first = Vec::from_iter(cause.phrase());
+        failure_first.extend(cause.failure_first(self, &judged.statement, phrases));
         // Without any of the row's numbers, the tests that passed may be only its side conditions.
         let own_verdict = match self.own_verdict(&judged) {
             Verdict::Reproduced if own.is_empty() && at_full_size.is_some() => Verdict::Untested,
@@ -89,6 +94,7 @@ impl TypedResults<'_> {
             own_verdict,
             shipped,
             causes: cause.claims,
+            failure_first,
             measured: at_full_size
                 .unwrap_or_else(|| measured(self, &judged.statement, own.clone())),
             own,
@@ -384,12 +390,14 @@ fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<
     join_phrases(&phrases)
 }
 
-/// Joins phrases by semicolons, or by a full stop before a capital letter.
+/// Joins phrases by semicolons, or as sentences where a full stop or a capital letter marks one.
 #[doc(hidden)]
 pub fn join_phrases(phrases: &[String]) -> String {
     let mut text = String::new();
     for phrase in phrases {
-        if !text.is_empty() {
+        if text.ends_with('.') {
+            text.push(' ');
+        } else if !text.is_empty() {
             let is_sentence = phrase.starts_with(|c: char| c.is_ascii_uppercase());
             text.push_str(if is_sentence { ". " } else { "; " });
         }

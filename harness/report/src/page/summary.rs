@@ -1,19 +1,20 @@
 //! The template data of the short page of a paper with statements.
 
-use harness_core::claims::{Claim, Holds, Kind, Verdict};
-use harness_core::manifest::{Quantity, Sentence, Statement};
+use harness_core::claims::{Claim, Holds, Verdict};
+use harness_core::manifest::{Placement, Quantity, Sentence};
 use minijinja::{Value, context};
 
 use super::example::{link_sources, unlink_manual};
 use super::experiment::figure_view;
-use super::failures::{cause, failed_self_tests, unconfirmed_failures};
-use super::statements::{StatementRow, join_phrases, phrases};
-use super::text::symbol;
+use super::failures::{failed_self_tests, unconfirmed_failures};
+use super::prose::Part;
+use super::row::row_view;
 use super::trust::trust;
 use super::{Origin, front_figures};
 use crate::command::Command;
 use crate::results::{TypedResults, file_stem};
 use crate::templates::escape_markdown;
+use crate::tuning::Check;
 
 /// Returns the template data of the page; every text is Markdown.
 pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value {
@@ -43,21 +44,38 @@ pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value
     };
     let linked = link_sources(&text.try_it, &explanation.algorithm).filter(|_| is_committed);
 
+    let figures = figure_views(results, &unconfirmed);
+    let names: Vec<&Placement> = figures.iter().map(|(name, _)| name).collect();
+    let (first_figure, discussion) = text.layout(&names);
+    let figure = |name: &Placement| {
+        let (_, view) = figures.iter().find(|(other, _)| other == name)?;
+        Some(view.clone())
+    };
+    let parts = |parts: &[Part]| {
+        let views = parts.iter().filter_map(|part| match part {
+            Part::Text(text) => Some(context! { text => localise(text) }),
+            Part::Placed(Placement::Table) => Some(context! { is_table => true }),
+            Part::Placed(name) => Some(context! { figure => figure(name)? }),
+        });
+        views.collect::<Value>()
+    };
+
     context! {
         result,
+        central_note => conclusion.central_note(),
         against_baseline => text.against_baseline.as_ref().filter(|_| !is_contradicted),
         failures => (!is_described).then(|| escape_markdown(&conclusion.failures())),
         is_contradicted,
         is_scope_first => conclusion.answer == Holds::NotTestedAsPublished,
-        figures => figures_view(results, &unconfirmed),
+        first_figure => first_figure.and_then(figure),
         method_heading => escape_markdown(&explanation.method_heading),
-        why => localise(&text.why),
+        why => parts(&text.why),
+        discussion => parts(&discussion),
         rows => statements.iter().map(|row| row_view(results, row)).collect::<Value>(),
         has_discussion => !explanation.discussion.is_empty(),
         has_prose => explanation.has_prose(),
         has_gaps => text.has_gaps,
-        remarks => localise(&text.remarks),
-        sections => localise(&text.sections),
+        has_doubt => explanation.has_prose() && shows_doubtful_result(results),
         judgement => text.trust.as_deref().map(localise),
         trust => trust(results, &text.limits).iter().map(|item| localise(item)).collect::<Value>(),
         try_it => localise(linked.as_ref().unwrap_or(&text.try_it)),
@@ -65,8 +83,8 @@ pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value
     }
 }
 
-/// Returns the template data of the figures that have data.
-fn figures_view(results: &TypedResults<'_>, unconfirmed: &[&Claim]) -> Value {
+/// Returns the name and the template data of each figure that has data.
+fn figure_views(results: &TypedResults<'_>, unconfirmed: &[&Claim]) -> Vec<(Placement, Value)> {
     let failed = [failed_self_tests(results).as_slice(), unconfirmed].concat();
     let figures = front_figures(results.manifest).into_iter();
     let views = figures.filter_map(|(experiment, figure)| {
@@ -74,72 +92,43 @@ fn figures_view(results: &TypedResults<'_>, unconfirmed: &[&Claim]) -> Value {
         let is_empty = view.get_attr("is_empty").ok()?.is_true();
         let is_drawn = |name: &String| *name == experiment.name || figure.with.contains(name);
         let mut tests = failed.iter().flat_map(|claim| &claim.tests);
-        (!is_empty).then(|| {
-            context! {
-                title => escape_markdown(figure.title.trim().trim_end_matches('.')),
-                plain_title => &figure.title,
-                has_failed => tests.any(|test| is_drawn(&test.experiment)),
-                stem => file_stem(&experiment.name, &figure.id),
-                ..view
-            }
-        })
+        let view = context! {
+            title => escape_markdown(figure.title.trim().trim_end_matches('.')),
+            plain_title => &figure.title,
+            has_failed => tests.any(|test| is_drawn(&test.experiment)),
+            stem => file_stem(&experiment.name, &figure.id),
+            ..view
+        };
+        let name = format!("{}/{}", experiment.name, figure.id);
+        (!is_empty).then_some((Placement::Figure(name), view))
     });
     views.collect()
 }
 
-/// Returns the template data of a statement.
-fn row_view(results: &TypedResults<'_>, row: &StatementRow) -> Value {
-    let judged = &row.judged;
-    let statement = &judged.statement;
-    let has_prose = results.manifest.annotations().explanation.has_prose();
-    context! {
-        says => escape_markdown(statement.says.trim_end_matches('.')),
-        is_central => statement.is_central,
-        // A manifest that was written for this page has the published number in `says`.
-        published => (!has_prose).then(|| escape_markdown(&statement.published)),
-        measured => measured(results, row),
-        sign => symbol(Kind::Headline, judged.verdict),
-        result => (judged.verdict != Verdict::Reproduced).then(|| judged.result()),
-        has_failed_substitute => judged.has_failed_substitute,
-        is_partial => judged.is_partial,
-        tests => test_links(results, statement),
-    }
-}
+/// Returns whether the text or a figure shows the runs of a claim that has a warning, and that decides no statement.
+fn shows_doubtful_result(results: &TypedResults<'_>) -> bool {
+    let manifest = results.manifest;
+    let annotations = manifest.annotations();
+    let passages = annotations.explanation.passages().into_iter();
+    let mut passages: Vec<_> = passages.map(|(_, passage)| passage).collect();
+    passages.extend(annotations.explanation.limits());
+    let figures = front_figures(manifest);
 
-/// Returns this run's numbers of a statement in Markdown, or the reason why it has none. Only a failed test is given
-/// with its criterion.
-pub(super) fn measured(results: &TypedResults<'_>, row: &StatementRow) -> String {
-    let judged = &row.judged;
-    let phrases = phrases(results, &judged.statement, false).into_iter();
-    let mut measured: Vec<String> = phrases.flatten().collect();
-    measured.extend(cause(results, judged, !measured.is_empty()).phrase);
-    if measured.is_empty() && judged.at_full_size.is_none() {
-        measured.push(row.measured.clone());
-    }
-    escape_markdown(&join_phrases(&measured))
-}
-
-/// Links the tests whose numbers a statement quotes, or else its first test. Their pages link the source files.
-pub(super) fn test_links(results: &TypedResults<'_>, statement: &Statement) -> String {
-    let phrases = statement.measured();
-    let is_quoted = |id: &&str| {
-        let mut quantities = phrases.iter().flat_map(Sentence::quantities);
-        quantities
-            .any(|quantity| matches!(quantity, Quantity::Estimate { claim, .. } if claim == id))
+    let is_shown = |claim: &Claim| {
+        let reads = |name: &String| claim.tests.iter().any(|test| test.experiment == *name);
+        let mut quantities = passages.iter().flat_map(Sentence::quantities);
+        figures.iter().any(|(spec, _)| reads(&spec.name))
+            || quantities.any(|quantity| match quantity {
+                Quantity::Estimate { claim: id, .. } => *id == claim.id,
+                Quantity::Last { experiment, .. } => reads(experiment),
+                Quantity::One | Quantity::Own => false,
+            })
     };
-    let ids = results
-        .manifest
-        .claims
-        .iter()
-        .map(|claim| claim.id.as_str());
-    let mut ids: Vec<&str> = ids.filter(is_quoted).collect();
-    if ids.is_empty() {
-        ids.extend(results.tests_of(statement).first());
-    }
-
-    let links: Vec<String> = ids
-        .iter()
-        .map(|id| format!("[{id}](claims/{id}.md)"))
-        .collect();
-    links.join("<br>")
+    let deciding = annotations.deciding_claims();
+    let warnings = Check::of(results).all();
+    manifest.claims.iter().any(|claim| {
+        let id = claim.id.as_str();
+        let has_warning = warnings.iter().any(|one| one.claim.as_deref() == Some(id));
+        has_warning && !deciding.contains(id) && is_shown(claim)
+    })
 }

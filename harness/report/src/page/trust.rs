@@ -5,7 +5,7 @@ use harness_core::manifest::Statement;
 
 use super::paper::sources;
 use super::text::{self, list};
-use crate::held_out::Entry;
+use crate::held_out::Summary;
 use crate::reservations::set_aside_failures;
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
@@ -13,56 +13,30 @@ use crate::templates::{escape_literal, escape_markdown};
 /// The number of reasons that may follow a judgement.
 const MAX_REASONS: usize = 5;
 
-/// Returns the items in Markdown: the sources, the manifest's `limits`, and what we did to test the tests.
-/// After a judgement, failures come first, and only the first `limits` find a place.
+/// Returns the items in Markdown: the sources, the manifest's `limits`, the changes to the tests, and their repetition.
+/// After a judgement, only the first `limits` find a place.
 pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String> {
     let conclusion = results.conclusion();
-    let (revised, demoted) = (
-        revisions(results, &conclusion),
-        demotions(results, &conclusion),
-    );
-    let (second_run, problems) = (
-        second_run(results, &conclusion),
-        held_out(results, &conclusion),
-    );
-    let sources = describe_sources(results);
     let discrepancies = results.discrepancies().into_iter();
     let discrepancies = discrepancies.map(|text| escape_markdown(&text));
+    let sources = paragraph(describe_sources(results).into_iter().chain(discrepancies));
 
-    if !has_judgement(results) {
-        let history = paragraph([revised, demoted, second_run].into_iter().flatten());
-        let items = sources.into_iter().chain(limits.iter().cloned());
-        return items
-            .chain(discrepancies)
-            .chain(history)
-            .chain(problems)
-            .collect();
-    }
+    let changes = [revisions(&conclusion), demotions(results, &conclusion)];
+    let changes = paragraph(changes.into_iter().flatten());
+    let second_run = second_run(&conclusion, changes.is_some());
+    let history = match held_out(results, &conclusion) {
+        Some(problems) => [changes, paragraph(second_run.into_iter().chain([problems]))],
+        None => [paragraph(changes.into_iter().chain(second_run)), None],
+    };
+    let history: Vec<String> = history.into_iter().flatten().collect();
 
-    let has_demotion = demoted.is_some();
-    let history = paragraph([demoted, revised, second_run].into_iter().flatten());
-    let mut entries = results.held_out().into_iter().flat_map(|all| all.entries);
-    let has_failed_problem = entries.any(|entry| entry.outcome() == Some(Verdict::NotReproduced));
-    let generated = [
-        (problems, has_failed_problem),
-        (history, has_demotion),
-        (paragraph(sources.into_iter().chain(discrepancies)), false),
-    ];
-    let generated = generated
-        .into_iter()
-        .filter_map(|(item, is_failure)| Some((item?, is_failure)));
-    let (failures, others): (Vec<_>, Vec<_>) = generated.partition(|(_, is_failure)| *is_failure);
-
-    let limits = limits
-        .iter()
-        .take(MAX_REASONS - failures.len() - others.len());
-    let [failures, others] =
-        [failures, others].map(|items| items.into_iter().map(|(item, _)| item));
-    failures.chain(limits.cloned()).chain(others).collect()
-}
-
-fn has_judgement(results: &TypedResults<'_>) -> bool {
-    !results.manifest.annotations().explanation.trust.is_empty()
+    let room = if results.manifest.annotations().explanation.trust.is_empty() {
+        limits.len()
+    } else {
+        MAX_REASONS - usize::from(sources.is_some()) - history.len()
+    };
+    let limits = limits.iter().take(room).cloned();
+    sources.into_iter().chain(limits).chain(history).collect()
 }
 
 fn paragraph(sentences: impl Iterator<Item = String>) -> Option<String> {
@@ -94,18 +68,16 @@ fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
     Some(sentences)
 }
 
-fn revisions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
-    const CHANGED: &str = "We changed the setup or the pass threshold";
+fn revisions(conclusion: &Conclusion) -> Option<String> {
     let subject = match (conclusion.main.revised.len(), conclusion.main.total()) {
         (0, _) => return None,
-        (_, 1) => "our test".to_owned(),
-        (revised, total) if has_judgement(results) => {
-            format!("{revised} of the {total} main tests")
+        (_, 1) => "our main test after seeing how it came out".to_owned(),
+        (revised, total) => {
+            format!("{revised} of our {total} main tests after seeing how they came out")
         }
-        (revised, total) => format!("{revised} of the {total} tests behind the table"),
     };
     Some(format!(
-        "{CHANGED} of {subject} after seeing results, which can make a pass easier."
+        "We changed {subject}, which can make a pass easier."
     ))
 }
 
@@ -117,41 +89,87 @@ fn demotions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Stri
         failed
             .retain(|id| !row.statement.claims.contains(id) || conclusion.superseded.contains(id));
     }
+    let replaced = failed
+        .iter()
+        .filter(|id| conclusion.superseded.contains(id));
+    let verb = match replaced.count() {
+        0 => "removed",
+        count if count == failed.len() => "replaced",
+        _ => "replaced or removed",
+    };
     match failed.len() {
         0 => None,
-        1 => Some("We replaced or removed one test that had failed.".to_owned()),
-        count => Some(format!(
-            "We replaced or removed {count} tests that had failed."
-        )),
+        1 => Some(format!("We {verb} one test that had failed.")),
+        count => Some(format!("We {verb} {count} tests that had failed.")),
     }
 }
 
-fn second_run(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
-    rows(results, conclusion, |judged| judged.runs.is_some())?;
-    let is_changed = |judged: &JudgedStatement| judged.disagreement().is_some();
-    let outcome = match rows(results, conclusion, is_changed) {
-        Some(rows) => {
-            format!("gave another verdict for {rows}, which we therefore call inconclusive")
-        }
-        None => "gave the same verdicts".to_owned(),
+fn second_run(conclusion: &Conclusion, has_changes: bool) -> Option<String> {
+    rows(conclusion, |judged| judged.runs.is_some())?;
+    let start = if has_changes {
+        "After the last change, we"
+    } else {
+        "We"
     };
-    let mut sentences =
-        format!("We froze the tests, and a second full-size run on new seeds {outcome}.");
+    let mut runs = conclusion
+        .statements
+        .iter()
+        .filter_map(|judged| judged.runs);
+    let outcome = match rows(conclusion, |judged| judged.disagreement().is_some()) {
+        Some(rows) => {
+            format!(". The outcome changed for {rows}, which we therefore call inconclusive")
+        }
+        None if runs.all(|[first, _]| first == Verdict::Reproduced) => {
+            ", and they passed again".to_owned()
+        }
+        None => ", with the same outcomes".to_owned(),
+    };
+    let mut sentences = format!("{start} repeated the tests on new seeds{outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;
-    if let Some(rows) = rows(results, conclusion, is_open) {
-        sentences.extend([" It has not covered ", &rows, "."]);
+    if let Some(rows) = rows(conclusion, is_open) {
+        sentences.extend([" That run did not cover ", &rows, "."]);
     }
     Some(sentences)
 }
 
+/// Links a count of held-out problems, as in `6 new problems`.
+fn new_problems(count: usize) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{count} [new problem{plural}](evidence.md#held-out-problems)")
+}
+
 fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
-    let summary = results.held_out()?;
-    if summary.entries.is_empty() {
+    let mut summary = results.held_out()?;
+    let declared = summary.entries.len();
+    if declared == 0 {
         return Some("We did not try the finished tests on any new problem.".to_owned());
     }
 
+    summary.entries.retain(|entry| !entry.runs.is_empty());
+    let pending = match declared - summary.entries.len() {
+        0 => None,
+        1 => Some(format!(
+            "We declared {} that has not run yet.",
+            new_problems(1)
+        )),
+        count => Some(format!(
+            "We declared {} that have not run yet.",
+            new_problems(count)
+        )),
+    };
+    let tested =
+        (!summary.entries.is_empty()).then(|| tested_problems(results, conclusion, &summary));
+    paragraph(tested.into_iter().chain(pending))
+}
+
+/// Says which results ran on these held-out problems, and with what outcome.
+fn tested_problems(
+    results: &TypedResults<'_>,
+    conclusion: &Conclusion,
+    summary: &Summary,
+) -> String {
     let annotations = results.manifest.annotations();
     let problems = summary
         .entries
@@ -168,21 +186,15 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     });
     let tested: Vec<&Statement> = tested.collect();
     let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
-    let subject =
-        rows(results, conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
+    let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
     let methods = if summary.has_stand_ins {
         "our substitutes for "
     } else {
         ""
     };
-    // A problem that passed after a correction may have revealed the error.
-    let independence = if summary.entries.iter().any(Entry::is_corrected) {
-        ""
-    } else {
-        ", which did not shape the tests"
-    };
     let mut sentences = format!(
-        "We also tested {methods}{subject} on [new problems](evidence.md#held-out-problems){independence}: {}.",
+        "We also tested {methods}{subject} on {}: {}.",
+        new_problems(summary.entries.len()),
         summary.counts()
     );
 
@@ -199,54 +211,24 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
             sentences.extend([start, &names, "."]);
         }
     }
-    Some(sentences)
+    sentences
 }
 
-/// Names some rows of the table, as in `the first and third rows`; `None` if there are none. After a judgement, it
-/// names them by their subject, as in `the main result and 2 others`.
-fn rows(
-    results: &TypedResults<'_>,
-    conclusion: &Conclusion,
-    is_named: impl Fn(&JudgedStatement) -> bool,
-) -> Option<String> {
+/// Names some rows of the table, as in `the table’s first and third results`; `None` if there are none.
+fn rows(conclusion: &Conclusion, is_named: impl Fn(&JudgedStatement) -> bool) -> Option<String> {
     const ORDINALS: [&str; 5] = ["first", "second", "third", "fourth", "fifth"];
 
-    if has_judgement(results) {
-        let named: Vec<_> = conclusion
-            .statements
-            .iter()
-            .filter(|one| is_named(one))
-            .collect();
-        let quoted = |one: &&JudgedStatement| {
-            format!(
-                "“{}”",
-                escape_markdown(one.statement.says.trim_end_matches('.'))
-            )
-        };
-        return Some(match named.len() {
-            0 => return None,
-            count if count == conclusion.statements.len() => "every result".to_owned(),
-            _ if !named.iter().any(|one| one.statement.is_central) => {
-                list(named.iter().map(quoted))
-            }
-            1 => "the main result".to_owned(),
-            2 => "the main result and one other".to_owned(),
-            count => format!("the main result and {} others", count - 1),
-        });
-    }
-
     let all = conclusion.statements.iter().enumerate();
-    let names: Vec<String> = all
-        .filter(|(_, judged)| is_named(judged))
-        .map(|(index, _)| match ORDINALS.get(index) {
-            Some(name) => (*name).to_owned(),
-            None => format!("{}th", index + 1),
-        })
-        .collect();
-    match names.len() {
-        0 => None,
-        1 => Some(format!("the {} row", names[0])),
-        count if count == conclusion.statements.len() => Some("every row".to_owned()),
-        _ => Some(format!("the {} rows", list(&names))),
-    }
+    let named: Vec<_> = all.filter(|(_, judged)| is_named(judged)).collect();
+    let ordinals = list(named.iter().map(|(index, _)| match ORDINALS.get(*index) {
+        Some(name) => (*name).to_owned(),
+        None => format!("{}th", index + 1),
+    }));
+    Some(match named[..] {
+        [] => return None,
+        [(_, only)] if only.statement.is_central => "the main result".to_owned(),
+        _ if named.len() == conclusion.statements.len() => "every result".to_owned(),
+        [_] => format!("the table’s {ordinals} result"),
+        _ => format!("the table’s {ordinals} results"),
+    })
 }

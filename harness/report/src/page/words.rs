@@ -17,7 +17,9 @@ use harness_core::manifest::{Format, Model, Piece, Sentence, Shown};
 pub use self::bound::describe_bound;
 pub(super) use self::other_runs::quoted_estimates;
 pub(super) use self::plain_text::estimate_and_criterion;
-pub(super) use self::references::{criteria_note, fill_in_intervals, first_number, has_values};
+pub(super) use self::references::{
+    criteria_note, fill_in_intervals, first_number, has_values, shared_criterion,
+};
 pub(crate) use self::references::{fill_in_caption, fill_in_numbers};
 use super::text;
 use crate::figure::axes_label;

@@ -107,7 +107,7 @@ fn summaries_stay_short() {
 }
 
 #[test]
-fn a_papers_page_links_claims_only_from_its_table_and_has_no_gaps() {
+fn a_papers_page_has_no_gaps_and_no_new_failure() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports");
     let mut pages = Vec::new();
     files_below(&root, "md", &mut pages);
@@ -115,13 +115,8 @@ fn a_papers_page_links_claims_only_from_its_table_and_has_no_gaps() {
     assert!(pages.len() >= 60, "only {} papers' pages", pages.len());
     for page in pages.iter().map(|page| page.with_file_name("README.md")) {
         let text = fs::read_to_string(&page).expect("a page");
-        // A warning about tuning names its claim.
-        for line in text.lines().filter(|line| !line.starts_with("⚠️ ")) {
-            // The last cell of a row links its tests.
-            let row = line.strip_suffix(" |").and_then(|row| row.rsplit_once('|'));
-            let line = row.map_or(line, |(cells, _)| cells);
+        for line in text.lines() {
             let faults = [
-                "](claims/",
                 "A test failed in this run",
                 "†",
                 "leaves out some passages",

@@ -1,6 +1,6 @@
 //! The front page of a paper with statements.
 
-use harness_core::claims::{Kind, Verdict};
+use harness_core::claims::{Kind, PartState, Verdict};
 use harness_core::manifest::{Manifest, Model, parse};
 use harness_core::{RunTable, Size};
 use harness_report::{Context, Origin, Results};
@@ -64,15 +64,129 @@ fn a_full_size_page_offers_the_quick_run_first() {
     }
 }
 
+/// Returns the right cell of the only row, for these phrases of a statement that C1 and C3 decide.
+fn measured_cell(phrases: &str, edit: impl Fn(&mut Results<'_>)) -> String {
+    let (statement, _) = STATEMENT.split_once("measured").expect("a key");
+    let paper = include_str!("fixtures/descent.toml");
+    let text = format!("{paper}{statement}measured = {phrases}");
+    let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+    let mut results = results(&manifest, Size::Quick);
+    edit(&mut results);
+    let [page, _] = pages(&results, None);
+    let (_, rest) = page.split_once("** (main result) | ").expect("a row");
+    rest.split_once(" |\n").expect("its end").0.to_owned()
+}
+
+const SLOPE: &str = "{C1.slope[method=sgd, data=iris]}[no CI]";
+const SPREAD: &str = "{C3.spread over batches[sampler=reshuffled]}[no CI]";
+
 #[test]
-fn only_the_evidence_names_the_criterion_of_a_row_that_passed() {
-    let [page, evidence] = pages(&results(&manifest(""), Size::Quick), None);
-    let criterion = " (passes if between −1.05 and −0.95) |";
-    assert!(evidence.contains(criterion), "{evidence}");
+fn a_threshold_follows_only_a_sentence_whose_numbers_all_have_it() {
+    let threshold = "The test passes if this is between −1.05 and −0.95.";
+    let cell = measured_cell(&format!("'It was {SLOPE}. That is fast.'"), |_| {});
+    let end = format!(". {threshold} That is fast. [Test](claims/C1.md)");
     assert!(
-        !page.contains("passes if") && !page.contains("our setting"),
-        "{page}"
+        cell.starts_with("✅ It was −") && cell.ends_with(&end),
+        "{cell}"
     );
+
+    let cell = measured_cell(&format!("'It was {SLOPE}, or {SPREAD}'"), |_| {});
+    let end = ". Tests: [1](claims/C1.md), [2](claims/C3.md)";
+    assert!(!cell.contains("passes") && cell.ends_with(end), "{cell}");
+}
+
+#[test]
+fn a_failed_row_starts_with_its_failure() {
+    let fail = |results: &mut Results<'_>| {
+        let finding = &mut results.claims[2].finding;
+        finding.verdict = Verdict::NotReproduced;
+        for part in &mut finding.parts {
+            part.state = PartState::Missed;
+        }
+    };
+    let cell = measured_cell(&format!("['Slope {SLOPE}', 'Spread {SPREAD}']"), fail);
+    assert!(cell.starts_with("❌ Failed. Spread "), "{cell}");
+    assert_eq!(cell.matches("The test passes").count(), 1, "{cell}");
+    assert!(!cell.contains("−1.05"), "{cell}");
+
+    let cell = measured_cell(&format!("'Slope {SLOPE}'"), fail);
+    let (failure, rest) = cell.split_once("Slope −").expect("the phrase");
+    assert!(
+        failure.contains("passes if") && !failure.contains("claim"),
+        "{cell}"
+    );
+    assert!(
+        rest.ends_with("Tests: [1](claims/C3.md), [2](claims/C1.md)"),
+        "{cell}"
+    );
+}
+
+#[test]
+fn the_text_places_the_table_and_a_figure() {
+    let keys = r#"discussion = "Before.\n<!-- table -->\nAfter.\n\n## More\n\n<!-- figure batches/rate -->""#;
+    let [page, _] = pages(&results(&manifest(keys), Size::Quick), None);
+    for part in [
+        "## What we found\n\nBefore.\n\n| The paper says | We measured [confidence interval] |\n",
+        "|\n\nAfter.\n\n## More\n\n<picture>",
+    ] {
+        assert_eq!(page.matches(part).count(), 1, "{part}\n{page}");
+    }
+    assert_eq!(page.matches("<picture>").count(), 1, "{page}");
+    assert_eq!(page.matches("| The paper says").count(), 1, "{page}");
+}
+
+#[test]
+fn a_series_of_points_has_no_line_in_the_figure_or_its_legend() {
+    let with_keys = |keys: &str| {
+        let series = "series = \"sampler\"";
+        let text =
+            include_str!("fixtures/descent.toml").replacen(series, &format!("{series}{keys}"), 1);
+        parse("descent.toml", &text).map_err(|problems| problems.to_string())
+    };
+    let count = |keys: &str, class: &str| {
+        let manifest = with_keys(keys).expect("a valid manifest");
+        let origin = Origin::committed("descent", Size::Quick);
+        let files = results(&manifest, Size::Quick).render(&origin);
+        let files = files.expect("the templates fit");
+        let svg = String::from_utf8_lossy(&files["figures/batches-rate.svg"]).into_owned();
+        svg.matches(&format!("<path class=\"{class} ")).count()
+    };
+    let points = ", points = \"reshuffled\"";
+    assert_eq!(count(points, "mark"), count("", "mark"));
+    assert_eq!(count(points, "band"), count("", "band") - 1);
+    assert!(count(points, "line") < count("", "line"));
+
+    let problems = with_keys(", points = \"reshufled\"").expect_err("a misspelt series");
+    assert!(
+        problems.contains("did you mean `reshuffled`?"),
+        "{problems}"
+    );
+}
+
+#[test]
+fn a_comparison_does_not_hide_that_its_test_failed() {
+    let manifest = manifest(&format!("against-baseline = 'Yes, by {SPREAD}.'"));
+    let mut results = results(&manifest, Size::Quick);
+    results.claims[2].finding.verdict = Verdict::NotReproduced;
+    let [page, _] = pages(&results, None);
+    let warning = "**Against other methods.** ⚠️ A test of this comparison failed. Yes, by ";
+    assert!(page.contains(warning), "{page}");
+}
+
+#[test]
+fn the_answer_on_use_is_optional() {
+    let paper = include_str!("fixtures/descent.toml");
+    let (before, rest) = paper.split_once("[paper.answers.use]").expect("an answer");
+    let (_, after) = rest.split_once("\n\n").expect("its end");
+    let text = [before, after, STATEMENT].concat();
+    let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
+    for page in pages(&results(&manifest, Size::Quick), None) {
+        assert!(page.contains("**How large is the effect?**"), "{page}");
+        assert!(
+            !page.contains("use it?") && !page.contains("****"),
+            "{page}"
+        );
+    }
 }
 
 const PROSE: &str = r#"
@@ -159,7 +273,7 @@ fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
         ": a quick run\n\n> **All 2 tests that ran here passed.**",
         "[The full-size report](../../paper/descent/README.md) explains the paper, and gives our answer: ✅",
         "| **The loss falls like 1/E** | ✅ exponent −",
-        "| [C1](claims/C1.md) |",
+        "[Test](claims/C1.md) |",
         "(figures/batches-rate.svg) | ![",
         "(../../paper/descent/figures/batches-rate.svg) |",
     ] {
@@ -219,7 +333,7 @@ fn a_sheet_starts_with_a_failure_and_omits_a_stale_report() {
 fn the_box_answers_both_questions() {
     let keys = "against-baseline = \"No. Its slope was {C1.slope[method=sgd, data=iris]}.\"";
     let [page, _] = pages(&results(&manifest(keys), Size::Quick), None);
-    let second = ".**\n>\n> **Does it beat a tuned baseline?** No. Its slope was −1";
+    let second = ".**\n>\n> **Against other methods.** No. Its slope was −1";
     assert!(
         page.contains("> ✅ **Does it hold? Yes") && page.contains(second),
         "{page}"
@@ -243,7 +357,7 @@ fn a_judgement_is_followed_by_five_reasons_and_the_evidence_has_the_others() {
 
     let judged = section(&format!("trust = \"Rely on it.\"\n{limits}"));
     assert!(
-        judged.starts_with("Rely on it.\n\n- L1.\n- L2.\n"),
+        judged.starts_with("Rely on it.\n\n- ") && judged.contains("\n- L1.\n- L2.\n"),
         "{judged}"
     );
     assert_eq!(judged.matches("\n- ").count(), 5, "{judged}");
@@ -295,6 +409,14 @@ fn the_references_of_the_page_are_checked() {
     for (keys, message) in [
         ("found = \"{C9.slope}\"", "unknown claim `C9`"),
         ("why = \"a } b\"", "unmatched brace"),
+        (
+            "why = \"<!-- figure batches/rates -->\"",
+            "names no figure of the page",
+        ),
+        (
+            "why = \"<!-- table -->\"\ndiscussion = \"<!-- table -->\"",
+            "`<!-- table -->` appears twice",
+        ),
         ("discussion = \"- {C1.slopes}\"", "has no test `slopes`"),
         (
             "result = \"{C1.slope[method=sgd, data=iris, run=second]}\"",

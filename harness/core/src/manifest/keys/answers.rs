@@ -15,8 +15,8 @@ pub(in crate::manifest) static ANSWERS: Form = Form {
         required("gain", Table(&ANSWER), "What does it gain, or how large is the effect?", "{ \
              claims = \"C2\", says = \"It takes {C2.steps over SGD's:more|fewer} steps than SGD.\" \
              }"),
-        required("use", Table(&ANSWER), "When should it be used, and when not? Names the \
-             strongest simple baseline and which method won.", "{ claims = \"C3\", says = \"When memory is \
+        optional("use", Table(&ANSWER), "When should it be used, and when not? Advice that rests on a \
+             small comparison rarely holds elsewhere.", "{ claims = \"C3\", says = \"When memory is \
              scarce.\" }"),
     ],
 };

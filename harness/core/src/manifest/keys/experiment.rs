@@ -141,6 +141,7 @@ pub(in crate::manifest) static FIGURE: Form = Form {
             "[1e-8, 1]").or("the data's range"),
         optional("series", OneOrMore(&Name), "Axes distinguished by colour; \
              `experiment` where there are several. A second axis with two values uses dashes, unless other lines do.", "\"method\""),
+        optional("points", OneOrMore(&Value), "Values of `series` that are drawn as points, without a line.", "[\"samples\"]"),
         optional("panels", Name, "The axis with a panel for each value.", "\"delay\""),
         optional("where", WHERE, "The cells drawn.", "{ graph = \"path\" }").or("all"),
         optional("with", OneOrMore(&Name), "Other experiments drawn into it; they have the axes \

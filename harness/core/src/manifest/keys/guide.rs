@@ -29,7 +29,7 @@ sizes, or a table such as \
 Keys are optional unless marked; see the [example manifest](../examples/my-paper/paper.toml). \
 This repository's papers also require:
 
-- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `limits`, `lead`, `discussion` or `answers`, and `why` or \
+- `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `limits`, `lead`, and `why` or \
 `formula` in `[paper]`, and one or two `figures` if `featured`;
 - `coverage`, three to five statements and each experiment's `question`;
 - each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
@@ -50,9 +50,15 @@ The short page shows, in this order:
 | The first figure | `lead`, with its `title` and `caption` below it |
 | The method | `method-heading`, `pseudocode` and `symbols` |
 | Why it works | `why` |
-| What we found | each statement's `says` and `measured`, then `discussion` and `figures` |
-| How far to trust this | `trust`, then `limits` and generated sentences on the `basis`, the revisions, the second run and the held-out problems |
+| What we found | `discussion`, with `figures` and a table of each statement's `says` and `measured` |
+| How far to trust this | `trust`, a generated sentence on the `basis`, `limits`, and generated sentences on the revisions, the second run and the held-out problems |
 | Try it | `try` |
+
+In `why` or `discussion`, a line that holds only `<!-- table -->` or `<!-- figure EXPERIMENT/FIGURE -->` places the table or one of \
+the page's figures. Otherwise, the table precedes `discussion`, and the `figures` precede its first heading.
+
+Each row of the table links its tests. A sentence of `measured` is followed by a test's threshold if that threshold applies to all of \
+its measured numbers, and explains the row's result. A failed row starts with the phrase that quotes the failure.
 
 If there is a full-size report, the quick page is a generated sheet instead, with that run's tests, numbers and figures beside the \
 full-size ones. It omits those of a stale report. A paragraph, list item or table row is left out if one of its numbers is missing. \

@@ -11,7 +11,7 @@ use crate::grid;
 use crate::manifest::claim::ClaimDraft;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
-use crate::model::{Answer, Figure, OtherRun, Quantity, Sentence, TuningSpec};
+use crate::model::{Answer, Figure, OtherRun, Placement, Quantity, Sentence, TuningSpec};
 use crate::size::Size;
 
 /// The maximum number of lines that stay distinguishable in a lead figure.
@@ -57,6 +57,42 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
     }
     if let Some((experiment, id)) = &draft.manifest.paper.lead {
         check_figure(draft, grids, experiment, id, paper.child("lead"));
+    }
+    check_placements(draft, paper);
+}
+
+/// Checks that the text places only the page's own figures, and nothing twice.
+fn check_placements(draft: &Draft<'_>, paper: Node<'_>) {
+    let explanation = &draft.annotations.explanation;
+    let figures = draft.manifest.paper.lead.iter().chain(&explanation.figures);
+    let figures: Vec<String> = figures
+        .map(|(experiment, id)| format!("{experiment}/{id}"))
+        .collect();
+
+    let mut placed = Vec::new();
+    for (key, text) in [
+        ("why", &explanation.why),
+        ("discussion", &explanation.discussion),
+    ] {
+        let location = paper.child(key);
+        for (_, line, words) in Placement::comments(text) {
+            let Some(placement) = Placement::parse(words) else {
+                continue;
+            };
+            let line = line.trim();
+            if let Placement::Figure(name) = &placement
+                && !figures.contains(name)
+            {
+                let message = format!("`{line}` names no figure of the page");
+                let note = format!("add \"{name}\" to `figures` in [paper], or correct the name");
+                let problem = Problem::new(location.span, message).note(note);
+                location.push(problem.suggest(name, figures.iter().map(String::as_str)));
+            } else if placed.contains(&placement) {
+                let problem = Problem::new(location.span, format!("`{line}` appears twice"));
+                location.push(problem.note("keep only one in `why` and `discussion`"));
+            }
+            placed.push(placement);
+        }
     }
 }
 

@@ -1,5 +1,7 @@
 //! Validates figures and tables against their experiments.
 
+use std::collections::BTreeSet;
+
 use super::grids::{Grids, Subject};
 use super::metric::{Use, metric};
 use super::selection::{self, AmbiguousCells};
@@ -7,6 +9,7 @@ use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::Node;
 use crate::model::{Figure, FigureX, TableSpec};
+use crate::size::Size;
 
 /// The pseudo-axis that distinguishes experiments in a figure that shows several.
 const EXPERIMENT: &str = "experiment";
@@ -31,6 +34,8 @@ pub(super) fn figure(
     };
     check_against_experiment(subject, figure, node, tuned);
 
+    check_points(draft, subject, figure, node);
+
     let location = node.child("with");
     let separates_experiments = figure
         .series
@@ -51,6 +56,39 @@ pub(super) fn figure(
                 .nth(index)
                 .problem("the figure draws its own experiment anyway"),
             None => super::unknown_experiment(draft, name, location.nth(index)),
+        }
+    }
+}
+
+/// Checks that each value of `points` belongs to an axis of `series`.
+fn check_points(draft: &Draft<'_>, subject: Subject<'_>, figure: &Figure, node: Node<'_>) {
+    let own = &subject.draft.spec;
+    let key = format!("{}.{}", own.name, figure.id);
+    let Some(points) = draft.annotations.points.get(&key) else {
+        return;
+    };
+    let location = node.child("points");
+    if figure.series.is_empty() {
+        return location.problem("`points` names values of `series`, so the figure needs that key");
+    }
+
+    let others = figure.with.iter().filter_map(|name| draft.experiment(name));
+    let mut known = BTreeSet::new();
+    for spec in others.map(|other| &other.spec).chain([own]) {
+        for axis in &figure.series {
+            if axis == EXPERIMENT {
+                known.insert(spec.name.clone());
+            }
+            let values = Size::ALL
+                .iter()
+                .flat_map(|size| spec.axis_values(axis, *size));
+            known.extend(values.map(|value| value.to_string()));
+        }
+    }
+    for (index, value) in points.iter().enumerate() {
+        if !known.contains(value) {
+            let known = known.iter().map(String::as_str);
+            location.nth(index).unknown("series", value, known);
         }
     }
 }

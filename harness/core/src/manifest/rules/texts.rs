@@ -6,7 +6,7 @@ use crate::diagnostics::Problem;
 use crate::manifest::paper::Draft;
 use crate::manifest::reader::{Node, forbid};
 use crate::markdown::{self, Span, Tags};
-use crate::model::{Manifest, Piece, Sentence};
+use crate::model::{Manifest, Piece, Placement, Sentence};
 
 /// The keys whose references are filled in.
 const WITH_REFERENCES: &str =
@@ -115,6 +115,14 @@ fn check_text(manifest: &Manifest, node: Node<'_>, text: &str, takes_references:
         );
         let note = "move the sentence to `result`, `why`, `discussion` or `limits`";
         node.push(Problem::new(node.span, message).note(note));
+    }
+
+    for (_, line, words) in Placement::comments(text) {
+        if Placement::parse(words).is_none() || !["why", "discussion"].contains(&node.key) {
+            let message = format!("`{}` places nothing, so the page prints it", line.trim());
+            let note = "`why` and `discussion` take the lines `<!-- table -->` and `<!-- figure EXPERIMENT/FIGURE -->`";
+            node.push(Problem::new(node.span, message).note(note));
+        }
     }
 
     let spans = markdown::spans(text).into_iter();

@@ -24,10 +24,8 @@ fn every_paper_answers_its_readers() {
         let annotations = manifest.annotations();
         let explanation = &annotations.explanation;
         assert!(
-            paper.lead.is_some()
-                && (paper.answers.is_some() || !explanation.discussion.is_empty())
-                && (paper.formula.is_some() || !explanation.why.is_empty()),
-            "{name} needs `lead`, `discussion`, and `why` or `formula` in [paper]; docs/manifest.md explains them"
+            paper.lead.is_some() && (paper.formula.is_some() || !explanation.why.is_empty()),
+            "{name} needs `lead`, and `why` or `formula` in [paper]; docs/manifest.md explains them"
         );
         assert!(
             (3..=5).contains(&annotations.statements.len()),

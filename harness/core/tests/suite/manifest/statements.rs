@@ -486,7 +486,8 @@ fn a_substitute_decides_no_central_statement() {
             conclusion.statement_counts().as_deref(),
             Some("2 of 3 statements held, 1 not tested")
         );
-        let note = (own == FAIL).then_some("Our substitute for the central statement failed.");
-        assert_eq!(conclusion.failures(), note.unwrap_or_default());
+        let note = (own == FAIL).then_some("Our substitute for the main result failed.");
+        assert_eq!(conclusion.central_note(), note);
+        assert_eq!(conclusion.failures(), "");
     }
 }

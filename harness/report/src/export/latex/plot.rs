@@ -172,7 +172,8 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
             continue;
         }
 
-        if curve.overlay.is_none() && visible.iter().any(|(_, value)| value.low < value.high) {
+        let is_line = curve.overlay.is_none() && !plot.is_unconnected(curve.series);
+        if is_line && visible.iter().any(|(_, value)| value.low < value.high) {
             let lower = visible.iter().map(|(x, value)| (x, y.edge(value.low)));
             let upper = visible.iter().map(|(x, value)| (x, y.edge(value.high)));
             let outline = coordinates(lower.chain(upper.rev()));
@@ -188,7 +189,11 @@ fn picture(plot: &Plot, panel: &Panel, x: Axis, y: Axis, max_points: usize) -> S
             lines,
             "\\addplot[{}, mark repeat={}] {};",
             style(plot, curve.series, curve.overlay),
-            visible.len().div_ceil(8),
+            if plot.is_unconnected(curve.series) {
+                1
+            } else {
+                visible.len().div_ceil(8)
+            },
             coordinates(medians)
         );
     }
@@ -237,6 +242,7 @@ fn style(plot: &Plot, series: Option<usize>, overlay: Option<usize>) -> String {
     }
     let style_index = series.map_or(0, |index| plot.series[index].look);
     let weight = match plot.weight(series) {
+        _ if plot.is_unconnected(series) => ", only marks",
         Weight::Muted => ", report muted",
         Weight::Normal => "",
         Weight::Emphasised => ", report emphasised",

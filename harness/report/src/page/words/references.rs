@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Criterion, Estimand, Part, Statistic, Test};
+use harness_core::claims::{Criterion, Estimand, Part, PartState, Statistic, Test};
 use harness_core::grid;
 use harness_core::manifest::{Format, OtherRun, Piece, Quantity, Sentence, Shown};
 
@@ -240,6 +240,60 @@ fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
     with_interval(&shown.format, estimate.numbers)
 }
 
+/// Formats a criterion in the format and the unit of `shown`, which is a sentence's piece with this index.
+fn criterion_of(sentence: &Sentence, index: usize, shown: &Shown, criterion: &Criterion) -> String {
+    let is_factor =
+        matches!(sentence.0.get(index + 1), Some(Piece::Words(words)) if words.starts_with('×'));
+    let unit = if is_factor { "×" } else { "" };
+
+    let Criterion { low, high, open } = *criterion;
+    match (&shown.format, [low, high]) {
+        (Format::Compared { more, .. }, [1.0, f64::INFINITY]) if open => {
+            format!("{more} by any margin")
+        }
+        (Format::Compared { less, .. }, [f64::NEG_INFINITY, 1.0]) if open => {
+            format!("{less} by any margin")
+        }
+        (format, _) => {
+            points::criterion(sentence, shown, format_criterion(format, criterion) + unit)
+        }
+    }
+}
+
+/// Returns the criterion that all measured numbers of a sentence share, such as `at most 2.3`. Returns `None` unless
+/// each of them is the estimate of a test of these claims, and has this state.
+pub(in crate::page) fn shared_criterion(
+    results: &Results<'_>,
+    sentence: &Sentence,
+    claims: &[&str],
+    state: PartState,
+) -> Option<String> {
+    let (sentence, _) = &without_markers(&sentence.resolved(results.manifest), false);
+    let mut criteria = BTreeSet::new();
+    for (index, piece) in sentence.0.iter().enumerate() {
+        let Piece::Number(shown) = piece else {
+            continue;
+        };
+        let quantity = shown.over.as_ref().unwrap_or(&shown.quantity);
+        if shown.over.is_none() && setting(results, quantity).is_some() {
+            continue;
+        }
+
+        let part = part_of(results, quantity, &shown.format)?;
+        let is_judged = matches!(quantity, Quantity::Estimate { claim, .. } if claims.contains(&claim.as_str()));
+        if !is_judged || part.state != state {
+            return None;
+        }
+        let criterion = if part.estimand == Estimand::Deterministic && shown.over.is_none() {
+            part.criterion
+        } else {
+            Estimate::of(results, shown)?.criterion
+        };
+        criteria.insert(criterion_of(sentence, index, shown, &criterion));
+    }
+    only(criteria.into_iter())
+}
+
 /// Returns the criteria that these claims apply to a sentence's estimates, such as ` (passes if at most 2.3)`;
 /// empty if they judge none of them.
 pub(in crate::page) fn criteria_note(
@@ -255,23 +309,7 @@ pub(in crate::page) fn criteria_note(
         };
         let estimate =
             Estimate::of(results, shown).filter(|estimate| claims.contains(&estimate.claim))?;
-        let is_factor =
-            matches!(pieces.get(index + 1), Some(Piece::Words(words)) if words.starts_with('×'));
-        let unit = if is_factor { "×" } else { "" };
-
-        let Criterion { low, high, open } = estimate.criterion;
-        let criterion = match (&shown.format, [low, high]) {
-            (Format::Compared { more, .. }, [1.0, f64::INFINITY]) if open => {
-                format!("{more} by any margin")
-            }
-            (Format::Compared { less, .. }, [f64::NEG_INFINITY, 1.0]) if open => {
-                format!("{less} by any margin")
-            }
-            (format, _) => {
-                let text = format_criterion(format, &estimate.criterion) + unit;
-                points::criterion(sentence, shown, text)
-            }
-        };
+        let criterion = criterion_of(sentence, index, shown, &estimate.criterion);
         Some((shown, criterion))
     });
     let (judged, mut criteria): (Vec<&Shown>, Vec<String>) = criteria.unzip();

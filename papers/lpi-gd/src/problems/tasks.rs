@@ -8,6 +8,7 @@ use harness_numerics::kernels::vectorised_call;
 use serde::Deserialize;
 
 use crate::bug;
+use crate::extremes::max_or_nan;
 use crate::problems::Smoothed;
 use crate::problems::axes::{Condition, Dimension, Samples};
 use crate::problems::field::Field;
@@ -321,7 +322,7 @@ impl Sums {
                 let step_b = (aa * gradient[1] - ab * gradient[0]) / determinant;
                 *a -= step_a;
                 *b -= step_b;
-                longest = longest.max(step_a.abs() + step_b.abs());
+                longest = max_or_nan(longest, step_a.abs() + step_b.abs());
             }
 
             if longest < TOLERANCE {

@@ -13,6 +13,7 @@ use crate::bug;
 use crate::experiments::grids::{grid, grids};
 use crate::experiments::instance::Instance;
 use crate::experiments::setting::Setting;
+use crate::extremes::max_or_nan;
 use crate::fast::interpolation::Grid;
 use crate::fast::optimisers::{Method, Rule};
 use crate::problems::axes::{Degree, Dimension, PerAxis, Samples};
@@ -103,10 +104,10 @@ impl Experiment for Errors {
                     }
                 });
 
-                polynomial = polynomial.max(remainder.abs());
+                polynomial = max_or_nan(polynomial, remainder.abs());
                 for error in errors {
                     squares += error * error;
-                    over_bound = over_bound.max(error.abs() / (lebesgue * bound));
+                    over_bound = max_or_nan(over_bound, error.abs() / (lebesgue * bound));
                 }
             }
 
@@ -179,12 +180,12 @@ impl Bounds {
                 sum.gradient(theta, out);
                 instance.mean.sum.gradient(theta, &mut exact);
                 let squares = exact.iter().zip(&*out).map(|(x, y)| (x - y) * (x - y));
-                max_error = max_error.max(squares.sum::<f64>().sqrt());
+                max_error = max_or_nan(max_error, squares.sum::<f64>().sqrt());
             });
 
             let error = if self.errors_left_out { 0.0 } else { max_error };
             let bound = suboptimality_bound(rule, &method, error, instance);
-            worst = worst.max(instance.mean.excess(method.iterate()) / bound);
+            worst = max_or_nan(worst, instance.mean.excess(method.iterate()) / bound);
         }
         Ok(worst)
     }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use crate::bug;
 use crate::experiments::grids::grid;
+use crate::extremes::max_or_nan;
 use crate::fast::interpolation::Grid;
 use crate::fast::optimisers::{Method, Rule};
 use crate::problems::axes::{Condition, Degree, PerAxis, Samples};
@@ -93,7 +94,7 @@ impl InexactRuns<'_, '_> {
     fn steps_to(&mut self, rule: Rule, target: f64, max_steps: u64) -> Result<f64, CellError> {
         let mut method = self.mean.method(rule);
         let mut gap = f64::INFINITY;
-        while method.steps < max_steps && gap > target {
+        while method.steps < max_steps && (gap > target || gap.is_nan()) {
             gap = self.advance(&mut method)?;
         }
         Ok(method.steps as f64)
@@ -174,7 +175,7 @@ impl Experiment for Descent {
             ("gd", gd),
             ("agd", agd),
             ("stm", stm),
-            ("speed-up", gd / agd.max(stm)),
+            ("speed-up", gd / max_or_nan(agd, stm)),
             ("apart", norm(&difference) / norm(&limit)),
             ("floor-over-bound", mean.excess(&limit) / bound),
             (
@@ -261,7 +262,7 @@ fn lebesgue_constant(grid: &Grid, points: &Points) -> f64 {
     for x in points.iter() {
         let mut sum = 0.0;
         grid.weights(x, |_, weight| sum += weight.abs());
-        largest = largest.max(sum);
+        largest = max_or_nan(largest, sum);
     }
     largest
 }

@@ -5,6 +5,8 @@ use harness_numerics::line::fit_line;
 
 use super::network::Norms;
 
+use crate::extremes::max_or_nan;
+
 /// The depth, residual scale and weight norms of one trained network.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
@@ -76,7 +78,6 @@ impl Exponents {
             squares_slope: slope(networks, |network| network.norms.root_sum_of_squares),
         };
 
-        // The sum of squares also catches NaN weights, which a maximum skips.
         (exponents.alpha + exponents.beta + exponents.squares_slope)
             .is_finite()
             .then_some(exponents)
@@ -138,10 +139,10 @@ pub(crate) fn norms(layers: impl Iterator<Item = (f64, impl AsRef<[f64]>)>) -> N
             *previous = entry;
         }
 
-        largest = largest.max(square);
+        largest = max_or_nan(largest, square);
         squares += square;
         if layer > 0 {
-            largest_increment = largest_increment.max(increment);
+            largest_increment = max_or_nan(largest_increment, increment);
             variation += increment;
         }
     }
@@ -157,6 +158,12 @@ pub(crate) fn norms(layers: impl Iterator<Item = (f64, impl AsRef<[f64]>)>) -> N
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_diverged_layer_makes_the_largest_norms_nan() {
+        let norms = Summary::new(1.0, [[1.0], [f64::NAN], [2.0], [4.0]]).norms;
+        assert!(norms.largest.is_nan() && norms.largest_increment.is_nan());
+    }
 
     #[test]
     fn a_fit_needs_two_depths_and_finite_weights() {

@@ -16,6 +16,7 @@ use harness_numerics::normal::fill_inverted;
 use kit_wide::widest_call;
 use rand::Rng;
 
+use crate::extremes::max_or_nan;
 use crate::fast::network::Activation;
 
 /// The number of paths that are simulated in SIMD lanes.
@@ -182,8 +183,7 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
                 for (part, values) in [h, &product].into_iter().enumerate() {
                     for lane in 0..LANES {
                         let error = (values[lane] - limit[layer * stride][part][lane]).abs();
-                        let before = largest[part][lane];
-                        largest[part][lane] = if error > before { error } else { before };
+                        largest[part][lane] = max_or_nan(largest[part][lane], error);
                     }
                 }
             }
@@ -192,4 +192,19 @@ pub fn squared_errors(layers: &[[Lanes; 2]], limit: &[[Lanes; 2]], group: usize)
     );
 
     largest.map(|lanes| lanes.iter().map(|error| error * error).sum())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_diverged_path_makes_the_errors_nan() {
+        let limit = [[[1.0; LANES]; 2]; 3];
+        let mut layers = limit;
+        layers[1][0][0] = f64::NAN;
+        layers[1][1][0] = f64::NAN;
+        let [state, derivative] = squared_errors(&layers, &limit, 1);
+        assert!(state.is_nan() && derivative.is_nan());
+    }
 }

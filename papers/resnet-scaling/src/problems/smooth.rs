@@ -7,6 +7,7 @@
 use harness_numerics::normal::normal_vector;
 use rand::Rng;
 
+use crate::extremes::max_or_nan;
 use crate::fast::network::Activation;
 
 /// The stages of the classical Runge–Kutta method. Each has its time in half steps, the fraction of
@@ -111,7 +112,7 @@ pub fn largest_distance(network: &[f64], path: &[f64], dimension: usize) -> f64 
         .chunks_exact(dimension)
         .zip(points)
         .map(|(h, point)| squared_distance(h, point))
-        .fold(0.0, f64::max)
+        .fold(0.0, max_or_nan)
         .sqrt()
 }
 

@@ -210,3 +210,9 @@ fn fractional_noise_has_its_covariance_at_every_scale() {
         }
     }
 }
+
+#[test]
+fn a_diverged_layer_makes_the_distance_from_the_limit_nan() {
+    let distance = largest_distance(&[0.0, f64::NAN, 1.0], &[0.0; 3], 1);
+    assert!(distance.is_nan());
+}

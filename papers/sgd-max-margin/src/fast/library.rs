@@ -5,6 +5,7 @@ use harness_numerics::spectrum::largest_singular_value;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
+use crate::extremes::min_or_nan;
 use crate::fast::epoch::full_epoch;
 use crate::problems::losses::Loss;
 use crate::problems::sampler::{Order, Sampler};
@@ -74,7 +75,7 @@ impl Dataset {
             "expected one weight per column"
         );
         let margins = self.rows.margins(weights).into_iter();
-        margins.fold(f64::INFINITY, f64::min) / norm(weights)
+        margins.fold(f64::INFINITY, min_or_nan) / norm(weights)
     }
 }
 

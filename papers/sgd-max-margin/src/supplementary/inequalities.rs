@@ -7,6 +7,7 @@ use harness_numerics::kernels::squared_norm;
 use harness_numerics::random::{shuffle, uniform};
 use serde::Deserialize;
 
+use crate::extremes::min_or_nan;
 use crate::fast::epoch::epoch;
 use crate::problems::data::{Instance, Sets, normals};
 use crate::problems::losses::Loss;
@@ -99,8 +100,8 @@ impl Experiment for Inequalities {
 
             let [before, after, claimed] = self.inequality.descent(set, step, &order, &weights);
             let allowed = before - *self.claim_factor * claimed + ROUNDING * before;
-            violations += u32::from(after > allowed);
-            tightest = tightest.min((before - after) / claimed);
+            violations += u32::from(after > allowed || after.is_nan() || allowed.is_nan());
+            tightest = min_or_nan(tightest, (before - after) / claimed);
         }
 
         cell.scalars(&[

@@ -456,3 +456,24 @@ fn an_axis_of_a_larger_size_is_refused_with_a_remedy_that_works() {
     );
     world.succeed(&[&command[..], &["--size", "full"]].concat());
 }
+
+#[test]
+fn a_method_that_misclassifies_a_row_gets_no_fraction_of_the_margin() {
+    // The classes are separable, but nearly touch.
+    let world = World::new();
+    let data = harness_testkit::conformance::dataset("breast-cancer");
+    let rows: Vec<_> = (0..data.rows)
+        .map(|row| (data.features(row).to_vec(), data.label(row) as usize))
+        .collect();
+    write_csv(&world, "mine.csv", &rows);
+    let (printed, report) = run(&world, "sgd-max-margin/your-table", &["--data", "mine.csv"]);
+    for text in [printed, page(&report)] {
+        for expected in [
+            "SGD with a fixed step size fails to separate the rows.",
+            "Every baseline fails to separate the rows.",
+        ] {
+            assert!(text.contains(expected), "{text}");
+        }
+        assert!(!text.contains("% of the maximum margin"), "{text}");
+    }
+}

@@ -3,6 +3,7 @@
 pub(crate) mod contest;
 pub(crate) mod demo;
 pub(crate) mod grids;
+pub(crate) mod idea;
 pub(crate) mod instance;
 mod optimiser;
 pub(crate) mod plain_weights;

@@ -6,3 +6,4 @@ pub(crate) mod picture;
 pub(crate) mod pool;
 pub(crate) mod real_data;
 pub(crate) mod stochastic;
+pub(crate) mod two_rates;

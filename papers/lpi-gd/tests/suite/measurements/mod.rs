@@ -8,6 +8,7 @@ mod baselines;
 mod contest;
 mod demo;
 mod floors;
+mod idea;
 mod objective;
 mod problems;
 mod race;

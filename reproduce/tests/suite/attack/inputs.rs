@@ -77,12 +77,18 @@ const NONSENSE: &str = "-1 0 1 -0.5 0.5 1.5 1e-310 1e300 -1e300 inf nan 1e18 man
 
 /// Tests that an invalid axis value is rejected before anything runs. A valid but very slow run must stop on
 /// request, at the latest after a second signal.
+///
+/// A huge number can be valid and still exceed the precision of a solver, at a size that depends on the other axes and
+/// on the data. Its cells may therefore fail with an error, but not with a panic.
 pub(super) fn axis(ground: &Ground, dice: &mut Dice) -> Result<(), String> {
     let manifest = &dice.one_of(&ground.manifests).1;
     let spec = dice.one_of(&manifest.experiments);
     let axis = *dice.one_of(&spec.axis_names());
     let values: Vec<&str> = NONSENSE.split(' ').collect();
-    let set = format!("{axis}={}", dice.one_of(&values));
+    let value = *dice.one_of(&values);
+    let is_huge = ["1e18", "1e300", "-1e300"].contains(&value);
+    let forbidden = if is_huge { ": panic" } else { "failed: " };
+    let set = format!("{axis}={value}");
     let what = format!("{}/{}", manifest.paper.slug, spec.name);
     let workspace = ground.workspace(false);
     let mut run = ground.world.command(&["run", &what, "--size", "smoke"]);
@@ -98,7 +104,7 @@ pub(super) fn axis(ground: &Ground, dice: &mut Dice) -> Result<(), String> {
     });
     let problem = match ending {
         Ok(ending)
-            if matches!(ending.code, Some(0..=2 | 143)) && !ending.said.contains("failed: ") =>
+            if matches!(ending.code, Some(0..=2 | 143)) && !ending.said.contains(forbidden) =>
         {
             return Ok(());
         }

@@ -6,6 +6,7 @@
 
 mod copy;
 mod given;
+mod label_copies;
 mod numpy;
 mod ratings;
 mod replaced;

@@ -16,6 +16,7 @@ use kit_tables::Moments;
 
 use super::copy::Csv;
 use super::given::Options;
+use super::label_copies::Columns;
 use super::replaced::{ReplacedDataset, RowKind, WHITES};
 use super::{MAX_LABELS, PARQUET, numpy, quote_labels, ratings};
 
@@ -220,7 +221,11 @@ impl Table {
             ratings::check(&table)?;
         }
         let class_names = std::mem::take(&mut table.classes);
+        let has_labels = target.classes().is_some();
+        let columns = has_labels.then(|| Columns::of(&table, &options.preparation));
         let mut prepared = table.prepare(&options.preparation, target.classes())?;
+        let copies = columns.and_then(|columns| columns.note(&prepared));
+        prepared.remarks.extend(copies);
 
         let name = |class: &String| Some(class_names.get(class.parse::<usize>().ok()?)?.as_str());
         let names: Option<Vec<&str>> = prepared.classes.iter().map(name).collect();

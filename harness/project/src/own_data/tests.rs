@@ -80,6 +80,59 @@ fn formats_and_labels_come_to_one_form() {
     assert_eq!(scaled, rows("x1,x2,label\n", "-1,0,0\n1,0,1\n"));
 }
 
+/// Returns the summary of 60 rows with a measurement, the cells that `more` gives for each row, and three species.
+fn summary_with(option: &str, head: &str, more: impl Fn(usize) -> String) -> String {
+    let species = ["short", "long", "wide"];
+    let rows = (0..60).map(|row| format!("{row}.5,{},{}", more(row), species[row % 3]));
+    let text = format!("x,{head},species\n{}", Vec::from_iter(rows).join("\n"));
+    fitted(option, &text).expect("a table").1
+}
+
+#[test]
+fn a_feature_that_repeats_the_labels_is_named() {
+    let note = "the labels are repeated in the feature column `code` (`without=2` drops it)";
+    let number = |row: usize| (10 * (row % 3)).to_string();
+    let word = |row: usize| ["a", "b", "c"][row % 3].to_owned();
+    let is_long = |row: usize| u8::from(row % 3 == 1).to_string();
+    // The copy differs from the labels only in a row that is dropped.
+    let with_gap = |row: usize| if row == 7 { String::new() } else { number(row) };
+    let cases: [(&str, &dyn Fn(usize) -> String); 7] = [
+        (",label=species", &number),
+        (",label=species", &is_long),
+        (",label=species,positive=long", &number),
+        (",label=species,class=long,class=wide", &number),
+        (",label=species,standardise=yes", &number),
+        (",label=species,missing=drop", &with_gap),
+        (",label=species,categories=one-hot", &word),
+    ];
+    for (option, more) in cases {
+        let summary = summary_with(option, "code", more);
+        assert!(summary.contains(note), "{option}: {summary}");
+        let summary = summary_with(&format!("{option},without=2"), "code", more);
+        assert!(!summary.contains("repeated"), "{option}: {summary}");
+    }
+
+    let summary = summary_with(",label=code,categories=one-hot", "code", number);
+    assert!(summary.contains("feature column `species`"), "{summary}");
+    let is_high = |row: usize| u8::from(row >= 30).to_string();
+    let summary = summary_with(",label=x,threshold=30,without=species", "code", is_high);
+    assert!(summary.contains(note), "{summary}");
+    let summary = summary_with(",label=species", "a,b", |row| {
+        format!("{},{}", number(row), is_long(row))
+    });
+    assert!(summary.contains("`a`, `b` (`without=2,without=3` drops them)"));
+}
+
+#[test]
+fn a_constant_or_merely_useful_feature_does_not_repeat_the_labels() {
+    let features: [fn(usize) -> usize; 3] =
+        [|_| 1, |row| row % 6, |row| (row % 3).max(row / 59 * 5)];
+    for feature in features {
+        let summary = summary_with(",label=species", "a", |row| feature(row).to_string());
+        assert!(!summary.contains("repeated"), "{summary}");
+    }
+}
+
 #[test]
 fn the_width_of_a_table_depends_neither_on_its_format_nor_on_the_replaced_dataset() {
     let wide = Dataset {

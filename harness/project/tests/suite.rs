@@ -332,7 +332,9 @@ fn an_update_equals_a_whole_run_and_reads_only_affected_cells() {
         request.size = Size::Paper;
         let verification = project.verify(&request).expect("it verifies");
         assert!(
-            verification.files > 0 && verification.is_success(),
+            verification.files > 0
+                && verification.is_success()
+                && verification.not_compared.is_empty(),
             "{verification:?}"
         );
     }

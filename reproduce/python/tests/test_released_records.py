@@ -74,10 +74,6 @@ def test_a_worker_records_an_unlisted_file(monkeypatch):
         with edited(name, "\n", " \n"):
             assert check(1).count(f"`{name}` changed") == 2
 
-    # The fixture has no pages, because their wording may change.
-    succeed("report")
-    succeed("verify averaging --size full")
-
 
 def test_a_race_entry_records_its_imports(monkeypatch):
     def warnings():

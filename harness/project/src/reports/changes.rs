@@ -7,12 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use harness_core::claims::Verdict;
 use harness_core::{Outcome, Size};
+use harness_formats::claims;
 use harness_formats::outcomes::{self, CellRow};
-use harness_report::write_atomically;
+use harness_report::{Report, write_atomically};
 
 use crate::project::Project;
 use crate::project::provenance::{committed_text, is_modified};
 use crate::reports::inputs::Inputs;
+use crate::reports::same_results::{comparable, differing_tables, is_same_json};
 use crate::reports::verdicts::{Verdicts, parse_verdicts};
 use crate::staleness::manifest_copy;
 
@@ -107,10 +109,30 @@ impl Baseline {
                 .is_ok_and(|rows| rows.iter().any(|row| row.outcome.name() == name))
     }
 
+    /// Returns whether the text of a `claims.csv` has this report's measurements. Rows that only one of them has must
+    /// not change the estimates in the `verdicts`.
+    fn has_measurements(&self, measurements: &str, verdicts: &str) -> bool {
+        if self.texts[1].lines().eq(measurements.lines()) {
+            return true;
+        }
+        let read = |text: &str| {
+            let measurements = claims::read(Path::new(FILES[1]), text.as_bytes()).ok()?;
+            Some(Report {
+                measurements,
+                ..Report::default()
+            })
+        };
+        let (Some(stored), Some(fresh)) = (read(&self.texts[1]), read(measurements)) else {
+            return false;
+        };
+        differing_tables(&comparable(&stored, &fresh)).is_empty()
+            && is_same_json(self.texts[0].as_bytes(), verdicts.as_bytes())
+    }
+
     /// Compares the report in a folder with this one; `None` if one of them has no readable cells.
     pub(crate) fn changes(&self, folder: &Path) -> Option<Changes> {
-        let [_, measurements, cells] = read_texts(folder);
-        let has_other_measurements = !self.texts[1].lines().eq(measurements.lines());
+        let [verdicts, measurements, cells] = read_texts(folder);
+        let has_other_measurements = !self.has_measurements(&measurements, &verdicts);
         let rows = outcomes::read(folder, cells.as_bytes()).ok()?;
         // Usually no cell has changed, and then none needs to be matched.
         if cells == self.texts[2] {

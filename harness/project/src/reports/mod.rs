@@ -14,6 +14,7 @@ pub(crate) mod pages;
 pub(crate) mod parts;
 pub mod performance;
 pub(crate) mod render;
+pub(crate) mod same_results;
 mod site;
 pub(crate) mod stability;
 pub(crate) mod verdicts;

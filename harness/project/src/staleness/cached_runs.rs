@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use anyhow::Result;
+use harness_core::claims::Finding;
+use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_engine::{Component, Engine, Plan, Reason, Work, is_code};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
@@ -22,6 +24,7 @@ use crate::privacy::redaction::remove_texts;
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, reported_work};
 use crate::reports::inputs::{Inputs, tables_folder};
+use crate::reports::same_results::{keep_shared_measurements, keep_shared_summaries};
 use crate::study::script::{
     has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
 };
@@ -126,12 +129,11 @@ impl OwnReport<'_> {
     fn of_saved_runs(self) -> Option<Change> {
         let tables = tables_folder(self.project, &self.folder())?;
         let mut fresh = self.measure(&read_runs(&tables, self.paper.slug(), &self.report.cells)?);
-        fresh.omit_counters_absent_from(self.report);
-        fresh.omit_candidates_absent_from(self.report);
+        keep_shared_summaries(&mut fresh, self.report);
         if self.paper.model.worker.is_some() {
             remove_texts(&mut fresh);
         }
-        other_numbers(&fresh, self.report)
+        self.other_results(fresh)
     }
 
     /// Measures a study's table again.
@@ -146,7 +148,32 @@ impl OwnReport<'_> {
             fresh.tables.clear();
             fresh.figures.clear();
         }
-        Ok(other_numbers(&fresh, self.report))
+        Ok(self.other_results(fresh))
+    }
+
+    /// Like [`other_numbers`], but if the estimates are the same, ignores wording and new kinds of audit rows.
+    fn other_results(self, mut fresh: Report) -> Option<Change> {
+        let change = other_numbers(&fresh, self.report)?;
+        let estimates = |report: &Report| -> Vec<String> {
+            let findings = self.paper.model.judge(self.size, &report.measurements);
+            // As text, NaN equals itself.
+            let text = |it: &Finding| format!("{:?} {:?}", it.verdict, it.parts);
+            findings.iter().map(text).collect()
+        };
+        if estimates(&fresh) != estimates(self.report) {
+            return Some(change);
+        }
+
+        let mut stored = self.report.clone();
+        for report in [&mut fresh, &mut stored] {
+            keep_shared_measurements(&mut report.measurements, &self.report.measurements);
+        }
+        for table in fresh.tables.values_mut() {
+            table
+                .rows
+                .retain(|row| !row.metric.starts_with(Study::NOTE));
+        }
+        other_numbers(&fresh, &stored)
     }
 
     fn measure(self, runs: &RunTable) -> Report {

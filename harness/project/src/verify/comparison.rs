@@ -1,10 +1,12 @@
 //! Compares fresh runs and report files with the committed ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use harness_core::diagnostics::listed;
 use harness_core::manifest::Model;
 use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
@@ -17,9 +19,13 @@ use crate::privacy::redaction::{is_redacted, redact};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
+use crate::reports::same_results::{comparable, differing_tables, is_same_json};
 use crate::staleness::record;
 use crate::text::count;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
+
+/// The number of files that one line names.
+const MAX_NAMES: usize = 3;
 
 /// The counts and differences of a comparison.
 #[derive(Default)]
@@ -30,6 +36,8 @@ pub(super) struct DifferenceLog {
     skipped: BTreeMap<(String, String, String), usize>,
     /// Files that hold results of such cells.
     files_with_skipped: Vec<String>,
+    /// A line for each report with files that this version writes differently.
+    rewritten: Vec<String>,
     pub(super) differences: Vec<String>,
     /// The size of each portable paper's disagreement.
     notes: Vec<String>,
@@ -114,16 +122,15 @@ impl DifferenceLog {
         None
     }
 
-    /// Compares the numbers of two reports, and returns the results whose files must equal the committed ones.
+    /// Compares the numbers of two reports, and returns the results whose files are compared with the committed ones.
     fn numbers<'a>(
         &mut self,
-        committed: Report,
+        committed: &Report,
         model: &'a Model<'_>,
-        mut fresh: Results<'a>,
+        fresh: Results<'a>,
         context: &Context,
     ) -> Option<Results<'a>> {
-        fresh.report.omit_counters_absent_from(&committed);
-        fresh.report.omit_candidates_absent_from(&committed);
+        let [before, now] = comparable(committed, &fresh.report);
         let slug = &fresh.manifest.paper.slug;
         let size = fresh.size;
         let folder = format!("reports/{size}/{slug}");
@@ -134,7 +141,7 @@ impl DifferenceLog {
             Some(tolerance) if self.tolerated.contains_key(slug) => tolerance,
             _ => {
                 if !has_skipped {
-                    self.note_largest_difference(slug, &committed, &fresh.report);
+                    self.note_largest_difference(slug, &before, &now);
                 }
                 return Some(fresh);
             }
@@ -145,8 +152,13 @@ impl DifferenceLog {
             return None;
         }
 
-        let committed = Results::judge(model, size, committed, context);
-        match self.judge(slug, report_gap(&committed, &fresh, tolerance)) {
+        let committed = Results::judge(model, size, committed.clone(), context);
+        let [before, now] =
+            [(&committed, before), (&fresh, now)].map(|(results, report)| Results {
+                report,
+                ..results.clone()
+            });
+        match self.judge(slug, report_gap(&before, &now, tolerance)) {
             None => return Some(committed),
             Some(problem) => self.differences.push(format!("{folder}: {problem}")),
         }
@@ -184,7 +196,7 @@ impl DifferenceLog {
         }
     }
 
-    /// Compares every file of the committed report with a fresh one, except the provenance.
+    /// Compares the results in every file of the committed report with fresh ones.
     pub(super) fn files(
         &mut self,
         project: &Project,
@@ -207,7 +219,7 @@ impl DifferenceLog {
             redact(project, manifest, &committed, &mut results.report);
             results = Results::judge(manifest, size, results.report, &context);
         }
-        let Some(results) = self.numbers(reported, manifest, results, &context) else {
+        let Some(results) = self.numbers(&reported, manifest, results, &context) else {
             return Ok(());
         };
 
@@ -218,24 +230,41 @@ impl DifferenceLog {
             adapt_commands(&mut fresh);
         }
 
-        for name in fresh
-            .keys()
-            .chain(committed.keys().filter(|name| !fresh.contains_key(*name)))
-        {
-            let path = format!("reports/{size}/{slug}/{name}");
+        let tables = differing_tables(&comparable(&reported, &results.report));
+        let folder = format!("reports/{size}/{slug}");
+        let earlier_differences = self.differences.len();
+        let mut rewritten = Vec::new();
+        for name in BTreeSet::from_iter(fresh.keys().chain(committed.keys())) {
             if self.depends_on_skipped(slug, name) {
-                self.files_with_skipped.push(path);
+                self.files_with_skipped.push(format!("{folder}/{name}"));
                 continue;
             }
-            self.files += 1;
-            match (fresh.get(name), committed.get(name)) {
-                (Some(a), Some(b)) if a == b => {}
-                (Some(_), Some(_)) => self.differences.push(format!("{path}: contents differ")),
-                (Some(_), None) => self.differences.push(format!("{path}: not committed")),
-                (None, _) => self
-                    .differences
-                    .push(format!("{path}: no longer generated")),
+
+            let (old, new) = (committed.get(name), fresh.get(name));
+            let extension = Path::new(name).extension().and_then(OsStr::to_str);
+            let differs = match (old.zip(new), extension) {
+                _ if old == new => Some(false),
+                (Some(_), Some("csv")) => Some(tables.contains(name)),
+                (Some((old, new)), Some("json")) => Some(!is_same_json(old, new)),
+                // Pages and figures only show those results.
+                _ => None,
+            };
+            self.files += usize::from(differs.is_some());
+            if differs == Some(true) {
+                let difference = format!("{folder}/{name}: contents differ");
+                self.differences.push(difference);
+            } else if old != new {
+                rewritten.push(name.clone());
             }
+        }
+
+        // A changed result changes the pages too.
+        if !rewritten.is_empty() && self.differences.len() == earlier_differences {
+            self.rewritten.push(format!(
+                "{folder}: this version's wording and additions in {}; `{} report {slug}` updates the pages",
+                listed(rewritten.into_iter(), MAX_NAMES, ", "),
+                project.call()
+            ));
         }
         Ok(())
     }
@@ -252,7 +281,7 @@ impl DifferenceLog {
             .files_with_skipped
             .iter()
             .map(|path| format!("{path}: depends on skipped cells"));
-        cells.chain(files).collect()
+        cells.chain(files).chain(self.rewritten.clone()).collect()
     }
 }
 

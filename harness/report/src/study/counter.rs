@@ -56,18 +56,3 @@ pub(crate) fn name_counter(study: &Study, report: &Report, figure: &Figure, plot
         }
     }
 }
-
-impl Report {
-    /// Removes the names of counters if an `earlier` report has none. Version 0.8 did not record them, and they are no
-    /// reason to call its reports different.
-    #[doc(hidden)]
-    pub fn omit_counters_absent_from(&mut self, earlier: &Self) {
-        let is_counter = |row: &TableRow| row.metric.starts_with(Study::COUNTER);
-        if let Some(table) = self.tables.get_mut(MEANS)
-            && let Some(earlier) = earlier.tables.get(MEANS)
-            && !earlier.rows.iter().any(is_counter)
-        {
-            table.rows.retain(|row| !is_counter(row));
-        }
-    }
-}

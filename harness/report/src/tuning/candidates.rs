@@ -8,7 +8,7 @@ use std::ops::Range;
 use harness_core::claims::At;
 use harness_core::manifest::Manifest;
 use harness_core::statistics::median;
-use harness_core::tuning::{CANDIDATES, Quantity, Tuner};
+use harness_core::tuning::{Quantity, Tuner};
 use harness_core::{Axes, Outcome, RunTable, Size};
 use harness_formats::summaries::{Summary, TableRow};
 
@@ -88,16 +88,6 @@ fn stopped(tuner: &Tuner<'_>, point: &Axes, runs: &RunTable) -> Option<TableRow>
         metric: STOPPED.to_owned(),
         y: summarise(&steps, median),
     })
-}
-
-impl Report {
-    /// Removes the tables of candidates that an `earlier` report lacks. Version 0.9 wrote none, which is no reason to
-    /// call its reports different.
-    #[doc(hidden)]
-    pub fn omit_candidates_absent_from(&mut self, earlier: &Self) {
-        self.tables
-            .retain(|name, _| !name.ends_with(CANDIDATES) || earlier.tables.contains_key(name));
-    }
 }
 
 /// The stored results of the candidates of one experiment, by grid point and quantity.

@@ -1,0 +1,121 @@
+"""Every report that a user of an earlier release has committed still verifies, unless one of its results is edited."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+from released import RELEASED, check, commit, edited, enter_copy, succeed
+
+# Variants, which are in `scratch`, and exports are left out: `verify` reads only a project's own reports.
+REPORTS = sorted(
+    str(claims.parent.relative_to(RELEASED))
+    for size in ["quick", "paper"]
+    for claims in RELEASED.glob(f"*/work/**/reports/{size}/*/claims.csv")
+)
+OTHER_RECORDS = "a run of a script now records more about its output, and its digest covers that"
+UNVERIFIABLE = {
+    "fe5cef6a/work/script/study/reports/quick/study": OTHER_RECORDS,
+    "210e506b/work/script/study/reports/quick/study": OTHER_RECORDS,
+    "d15149c7/work/shared-data/script/study/reports/quick/study": "its first run noted that it wrote a shared file",
+}
+AIMS = "f098c3fd/work/aims/reports/paper/aims"
+LOGS = "7e71da22/work/logs/reports/quick/logs"
+
+
+@pytest.fixture
+def enter(empty_folder, tmp_path, monkeypatch):
+    """Returns a function that enters a copy of a report's project, and returns the report's folder."""
+
+    def enter_project(report):
+        revision, root, folder = re.fullmatch(r"(\w+)/work/(.*)/(reports/.*)", report).groups()
+        enter_copy(revision, tmp_path, monkeypatch)
+        monkeypatch.chdir(root)
+        return Path(folder)
+
+    return enter_project
+
+
+def verify(folder, code=0):
+    return json.loads(succeed(f"verify {folder.name} --size {folder.parent.name} --jobs 1 --json", code))
+
+
+def test_every_release_with_projects_has_a_report():
+    assert set(UNVERIFIABLE) < set(REPORTS)
+    verified = {report.split("/")[0] for report in REPORTS if report not in UNVERIFIABLE}
+    # The four earliest disks hold only variants.
+    assert {disk.name for disk in RELEASED.iterdir()} - verified == {"f50c675", "0f4b328", "9408df16", "8a7bd516"}
+
+
+@pytest.mark.parametrize("report", [report for report in REPORTS if report not in UNVERIFIABLE])
+def test_an_unchanged_report_has_no_differences(report, enter):
+    verified = verify(enter(report))
+    assert verified["differences"] == []
+    assert verified["cells"] > 0 and verified["files"] >= 3
+
+
+@pytest.mark.parametrize("report", UNVERIFIABLE)
+def test_the_other_reports_differ_only_in_the_digests_of_their_cells(report, enter):
+    differences = verify(enter(report), 1)["differences"]
+    files = [line for line in differences if not line.endswith("results differ")]
+    assert files == ["reports/quick/study/cells.csv: contents differ"], UNVERIFIABLE[report]
+
+
+def test_an_edited_number_or_verdict_is_a_difference(enter):
+    folder = enter(AIMS)
+    interval_end = r"(?m)(?<=,)(?=\d[^,\n]*,[^,\n]*$)"
+    for name, old, new in [
+        ("claims.csv", r"(?<=,number,)", "1"),
+        ("claims.csv", r"(?m)^C1,,.*\n", ""),
+        ("claims.csv", r"(?m)^C1,audit: highest costs.*\n", ""),
+        ("cells.csv", r"(?<=,done,,,)\w{4}", "0000"),
+        ("figures/descent-distance.csv", interval_end, "1"),
+        ("tables/descent.candidates.csv", interval_end, "1"),
+        ("tables/descent.candidates.csv", r".*\n\Z", ""),
+        ("claims.json", r'(?<="verdict": ")', "not "),
+        ("claims.json", r'(?<="value": )0', "1"),
+        ("claims.json", r"\}\n\Z", ""),
+        ("conclusion.json", r'(?<="answer": ")[^"]*', "No"),
+        ("conclusion.json", r'(?<="result": ")held', "failed"),
+    ]:
+        text = (folder / name).read_text(encoding="utf-8")
+        with edited(folder / name, text, re.sub(old, new, text, count=1)):
+            assert f"{folder}/{name}: contents differ" in verify(folder, 1)["differences"], old
+
+
+def make_older(folder):
+    """Rewords a report and removes a key and some kinds of row, as if an earlier version had written it."""
+    for name, old, new in [
+        ("claims.csv", r"(?m)^lost,audit: runs that reached the target at a known cost.*\n", ""),
+        ("tables/runs-means.csv", "Some runs lack a cost", "A cost is missing"),
+        ("claims.json", r'(?<="reason": ")', "In other words, "),
+        ("conclusion.json", r'  "reservations": \[\],\n', ""),
+        ("README.md", "Do the claims hold", "Are the claims true"),
+    ]:
+        text, count = re.subn(old, new, (folder / name).read_text(encoding="utf-8"))
+        assert count > 0, old
+        (folder / name).write_text(text, encoding="utf-8")
+
+
+def test_wording_and_additions_are_named_but_are_no_difference(enter):
+    folder = enter(LOGS)
+    succeed("run")
+    assert verify(folder)["not_compared"] == []
+
+    make_older(folder)
+    [line] = verify(folder)["not_compared"]
+    assert "README.md" in line and "report logs" in line
+    check()
+    succeed("report --check", 1)
+    commit()
+    assert "Identical results" in succeed("run")
+    succeed("compare HEAD --fail-on-regression")
+
+
+def test_a_run_notices_an_edited_measurement_in_an_older_report(enter):
+    folder = enter(LOGS)
+    make_older(folder)
+    text = (folder / "claims.csv").read_text(encoding="utf-8")
+    (folder / "claims.csv").write_text(text.replace(",number,", ",number,1", 1), encoding="utf-8")
+    check(1)
+    assert "Changed measurements" in succeed("run")

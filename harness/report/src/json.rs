@@ -81,6 +81,7 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
                 change => &revision.change,
                 earlier_criterion => &revision.earlier_criterion,
                 earlier_result => &revision.earlier_result,
+                failed => revision.has_failed.then_some(true),
             }
         })
     });

@@ -1,10 +1,11 @@
-//! The reservations of a Yes: deciding tests that failed and no longer count, and held-out problems that failed.
+//! The reservations of a Yes: deciding tests that failed and were set aside or changed, and held-out problems that failed.
 
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Conclusion, Holds, Verdict};
 use harness_core::manifest::Reservations;
 
+use crate::held_out::Entry;
 use crate::results::TypedResults;
 
 impl TypedResults<'_> {
@@ -22,10 +23,11 @@ impl TypedResults<'_> {
         let failed = set_aside_failures(self, &conclusion).into_iter().cloned();
         let (replaced, removed) = failed.partition(|id| conclusion.superseded.contains(id));
         let problems = self.held_out().into_iter().flat_map(|all| all.entries);
-        let failed = problems.filter(|entry| entry.outcome() == Some(Verdict::NotReproduced));
+        let failed = problems.filter(Entry::has_failed);
         Reservations {
             replaced,
             removed,
+            changed: changed_failures(self, &conclusion),
             failed_problems: failed.map(|entry| entry.name).collect(),
         }
     }
@@ -93,17 +95,34 @@ impl TypedResults<'_> {
 
 /// Says what became of the failed tests, as in `replaced 2 failed tests`.
 fn changed_tests(reservations: &Reservations) -> Option<String> {
-    let (replaced, removed) = (reservations.replaced.len(), reservations.removed.len());
-    let verb = match (replaced, removed) {
-        (0, 0) => return None,
-        (_, 0) => "replaced",
-        (0, _) => "removed",
-        _ => "replaced or removed",
+    let mut kinds = vec![
+        ("replaced", reservations.replaced.len()),
+        ("removed", reservations.removed.len()),
+        ("changed", reservations.changed.len()),
+    ];
+    kinds.retain(|(_, count)| *count > 0);
+    let verb = match kinds[..] {
+        [] => return None,
+        [(verb, _)] => verb.to_owned(),
+        [(first, _), (second, _)] => format!("{first} or {second}"),
+        _ => "replaced, removed or changed".to_owned(),
     };
-    Some(match replaced + removed {
+    Some(match kinds.iter().map(|(_, count)| count).sum::<usize>() {
         1 => format!("{verb} a failed test"),
         count => format!("{verb} {count} failed tests"),
     })
+}
+
+/// Returns the claims whose revisions declare a failure, unless they count as [`set_aside_failures`].
+pub(crate) fn changed_failures(results: &TypedResults<'_>, conclusion: &Conclusion) -> Vec<String> {
+    let set_aside = set_aside_failures(results, conclusion);
+    let revised = results.manifest.annotations().revised.iter();
+    revised
+        .filter(|(id, revisions)| {
+            revisions.iter().any(|it| it.has_failed) && !set_aside.contains(id)
+        })
+        .map(|(id, _)| id.clone())
+        .collect()
 }
 
 /// Returns the claims that failed, and were then superseded, withdrawn or reclassified.

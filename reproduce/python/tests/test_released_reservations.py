@@ -29,8 +29,12 @@ def named_by_a_failed_check():
     return {name for name in PROBLEMS if name in problems}
 
 
+def reservations(paper):
+    return sorted(paper["reservations"], key=lambda it: it["name"])
+
+
 def written_reservations(size="paper"):
-    return sorted(load(Path("reports", size, "doubts/conclusion.json"))["reservations"], key=lambda it: it["name"])
+    return reservations(load(Path("reports", size, "doubts/conclusion.json")))
 
 
 def verdicts(folder):
@@ -48,6 +52,7 @@ def test_the_stored_results_are_current(monkeypatch):
         ("Rely on the sign alone.", "Trust the sign."),
         ('authors-claims = ["C1"]', 'authors-claims = ["C2"]'),
         ("A set is written", "We write a set as"),
+        ('id = "C1"', 'id = "C1"\nrevised = { change = "The limit was raised.", failed = true }'),
     ]:
         with edited("paper.toml", old, new):
             check()
@@ -77,6 +82,28 @@ def test_every_command_gives_the_stored_reservations():
     succeed("report")
     assert written_reservations() == written_reservations("quick") == RESERVATIONS
     assert json.loads(succeed("run --size full --json"))["papers"][0]["reservations"] == RESERVATIONS
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new"),
+    [
+        ("paper.toml", 'start = "large"', "start = 3"),
+        ("paper.toml", 'name = "Other argument"', 'name = "Another argument"'),
+        ("paper.toml", '[[held-out]]\nname = "Other argument"\ntests = "C1"\nset = { start = "large" }', ""),
+        ("paper.toml", 'metric = "error", below = 1 }', 'metric = "error", below = 10 }'),
+        ("experiment.py", "random() / 100\n    cell.once", "random() / 200\n    cell.once"),
+        ("table.txt", "4", "5"),
+    ],
+    ids=["edited", "renamed", "removed", "criterion", "code", "data"],
+)
+def test_a_failed_problem_stays_a_reservation_while_it_is_outdated(name, old, new):
+    with edited(name, old, new):
+        # The quick run comes first, so that it meets the stale full-size report too.
+        for size in ["quick", "full", "quick"]:
+            assert reservations(json.loads(succeed(f"run --size {size} --json"))["papers"][0]) == RESERVATIONS
+        assert "outdated" in pages()
+        assert written_reservations() == RESERVATIONS
+        assert "with reservations" in Path("reports/paper/doubts/README.md").read_text(encoding="utf-8")
 
 
 def test_the_pages_keep_the_authors_text_and_the_verdicts():

@@ -3,6 +3,7 @@
 use std::fs;
 
 use crate::own_programs::Folder;
+use crate::world::json;
 
 const MANIFEST: &str = r#"schema = 2
 
@@ -200,6 +201,19 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     // The confirmation says nothing about a variant.
     let variant = folder.succeed(&["run", "--size", "full", "--name", "mine"]);
     assert!(!variant.contains("second"), "{variant}");
+
+    // An edit outdates the confirmation, but its failure stands.
+    let fitted = MANIFEST.replace("[0, 1]", &range);
+    for (from, to) in [
+        ("at-least = 0", "at-least = -1"),
+        ("1001", "1002"),
+        ("confirmation-seed = 1001", ""),
+    ] {
+        folder.write("paper.toml", &fitted.replace(from, to));
+        folder.succeed(&["report"]);
+        let conclusion = report(&folder, "paper", "conclusion.json");
+        assert!(conclusion.contains("\"Undecided\""), "{to}: {conclusion}");
+    }
 }
 
 #[test]
@@ -275,4 +289,39 @@ fn a_confirmation_needs_a_new_seed() {
         let (code, _, errors) = folder.run(&["stability", "--confirm"]);
         assert!(code == Some(2) && errors.contains(message), "{errors}");
     }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_declared_failure_gives_a_reservation_and_outdates_nothing() {
+    let folder = uniform();
+    folder.succeed(&["run", "--size", "full"]);
+    folder.succeed(&["stability", "--confirm"]);
+    folder.succeed(&["run"]);
+    let reservations =
+        |size| json(&report(&folder, size, "conclusion.json"))["reservations"].take();
+    assert_eq!(reservations("paper"), serde_json::json!([]));
+    let checked = folder.run(&["check"]);
+
+    let declared = MANIFEST.replace("first result.\" }", "first result.\", failed = true }");
+    folder.write("paper.toml", &declared);
+    folder.succeed(&["report"]);
+    assert_eq!(folder.run(&["check"]), checked);
+    for size in ["paper", "quick"] {
+        let expected = serde_json::json!([{ "kind": "changed-test", "name": "C2" }]);
+        assert_eq!(reservations(size), expected);
+    }
+    for (name, words) in [
+        ("README.md", "with reservations"),
+        ("claims/C2.md", "The test had failed."),
+        ("conclusion.json", "\"failed\": true"),
+        ("evidence.md", "2 kept their verdict"),
+    ] {
+        let text = report(&folder, "paper", name);
+        assert!(text.contains(words), "{text}");
+    }
+    let printed = folder
+        .succeed(&["run", "--size", "full"])
+        .replace('\n', " ");
+    assert!(printed.contains("changed a failed test"), "{printed}");
 }

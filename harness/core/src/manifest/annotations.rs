@@ -136,6 +136,7 @@ pub(super) fn revisions(node: Node<'_>, id: &str, into: &mut Annotations) {
             change: item.text("change"),
             earlier_criterion: item.text("earlier-criterion"),
             earlier_result: item.text("earlier-result"),
+            has_failed: item.flag("failed"),
         });
     }
 }

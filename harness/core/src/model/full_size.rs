@@ -30,6 +30,8 @@ pub struct Reservations {
     pub replaced: Vec<String>,
     /// The ids of the other failed claims that no longer count.
     pub removed: Vec<String>,
+    /// The ids of the claims that failed, and were then changed in place.
+    pub changed: Vec<String>,
     /// The names of the held-out problems that failed.
     pub failed_problems: Vec<String>,
 }
@@ -40,6 +42,7 @@ impl Reservations {
         let kinds = [
             ("replaced-test", &self.replaced),
             ("removed-test", &self.removed),
+            ("changed-test", &self.changed),
             ("failed-problem", &self.failed_problems),
         ];
         let kinds = kinds.into_iter();

@@ -2,7 +2,7 @@
 //!
 //! A criterion that was revised after its results were seen may fit their noise. The second run tests it on new random
 //! numbers, which is evidence only if the criterion and the experiment have not changed since. Its table therefore holds
-//! a [digest of them](table_digest), and no answer uses a table with another digest. A digest of the whole manifest
+//! a [digest of them](table_digest), and a table with another digest confirms nothing. A digest of the whole manifest
 //! would demand a new run after every rewording.
 //!
 //! The table stores measurements, which are judged again whenever the paper is loaded. `maintenance/confirm.rs` writes
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::claims::Measurement;
+use harness_core::claims::{Measurement, Verdict};
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::{Manifest, Model};
 use harness_report::{Context, Report, Results, Stability};
@@ -101,11 +101,16 @@ fn is_current(table: &Stability, model: &Model<'_>, first: &[Measurement]) -> bo
     table.cells == table_digest(model, &manifest, &rows)
 }
 
-/// Returns the measurements that confirm a full-size run; `None` if the table is missing, damaged or outdated.
-fn second_run(root: &Path, model: &Model<'_>, first: &[Measurement]) -> Option<Vec<Measurement>> {
+/// Returns the measurements of the second run, and whether they confirm the full-size measurements `first`; `None` if
+/// the table is missing or damaged.
+fn second_run(
+    root: &Path,
+    model: &Model<'_>,
+    first: &[Measurement],
+) -> Option<(Vec<Measurement>, bool)> {
     let table = Stability::read(&table_path(root, &model.paper.slug)).ok()??;
     let is_current = is_current(&table, model, first);
-    table.seeds.into_iter().next().filter(|_| is_current)
+    Some((table.seeds.into_iter().next()?, is_current))
 }
 
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.
@@ -126,25 +131,25 @@ pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<S
 }
 
 /// Gives a model the verdicts and numbers that confirm the full-size measurements `first`, in place of any that it had.
-/// A table that is damaged or outdated is ignored here, and named by `check`.
+/// Of an outdated table, only the failures count. `check` names such a table, and a damaged one.
 pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
-    let Some(measurements) = second_run(root, &model, first) else {
-        return model.annotate(|annotations| {
-            annotations.second_run.clear();
-            annotations.second_numbers = (BTreeMap::new(), Vec::new());
-        });
-    };
-
-    let report = Report {
-        measurements,
-        ..Report::default()
-    };
-    let results = Results::judge(&model, Size::Paper, report, &Context::default());
-    let numbers = results.typed(&model).numbers_as_text();
-    let findings = results.claims.into_iter().map(|judged| judged.finding);
-    let verdicts = findings
-        .map(|finding| (finding.claim, finding.verdict))
-        .collect();
+    let mut verdicts = BTreeMap::new();
+    let mut numbers = (BTreeMap::new(), Vec::new());
+    if let Some((measurements, is_current)) = second_run(root, &model, first) {
+        let report = Report {
+            measurements,
+            ..Report::default()
+        };
+        let results = Results::judge(&model, Size::Paper, report, &Context::default());
+        for finding in &results.claims {
+            if is_current || finding.verdict == Verdict::NotReproduced {
+                verdicts.insert(finding.claim.clone(), finding.verdict);
+            }
+        }
+        if !verdicts.is_empty() {
+            numbers = results.typed(&model).numbers_as_text();
+        }
+    }
 
     model.annotate(|annotations| {
         annotations.second_run = verdicts;

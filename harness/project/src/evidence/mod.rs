@@ -32,7 +32,8 @@ pub(crate) fn attach(
 
 /// Like [`compare`], with the full-size report on disk. A damaged one is named by `check`.
 pub(crate) fn compare_with_report(project: &Project, model: Model<'static>) -> Model<'static> {
-    if model.annotations().confirmation_seed.is_none() && !held_out::has_runs(&model) {
+    let has_second_run = confirmation::table_path(&project.root, &model.paper.slug).exists();
+    if !has_second_run && !held_out::has_runs(&model) {
         return model;
     }
     let full_size = measurements(project, Size::Paper, &model.paper.slug).unwrap_or_default();

@@ -305,7 +305,9 @@ fn record_full_size(
     }
     // A damaged table is left to `check`.
     if let Ok(Some(problem)) = confirmation::problem(project, &paper) {
-        project.warn(&format!("{problem}; until then, the answer ignores it"));
+        project.warn(&format!(
+            "{problem}; until then, the answer ignores it, apart from its failures"
+        ));
     }
 
     recorded::stamp(project, slug, Size::Paper)?;

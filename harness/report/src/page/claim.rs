@@ -159,6 +159,7 @@ fn history_view(manifest: &Model<'_>, claim: &Claim, size: Size) -> Value {
                 change => escape_markdown(revision.change.trim()),
                 criterion => as_clause(&revision.earlier_criterion),
                 result => as_clause(&revision.earlier_result),
+                has_failed => revision.has_failed,
             }
         });
     let successor = annotations

@@ -38,6 +38,8 @@ pub(in crate::manifest) static REVISION: Form = Form {
         optional("earlier-criterion", Text, "The previous criterion.", "\"at most 1.1\""),
         optional("earlier-result", Text, "The previous result.",
             "\"1.49, not reproduced\""),
+        optional("failed", Flag, "Marks a change to a deciding test that had failed, also in a pilot. A Yes then has a \
+             reservation. Do not set it if the run was inconclusive, or invalid through a bug.", "true").or("false"),
     ],
 };
 

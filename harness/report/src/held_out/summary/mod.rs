@@ -69,12 +69,17 @@ pub struct Entry {
 
 impl Entry {
     fn standing(&self) -> Standing {
+        match self.changes().next() {
+            Some(_) => Standing::Outdated,
+            None => self.recorded_standing(),
+        }
+    }
+
+    /// Returns the category of its runs, whether or not they are outdated.
+    fn recorded_standing(&self) -> Standing {
         let (Some(first), Some(latest)) = (self.runs.first(), self.runs.last()) else {
             return Standing::NotRun;
         };
-        if !latest.changed.is_empty() {
-            return Standing::Outdated;
-        }
 
         // A failure of any run stands until a correction repairs it.
         let earlier = self.failure().unwrap_or(first);
@@ -108,6 +113,12 @@ impl Entry {
     pub(crate) fn failure(&self) -> Option<&HeldOutRun> {
         let mut runs = self.runs.iter().rev();
         runs.find(|run| run.outcome() == Verdict::NotReproduced)
+    }
+
+    /// Returns whether it has a failure that no correction has repaired. Editing or removing the problem, or anything
+    /// else that outdates its result, repairs nothing.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.failure().is_some() && self.recorded_standing() != Standing::Corrected
     }
 
     /// Returns whether it passed only after a measurement was corrected.

@@ -100,6 +100,8 @@ fn no_sequence_of_reruns_hides_a_failure_or_makes_a_plain_pass() {
         assert_eq!(counts == "1 passed", has_passed, "{results:?}");
 
         for summary in [current, summary(&[&results], "A")] {
+            let stands = counts.contains("failed");
+            assert_eq!(summary.entries[0].has_failed(), stands, "{results:?}");
             let sentences = summary.sentences(str::to_owned);
             assert_eq!(sentences.contains("failed"), has_failed, "{sentences}");
         }

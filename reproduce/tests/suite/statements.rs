@@ -451,8 +451,8 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     );
     assert_line(
         "reports/paper/mspd",
-        "Does it beat a tuned baseline?",
-        &["variant", "exact diffusion", "Longer tuning"],
+        "Against other methods.",
+        &["variant", "except in the shortest runs", "exact diffusion"],
     );
     assert_line(
         "reports/paper/resnet-scaling",
@@ -462,7 +462,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         "reports/paper/sparsified-sgd",
         "Does it hold?",
-        &["669×", "A convolutional network lost 0.89 points"],
+        &["small step size", "at most 0.89 points", "harder cases"],
     );
 }
 

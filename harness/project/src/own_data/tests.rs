@@ -80,11 +80,12 @@ fn formats_and_labels_come_to_one_form() {
     assert_eq!(scaled, rows("x1,x2,label\n", "-1,0,0\n1,0,1\n"));
 }
 
-/// Returns the summary of 60 rows with a measurement, the cells that `more` gives for each row, and three species.
+/// Returns the summary of 60 rows with two measurements, the cells that `more` gives for each row, and three species.
 fn summary_with(option: &str, head: &str, more: impl Fn(usize) -> String) -> String {
     let species = ["short", "long", "wide"];
-    let rows = (0..60).map(|row| format!("{row}.5,{},{}", more(row), species[row % 3]));
-    let text = format!("x,{head},species\n{}", Vec::from_iter(rows).join("\n"));
+    let rows =
+        (0..60).map(|row| format!("{row}.5,{},{},{}.25", more(row), species[row % 3], row % 7));
+    let text = format!("x,{head},species,y\n{}", Vec::from_iter(rows).join("\n"));
     fitted(option, &text).expect("a table").1
 }
 

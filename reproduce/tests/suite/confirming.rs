@@ -313,6 +313,7 @@ fn a_declared_failure_gives_a_reservation_and_outdates_nothing() {
     }
     for (name, words) in [
         ("README.md", "with reservations"),
+        ("README.md", "[C2](claims/C2.md) after it had failed"),
         ("claims/C2.md", "The test had failed."),
         ("conclusion.json", "\"failed\": true"),
         ("evidence.md", "2 kept their verdict"),

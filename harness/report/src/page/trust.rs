@@ -6,7 +6,7 @@ use harness_core::manifest::Statement;
 use super::paper::sources;
 use super::text::{self, list};
 use crate::held_out::Summary;
-use crate::reservations::set_aside_failures;
+use crate::reservations::{changed_failures, set_aside_failures};
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
 
@@ -21,7 +21,11 @@ pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String
     let discrepancies = discrepancies.map(|text| escape_markdown(&text));
     let sources = paragraph(describe_sources(results).into_iter().chain(discrepancies));
 
-    let changes = [revisions(&conclusion), demotions(results, &conclusion)];
+    let changes = [
+        revisions(&conclusion),
+        loosenings(results, &conclusion),
+        demotions(results, &conclusion),
+    ];
     let changes = paragraph(changes.into_iter().flatten());
     let second_run = second_run(&conclusion, changes.is_some());
     let history = match held_out(results, &conclusion) {
@@ -79,6 +83,18 @@ fn revisions(conclusion: &Conclusion) -> Option<String> {
     Some(format!(
         "We changed {subject}, which can make a pass easier."
     ))
+}
+
+fn loosenings(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+    let ids = changed_failures(results, conclusion);
+    let links = list(ids.iter().map(|id| format!("[{id}](claims/{id}.md)")));
+    match ids.len() {
+        0 => None,
+        1 => Some(format!("We changed the test {links} after it had failed.")),
+        _ => Some(format!(
+            "We changed the tests {links} after they had failed."
+        )),
+    }
 }
 
 fn demotions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {

@@ -99,9 +99,21 @@ fn no_sequence_of_reruns_hides_a_failure_or_makes_a_plain_pass() {
         let has_passed = results[0] == Reproduced && results[2] == Reproduced && !has_failed;
         assert_eq!(counts == "1 passed", has_passed, "{results:?}");
 
+        // Outdating keeps a failure. A correction stays one, unless the data have changed since.
+        let mut entry = current.entries[0].clone();
+        assert_eq!(entry.has_failed(), counts.contains("failed"));
+        for (change, stands) in [
+            (HeldOutChange::Undeclared, counts.contains("failed")),
+            (HeldOutChange::Measurements, counts.contains("failed")),
+            (HeldOutChange::Data, has_failed),
+        ] {
+            for run in &mut entry.runs {
+                run.changed = [change].into();
+            }
+            assert_eq!(entry.has_failed(), stands, "{results:?} {change:?}");
+        }
+
         for summary in [current, summary(&[&results], "A")] {
-            let stands = counts.contains("failed");
-            assert_eq!(summary.entries[0].has_failed(), stands, "{results:?}");
             let sentences = summary.sentences(str::to_owned);
             assert_eq!(sentences.contains("failed"), has_failed, "{sentences}");
         }

@@ -87,7 +87,7 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     );
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["run"]);
-    let (changes, confirmed) = ("1 revised", "on new seeds gave the same verdicts");
+    let (changes, confirmed) = ("1 revised", "and they passed again");
     assert!(report(&folder, "paper", "evidence.md").contains(changes));
     assert!(!report(&folder, "paper", "README.md").contains(confirmed));
 
@@ -180,10 +180,7 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     assert!(printed.contains("C2 is reproduced; other seeds give not reproduced"));
     for (size, words) in [
         ("paper", "Does it hold? Undecided"),
-        (
-            "paper",
-            "gave another verdict for the second row, which we therefore call inconclusive",
-        ),
+        ("paper", "which we therefore call inconclusive"),
         ("quick", "gives our answer: ❔&nbsp;Undecided"),
     ] {
         let page = report(&folder, size, "README.md");

@@ -456,8 +456,8 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     );
     assert_line(
         "reports/paper/resnet-scaling",
-        "From 256 to 2,580 layers",
-        &["chosen afterwards", "0.87"],
+        "from 256 to 2,580 layers",
+        &["0.87", "the neural ODE, nearly"],
     );
     assert_line(
         "reports/paper/sparsified-sgd",

@@ -231,61 +231,58 @@ impl<'a> PaperHistory<'a> {
     }
 }
 
-/// Returns the regressions of today's benchmarks, against their baselines and between neighbouring revisions.
+/// Returns the regressions of today's benchmarks, each with its narrowest range of commits: between neighbouring
+/// revisions, or since the baseline if none of those steps is one.
 pub(crate) fn regressions<'a>(papers: &Histories<'a>) -> Vec<Regression<'a>> {
     let mut regressions = Vec::new();
     for history in papers.values() {
-        for (row, baseline, since) in history.since_baseline() {
-            add_if_regression(&mut regressions, row, baseline, since, Some(since.0[0]));
-        }
-
         for (_, series) in &history.benchmarks {
-            let is_current = matches!(series.last(), Some(Some(_)));
-            if !is_current {
+            let Some(Some(last)) = series.last() else {
                 continue;
-            }
-            for after in series.iter().flatten() {
-                if let Some((previous, change)) = after.previous.zip(after.change)
+            };
+            let baseline = last.row.baseline.as_deref();
+            let start = baseline.and_then(|commit| history.position(commit));
+
+            let mut is_located = false;
+            for (index, after) in series.iter().enumerate() {
+                if let Some(after) = after
+                    && let Some((previous, change)) = after.previous.zip(after.change)
                     && let Some(before) = &series[previous]
+                    && change.is_regression()
                 {
                     let newest = before.ratio.map(|ratio| 1.0 / ratio.0[0]);
-                    add_if_regression(
-                        &mut regressions,
-                        after.row,
-                        &before.row.revision,
-                        change,
-                        newest,
-                    );
+                    regressions.push(regression(after.row, &before.row.revision, change, newest));
+                    is_located |= start.map_or(index + 1 == series.len(), |start| index > start);
                 }
+            }
+
+            if let Some((baseline, since)) = baseline.zip(last.since())
+                && since.is_regression()
+                && !is_located
+            {
+                regressions.push(regression(last.row, baseline, since, Some(since.0[0])));
             }
         }
     }
     regressions
 }
 
-/// Lists a row's change since the revision `older`, if that is a regression and not yet listed.
-fn add_if_regression<'a>(
-    regressions: &mut Vec<Regression<'a>>,
+/// Describes a row's change since the revision `older`.
+fn regression<'a>(
     row: &'a Row,
     older: &'a str,
     change: Ratio,
     newest: Option<f64>,
-) {
-    let commits = [older, &row.revision];
-    let is_listed = regressions
-        .iter()
-        .any(|other| other.bench == row.bench && other.commits == commits);
-    if change.is_regression() && !is_listed {
-        regressions.push(Regression {
-            bench: &row.bench,
-            cpu: Some(&row.cpu),
-            // The older row may come from another machine.
-            before: row.seconds / change.0[0],
-            after: row.seconds,
-            change: change.0,
-            commits,
-            newest,
-        });
+) -> Regression<'a> {
+    Regression {
+        bench: &row.bench,
+        cpu: Some(&row.cpu),
+        // The older row may come from another machine.
+        before: row.seconds / change.0[0],
+        after: row.seconds,
+        change: change.0,
+        commits: [older, &row.revision],
+        newest,
     }
 }
 

@@ -290,6 +290,24 @@ def test_the_history_only_grows():
 
 
 @pytest.mark.usefixtures("released")
+def test_a_slowdown_of_a_release_is_not_attributed_to_later_commits() -> None:
+    run("history.py p")
+    commit("200")
+    Path(".ci/releases.txt").write_text(f"{git('rev-parse HEAD~')} 1.0\n{git('rev-parse HEAD')} 1.1\n")
+    commit("200")
+    assert "it became slower in 1.0..1.1" in run("history.py p HEAD")
+    assert recorded("change") == ["", "2", "1"]
+
+
+@pytest.mark.usefixtures("released")
+def test_identical_executables_are_counted_and_the_answer_names_the_slow_benchmarks() -> None:
+    output = run("compare.py HEAD all")
+    assert "Unchanged: 2 with identical executables, in p, small-score-p" in output and "µs" not in output
+    Path("time").write_text("200")
+    assert run("compare.py HEAD p", 1).endswith("; slowest: `p/kernel` (+100 %)\n")
+
+
+@pytest.mark.usefixtures("released")
 def test_an_old_table_is_kept_and_a_damaged_one_is_refused():
     table = Path("reports/performance/revisions.csv")
     table.parent.mkdir(parents=True)

@@ -241,6 +241,22 @@ alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
 }
 
 #[test]
+fn a_slowdown_is_listed_once_and_not_with_later_commits() {
+    let table = "bench,date,revision,seconds,change,change_low,change_high,rounds,cpu,version,baseline,since,since_low,since_high
+toy/a,2026-01-29,aaaa,1,,,,6,Toy,0.1,,,,
+toy/a,2026-01-30,bbbb,2,2,2,2,6,Toy,,,,,
+toy/a,2026-01-31,cccc,2,1,1,1,6,Toy,,aaaa,2,2,2
+";
+    let files = report(table, &[]).files;
+    let (_, page) = files
+        .iter()
+        .find(|(name, _)| *name == "regressions.md")
+        .expect("a page");
+    assert_eq!(page.matches("toy/a").count(), 1, "{page}");
+    assert!(page.contains("`aaaa..bbbb`"), "{page}");
+}
+
+#[test]
 fn versions_sort_by_number() {
     // Both releases have the same date, and no paper links them.
     let table = "bench,date,revision,seconds,rounds,cpu,version

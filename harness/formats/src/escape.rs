@@ -20,11 +20,7 @@ pub fn comment(text: &str) -> String {
 
 /// Prepares Markdown for a table cell: one line, with `|` escaped.
 pub fn cell(text: &str) -> String {
-    one_line(text, |span, source| match span {
-        // A table would turn the norm `\|` into `|`.
-        Span::Formula => source.replace(r"\|", r"\Vert{}").replace('|', r"\vert{}"),
-        _ => escape_bars(source),
-    })
+    one_line(text, markdown::protect_cell)
 }
 
 /// Like [`cell`], for a line outside a table, where code and formulas would show the escapes.
@@ -37,14 +33,15 @@ pub fn line(text: &str) -> String {
 }
 
 fn one_line(text: &str, bars: fn(Span, &str) -> String) -> String {
-    let mut line = text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
+    let join = |text: &str| text.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
+    let mut line = join(text);
     // The code of a block may have become text.
     if text.contains('\n')
         && markdown::spans(text)
             .iter()
             .any(|(span, _)| span.is_block())
     {
-        line = escape_markdown(&line);
+        line = escape_markdown(&join(&markdown::rewrite(text, markdown::inline)));
     }
     if line.contains('|') {
         markdown::rewrite(&line, bars)
@@ -79,7 +76,8 @@ pub fn escape_markdown(text: &str) -> String {
     let (indentation, text) = text.split_at(text.len() - text.trim_start().len());
     let is_line = !text.trim_end().contains('\n');
 
-    let text = markdown::escape_dollars(&markdown::protect_rows(text), Tags::Text);
+    let text = markdown::protect_rows(&markdown::fence_formulas(text));
+    let text = markdown::escape_dollars(&text, Tags::Text);
     let mut escaped = markdown::rewrite(&text, |span, source| {
         if span == Span::Text || span.is_block() && is_line {
             escape_words(source)
@@ -228,7 +226,11 @@ mod tests {
             ("[a<b](<c d>) $5, not $10", "[a&lt;b](<c d>) $5, not $10"),
             ("`a' $b^*$", r"\`a' $`b^*`$"),
             ("a|b\n-|-\n| `c|d` | e|f |", "a|b\n-|-\n| `c\\|d` | e\\|f |"),
-            ("$a<b c>d$", "$a< b c>d$"),
+            ("$a<b c>d$", "$`a< b c>d`$"),
+            (
+                "a|b\n-|-\n$\\|c\\|$|$$|d|$$",
+                "a|b\n-|-\n$`\\Vert{}c\\Vert{}`$|$`\\displaystyle \\vert{}d\\vert{}`$",
+            ),
             ("a\n~~~\n<b>\n~~~\n<c>", "a\n~~~\n<b>\n~~~\n&lt;c>"),
             ("````\n<b>\n```", "````\n<b>\n```\n````"),
             ("    `a<b` <c>", "    `a<b` &lt;c>"),
@@ -246,6 +248,10 @@ mod tests {
         );
         assert_eq!(line("`a|b`\n$|x|$ |y|"), r"`a|b` $|x|$ \|y\|");
         assert_eq!(cell(&escape_markdown("a\n\n    <b>")), "a &lt;b>");
+        assert_eq!(
+            cell(&escape_markdown("a\n$$\nb % c\n+ |d|\n$$")),
+            r"a $`\displaystyle b + \vert{}d\vert{}`$"
+        );
     }
 
     #[test]

@@ -9,9 +9,9 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 pub(crate) use self::formula::refused_macros;
-pub use self::formula::{portable, portable_latex};
+pub use self::formula::{fence_formulas, inline, portable, portable_latex};
 pub(crate) use self::sentences::sentence_ends;
-pub use self::table::{escape_bars, protect_rows};
+pub use self::table::{escape_bars, protect_cell, protect_rows};
 
 /// Returns a parser for GitHub's dialect.
 pub fn parser(text: &str) -> Parser<'_> {
@@ -32,30 +32,63 @@ pub enum Tags {
     Html,
 }
 
-/// Replaces each `<` and `$` that the parser would mistake for markup by other punctuation, which keeps all offsets.
+/// The character that stands for each byte of a formula while the Markdown around it is parsed.
+const MASK: char = '\u{1}';
+
+/// Hides the content of each formula from the parser, and replaces each `<` and `$` that it would mistake for markup
+/// by `%`. All offsets stay the same.
 pub(crate) fn masked(text: &str, tags: Tags) -> String {
     let mut text = text.to_owned();
-    while text.contains('$') || tags == Tags::Text && text.contains('<') {
-        // A mistake hides the markup inside it, so the events after the first one are unreliable.
-        let mistake = parser(&text).into_offset_iter().find_map(|(event, range)| {
-            let is_mistake = match event {
-                Event::InlineMath(_) => !formula::is_intended(&text, range.clone()),
-                _ if tags == Tags::Html => false,
-                Event::Start(Tag::HtmlBlock) | Event::InlineHtml(_) => true,
-                // `Vec<std::string>` has the syntax of a link.
-                Event::Start(Tag::Link {
-                    link_type: LinkType::Autolink,
-                    dest_url,
-                    ..
-                }) => !dest_url.contains("://") && !dest_url.starts_with("mailto:"),
-                _ => false,
-            };
-            is_mistake.then(|| Some(range.start + text[range].find(['<', '$'])?))?
-        });
-        let Some(offset) = mistake else { break };
-        text.replace_range(offset..=offset, "%");
+    // Each mask changes how the rest is parsed.
+    while (text.contains('$') || tags == Tags::Text && text.contains('<'))
+        && let Some(range) = next_to_mask(&text, tags)
+    {
+        let mask = match range.len() {
+            1 => "%".to_owned(),
+            length => format!("${}$", MASK.to_string().repeat(length - 2)),
+        };
+        text.replace_range(range, &mask);
     }
     text
+}
+
+/// Returns the range of the first formula, or of the first character that is mistaken for markup.
+fn next_to_mask(text: &str, tags: Tags) -> Option<Range<usize>> {
+    let mut literal_end = 0;
+    parser(text).into_offset_iter().find_map(|(event, range)| {
+        let first = text[range.clone()].find(['<', '$']);
+        let mistake = first.map(|index| range.start + index..range.start + index + 1);
+        match event {
+            Event::InlineMath(latex) if latex.starts_with(MASK) => None,
+            Event::InlineMath(_) | Event::DisplayMath(_) => {
+                formula::starting_at(text, range.start).or(mistake)
+            }
+            // The parser misses a formula in which it finds a list or the end of a cell.
+            Event::Text(_) if range.start >= literal_end => text[range.clone()]
+                .match_indices('$')
+                .find_map(|(index, _)| formula::starting_at(text, range.start + index)),
+            Event::Start(Tag::HtmlBlock) | Event::InlineHtml(_) if tags == Tags::Text => mistake,
+            Event::Start(Tag::CodeBlock(_)) => {
+                literal_end = range.end;
+                None
+            }
+            Event::Start(Tag::Link {
+                link_type: LinkType::Autolink,
+                dest_url,
+                ..
+            }) => {
+                literal_end = range.end;
+                // `Vec<std::string>` has the syntax of a link.
+                let is_address = dest_url.contains("://") || dest_url.starts_with("mailto:");
+                if is_address || tags == Tags::Html {
+                    None
+                } else {
+                    mistake
+                }
+            }
+            _ => None,
+        }
+    })
 }
 
 /// Escapes the dollar signs that only seem to open a formula, as in `$5-$10`.
@@ -65,7 +98,7 @@ pub fn escape_dollars(text: &str, tags: Tags) -> String {
     }
     let masked = masked(text, tags);
     let dollars = text.match_indices('$').map(|(offset, _)| offset);
-    let mistaken = dollars.filter(|offset| !masked[*offset..].starts_with('$'));
+    let mistaken = dollars.filter(|offset| masked[*offset..].starts_with('%'));
     replace(text, mistaken.map(|offset| (offset..offset, "\\")))
 }
 
@@ -114,7 +147,7 @@ pub fn spans(text: &str) -> Vec<(Span, Range<usize>)> {
         let end = if is_start { range.start } else { range.end };
         found.extend(match event {
             Event::Code(_) => Some((Span::Code, range)),
-            Event::InlineMath(_) | Event::DisplayMath(_) => Some((Span::Formula, range)),
+            Event::InlineMath(_) => Some((Span::Formula, range)),
             Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) if &*info == "math" => {
                 Some((Span::FormulaBlock, range))
             }
@@ -239,7 +272,7 @@ mod tests {
     #[test]
     fn a_bar_in_the_code_or_formula_of_a_header_ends_no_cell() {
         let table = "| $|x|$ | `a|b` |\n|---|:-:|\n| 1 | `c|d` |\n";
-        let protected = "| $\\|x\\|$ | `a\\|b` |\n|---|:-:|\n| 1 | `c\\|d` |\n";
+        let protected = "| $\\vert{}x\\vert{}$ | `a\\|b` |\n|---|:-:|\n| 1 | `c\\|d` |\n";
         assert_eq!(protect_rows(table), protected);
         assert_eq!(protect_rows(protected), protected);
         let code = format!("~~~\n{table}~~~");

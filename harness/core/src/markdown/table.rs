@@ -54,9 +54,19 @@ fn protect_headers(text: &str) -> String {
     replace(text, edits)
 }
 
+/// Returns the source of a span without the bars that would end a cell.
+pub fn protect_cell(span: Span, source: &str) -> String {
+    if span != Span::Formula {
+        return escape_bars(source);
+    }
+    // A table would turn the norm `\|` into `|`.
+    let source = replace(source, bars(source).map(|bar| (bar..bar + 1, r"\vert{}")));
+    source.replace(r"\|", r"\Vert{}")
+}
+
 fn protect_spans(row: &str) -> String {
     rewrite(row, |span, source| match span {
-        Span::Code | Span::Formula => escape_bars(source),
+        Span::Code | Span::Formula => protect_cell(span, source),
         _ => source.to_owned(),
     })
 }

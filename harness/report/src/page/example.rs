@@ -17,7 +17,8 @@ pub(super) fn example(text: &str) -> String {
         None => text.as_str(),
     };
 
-    let body = markdown::rewrite(body.trim(), markdown::portable);
+    let body = markdown::protect_rows(&markdown::fence_formulas(body.trim()));
+    let body = markdown::rewrite(&body, markdown::portable);
     let edits = parser(&body)
         .into_offset_iter()
         .filter_map(|(event, range)| {

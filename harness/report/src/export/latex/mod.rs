@@ -1,7 +1,7 @@
 //! LaTeX export: booktabs tables and pgfplots figures that compile with pdfLaTeX.
 //!
 //! [`Document::of_results`] covers a whole report. [`Table`] and [`LinePlot`] build further parts. All
-//! text passed to them is plain text and is escaped.
+//! text passed to them is plain text and is escaped, apart from code spans, and formulas such as ``$`x^2`$``.
 //!
 //! ```
 //! use harness_report::latex::{Column, Document, LinePlot, Table};
@@ -96,7 +96,7 @@ impl Document {
              \\section*{{{}}}\n\
              {inputs}\
              \\end{{document}}\n",
-            text::escape(&self.title)
+            text::escape_with_code_spans(&self.title)
         );
         files.insert("main.tex".to_owned(), main.into_bytes());
         files

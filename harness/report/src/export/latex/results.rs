@@ -3,6 +3,7 @@
 use harness_core::Size;
 use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec};
 
+use super::text::with_formulas;
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::page::{costs, fill_in_caption, plots, spread, text, verdict_word};
@@ -21,7 +22,7 @@ impl Document {
     pub(crate) fn of_command(results: &Results<'_>, command: &str) -> Self {
         let manifest = &Model::new(results.manifest);
         let results = &results.typed(manifest);
-        let mut document = Self::new(&manifest.paper.title);
+        let mut document = Self::new(&with_formulas(&manifest.paper.title));
         if let Some(leaderboard) = Leaderboard::of(results) {
             document.race(results, &leaderboard, command);
             // Without further experiments, the claims only repeat the leaderboard.
@@ -106,7 +107,12 @@ fn claims(results: &TypedResults<'_>) -> Table {
             None => finding.reason.clone(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);
-        table.row([claim.id.as_str(), &claim.says, verdict, &measured]);
+        let says = if results.manifest.has_literal_statement(claim) {
+            claim.says.clone()
+        } else {
+            with_formulas(&claim.says)
+        };
+        table.row([claim.id.as_str(), &says, verdict, &measured]);
     }
     table
 }
@@ -163,11 +169,9 @@ fn line_plot(
         Band::Range => "Lines show the median over replicates, and bands the range.",
         Band::Deciles => "Lines show the median over replicates, and bands the 10–90 % quantiles.",
     };
-    let title = plot.title.trim_end_matches('.');
-    let caption = format!(
-        "{title}. {} {spread}{note}",
-        fill_in_caption(results, &figure.caption)
-    );
+    let title = with_formulas(plot.title.trim_end_matches('.'));
+    let caption = with_formulas(&fill_in_caption(results, &figure.caption));
+    let caption = format!("{title}. {caption} {spread}{note}");
     LinePlot::of_figure(caption.trim_end(), plot)
 }
 
@@ -194,7 +198,7 @@ fn summary_table(
         .map(|name| (name.clone(), Column::Right));
     let caption = format!(
         "{}. Experiment `{}`: the median over replicates, with the range in brackets.",
-        spec.title.trim_end_matches('.'),
+        with_formulas(spec.title.trim_end_matches('.')),
         experiment.name
     );
 

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use harness_core::markdown::{self, Span};
+
 /// Superscript characters, and the same on the baseline.
 const SUPERSCRIPTS: [&str; 2] = ["⁰¹²³⁴⁵⁶⁷⁸⁹⁺⁻⁽⁾ⁿⁱᵀᵈᵏʲᵗ", "0123456789+−()niTdkjt"];
 /// Subscript characters, and the same on the baseline.
@@ -17,6 +19,17 @@ const MATHEMATICS: &str = "\
     ⊥\\perp ⊗\\otimes ⊙\\odot ∠\\angle ‖\\Vert ⟨\\langle ⟩\\rangle ⌈\\lceil ⌉\\rceil ⌊\\lfloor ⌋\\rfloor \
     ↑\\uparrow ↓\\downarrow ←\\leftarrow →\\rightarrow ⇒\\Rightarrow ↦\\mapsto ℓ\\ell ℝ\\mathbb{R} ℕ\\mathbb{N} 𝔼\\mathbb{E} \
     ′{}' ″{}'' ‴{}''' °{}^\\circ ½\\frac12 ⅓\\frac13 ⅔\\frac23 ¼\\frac14 ¾\\frac34 ⅛\\frac18 ḡ\\bar{g}";
+
+/// The commands and environments that an author's formula may have, besides those of [`MATHEMATICS`]. Any other one
+/// might be undefined, or read a file.
+const COMMANDS: &str = "Big Bigg Bigl Bigr Leftrightarrow Pr aligned arg array ast bar big bigcap bigcup bigg bigl \
+    bigr binom bmatrix bmod boldsymbol bot cap cases cdots colon cos cup dagger ddot ddots det dfrac dim displaystyle \
+    div dot dots emptyset equiv exists exp forall frac gathered ge gets gtrsim hat iff implies inf lVert land ldots le \
+    left leftrightarrow lesssim lg lim liminf limits limsup ln log lor lvert mathbb mathbf mathcal mathfrak mathit \
+    mathop mathrm mathsf mathtt matrix max mid middle min mp ne neg nolimits not oplus overbrace overline overset \
+    parallel pmatrix prec preceq prime qquad quad rVert right rvert setminus simeq sin sqrt stackrel star subseteq \
+    substack succ succeq sup supset supseteq tan tanh text textbf textit textrm textstyle tfrac tilde to top \
+    triangleq underbrace underline underset varnothing varrho vartheta vdots vec vee vert wedge widehat widetilde";
 
 /// Letters below U+017F that the T1 font encoding lacks.
 const MISSING_LETTERS: &str = "ĦħĸĿŀŉŦŧ";
@@ -62,8 +75,55 @@ fn to_baseline(text: &str, shifted: &str, plain: &str) -> String {
         .collect()
 }
 
-/// Escapes text from a manifest, setting Markdown code spans in typewriter type.
+/// Marks the formulas of an author's text for [`escape_with_code_spans`], to which other dollar signs are text.
+pub(super) fn with_formulas(text: &str) -> String {
+    markdown::rewrite(&markdown::fence_formulas(text), markdown::inline)
+}
+
+/// Escapes text from a manifest. Code spans are set in typewriter type, and those between dollar signs as formulas.
 pub(super) fn escape_with_code_spans(text: &str) -> String {
+    let mut source = String::new();
+    let mut done = 0;
+    for (span, range) in markdown::spans(text) {
+        let marked = text[range.clone()].strip_prefix("$`");
+        if span == Span::Formula
+            && let Some(latex) = marked.and_then(|rest| rest.strip_suffix("`$"))
+        {
+            source.extend([escape_words(&text[done..range.start]), formula(latex)]);
+            done = range.end;
+        }
+    }
+    source + &escape_words(&text[done..])
+}
+
+/// Typesets a formula, or shows its source if it has an unknown command.
+fn formula(latex: &str) -> String {
+    let is_known = |name: &str| {
+        let mut symbols = MATHEMATICS.split(' ').filter_map(|it| it.split_once('\\'));
+        COMMANDS.split(' ').any(|known| known == name) || symbols.any(|(_, known)| known == name)
+    };
+    let commands = latex.replace(r"\\", " ");
+    let commands = commands.replace(r"\begin{", r"\").replace(r"\end{", r"\");
+    let is_valid = commands.split('\\').skip(1).all(|rest| {
+        let name = rest.split(|c: char| !c.is_ascii_alphabetic()).next();
+        rest.starts_with([' ', ',', ';', ':', '!', '{', '}', '|', '%', '_', '$', '&'])
+            || name.is_some_and(is_known)
+    });
+    let has_loose_rows =
+        (latex.contains('&') || latex.contains(r"\\")) && !latex.contains(r"\begin");
+    // TeX reads `^^5c` as a backslash.
+    if !is_valid || has_loose_rows || latex.contains("^^") || latex.contains('#') {
+        return format!("\\texttt{{{}}}", escape(latex));
+    }
+
+    let characters = latex.chars().map(|c| match c {
+        _ if c.is_ascii() => c.to_string(),
+        _ => format!("\\text{{{}}}", escape(&c.to_string())),
+    });
+    format!("{{${}$}}", characters.collect::<String>())
+}
+
+fn escape_words(text: &str) -> String {
     let pieces: Vec<&str> = text.split('`').collect();
     if pieces.len().is_multiple_of(2) {
         return escape(text);
@@ -127,6 +187,25 @@ mod tests {
         );
         assert_eq!(escape_with_code_spans("use `a_b`"), r"use \texttt{a\_b}");
         assert_eq!(escape_with_code_spans("one `"), r"one \textasciigrave{}");
+    }
+
+    #[test]
+    fn an_authors_formulas_are_typeset() {
+        for (text, expected) in [
+            (r"$5 and $6: $\|x^*\|$", r"\$5 and \$6: {$\|x^*\|$}"),
+            (
+                "a\n$$\n\\begin{aligned}\nb &= c \\\\\n+ η\n\\end{aligned}\n$$\nd",
+                r"a {$\displaystyle \begin{aligned} b &= c \\ + \text{\ensuremath{\eta}} \end{aligned}$} d",
+            ),
+            (r"$\input{a}$", r"\texttt{\textbackslash{}input\{a\}}"),
+            (
+                r"$\begin{input}$",
+                r"\texttt{\textbackslash{}begin\{input\}}",
+            ),
+        ] {
+            assert_eq!(escape_with_code_spans(&with_formulas(text)), expected);
+        }
+        assert_eq!(escape_with_code_spans("$a$"), r"\$a\$");
     }
 
     #[test]

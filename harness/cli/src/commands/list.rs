@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use harness_core::claims::{Claim, Kind};
-use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::manifest::{ExperimentSpec, Manifest, Quantity, Sentence};
 use harness_core::{Size, grid};
 use harness_project::Project;
 use harness_project::outline::Outline;
@@ -144,26 +144,61 @@ fn deciding_claims(manifest: &Manifest) -> Vec<&Claim> {
         .collect()
 }
 
-/// Sorts the experiments: the demo, those of the page's figures, those that deciding claims read, and the others.
-/// Also returns how many precede the others.
+/// Returns the experiments whose numbers these sentences quote.
+fn quoted_experiments(manifest: &Manifest, sentences: &[Sentence]) -> Vec<String> {
+    let mut names = Vec::new();
+    for sentence in sentences {
+        for quantity in sentence.resolved(manifest).quantities() {
+            match quantity {
+                Quantity::Last { experiment, .. } => names.push(experiment.clone()),
+                Quantity::Estimate { claim, test, .. } => {
+                    let claims = manifest.claims.iter().filter(|one| one.id == *claim);
+                    let tests = claims.flat_map(|one| &one.tests);
+                    let named = tests.filter(|one| one.name == *test);
+                    names.extend(named.map(|one| one.experiment.clone()));
+                }
+                Quantity::One | Quantity::Own => {}
+            }
+        }
+    }
+    names
+}
+
+/// Sorts the experiments: the demo, those of the page's figures, those that deciding claims read or the page quotes,
+/// and the others. Also returns how many precede the others.
 fn rank_experiments<'a>(
     manifest: &'a Manifest,
     deciding: &[&Claim],
 ) -> (Vec<&'a ExperimentSpec>, usize) {
-    let further_figures = manifest.annotations().explanation.figures;
-    let mut drawn = vec![DEMO];
-    drawn.extend(
-        manifest
-            .paper
-            .lead
-            .iter()
-            .chain(&further_figures)
-            .map(|(name, _)| name.as_str()),
-    );
+    let annotations = manifest.annotations();
+    let explanation = &annotations.explanation;
+    let mut sentences = explanation.limits();
+    sentences.extend(explanation.passages().into_iter().map(|(_, text)| text));
+    for statement in &annotations.statements {
+        sentences.extend(statement.measured());
+    }
+    if explanation.discussion.is_empty()
+        && let Some(answers) = &manifest.paper.answers
+    {
+        sentences.extend(answers.gain.says.iter().chain(&answers.usage.says).cloned());
+    }
 
+    let mut drawn = vec![DEMO];
+    for (name, id) in manifest.paper.lead.iter().chain(&explanation.figures) {
+        drawn.push(name.as_str());
+        let specs = manifest.experiment(name).into_iter();
+        if let Some(figure) = specs.flat_map(|spec| &spec.figures).find(|it| it.id == *id) {
+            drawn.extend(figure.with.iter().map(String::as_str));
+            sentences.extend(Sentence::parse(&figure.caption));
+        }
+    }
+
+    let quoted = quoted_experiments(manifest, &sentences);
     let (mut specs, others): (Vec<_>, Vec<_>) = manifest.experiments.iter().partition(|spec| {
         let mut tests = deciding.iter().flat_map(|claim| &claim.tests);
-        drawn.contains(&&*spec.name) || tests.any(|test| test.experiment == spec.name)
+        drawn.contains(&&*spec.name)
+            || quoted.contains(&spec.name)
+            || tests.any(|test| test.experiment == spec.name)
     });
     specs.sort_by_key(|spec| {
         drawn

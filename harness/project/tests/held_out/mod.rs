@@ -219,7 +219,7 @@ fn each_result_is_recorded_once_and_shown() {
         "| Far | ❌&nbsp;failed | [C1](claims/C1.md), upper | 2.0",
         "median at most 1: missed in 2 of 2 groups",
         "upper (precondition)",
-        "10 of 10 replicates have no number",
+        "10 of 10 runs gave no number, and count as the worst possible value",
         "**Far.** C1 (upper) missed its criterion by 1: we measured 2.0",
         "“median at most 1”. It is far.",
         "inconclusive after 4 of 4 looks",

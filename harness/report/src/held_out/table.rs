@@ -163,6 +163,19 @@ fn reason(finding: &Finding, part: &Part, replicates: &[&Measurement]) -> String
     sentences.join(". ")
 }
 
+/// Returns the text of [`reason`] for a page. The name of a statistic that was not a number tells its readers nothing.
+pub(crate) fn describe_reason(reason: &str) -> String {
+    let Some((start, first)) = reason.split_once(&format!("{NO_NUMBER}, such as: ")) else {
+        return reason.to_owned();
+    };
+    let text = format!("{start}runs gave no number, and count as the worst possible value");
+    if first.starts_with("not a number") {
+        text
+    } else {
+        format!("{text} (the first: {first})")
+    }
+}
+
 /// Returns the finding's cause from the text of [`reason`]; empty if it had none.
 fn cause_in(reason: &str) -> &str {
     match reason.split_once(NO_NUMBER) {

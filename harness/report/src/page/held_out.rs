@@ -6,7 +6,9 @@ use harness_formats::axes_text::decode;
 use minijinja::{Value, context};
 
 use super::text::{self, symbol};
-use crate::held_out::{Entry, SAME_SETTING, Summary, measured_and_criterion, setting};
+use crate::held_out::{
+    Entry, SAME_SETTING, Summary, describe_reason, measured_and_criterion, setting,
+};
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
@@ -80,7 +82,7 @@ fn run_view<'a>(
             measured => with_group(model, test, &measured),
             criterion => escape_markdown(&criterion),
             state => state(test),
-            reason => escape_outside_code(&test.reason),
+            reason => escape_outside_code(&describe_reason(&test.reason)),
         }
     })
 }

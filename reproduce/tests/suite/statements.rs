@@ -92,10 +92,33 @@ fn assert_contains(text: &str, parts: &[&str]) {
 
 #[test]
 #[ignore = "needs Python"]
+fn show_counts_what_the_page_quotes_or_draws_as_behind_it() {
+    let extra = ["drawn", "joined", "quoted", "unused"].map(|name| {
+        let figure =
+            r#"figure = [{ id = "a", title = "A", x = "scale", y = "error", with = "joined" }]"#;
+        let figure = if name == "drawn" { figure } else { "" };
+        format!(
+            "[[experiment]]\nname = \"{name}\"\nlike = \"errors\"\nruns = \"errors\"\n\
+             axes = {{ scale = [1, 2] }}\n{figure}\n"
+        )
+    });
+    let keys = "[paper]\nlead = \"drawn/a\"\nwhy = \"{quoted/error[scale=2]}\"";
+    let folder = Folder::new();
+    folder.write(
+        "paper.toml",
+        &(MANIFEST.replace("[paper]", keys) + &extra.concat()),
+    );
+    folder.write("experiment.py", EXPERIMENT);
+    let text = folder.succeed(&["show", "levels"]);
+    assert_contains(&text, &["Not behind the page: unused."]);
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
     let folder = levels();
     let text = folder.succeed(&["run"]);
-    let answer = "1 passed and 1 failed where the full size fails too";
+    let answer = "1 passed and 1 failed. The failed test does not pass at full size either";
     assert_contains(&text, &[answer, "The main result held."]);
     assert_eq!(text.matches("The error vanishes").count(), 1, "{text}");
     assert_contains(&text, &["in claim C2, the test “error” gave 1.0"]);
@@ -422,8 +445,8 @@ fn a_quick_page_reports_its_own_run_beside_the_full_size_one() {
         fs::read_to_string(page).expect("a page")
     };
     let parts = [
-        "Of 2 tests that ran here, 1 passed and 1 failed where the full size fails too; 1 more needs the full size.",
-        "| ✅ small 1.0 [0.6, 1.4] | ✅ small 1.0 [0.6, 1.4]; large 3.0 [2.6, 3.4] |",
+        "Of 2 tests that ran here, 1 passed and 1 failed; 1 more needs the full size. The failed test does not pass at full size either.",
+        "| *This run:* ✅ small 1.0 [0.6, 1.4]. Tests: [1](claims/C1.md), [2](claims/C3.md)<br><br>*Full size:* ✅ small 1.0 [0.6, 1.4]; large 3.0 [2.6, 3.4] |",
     ];
     assert_contains(&read("quick"), &parts);
     let sources = "We read the abstract, but not the full text. Some details rest on a language model’s memory";

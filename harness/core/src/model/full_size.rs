@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The answer, table and figures of a full-size report.
+/// The answer and the table of a full-size report.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FullSizeReport {
@@ -18,8 +18,6 @@ pub struct FullSizeReport {
     pub failed: Vec<String>,
     /// The result and the numbers of each statement, in Markdown.
     pub rows: Vec<String>,
-    /// The file names of the figures that have data.
-    pub figures: Vec<String>,
 }
 
 /// The reasons why a Yes is shown with reservations. JSON files list them as `{"kind": …, "name": …}`.

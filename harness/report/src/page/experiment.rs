@@ -205,8 +205,7 @@ pub(super) fn figure_view(
         // Whether there is nothing to draw at this size.
         is_empty => !plot.shows_something(),
         omitted => escape_markdown(&missing),
-        // The sheet of a smaller run uses these, because the manifest's words describe the full-size run.
-        subject => escape_markdown(&format!("{} against {}", plot.y_label, plot.x_label)),
+        // The sheet of a smaller run uses this, because the manifest's caption describes the full-size run.
         lines => escape_markdown(&format!("{explanation}{missing}")),
         caption => escape_markdown(format!("{caption} {explanation}{missing}").trim()),
     }

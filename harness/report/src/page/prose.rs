@@ -235,7 +235,8 @@ fn without_announcements(mut blocks: Vec<Filled>) -> Vec<Filled> {
 /// Joins the blocks that are left, and escapes them.
 fn join(blocks: &[Filled]) -> String {
     let texts = blocks.iter().filter_map(|block| block.text.as_deref());
-    escape_markdown(&texts.collect::<Vec<_>>().join("\n\n"))
+    let text = escape_markdown(&texts.collect::<Vec<_>>().join("\n\n"));
+    text.trim_matches('\n').to_owned()
 }
 
 /// Joins the blocks between the placements.

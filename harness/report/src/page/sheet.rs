@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use harness_core::Size;
 use harness_core::claims::{JudgedStatement, Kind, Verdict};
-use harness_core::manifest::{ExperimentSpec, Figure, FullSizeReport, Statement};
+use harness_core::manifest::{Claim, FullSizeReport, Statement};
 use minijinja::{Value, context};
 
 use super::experiment::figure_view;
-use super::failures::unconfirmed_failures;
+use super::failures::{deciding_test, failed_self_tests, unconfirmed_failures};
 use super::front_figures;
 use super::row::{describe, test_links};
+use super::statements::StatementRow;
 use super::text::{self, list, symbol};
 use crate::results::{TypedResults, file_stem};
 use crate::templates::escape_markdown;
@@ -51,10 +52,6 @@ impl TypedResults<'_> {
                 .collect::<Vec<_>>()
         });
 
-        let is_known = |id: &&&str| {
-            self.full_size()
-                .is_some_and(|full| full.failed.iter().any(|one| one == **id))
-        };
         let outcomes = [
             (passed.len(), "passed"),
             (
@@ -65,14 +62,7 @@ impl TypedResults<'_> {
                     "were inconclusive"
                 },
             ),
-            (
-                failed.len(),
-                if failed.iter().all(is_known) {
-                    "failed where the full size fails too"
-                } else {
-                    "failed"
-                },
-            ),
+            (failed.len(), "failed"),
         ];
         let outcomes: Vec<_> = outcomes
             .into_iter()
@@ -93,7 +83,7 @@ impl TypedResults<'_> {
 
         // A test also lacks a verdict if its runs end in an error, or if its precondition fails.
         let more = if ran == 0 { "" } else { " more" };
-        match (
+        let count = match (
             untested.len(),
             untested.iter().all(|id| self.needs_full_size(id)),
         ) {
@@ -101,6 +91,16 @@ impl TypedResults<'_> {
             (count @ 2.., true) => format!("{start}; {count}{more} need the full size"),
             (count @ 1.., false) if ran > 0 => format!("{start}; {count} more had no verdict"),
             _ => start,
+        };
+
+        let is_known = |id: &&&str| {
+            self.full_size()
+                .is_some_and(|full| full.failed.iter().any(|one| one == **id))
+        };
+        match (failed.len(), failed.iter().all(is_known)) {
+            (1, true) => format!("{count}. The failed test does not pass at full size either"),
+            (2.., true) => format!("{count}. The failed tests do not pass at full size either"),
+            _ => count,
         }
     }
 
@@ -166,11 +166,6 @@ impl TypedResults<'_> {
                 Verdict::NotReproduced | Verdict::Inconclusive
             )
         });
-        let figures = self
-            .report
-            .figures
-            .iter()
-            .filter(|(_, rows)| !rows.is_empty());
         FullSizeReport {
             sign: self.answer_sign().to_owned(),
             answer: self.headline(),
@@ -178,41 +173,60 @@ impl TypedResults<'_> {
             track_record: self.track_record(),
             failed: failed.map(str::to_owned).collect(),
             rows: rows.collect(),
-            figures: figures.map(|(stem, _)| stem.clone()).collect(),
         }
     }
 }
 
-/// Returns the template data of the page's figures that have data, or else of the first such figure behind the table.
-fn figures_view(results: &TypedResults<'_>) -> Vec<Value> {
-    let view = |(experiment, figure): (&ExperimentSpec, &Figure)| {
-        let view = figure_view(results, experiment, figure);
-        let is_empty = view.get_attr("is_empty").ok()?.is_true();
-        let stem = file_stem(&experiment.name, &figure.id);
-        let has_twin = results
-            .full_size()
-            .is_some_and(|full| full.figures.contains(&stem));
-        (!is_empty).then(|| context! { has_twin, ..view })
-    };
-
+/// Returns the template data of the page's figures that this run can draw completely.
+fn figures_view(results: &TypedResults<'_>, failures: &[&Claim]) -> Value {
     let manifest = results.manifest;
-    let mut views: Vec<Value> = front_figures(manifest)
-        .into_iter()
-        .filter_map(view)
+    let failed = [failed_self_tests(results).as_slice(), failures].concat();
+    let figures = front_figures(manifest).into_iter();
+    let views = figures.filter_map(|(experiment, figure)| {
+        let view = figure_view(results, experiment, figure);
+        let is_drawn = |name: &String| *name == experiment.name || figure.with.contains(name);
+        let mut drawn = manifest.experiments.iter().filter(|it| is_drawn(&it.name));
+        let is_complete = !view.get_attr("is_empty").ok()?.is_true()
+            && drawn.all(|spec| spec.waits_for(results.size).is_none());
+
+        let mut tests = failed.iter().flat_map(|claim| &claim.tests);
+        let has_failed = tests.any(|test| is_drawn(&test.experiment));
+        let caption = format!(
+            "The figure shows this run. {}",
+            view.get_attr("lines").ok()?
+        );
+        let stem = file_stem(&experiment.name, &figure.id);
+        is_complete.then(|| context! { has_failed, caption, stem, ..view })
+    });
+    views.collect()
+}
+
+/// Returns a statement's sign, numbers and links in this run. If tests failed, it has only their numbers, because
+/// the statement's own phrases may quote those that passed.
+fn own_result(results: &TypedResults<'_>, row: &StatementRow) -> String {
+    let ids = results.tests_of(&row.judged.statement);
+    let failed = results.judged().filter(|(claim, finding)| {
+        finding.verdict == Verdict::NotReproduced && ids.contains(&claim.id.as_str())
+    });
+    let failures: Vec<String> = failed
+        .filter_map(|(claim, finding)| {
+            let test = escape_markdown(&deciding_test(results.manifest, claim, finding)?);
+            Some(format!("[{0}](claims/{0}.md) failed: {test}", claim.id))
+        })
         .collect();
-    if views.is_empty() {
-        let deciding = manifest.annotations().deciding_claims();
-        let claims = manifest
-            .claims
-            .iter()
-            .filter(|claim| deciding.contains(&*claim.id));
-        let tests = claims.flat_map(|claim| &claim.tests);
-        let specs = tests.filter_map(|test| manifest.experiment(&test.experiment));
-        let mut figures =
-            specs.flat_map(|spec| spec.figures.iter().map(move |figure| (spec, figure)));
-        views.extend(figures.find_map(view));
+    if !failures.is_empty() {
+        return format!("❌ {}", failures.join(". "));
     }
-    views
+
+    let is_larger = ids.iter().any(|id| results.needs_full_size(id));
+    let is_waiting = is_larger || row.judged.at_full_size.is_some();
+    if is_waiting && row.own_verdict == Verdict::Untested && row.own.is_empty() {
+        return "Not run at this size".to_owned();
+    }
+    let sign = symbol(Kind::Headline, row.own_verdict);
+    let mut parts = vec![describe(results, row, None), test_links(results, row)];
+    parts.retain(|part| !part.is_empty());
+    format!("{sign} {}", parts.join(". "))
 }
 
 /// Returns the template data of the sheet; every text is Markdown.
@@ -221,27 +235,17 @@ pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
     let statements = results.statements();
     let mut failures = unconfirmed_failures(results, &statements);
     failures.retain(|claim| !full.is_some_and(|full| full.failed.contains(&claim.id)));
+    let figures = figures_view(results, &failures);
     let failures = failures.into_iter().map(|claim| {
         context! { id => &claim.id, says => text::statement_of(results.manifest, claim) }
     });
 
     let rows = statements.iter().enumerate().map(|(index, row)| {
         let statement = &row.judged.statement;
-        let is_larger = results
-            .tests_of(statement)
-            .iter()
-            .any(|id| results.needs_full_size(id));
-        let is_waiting = row.own_verdict == Verdict::Untested
-            && (is_larger || row.judged.at_full_size.is_some());
-        let own = match symbol(Kind::Headline, row.own_verdict) {
-            _ if is_waiting && row.own.is_empty() => "Not run at this size".to_owned(),
-            sign => format!("{sign} {}", describe(results, row, None)),
-        };
         context! {
             says => escape_markdown(statement.says.trim_end_matches('.')),
             is_central => statement.is_central,
-            own,
-            tests => test_links(results, row),
+            own => own_result(results, row),
             full => full.and_then(|full| full.rows.get(index)),
         }
     });
@@ -253,6 +257,6 @@ pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
         track_record => full.map(|full| &full.track_record),
         is_stale => results.manifest.annotations().is_full_size_stale,
         rows => rows.collect::<Value>(),
-        figures => figures_view(results),
+        figures,
     }
 }

@@ -272,13 +272,14 @@ fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
     for part in [
         ": a quick run\n\n> **All 2 tests that ran here passed.**",
         "[The full-size report](../../paper/descent/README.md) explains the paper, and gives our answer: ✅",
-        "| **The loss falls like 1/E** | ✅ exponent −",
-        "[Test](claims/C1.md) |",
-        "(figures/batches-rate.svg) | ![",
-        "(../../paper/descent/figures/batches-rate.svg) |",
+        "| **The loss falls like 1/E** | *This run:* ✅ exponent −",
+        ". [Test](claims/C1.md)<br><br>*Full size:* ✅ exponent −",
+        "| :-- | :-- |\n",
+        "** The figure shows this run. ",
     ] {
         assert!(page.contains(part), "{part}\n{page}");
     }
+    assert_eq!(page.matches("batches-rate.svg").count(), 1, "{page}");
     let smaller = results(&quick, Size::Quick);
     let found = smaller.typed(&quick).found().expect("this run's number");
     assert!(
@@ -297,7 +298,7 @@ fn a_sheet_takes_no_number_of_this_run_from_the_full_size_report() {
     let smaller = without_runs(&quick);
     let [page, _] = pages(&smaller, Some(Size::Paper));
     assert!(
-        page.contains("| Not run at this size | ✅ exponent −"),
+        page.contains("*This run:* Not run at this size<br><br>*Full size:* ✅ exponent −"),
         "{page}"
     );
     assert!(
@@ -306,6 +307,47 @@ fn a_sheet_takes_no_number_of_this_run_from_the_full_size_report() {
     );
     assert!(!page.contains(".svg"), "{page}");
     assert_eq!(smaller.typed(&quick).found(), None);
+}
+
+#[test]
+fn a_sheet_shows_no_figure_that_the_page_lacks() {
+    let mut whole = manifest(PROSE);
+    whole.paper.lead = None;
+    let quick = beside_full_size(&whole);
+    let [page, _] = pages(&results(&quick, Size::Quick), Some(Size::Paper));
+    assert!(!page.contains(".svg"), "{page}");
+}
+
+#[test]
+fn display_formulas_are_fenced_and_keep_their_references() {
+    let keys = r"why = '''
+$$\|x^*\| \le \max\{a, b\}$$
+
+$$
+f(x)
++ \frac{L}{2} t^{C1.slope[method=sgd, data=iris]}
+$$
+'''";
+    let [page, _] = pages(&results(&manifest(keys), Size::Quick), None);
+    let fences =
+        "\n```math\n\\|x^*\\| \\le \\max\\{a, b\\}\n```\n\n```math\nf(x)\n+ \\frac{L}{2} t^{−";
+    assert!(page.contains(fences) && !page.contains('$'), "{page}");
+}
+
+#[test]
+fn the_count_of_main_claims_includes_those_that_failed_and_were_reclassified() {
+    let mut manifest = manifest(PROSE);
+    manifest.claims[1].kind = Kind::Secondary;
+    manifest.edit(|_, annotations| {
+        annotations
+            .reclassified
+            .insert("C2".into(), "It tests a side remark.".into())
+    });
+    let [_, evidence] = pages(&results(&manifest, Size::Quick), None);
+    assert!(
+        evidence.contains("; 1 more failed and was reclassified.**"),
+        "{evidence}"
+    );
 }
 
 #[test]
@@ -320,11 +362,13 @@ fn a_sheet_starts_with_a_failure_and_omits_a_stale_report() {
         ": a quick run\n\n> ❌ **A test failed in this run.** [C3](claims/C3.md)",
         "> **Of 2 tests that ran here, 1 passed and 1 failed.**",
         "it is out of date",
+        "| **The loss falls like 1/E** | ❌ [C3](claims/C3.md) failed: ",
+        "**A test of these runs failed,**",
     ] {
         assert!(page.contains(part), "{part}\n{page}");
     }
     assert!(
-        !page.contains("full-size run") && !page.contains("Yes"),
+        !page.contains("Full size") && !page.contains("Yes") && !page.contains("exponent −"),
         "{page}"
     );
 }

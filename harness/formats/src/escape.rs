@@ -89,6 +89,16 @@ pub fn escape_markdown(text: &str) -> String {
         escaped = format!("{escaped}\n{fence}");
     }
     escaped.insert_str(0, indentation);
+
+    // The page's own words must not share a line with a formula's fence.
+    let spans = markdown::spans(&escaped);
+    let fences = || spans.iter().filter(|(span, _)| *span == Span::FormulaBlock);
+    if fences().any(|(_, range)| range.end == escaped.len()) && !escaped.ends_with('\n') {
+        escaped.push('\n');
+    }
+    if fences().any(|(_, range)| range.start == 0) {
+        escaped.insert(0, '\n');
+    }
     escaped
 }
 
@@ -226,6 +236,7 @@ mod tests {
             ("[a<b](<c d>) $5, not $10", "[a&lt;b](<c d>) $5, not $10"),
             ("`a' $b^*$", r"\`a' $`b^*`$"),
             ("a|b\n-|-\n| `c|d` | e|f |", "a|b\n-|-\n| `c\\|d` | e\\|f |"),
+            ("$$\na\n+ b\n$$", "\n```math\na\n+ b\n```\n"),
             ("$a<b c>d$", "$`a< b c>d`$"),
             (
                 "a|b\n-|-\n$\\|c\\|$|$$|d|$$",

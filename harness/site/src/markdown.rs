@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::Size;
-use harness_core::markdown::{Tags, escape_dollars, parser};
+use harness_core::markdown::{Tags, escape_dollars, inline, parser, rewrite};
 use pulldown_cmark::{
     CodeBlockKind, CowStr, Event, HeadingLevel, LinkType, Tag, TagEnd, TextMergeStream, html,
 };
@@ -63,7 +63,7 @@ pub(crate) fn convert(root: &Path, path: &str, text: &str, pictures: &Pictures) 
 
 /// Converts one line of Markdown to HTML, without a paragraph element or links.
 pub(crate) fn line(text: &str) -> String {
-    let text = escape_dollars(text, Tags::Html);
+    let text = escape_dollars(&rewrite(text, inline), Tags::Html);
     let inner = parser(&text).filter_map(|event| match event {
         Event::Start(Tag::Paragraph | Tag::Link { .. } | Tag::Image { .. })
         | Event::End(TagEnd::Paragraph | TagEnd::Link | TagEnd::Image) => None,
@@ -346,7 +346,8 @@ fn text_until_end(events: &[Event<'_>]) -> String {
         .iter()
         .take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_) | TagEnd::Image)))
         .filter_map(|event| match event {
-            Event::Text(text) | Event::Code(text) | Event::InlineMath(text) => Some(text.as_ref()),
+            Event::Text(text) | Event::Code(text) => Some(text.as_ref()),
+            Event::InlineMath(latex) => Some(latex.trim_matches('`')),
             _ => None,
         })
         .collect()
@@ -465,6 +466,7 @@ mod tests {
             assert!(!page.html.contains(['$', '`', '\\']), "{}", page.html);
         }
         assert!(line("$a^2$").contains("<msup>"));
+        assert!(line("a\n```math\nb^2\n```").contains("<msup>"));
 
         for text in ["$5, not $10", "$5-$10", "$HOME/$USER"] {
             assert_eq!(converted(text).html, format!("<p>{text}</p>\n"));

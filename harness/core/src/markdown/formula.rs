@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use super::{MASK, Span, closing_brace, is_escaped, replace, spans};
+use super::{MASK, Span, Tags, closing_brace, is_escaped, masked, replace, spans};
 
 /// The macros for which GitHub shows an error instead of the formula, and that have no simple equivalent.
 const REFUSED: &str = r"\DeclareMathOperator \DeclarePairedDelimiters \Newextarrow \colorbox \definecolor \fcolorbox
@@ -119,10 +119,12 @@ fn takes_suffix(latex: &str) -> bool {
 /// Takes the formulas out of the layout of a text. One between `$$` that has lines of its own becomes a `math` fence,
 /// inside its quotation or list item, and every other one is put on a single line.
 pub fn fence_formulas(text: &str) -> String {
+    // A line that starts inside an earlier formula has no markers of its own.
+    let masked = masked(text, Tags::Text);
     let spans = spans(text).into_iter();
     let formulas = spans.filter(|(span, _)| *span == Span::Formula);
     let edits = formulas.map(|(_, range)| {
-        let before = line_before(text, range.start);
+        let before = line_before(&masked, range.start);
         let markers = &before[..before.len() - without_markers(before).len()];
         let source = unquoted(&text[range.clone()], markers.matches('>').count());
 
@@ -136,9 +138,6 @@ pub fn fence_formulas(text: &str) -> String {
             return (range, on_one_line(&source));
         }
 
-        // A page may put its own words on the first and the last line of the text.
-        let [start, end] = [range.start == 0, range.end == text.len()]
-            .map(|is_edge| if is_edge { "\n" } else { "" });
         let indentation = markers.replace(|c: char| !matches!(c, '>' | '\t'), " ");
         let latex = escape_percent(&source[2..source.len() - 2]);
         let lines = latex.lines().map(str::trim).filter(|line| !line.is_empty());
@@ -147,8 +146,7 @@ pub fn fence_formulas(text: &str) -> String {
             .chain(lines)
             .chain(["```"])
             .collect();
-        let fence = lines.join(&format!("\n{indentation}"));
-        (range, format!("{start}{fence}{end}"))
+        (range, lines.join(&format!("\n{indentation}")))
     });
     replace(text, edits)
 }
@@ -287,7 +285,8 @@ mod tests {
                 "a\n$$\nb \\\\\n+ c\n\n=\n> d\n$$\ne",
                 "a\n```math\nb \\\\\n+ c\n=\n> d\n```\ne",
             ),
-            ("$$a\n- b$$", "\n```math\na\n- b\n```\n"),
+            ("$$a\n- b$$", "```math\na\n- b\n```"),
+            ("$a\n> b$ $c\n> d$", "$`a > b`$ $`c > d`$"),
             ("a $b\n+ c$ d", "a $`b + c`$ d"),
             ("a $$b % c\n1. d$$.", r"a $`\displaystyle b 1. d`$."),
             (

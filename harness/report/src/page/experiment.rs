@@ -197,6 +197,7 @@ pub(super) fn figure_view(
     let caption = super::fill_in_caption(results, &figure.caption);
     let explanation = explain_lines(results, experiment, figure, rows);
     let missing = plot.omitted();
+    let lines = escape_markdown(&format!("{explanation}{missing}"));
     context! {
         title => escape_markdown(plot.title.trim_end_matches('.')),
         // Unescaped, for HTML attributes.
@@ -206,8 +207,8 @@ pub(super) fn figure_view(
         is_empty => !plot.shows_something(),
         omitted => escape_markdown(&missing),
         // The sheet of a smaller run uses this, because the manifest's caption describes the full-size run.
-        lines => escape_markdown(&format!("{explanation}{missing}")),
-        caption => escape_markdown(format!("{caption} {explanation}{missing}").trim()),
+        lines => &lines,
+        caption => format!("{} {lines}", escape_markdown(caption.trim())).trim_matches(' '),
     }
 }
 

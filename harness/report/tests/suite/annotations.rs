@@ -65,7 +65,7 @@ fn every_output_gives_the_same_answer_and_marks_revisions() {
     for expected in [
         "**Does it hold? Yes, on smaller problems, with reservations.** We removed a failed test. Formulas stand in for MNIST. With SGD",
         "1 failed main claim was reclassified: [C2](claims/C2.md).",
-        "**Main claims: 2 of 2 reproduced (1 revised after first results).**",
+        "**Main claims: 2 of 2 reproduced (1 revised after first results); 1 more failed and was reclassified.**",
         "| ✅&nbsp;[C1](claims/C1.md)† |",
         "| Exponent of the loss | −1 | −1 | Figure 2 |",
         "## Use the method\n\nCall `descend`.\n\nThe [optimisers race](../optimisers/README.md)",

@@ -65,7 +65,9 @@ full-size ones. It omits those of a stale report. A paragraph, list item or tabl
 Editing this text runs no cell.
 
 Texts are GitHub's Markdown, except that HTML stays text, and so do `2*a*b` and `$5-$10`. Formulas between `$` or `$$`, or in a `math` \
-fence, are typeset on GitHub and on the site. `check` warns of a key that the page omits, of a reference in a key that takes none, and \
+fence, are typeset on GitHub and on the site, and no Markdown is read in them. A `$$` formula is displayed if it has lines of its own, \
+except in a table or a one-paragraph key. The LaTeX export typesets those of claims, titles and captions, and prints the source of one \
+with an uncommon command. `check` warns of a key that the page omits, of a reference in a key that takes none, and \
 of a macro that GitHub refuses.
 
 ## Several files

@@ -104,6 +104,7 @@ fn claims(results: &TypedResults<'_>) -> Table {
                 format!("{}: {}", part.test, estimate(part))
             }
             Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason),
+            None if claim.untested.is_some() => with_formulas(&finding.reason),
             None => finding.reason.clone(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);

@@ -60,12 +60,14 @@ pub(crate) fn typeset(latex: &str) -> String {
 /// Renders a formula between dollar signs, with or without backticks. Invalid LaTeX is shown as source.
 pub(crate) fn in_text(latex: &str, is_displayed: bool) -> String {
     let latex = latex.trim_matches('`');
-    let mode = if is_displayed {
-        DisplayMode::Block
-    } else {
-        DisplayMode::Inline
+    let html = match latex.strip_prefix(r"\displaystyle ") {
+        _ if is_displayed => mathml(latex, DisplayMode::Block),
+        // The renderer would put the style on every element, where `fix_mathml` does not expect it.
+        Some(latex) => mathml(latex, DisplayMode::Block)
+            .map(|html| html.replacen("display=\"block\"", "displaystyle=\"true\"", 1)),
+        None => mathml(latex, DisplayMode::Inline),
     };
-    mathml(latex, mode).unwrap_or_else(|| format!("<code>{}</code>", escaped(latex)))
+    html.unwrap_or_else(|| format!("<code>{}</code>", escaped(latex)))
 }
 
 fn mathml(latex: &str, display_mode: DisplayMode) -> Option<String> {

@@ -212,7 +212,8 @@ fn code_stays_whole_and_its_other_braces_stay_text() {
     let code = "```sh\necho {fit/width}\n## The second step\n```";
     let text =
         format!("Set `a = {{ b = {{fit/width}} }}` in $L^{{1/2}}$:\n\n{code}\n\n## Then\n\nStop.");
-    let expected = format!("Set `a = {{ b = 42 }}` in $L^{{1/2}}$:\n\n{code}\n\n## Then\n\nStop.");
+    let expected =
+        format!("Set `a = {{ b = 42 }}` in $`L^{{1/2}}`$:\n\n{code}\n\n## Then\n\nStop.");
     let page = page("DISCUSSION", &text).unwrap();
     assert!(page.contains(&expected), "{page}");
 }

@@ -93,13 +93,18 @@ fn assert_contains(text: &str, parts: &[&str]) {
 #[test]
 #[ignore = "needs Python"]
 fn show_counts_what_the_page_quotes_or_draws_as_behind_it() {
-    let extra = ["drawn", "joined", "quoted", "unused"].map(|name| {
-        let figure =
-            r#"figure = [{ id = "a", title = "A", x = "scale", y = "error", with = "joined" }]"#;
-        let figure = if name == "drawn" { figure } else { "" };
+    let figure = r#"figures = [{ id = "a", title = "A", x = "axis:scale", y = "error", with = "joined", series = "experiment" }]"#;
+    let table = r#"tables = [{ id = "b", title = "B", metrics = "error" }]"#;
+    let extra = [
+        ("drawn", figure),
+        ("joined", ""),
+        ("quoted", table),
+        ("unused", ""),
+    ];
+    let extra = extra.map(|(name, keys)| {
         format!(
             "[[experiment]]\nname = \"{name}\"\nlike = \"errors\"\nruns = \"errors\"\n\
-             axes = {{ scale = [1, 2] }}\n{figure}\n"
+             axes = {{ scale = [1, 2] }}\n{keys}\n"
         )
     });
     let keys = "[paper]\nlead = \"drawn/a\"\nwhy = \"{quoted/error[scale=2]}\"";
@@ -109,7 +114,7 @@ fn show_counts_what_the_page_quotes_or_draws_as_behind_it() {
         &(MANIFEST.replace("[paper]", keys) + &extra.concat()),
     );
     folder.write("experiment.py", EXPERIMENT);
-    let text = folder.succeed(&["show", "levels"]);
+    let text = folder.succeed(&["show", "halving"]);
     assert_contains(&text, &["Not behind the page: unused."]);
 }
 
@@ -118,7 +123,8 @@ fn show_counts_what_the_page_quotes_or_draws_as_behind_it() {
 fn claims_are_shown_only_if_they_are_requested_changed_or_broken() {
     let folder = levels();
     let text = folder.succeed(&["run"]);
-    let answer = "1 passed and 1 failed. The failed test does not pass at full size either";
+    let answer =
+        "1 failed; 1 more needs the full size. The failed test does not pass at full size either";
     assert_contains(&text, &[answer, "The main result held."]);
     assert_eq!(text.matches("The error vanishes").count(), 1, "{text}");
     assert_contains(&text, &["in claim C2, the test “error” gave 1.0"]);

@@ -191,10 +191,7 @@ fn figures_view(results: &TypedResults<'_>, failures: &[&Claim]) -> Value {
 
         let mut tests = failed.iter().flat_map(|claim| &claim.tests);
         let has_failed = tests.any(|test| is_drawn(&test.experiment));
-        let caption = format!(
-            "The figure shows this run. {}",
-            view.get_attr("lines").ok()?
-        );
+        let caption = format!("Drawn at the quick size. {}", view.get_attr("lines").ok()?);
         let stem = file_stem(&experiment.name, &figure.id);
         is_complete.then(|| context! { has_failed, caption, stem, ..view })
     });

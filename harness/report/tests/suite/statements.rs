@@ -275,7 +275,7 @@ fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
         "| **The loss falls like 1/E** | *This run:* ✅ exponent −",
         ". [Test](claims/C1.md)<br><br>*Full size:* ✅ exponent −",
         "| :-- | :-- |\n",
-        "** The figure shows this run. ",
+        "** Drawn at the quick size. ",
     ] {
         assert!(page.contains(part), "{part}\n{page}");
     }

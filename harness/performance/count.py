@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from compare import Parser, exit_with, fail
-from executables import compile_targets, listed, metadata, select, workspace_root
+from executables import compile_targets, listed, metadata, output, select, workspace_root
 from selection import expand
 from timing import BenchmarkError
 
@@ -19,6 +19,19 @@ OPTIONS = [
     "--toggle-collect=criterion::bencher::Bencher*::iter*",
     "--dump-after=<criterion::report::Reports as criterion::report::Report>::test_pass",
 ]
+START_UP = "start-up"
+
+
+def count_start_up(root: Path, profiles: Path) -> None:
+    """Writes a profile for each core paper, of a plan that loads and validates its manifest but runs nothing."""
+    program = output(root, "bash", "reproduce/build-program", "reproduce-core").decode().strip()
+    for slug in expand(root, ["core"]):
+        folder = profiles / START_UP / slug
+        folder.mkdir(parents=True)
+        (folder / "name").write_text(f"{START_UP}/{slug}", encoding="utf-8")
+        options = ["--tool=callgrind", "--quiet", f"--callgrind-out-file={folder}/callgrind.0.out"]
+        with tempfile.TemporaryDirectory() as store:
+            output(root, "valgrind", *options, program, "run", f"{slug}/demo", "--plan", "--jobs=1", "--store", store)
 
 
 def count(executable: Path, package: Path, profiles: Path) -> None:
@@ -40,17 +53,19 @@ def count(executable: Path, package: Path, profiles: Path) -> None:
 
 def main() -> int:
     parser = Parser(description=__doc__)
-    parser.add_argument("crates", metavar="CRATE", nargs="+", help="`core`, `all`, or a crate such as mspd")
+    parser.add_argument("crates", metavar="CRATE", nargs="+", help="`core`, `all`, `start-up`, or a crate such as mspd")
     names, root = parser.parse_args().crates, workspace_root()
-    crates = expand(root, names)
+    crates = expand(root, others) if (others := [name for name in names if name != START_UP]) else []
     if not shutil.which("valgrind"):
         fail("counting instructions needs valgrind; on Debian and Ubuntu, run `sudo apt-get install valgrind`")
     workspace = metadata(root)
     targets = {crate: select(workspace["packages"], crate) or fail(f"`{crate}` has no benchmarks") for crate in crates}
-    built = compile_targets(root, [target for selected in targets.values() for target in selected])
+    built = compile_targets(root, [target for selected in targets.values() for target in selected]) if crates else []
     profiles = Path(workspace["target_directory"]) / "callgrind"
     shutil.rmtree(profiles, ignore_errors=True)
     profiles.mkdir(parents=True)
+    if START_UP in names:
+        count_start_up(root, profiles)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         list(pool.map(lambda pair: count(pair[0], pair[1], profiles), built))
     return 0

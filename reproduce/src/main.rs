@@ -56,11 +56,37 @@ mod off_grid;
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
+    use harness_core::{Size, grid};
+    use harness_project::{BuildFacts, Config, Project};
+
     use super::PAPERS;
 
     /// Runs the test kit's conformance checks on all papers, so that no paper needs its own test for them.
     #[test]
     fn every_paper_conforms() {
         harness_testkit::conform_all(PAPERS);
+    }
+
+    /// Compares the fast expansion of a grid with its definition.
+    #[test]
+    fn the_cells_are_those_of_the_experiments_and_the_claims() {
+        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+        let project = Project::open(root, Config::new(PAPERS, BuildFacts::UNSTATED)).unwrap();
+        for paper in PAPERS {
+            let manifest = project.load_whole(paper.slug).unwrap().manifest;
+            for size in [Size::Smoke, Size::Paper] {
+                let mut expected = BTreeSet::new();
+                for experiment in &manifest.experiments {
+                    expected.extend(grid::experiment_cells(&manifest, experiment, size));
+                }
+                for claim in &manifest.claims {
+                    expected.extend(grid::claim_cells(&manifest, claim, size));
+                }
+                let cells = grid::cells(&manifest, size);
+                assert!(cells.iter().eq(&expected), "{} {size}", paper.slug);
+            }
+        }
     }
 }

@@ -8,7 +8,7 @@ use crate::output;
 use crate::verdicts::colour;
 
 /// Defines the terms of [`brief`].
-pub(crate) const LEGEND: &str = "A statement is one result from a paper's abstract, and the central one is its main \
+pub(crate) const LEGEND: &str = "A statement is one result from a paper's abstract, and the main result is its \
     contribution. Brackets hold a confidence interval of at least 95 %. “In our setting” means that we chose the \
     problem or its hyperparameters, so a failure there is no evidence against the paper.";
 
@@ -49,7 +49,7 @@ pub(crate) fn table(
 fn sentence(row: &StatementRow) -> String {
     let statement = &row.judged.statement;
     let central = if statement.is_central {
-        "Central: "
+        "Main result: "
     } else {
         ""
     };
@@ -112,7 +112,7 @@ pub(crate) fn short(paper: &PaperRun, answer: &str, full_size: Option<String>) -
     let mut says = [&paper.manifest.paper.says].into_iter().chain(central);
     let says = says.find(|text| !text.is_empty()).cloned();
     let mut rows = vec![
-        ("It claims", says.unwrap_or_default()),
+        ("The paper says", says.unwrap_or_default()),
         (
             if full_size.is_some() {
                 "This run"
@@ -146,8 +146,9 @@ pub(crate) fn short(paper: &PaperRun, answer: &str, full_size: Option<String>) -
         rows.push(("Full size", full));
         format!("{}.", results.count_tests())
     } else {
-        rows.push(("", results.track_record()));
-        format!("{} {answer}", results.answer_sign())
+        let note = conclusion.central_note().unwrap_or_default();
+        let heading = format!("{} {answer}. {note}", results.answer_sign());
+        heading.trim_end().to_owned()
     };
     labelled(&format!("{}: {heading}", paper.paper.slug), &rows)
 }
@@ -175,7 +176,7 @@ pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
     let results = paper.results();
     let results = results.typed(&model);
 
-    let mut rows = vec![("It claims", paper.manifest.paper.says.clone())];
+    let mut rows = vec![("The paper says", paper.manifest.paper.says.clone())];
     if let Some(lead) = results.lead_statement() {
         let statement = &lead.judged.statement;
         if paper.manifest.paper.says.is_empty() {

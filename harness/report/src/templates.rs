@@ -34,7 +34,20 @@ const TEMPLATES: &[(&str, &str)] = &[
             include_str!("../templates/draft.md.j2")
         ),
     ),
-    ("core.md", include_str!("../templates/core.md.j2")),
+    (
+        "limits.md",
+        concat!(
+            include_str!("../templates/row.md.j2"),
+            include_str!("../templates/limits.md.j2")
+        ),
+    ),
+    (
+        "core.md",
+        concat!(
+            include_str!("../templates/row.md.j2"),
+            include_str!("../templates/core.md.j2")
+        ),
+    ),
     ("folders.md", include_str!("../templates/folders.md.j2")),
     ("study.md", include_str!("../templates/study.md.j2")),
     ("variant.md", include_str!("../templates/variant.md.j2")),
@@ -57,7 +70,13 @@ const TEMPLATES: &[(&str, &str)] = &[
         "experiment.md",
         include_str!("../templates/experiment.md.j2"),
     ),
-    ("index.md", include_str!("../templates/index.md.j2")),
+    (
+        "index.md",
+        concat!(
+            include_str!("../templates/row.md.j2"),
+            include_str!("../templates/index.md.j2")
+        ),
+    ),
     ("papers.md", include_str!("../templates/papers.md.j2")),
     (
         "every-claim.md",

@@ -157,12 +157,12 @@ test("the start page opens with the papers, and the rest of the README follows",
   const cards = page.locator("#cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
-    assert.match(await card.textContent(), /It claims: [^]*Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)/);
+    assert.match(await card.textContent(), /The paper says: [^]*Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)/);
   }
   const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
-  const order = await tops(page, ["pre.commands", "#filters", "#cards", "#limits", "#change-a-setting", "#design", "#claims"]);
+  const order = await tops(page, ["pre.commands", "#results", "#filters", "#cards", "#an-example", "#design", "#claims"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
   for (const card of await page.locator("#cards .featured li").all()) {
     const numbers = await card.locator(".measured").boundingBox();

@@ -140,7 +140,7 @@ fn other_seeds_count_only_for_the_numbers_that_they_repeated() {
             assert_eq!(page.contains("2 other seeds"), is_counted, "{page}");
         }
         let page = report(&folder, "paper", "README.md");
-        let sentence = "a second full-size run on new seeds gave the same verdicts";
+        let sentence = "repeated the final tests on new seeds, and they passed again";
         assert_eq!(page.contains(sentence), is_counted, "{page}");
     };
     assert_counted(true);

@@ -172,7 +172,7 @@ fn a_broken_method_names_the_sentence_and_the_test_that_failed() {
     let lead: Vec<&str> = comparison.lines().skip(2).take(3).collect();
     let changes = [
         "the answer changed from “Partly” to “No”",
-        "held → failed  Central: The error is small.",
+        "held → failed  Main result: The error is small.",
     ];
     assert_contains(&lead.join("\n"), &changes);
 }
@@ -290,7 +290,7 @@ fn a_failed_substitute_is_named_beside_an_untested_statement() {
     let lines = [
         "Not tested as published. 0 of 2 statements held, 1 failed, 1 not tested.",
         answer,
-        "not tested  Central: The error is small.",
+        "not tested  Main result: The error is small.",
         "Measured instead: small 100.0 [99.6, 100.4] (passes if at most 10)",
     ];
     assert_contains(&folder.succeed(&["run"]), &lines);
@@ -340,7 +340,7 @@ fn several_papers_name_what_held_and_what_failed() {
     let lines = [
         "two: Levels\n",
         "Does it hold?  Partly, in our setting. 1 of 2 statements held, 1 failed.\n",
-        "Held           Central: The error is small.\n",
+        "Held           Main result: The error is small.\n",
         "Failed         The error vanishes.\n",
     ];
     let verbose = ["run", "one", "two", "--verbose"];
@@ -350,11 +350,15 @@ fn several_papers_name_what_held_and_what_failed() {
     assert_contains(&folder.succeed(&verbose), &[table]);
 
     let short = folder.succeed(&["run", "one", "two"]);
-    let paragraph = "two: ⚠️ Partly, in our setting
-  It claims    The error is small.
-  We measured  small 1.0 [0.6, 1.4].
-  Failed       The error vanishes.
+    let paragraph = "two: ⚠️ Partly, in our setting. The main result held.
+  The paper says  The error is small.
+  We measured     small 1.0 [0.6, 1.4].
+  Failed          The error vanishes.
 ";
+    assert_contains(
+        &folder.succeed(&["list"]),
+        &["Partly; the main result held"],
+    );
     assert_contains(&short, &[paragraph, "quick/<paper>/README.md\nIdentical"]);
     assert_eq!(short.lines().count(), 13, "{short}");
 }
@@ -363,7 +367,7 @@ fn several_papers_name_what_held_and_what_failed() {
 #[ignore = "needs Python"]
 fn the_lists_quote_what_was_found_and_name_a_replaced_test() {
     let folder = Folder::new();
-    let keys = "[paper]\nfeatured = 1\nsays = \"Errors stay small.\"\nfound = \"The error was {C1.error}.\"\n\
+    let keys = "[paper]\nfeatured = 1\nshort-title = \"Errors\"\nsays = \"Errors stay small.\"\nfound = \"The error was {C1.error}.\"\n\
         against-baseline = \"No, its error was {C1.error}.\"";
     let manifest = MANIFEST
         .replace("[paper]", keys)
@@ -386,13 +390,12 @@ all = [{ name = "error", metric = "error", at-most = 5 }]
 
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a page");
     let answer = "Yes, in these tests, with reservations";
-    let row = format!("| Errors stay small. | The error was 1. | ☑️&nbsp;{answer}");
-    assert_contains(
-        &read("README.md"),
-        &[&format!("{row}: we replaced a failed test |")],
-    );
-    let row = format!("{row}. We replaced a failed test. | No, its error was 1. |");
-    assert_contains(&read("reports/README.md"), &[&row]);
+    let row =
+        format!("(`halving`)<br>Errors stay small. | ☑️ **{answer}.**<br>The error was 1. |\n");
+    assert_contains(&read("README.md"), &["| [**Errors**](reports/paper/", &row]);
+    let legend = format!("| ☑️ {answer} | 1 | ");
+    let parts = ["| [**Levels**](paper/", &row, &legend, "| ❌ No | 0 | "];
+    assert_contains(&read("reports/README.md"), &parts);
     let page = read("reports/paper/halving/README.md");
     assert_contains(
         &page,
@@ -460,6 +463,63 @@ fn a_quick_page_reports_its_own_run_beside_the_full_size_one() {
 }
 
 #[test]
+#[ignore = "needs Python"]
+fn the_readme_neither_loses_a_missing_report_nor_counts_an_unfinished_paper() {
+    let folder = Folder::new();
+    let read = |name: &str| fs::read_to_string(folder.path().join(name)).expect("a file");
+    let worker = read("worker.py");
+    fs::remove_file(folder.path().join("paper.toml")).expect("a manifest");
+    for (slug, keys) in [
+        ("one", "featured = 1"),
+        ("two", "featured = 2"),
+        ("fresh", ""),
+    ] {
+        fs::create_dir_all(folder.path().join("papers").join(slug)).expect("a new folder");
+        let manifest = MANIFEST.replace("[paper]", &format!("[paper]\n{keys}"));
+        for (name, text) in [
+            ("paper.toml", manifest.as_str()),
+            ("experiment.py", EXPERIMENT),
+            ("worker.py", &worker),
+        ] {
+            folder.write(&format!("papers/{slug}/{name}"), text);
+        }
+    }
+    let markers = ["papers", "counts"]
+        .map(|name| format!("<!-- begin {name} (generated) -->\n<!-- end {name} -->\n"));
+    folder.write("README.md", &markers.concat());
+    folder.succeed(&["run", "one", "two", "--size", "full"]);
+    let readme = read("README.md");
+    assert_contains(&readme, &["(`one`)", "(`two`)", "only 0 of the 2 papers"]);
+
+    folder.succeed(&["run", "fresh"]);
+    assert_eq!(read("README.md"), readme);
+    assert_contains(&read("reports/README.md"), &["(`fresh`)"]);
+
+    fs::remove_dir_all(folder.path().join("reports")).expect("the reports");
+    let (_, _, errors) = folder.run(&["run", "one", "--size", "full"]);
+    assert_contains(&errors, &["reports/paper/two/"]);
+    assert_eq!(read("README.md"), readme);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_new_problem_that_has_not_run_is_only_declared() {
+    let folder = Folder::new();
+    let problem = "\n[[held-out]]\nname = \"Larger\"\ntests = \"C1\"\nset = { scale = 2 }\n";
+    folder.write("paper.toml", &format!("{MANIFEST}{problem}"));
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run", "--size", "full"]);
+    let page = fs::read_to_string(folder.path().join("reports/paper/halving/README.md"));
+    let page = page.expect("a page");
+    let sentence =
+        "- We declared 1 [new problem](evidence.md#held-out-problems) that has not run yet.";
+    assert!(
+        page.contains(sentence) && !page.contains("also tested"),
+        "{page}"
+    );
+}
+
+#[test]
 fn the_core_answers_keep_the_conditions_of_their_numbers() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let assert_line = |folder: &str, marker: &str, parts: &[&str]| {
@@ -467,17 +527,9 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
         let line = page.lines().find(|line| line.contains(marker));
         assert_contains(line.expect(marker), parts);
     };
-    assert_line(
-        ".",
-        "| [lpi-gd]",
-        &["σ<sup>0.49", "Not tested as published"],
-    );
-    assert_line("reports", "| [lpi-gd]", &["Not tested as published"]);
-    assert_line(
-        "reports",
-        "| [sparsified-sgd]",
-        &["with reservations. We replaced 2 failed tests"],
-    );
+    assert_line(".", "`lpi-gd`)<br>", &["Not tested as published"]);
+    assert_line("reports", "`lpi-gd`)<br>", &["Not tested as published"]);
+    assert_line("reports", "`sparsified-sgd`)<br>", &["with reservations."]);
     assert_line(
         "reports/paper/mspd",
         "Against other methods.",

@@ -56,7 +56,11 @@ impl World {
         copy_folder(&there.join("datasets"), &here.join("datasets"));
         fs::create_dir(here.join("docs")).expect("a new folder");
         for page in ["README.md", "docs/README.md", "docs/artifact.md"] {
-            fs::copy(there.join(page), here.join(page)).expect("a page to copy");
+            // The reports are not copied, and a run leaves a table alone that lists missing ones.
+            let text = fs::read_to_string(there.join(page)).expect("a page to copy");
+            let is_row = |line: &str| line.starts_with('|') && line.contains("](reports/");
+            let lines = text.split_inclusive('\n').filter(|line| !is_row(line));
+            fs::write(here.join(page), lines.collect::<String>()).expect("a writable folder");
         }
         Self { folder }
     }

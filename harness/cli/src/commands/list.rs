@@ -1,7 +1,7 @@
 //! `reproduce list`: lists papers, experiments and claims.
 
 use anyhow::Result;
-use harness_core::claims::{Claim, Kind};
+use harness_core::claims::{Claim, Holds, Kind};
 use harness_core::manifest::{ExperimentSpec, Manifest, Quantity, Sentence};
 use harness_core::{Size, grid};
 use harness_project::Project;
@@ -29,7 +29,8 @@ pub(crate) fn list(session: &Session, slugs: &[String]) -> Result<Status> {
 
     if session.json {
         let papers = papers.iter().map(|(slug, outline)| {
-            let (answer, reservations) = project.written_answer(slug).unzip();
+            let written = project.written_answer(slug);
+            let (answer, reservations) = written.map(|(answer, all, _)| (answer, all)).unzip();
             json!({
                 "slug": slug, "title": outline.paper.title, "year": outline.paper.year,
                 "experiments": outline.experiments, "claims": outline.claims,
@@ -76,9 +77,16 @@ fn table_of_papers(project: &Project, mut papers: Vec<(&str, Outline)>, core: &[
             Some(year) => format!("{} ({year})", outline.paper.title),
             None => outline.paper.title,
         };
-        let (mut answer, reservations) = project.written_answer(slug).unwrap_or_default();
+        let (mut answer, reservations, has_central_held) =
+            project.written_answer(slug).unwrap_or_default();
         if !reservations.is_empty() {
             answer.push_str(", with reservations");
+        } else if has_central_held
+            && [Holds::Partly, Holds::Undecided]
+                .map(Holds::name)
+                .contains(&&*answer)
+        {
+            answer.push_str("; the main result held");
         }
         rows.push(vec![format!("{slug}{mark}"), answer, title]);
     }

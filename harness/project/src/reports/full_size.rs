@@ -76,14 +76,17 @@ impl Project {
         )
     }
 
-    /// Returns the answer of a paper's largest report and its reservations as they were written, without judging it again.
+    /// Returns the answer of a paper's largest report, its reservations and whether its central statement held, as they
+    /// were written, without judging it again.
     #[doc(hidden)]
-    pub fn written_answer(&self, slug: &str) -> Option<(String, Vec<serde_json::Value>)> {
+    pub fn written_answer(&self, slug: &str) -> Option<(String, Vec<serde_json::Value>, bool)> {
         COMMITTED.into_iter().rev().find_map(|size| {
             let path = committed_folder(self, size, slug).join("conclusion.json");
             let json: serde_json::Value = serde_json::from_slice(&fs::read(path).ok()?).ok()?;
             let reservations = json["reservations"].as_array().cloned().unwrap_or_default();
-            Some((json["answer"].as_str()?.to_owned(), reservations))
+            let mut statements = json["statements"].as_array().into_iter().flatten();
+            let has_held = statements.any(|one| one["central"] == true && one["result"] == "held");
+            Some((json["answer"].as_str()?.to_owned(), reservations, has_held))
         })
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use harness_core::Size;
@@ -52,7 +52,7 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     }
     let list = PaperList::new(models(), &entries, &seeds);
 
-    let [index, claims_page] = list.pages(&other_reports(project, &papers))?;
+    let [index, claims_page] = list.pages(&other_reports(project, &papers)?)?;
     let mut files = vec![(project.root.join("reports/README.md"), index)];
     let claims = project.root.join("reports/claims.md");
     // A page of this name that the user wrote is left alone.
@@ -68,27 +68,35 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
         ("docs/artifact.md", "claims", &claims),
         ("ARTIFACT.md", "claims", &claims),
     ];
+    let mut spliced = Vec::new();
     for (page, name, render) in parts {
         let path = project.root.join(page);
-        let text = match fs::read_to_string(&path) {
-            Ok(text) => text,
-            Err(error) if error.kind() == ErrorKind::NotFound => continue,
-            Err(error) => return Err(error).with_context(|| path.display().to_string()),
-        };
-
+        let text = read_page(&path)?;
         // A page without the marker is left alone.
-        if text.contains(&format!("<!-- begin {name} (")) {
-            let mut part = render()?;
-            if page.starts_with("docs/") {
-                part = part.replace("](reports/", "](../reports/");
-            }
-            let mut text = splice(&text, name, &part)?;
-            if text.contains("<!-- begin counts (") {
-                text = splice(&text, "counts", &list.limits())?;
-            }
-            files.push((path, text));
+        if !text.contains(&format!("<!-- begin {name} (")) {
+            continue;
         }
+        // The README counts papers that only another page lists, so all are skipped.
+        if let Some(folder) = missing_report(&text, name, &entries) {
+            project.notice(&format!(
+                "the lists of papers outside reports/ were skipped, because {page} links to {folder}, which is \
+                 missing; restore that report, or delete the lines of {page} that name missing ones"
+            ));
+            spliced.clear();
+            break;
+        }
+
+        let mut part = render()?;
+        if page.starts_with("docs/") {
+            part = part.replace("](reports/", "](../reports/");
+        }
+        let mut text = splice(&text, name, &part)?;
+        if text.contains("<!-- begin counts (") {
+            text = splice(&text, "counts", &list.limits()?)?;
+        }
+        spliced.push((path, text));
     }
+    files.extend(spliced);
 
     let mut changed = write_or_check(files, check)?;
     changed.extend(claims_table(project, &list, check)?);
@@ -117,8 +125,8 @@ fn claims_table(project: &Project, list: &PaperList<'_>, check: bool) -> Result<
     Ok(Some(path))
 }
 
-/// Returns the largest report of each race, and whether speed was recorded.
-fn other_reports(project: &Project, papers: &[ParsedPaper]) -> OtherReports {
+/// Returns the largest report of each race, whether speed was recorded, and the project's own limits.
+fn other_reports(project: &Project, papers: &[ParsedPaper]) -> Result<OtherReports> {
     let reports = project.root.join("reports");
     let races = papers.iter().filter(|paper| paper.model.has_leaderboard());
     let races = races.filter_map(|paper| {
@@ -131,10 +139,33 @@ fn other_reports(project: &Project, papers: &[ParsedPaper]) -> OtherReports {
             pages.find(|page| reports.join(page).is_file())?,
         ))
     });
-    OtherReports {
+    Ok(OtherReports {
         races: races.collect(),
         has_performance: reports.join("performance/README.md").is_file(),
+        limits: read_page(&project.root.join("papers/LIMITS.md"))?,
+    })
+}
+
+/// Returns the text of a page; empty if it does not exist.
+fn read_page(path: &Path) -> Result<String> {
+    match fs::read_to_string(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        text => text.with_context(|| path.display().to_string()),
     }
+}
+
+/// Returns a missing report to which the generated part of a page links, and without which the page would lose a
+/// paper or its full-size results.
+fn missing_report(text: &str, name: &str, entries: &[IndexEntry<'_>]) -> Option<String> {
+    let (_, rest) = text.split_once(&format!("<!-- begin {name} ("))?;
+    let (part, _) = rest.split_once(&format!("<!-- end {name} -->"))?;
+    entries.iter().find_map(|entry| {
+        let largest = entry.results.keys().next_back();
+        let larger = COMMITTED.into_iter().filter(|size| Some(size) > largest);
+        let mut folders =
+            larger.map(|size| format!("reports/{size}/{}/", entry.manifest.paper.slug));
+        folders.find(|folder| part.contains(folder))
+    })
 }
 
 const METHODOLOGY: &str = include_str!("../../written/methodology.md");

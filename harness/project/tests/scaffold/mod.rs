@@ -57,7 +57,7 @@ fn the_example_passes_and_every_omission_is_named() {
     let page = "reports/quick/my-paper/README.md";
     let text = fs::read_to_string(folder.path().join(page)).expect("a page");
     assert!(
-        text.contains("Does it hold? Yes") && text.contains("| An exponent of −"),
+        text.contains("Does it hold? Yes") && text.contains("| ✅ The exponent was −"),
         "{text}"
     );
     assert!(
@@ -75,7 +75,7 @@ fn the_example_passes_and_every_omission_is_named() {
         "{text}"
     );
 
-    let statement = "[[statement]]\nsays = \"Averaging reaches a low loss in fewer steps than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"{C3.ratio:more|fewer} steps\"";
+    let statement = "[[statement]]\nsays = \"Averaging reaches a low loss in fewer steps than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"It needed {C3.ratio:more|fewer} steps to come within 0.002 of the minimum.\"";
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
         (own("SHEET.md"), None, "", "SHEET.md is missing"),

@@ -54,7 +54,7 @@ fn lead_figure(manifest: &Manifest) -> Option<String> {
     Some(format!("figures/{}.svg", file_stem(experiment, id)))
 }
 
-/// Returns the sign of a paper's answer, the answer with its setting, and what we measured in Markdown.
+/// Returns the sign of a paper's answer, the answer in one or two sentences, and what we measured in Markdown.
 #[doc(hidden)]
 pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     let Some(results) = entry.results.values().next_back() else {
@@ -62,9 +62,12 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     };
     let model = Model::new(entry.manifest);
     let results = results.typed(&model);
+    let note = results.conclusion().central_note().unwrap_or_default();
     [
         results.answer_sign().to_owned(),
-        results.headline_with_reasons(),
+        format!("{}. {note}", results.headline())
+            .trim_end()
+            .to_owned(),
         measured_markdown(&results),
     ]
 }

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::claims::{Holds, Verdict};
+use harness_core::claims::{Basis, Holds, Verdict};
 use harness_core::manifest::{HeldOut, Setting};
+use minijinja::{Value, context};
 
 use crate::held_out::Summary;
-use crate::page::is_matched;
+use crate::page::{is_matched, sources};
 use crate::results::TypedResults;
 
-/// Returns list items that count the statements by setting, the published numbers, the revised main claims and the held-out problems.
-pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
+/// Returns the counts of sources, statements, main claims, published numbers, second runs and held-out problems.
+pub(super) fn counts(papers: &[TypedResults<'_>]) -> Value {
     let conclusions: Vec<_> = papers.iter().map(TypedResults::conclusion).collect();
     let statements = conclusions
         .iter()
@@ -21,112 +22,109 @@ pub(super) fn limits(papers: &[TypedResults<'_>]) -> String {
     let as_published = tested
         .clone()
         .map(|judged| &judged.statement)
-        .filter(|one| one.setting == Some(Setting::Authors) || !one.authors_claims.is_empty())
-        .count();
-    let (total, tested) = (statements.count(), tested.count());
-
+        .filter(|one| one.setting == Some(Setting::Authors) || !one.authors_claims.is_empty());
     let main = conclusions.iter().map(|conclusion| &conclusion.main);
-    let revised: usize = main.clone().map(|counts| counts.revised.len()).sum();
-    let claims: usize = main.map(harness_core::claims::Counts::total).sum();
-    let setting = match as_published {
-        0 => "none of them has".to_owned(),
-        1 => "only one of them has".to_owned(),
-        count => format!("only {count} of them have"),
+
+    let resting_on = |basis: Basis| {
+        let all = papers.iter().map(|results| sources(results.manifest));
+        all.filter(|sources| sources.contains(&basis)).count()
     };
-    let mut items = vec![
-        format!(
-            "We tested {tested} of the papers' {total} main results, but {setting} a test in the authors' own experiment."
-        ),
-        format!(
-            "We defined {claims} tests of the main results, and changed {revised} after seeing their first results."
-        ),
-    ];
-
-    items.extend(published_numbers(papers));
-
-    let held_out = papers.iter().filter_map(TypedResults::held_out);
-    let entries: Vec<_> = held_out.flat_map(|summary| summary.entries).collect();
-    if !entries.is_empty() {
-        let mut all = Summary::new(HeldOut::default(), None);
-        all.entries = entries;
-        items.push(format!(
-            "We also tried {} new problems with the finished tests: {}.",
-            all.entries.len(),
-            all.counts()
-        ));
-    }
-    format!("- {}", items.join("\n- "))
-}
-
-/// Returns each answer, the best first, with its number of papers and the number of those with reservations.
-pub(super) fn answers(
-    papers: &[TypedResults<'_>],
-) -> impl Iterator<Item = (Holds, usize, usize)> + use<> {
-    let mut counts: BTreeMap<Holds, [usize; 2]> = BTreeMap::new();
-    for results in papers {
-        let [all, reserved] = counts.entry(results.conclusion().answer).or_default();
-        *all += 1;
-        *reserved += usize::from(!results.reservations().is_empty());
-    }
-    let counts = counts.into_iter().rev();
-    counts.map(|(answer, [all, reserved])| (answer, all, reserved))
-}
-
-/// Counts the published numbers that have a tolerance, and those within it; `None` if there are none.
-fn published_numbers(papers: &[TypedResults<'_>]) -> Option<String> {
-    let (mut compared, mut matched, mut sources) = (0, 0, 0);
+    let mut matches = Vec::new();
     for results in papers {
         let rows = results.manifest.annotations().published.iter();
-        let matches: Vec<bool> = rows.filter_map(|row| is_matched(results, row)).collect();
-        compared += matches.len();
-        matched += matches.iter().filter(|is_matched| **is_matched).count();
-        sources += usize::from(!matches.is_empty());
+        matches.extend(rows.filter_map(|row| is_matched(results, row)));
     }
-    (compared > 0).then(|| {
-        format!("We compared {compared} published numbers from {sources} of the papers with ours, and {matched} matched.")
-    })
+
+    context! {
+        papers => papers.len(),
+        full_texts => resting_on(Basis::FullText),
+        recalled => resting_on(Basis::Recalled),
+        results => statements.count(),
+        tested => tested.count(),
+        as_published => as_published.count(),
+        revised => main.clone().map(|counts| counts.revised.len()).sum::<usize>(),
+        main_tests => main.map(harness_core::claims::Counts::total).sum::<usize>(),
+        compared => matches.len(),
+        matched => matches.iter().filter(|is_matched| **is_matched).count(),
+        ..context! { ..second_runs(papers), ..problems(papers) }
+    }
 }
 
-/// Says in how many papers a second run gave the same results, and names the others; empty if none had one.
-pub(super) fn confirmations(papers: &[TypedResults<'_>]) -> String {
-    let (mut changed, mut incomplete, mut untested) = (Vec::new(), Vec::new(), Vec::new());
-    let mut same = 0;
+/// Counts the papers whose second run gave the same results, and names the others.
+fn second_runs(papers: &[TypedResults<'_>]) -> Value {
+    let (mut changed, mut incomplete) = (Vec::new(), Vec::new());
+    let mut same = 0_usize;
     for results in papers {
         let statements = results.conclusion().statements;
         let tested = statements
             .iter()
             .filter(|judged| judged.verdict != Verdict::Untested);
         let runs: Vec<_> = tested.map(|judged| judged.runs).collect();
-        let slug = results.manifest.paper.slug.as_str();
+        let slug = results.manifest.paper.slug.clone();
         if runs.iter().flatten().any(|[first, second]| first != second) {
             changed.push(slug);
         } else if runs.contains(&None) {
             incomplete.push(slug);
         } else if !runs.is_empty() {
             same += 1;
-        } else if !statements.is_empty() {
-            untested.push(slug);
         }
     }
-    if same + changed.len() == 0 {
-        return String::new();
+    context! { same, changed, incomplete }
+}
+
+/// Counts the held-out problems that have run.
+fn problems(papers: &[TypedResults<'_>]) -> Value {
+    let held_out = papers.iter().filter_map(TypedResults::held_out);
+    let mut all = Summary::new(HeldOut::default(), None);
+    all.entries = held_out.flat_map(|summary| summary.entries).collect();
+    all.entries.retain(|entry| !entry.runs.is_empty());
+    let entries = || all.entries.iter();
+    context! {
+        problems => all.entries.len(),
+        passed => entries().filter(|one| one.outcome() == Some(Verdict::Reproduced)).count(),
+        failed => entries().filter(|one| one.has_failed()).count(),
+        outcomes => all.counts(),
+    }
+}
+
+/// Returns the index's legend: each answer, the best first, with its number of papers. The answers other than a Yes
+/// are listed even if no paper has them.
+pub(super) fn legend(papers: &[TypedResults<'_>]) -> Value {
+    let always = [
+        Holds::Undecided,
+        Holds::Partly,
+        Holds::No,
+        Holds::NotTestedAsPublished,
+    ];
+    let mut counts = BTreeMap::from(always.map(|answer| ((answer, true), 0_usize)));
+    for results in papers {
+        let is_plain = results.reservations().is_empty();
+        *counts
+            .entry((results.conclusion().answer, is_plain))
+            .or_default() += 1;
     }
 
-    let noun = if same == 1 { "paper" } else { "papers" };
-    let mut sentences = vec![format!(
-        "With the tests frozen, a second run on new seeds gave the same results for {same} {noun}."
-    )];
-    for (slugs, start) in [
-        (
-            changed,
-            "It changed a result, which we call inconclusive, for",
-        ),
-        (incomplete, "It is missing or incomplete for"),
-        (untested, "There was no result to repeat for"),
-    ] {
-        if !slugs.is_empty() {
-            sentences.push(format!("{start} {}.", slugs.join(", ")));
-        }
-    }
-    sentences.join(" ")
+    let rows = counts.into_iter().rev().map(|((answer, is_plain), count)| {
+        let (sign, meaning) = match answer {
+            _ if !is_plain => (
+                "☑️",
+                "The final tests passed, but an earlier test or a new problem failed.",
+            ),
+            Holds::Yes => (
+                "✅",
+                "Every result held in the paper's own experiments or constructions.",
+            ),
+            Holds::YesOnSmallerProblems | Holds::YesInTheseTests => {
+                ("✅", "Every result that we tested held.")
+            }
+            Holds::Undecided => ("❔", "A result is inconclusive, or most were not tested."),
+            Holds::Partly => ("⚠️", "A result failed, but not the main one."),
+            Holds::No => ("❌", "The main result failed."),
+            Holds::NotTestedAsPublished => ("➖", "We could not test the main result."),
+            _ => ("➖", "No main claim was tested."),
+        };
+        let reserved = if is_plain { "" } else { ", with reservations" };
+        context! { answer => format!("{sign} {}{reserved}", answer.name()), count, meaning }
+    });
+    rows.collect()
 }

@@ -35,7 +35,7 @@ pub(crate) use self::experiment::{costs, spread};
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
 pub use self::numbers::{Numbers, numbers};
-pub(crate) use self::paper::{answer, describe_sources};
+pub(crate) use self::paper::{answer, describe_sources, sources};
 pub(crate) use self::plots::plots;
 pub(crate) use self::statements::is_matched;
 pub use self::statements::{StatementRow, join_phrases};

@@ -287,7 +287,7 @@ fn describe_tolerance(tolerance: NativeArithmetic) -> String {
 }
 
 /// Returns the sources that were read, and memory if the paper or any claim rests on it.
-pub(super) fn sources(manifest: &Manifest) -> Vec<Basis> {
+pub(crate) fn sources(manifest: &Manifest) -> Vec<Basis> {
     let basis = &manifest.paper.basis;
     let mut sources = basis.clone();
     sources.retain(|one| text::is_read(*one));

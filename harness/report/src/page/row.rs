@@ -114,7 +114,7 @@ fn with_thresholds(
     for (index, (sentence, text)) in sentences.iter().zip(&filled).enumerate() {
         let (text, bare) = (text.trim(), text.trim().trim_end_matches('.'));
         texts.push(match threshold(sentence) {
-            Some(criterion) => format!("{bare}. The test passes if this is {criterion}."),
+            Some(criterion) => format!("{bare}. The test passes {criterion}."),
             None if index + 1 == filled.len() => bare.to_owned(),
             None => text.to_owned(),
         });

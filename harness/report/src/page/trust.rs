@@ -140,7 +140,7 @@ fn second_run(conclusion: &Conclusion, has_changes: bool) -> Option<String> {
         }
         None => ", with the same outcomes".to_owned(),
     };
-    let mut sentences = format!("{start} repeated the tests on new seeds{outcome}.");
+    let mut sentences = format!("{start} repeated the final tests on new seeds{outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;

@@ -422,6 +422,23 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
     }
 }
 
+/// Formats a criterion as the words that follow "The test passes", such as `up to 1.3`.
+fn format_passing_range(format: &Format, criterion: &Criterion) -> String {
+    let [low, high] = [criterion.low, criterion.high].map(|limit| format_limit(format, limit));
+    match (
+        criterion.low.is_finite(),
+        criterion.high.is_finite(),
+        criterion.open,
+    ) {
+        (true, true, _) if low == high => format!("only at {low}"),
+        (true, true, _) => format!("from {low} to {high}"),
+        (true, false, true) => format!("above {low}"),
+        (true, false, false) => format!("down to {low}"),
+        (false, _, true) => format!("below {high}"),
+        (false, _, false) => format!("up to {high}"),
+    }
+}
+
 /// Formats a range like the first number of a sentence.
 pub(super) fn describe_range(sentence: &Sentence, range: &RangeInclusive<f64>) -> String {
     let criterion = Criterion {

@@ -82,7 +82,7 @@ const SPREAD: &str = "{C3.spread over batches[sampler=reshuffled]}[no CI]";
 
 #[test]
 fn a_threshold_follows_only_a_sentence_whose_numbers_all_have_it() {
-    let threshold = "The test passes if this is between −1.05 and −0.95.";
+    let threshold = "The test passes from −1.05 to −0.95.";
     let cell = measured_cell(&format!("'It was {SLOPE}. That is fast.'"), |_| {});
     let end = format!(". {threshold} That is fast. [Test](claims/C1.md)");
     assert!(

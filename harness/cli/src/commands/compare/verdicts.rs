@@ -39,7 +39,7 @@ fn conclusion_text(conclusion: &ChangedConclusion, style: Style) -> String {
     let mut rows = vec![["result", "statement"].map(str::to_owned).to_vec()];
     for statement in &conclusion.statements {
         let central = if statement.is_central {
-            "Central: "
+            "Main result: "
         } else {
             ""
         };

@@ -12,8 +12,8 @@ use super::bound::Bound;
 use super::close_numbers::format_among;
 use super::other_runs::other_part;
 use super::{
-    MeasuredNumber, WRITTEN_DIGITS, first_shown, format_criterion, format_with, points,
-    with_interval,
+    MeasuredNumber, WRITTEN_DIGITS, first_shown, format_criterion, format_passing_range,
+    format_with, points, with_interval,
 };
 use crate::number::significant;
 use crate::results::{Results, file_stem};
@@ -240,8 +240,13 @@ fn interval(results: &Results<'_>, shown: &Shown) -> Option<String> {
     with_interval(&shown.format, estimate.numbers)
 }
 
-/// Formats a criterion in the format and the unit of `shown`, which is a sentence's piece with this index.
-fn criterion_of(sentence: &Sentence, index: usize, shown: &Shown, criterion: &Criterion) -> String {
+/// Formats a criterion with `words`, in the format and the unit of `shown`, which is a sentence's piece with this index.
+fn criterion_of(
+    sentence: &Sentence,
+    (index, shown): (usize, &Shown),
+    criterion: &Criterion,
+    words: fn(&Format, &Criterion) -> String,
+) -> String {
     let is_factor =
         matches!(sentence.0.get(index + 1), Some(Piece::Words(words)) if words.starts_with('×'));
     let unit = if is_factor { "×" } else { "" };
@@ -254,13 +259,11 @@ fn criterion_of(sentence: &Sentence, index: usize, shown: &Shown, criterion: &Cr
         (Format::Compared { less, .. }, [f64::NEG_INFINITY, 1.0]) if open => {
             format!("{less} by any margin")
         }
-        (format, _) => {
-            points::criterion(sentence, shown, format_criterion(format, criterion) + unit)
-        }
+        (format, _) => points::criterion(sentence, shown, words(format, criterion) + unit),
     }
 }
 
-/// Returns the criterion that all measured numbers of a sentence share, such as `at most 2.3`. Returns `None` unless
+/// Returns the criterion that all measured numbers of a sentence share, such as `up to 2.3`. Returns `None` unless
 /// each of them is the estimate of a test of these claims, and has this state.
 pub(in crate::page) fn shared_criterion(
     results: &Results<'_>,
@@ -289,7 +292,13 @@ pub(in crate::page) fn shared_criterion(
         } else {
             Estimate::of(results, shown)?.criterion
         };
-        criteria.insert(criterion_of(sentence, index, shown, &criterion));
+        let text = |words: fn(&Format, &Criterion) -> String| {
+            criterion_of(sentence, (index, shown), &criterion, words)
+        };
+        criteria.insert(match shown.format {
+            Format::Compared { .. } => format!("if this is {}", text(format_criterion)),
+            Format::Plain | Format::Percent => text(format_passing_range),
+        });
     }
     only(criteria.into_iter())
 }
@@ -309,7 +318,12 @@ pub(in crate::page) fn criteria_note(
         };
         let estimate =
             Estimate::of(results, shown).filter(|estimate| claims.contains(&estimate.claim))?;
-        let criterion = criterion_of(sentence, index, shown, &estimate.criterion);
+        let criterion = criterion_of(
+            sentence,
+            (index, shown),
+            &estimate.criterion,
+            format_criterion,
+        );
         Some((shown, criterion))
     });
     let (judged, mut criteria): (Vec<&Shown>, Vec<String>) = criteria.unzip();

@@ -88,12 +88,13 @@ def files_at(root: Path, commit: str | None, excluded: tuple[str, ...] = (":!rep
     else:
         files = archived(root, commit, excluded)
         for line in os.fsdecode(output(root, *GIT, "ls-tree", "-rz", commit)).split("\0")[:-1]:
-            mode, kind, digest, name = re.split(r"[ \t]", line, maxsplit=3)
-            if kind == "commit" and has_commit(root / name, digest):
-                submodules[name] = digest
+            mode, kind, identifier, name = re.split(r"[ \t]", line, maxsplit=3)
+            if kind == "commit" and has_commit(root / name, identifier):
+                submodules[name] = identifier
             elif kind == "blob" and name not in files and f":!{name.split('/')[0]}" not in excluded:
                 # An archive omits the files that are marked `export-ignore`.
-                files[name] = File(output(root, *GIT, "cat-file", "blob", digest), mode == "120000", mode == "100755")
+                content = output(root, *GIT, "cat-file", "blob", identifier)
+                files[name] = File(content, mode == "120000", mode == "100755")
     for folder, revision in submodules.items():
         files |= {f"{folder}/{name}": file for name, file in files_at(root / folder, revision, ()).items()}
     return files
@@ -133,12 +134,37 @@ def anchored(root: Path, name: str, file: File) -> File:
     return file._replace(content=RELATIVE_PATH.sub(lambda found: found[1] + anchor(found[2]), file.content))
 
 
-def outside_sources(root: Path, packages: list[dict[str, Any]]) -> list[bytes]:
-    """Returns the sources of the path dependencies outside the workspace, which all revisions use as they are now."""
-    paths = {Path(one["path"]) for package in packages for one in package["dependencies"] if one.get("path")}
-    folders = [path for path in sorted(paths) if not path.is_relative_to(root)]
-    files = [file for folder in folders for file in (folder / "Cargo.toml", *sorted(folder.glob("src/**/*.rs")))]
-    return [file.read_bytes() for file in files if file.is_file()]
+def outside_sources(root: Path, packages: list[dict[str, Any]]) -> dict[str, list[Path]]:
+    """Returns the files of each path dependency outside the workspace, which all revisions use as they are now."""
+    found: dict[str, list[Path]] = {}
+    known: dict[str, dict[str, Any]] = {}
+    pending = [one for package in packages for one in package["dependencies"]]
+    while pending:
+        dependency = pending.pop()
+        name, folder = dependency["name"], Path(dependency.get("path") or root)
+        if name not in found and not folder.is_relative_to(root):
+            files = (folder / "Cargo.toml", folder / "build.rs", *sorted(folder.glob("src/**/*")))
+            found[name] = [file for file in files if file.is_file()]
+            if name not in known:
+                known |= {package["name"]: package for package in metadata(folder)["packages"]}
+            pending += [one for one in known[name]["dependencies"] if one["kind"] != "dev"]
+    return found
+
+
+def digest(value: object) -> str:
+    return hashlib.sha256(repr(value).encode()).hexdigest()[:16]
+
+
+def separate_builds(source: Path, packages: list[dict[str, Any]]) -> list[str]:
+    """Returns the options that keep Cargo, which compares only times, from reusing a build of other sources."""
+    # Ordinary builds, and the copies of other workspaces, may use the same build folder.
+    labels = {package["name"]: digest(source) for package in packages}
+    for name, files in outside_sources(source, packages).items():
+        # After `mv` or `cp -p`, a file is older than its last change.
+        if any(file.stat().st_mtime + 1 < file.stat().st_ctime for file in files):
+            labels[name] = digest([file.read_bytes() for file in files])
+    # Cargo ignores an unknown value of this setting, but gives the package another hash for each.
+    return [f'--config=profile.release.package.{name}.split-debuginfo="{label}"' for name, label in labels.items()]
 
 
 def synchronise(files: dict[str, File], source: Path) -> None:
@@ -244,9 +270,7 @@ def build(root: Path, commit: str | None, heads: list[str], target: Path, keep: 
     for library in unused_libraries(packages, {package for package, _ in selected}):
         library.unlink()
         library.write_text("//! Not used by these benchmarks.\n")
-    # Without debug information this setting has no effect on the code. It gives the workspace's crates hashes of
-    # their own, so they share the compiled dependencies with ordinary builds and overwrite nothing.
-    options = [f'--config=profile.release.package.{package["name"]}.split-debuginfo="off"' for package in packages]
+    options = separate_builds(source, packages)
     print(f"building {commit or 'the working tree'}", file=sys.stderr)
     built = compile_targets(source, selected, f"--target-dir={target}", *options)
     return {Path(shutil.copy(file, keep)).name: os.path.relpath(folder, source.resolve()) for file, folder in built}
@@ -273,8 +297,8 @@ def benchmarks_at(root: Path, commit: str | None, *patterns: str) -> dict[str, B
     """Returns the matching benchmarks of a commit, or else of the working tree. A commit's executables are cached."""
     workspace = metadata(root)
     target, heads = Path(workspace["target_directory"]), sorted({pattern.split("/")[0] for pattern in patterns})
-    inputs = [heads, build_settings(root, target), *outside_sources(root, workspace["packages"])]
-    key = hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]
+    outside = [file.read_bytes() for files in outside_sources(root, workspace["packages"]).values() for file in files]
+    key = digest([heads, build_settings(root, target), *outside])
     keep = target / "bench-history" / (commit or "working-tree") / key
     keep.parent.mkdir(parents=True, exist_ok=True)
     with (target / "bench-history/lock").open("w") as lock:

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use crate::error::{BuildError, path_error};
+use crate::inputs::Inputs;
 use crate::metadata::{Metadata, Package};
 use crate::sources::{Sources, folder_digest, reexports, sources};
 
@@ -52,6 +53,15 @@ pub struct PaperSources {
 /// Fails if cargo cannot resolve the workspace, a file is unreadable, or an included file is not
 /// named by a literal.
 pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, BuildError> {
+    Ok(facts_and_inputs(cargo, manifest, target)?.0)
+}
+
+/// Computes the digests, and lists what they were computed from.
+pub(crate) fn facts_and_inputs(
+    cargo: &Path,
+    manifest: &Path,
+    target: &str,
+) -> Result<(Facts, Inputs), BuildError> {
     let metadata = Metadata::read(cargo, manifest, target)?;
     let program = find_program(&metadata, manifest)?;
     let mut builder = FactsBuilder::new(&metadata)?;
@@ -81,11 +91,17 @@ pub fn facts_of(cargo: &Path, manifest: &Path, target: &str) -> Result<Facts, Bu
     watched.extend(members.map(|package| package.manifest_path.clone()));
     watched.sort();
     watched.dedup();
-    Ok(Facts {
+
+    let mut covered = builder.covered;
+    covered.extend(watched.iter().filter(|path| path.is_file()).cloned());
+    let keyed: Vec<&str> = builder.cache.into_keys().collect();
+    let inputs = Inputs::new(&metadata, program, &keyed, covered);
+    let facts = Facts {
         papers,
         files,
         watched,
-    })
+    };
+    Ok((facts, inputs))
 }
 
 /// Returns the package with this `Cargo.toml`.
@@ -108,6 +124,8 @@ struct FactsBuilder<'a> {
     metadata: &'a Metadata,
     cache: BTreeMap<&'a str, Sources>,
     watched: Vec<PathBuf>,
+    /// The files that the digests cover.
+    covered: BTreeSet<PathBuf>,
     /// The digest of the dataset readers.
     readers: String,
     /// The names that `harness-core` merely re-exports for experiments.
@@ -121,6 +139,7 @@ impl<'a> FactsBuilder<'a> {
             metadata,
             cache: BTreeMap::new(),
             watched: vec![root.join("Cargo.toml"), root.join("Cargo.lock")],
+            covered: BTreeSet::new(),
             readers: String::new(),
             reexports: BTreeSet::new(),
         };
@@ -133,7 +152,9 @@ impl<'a> FactsBuilder<'a> {
         }
         if let Some(scheduler) = metadata.find(|package| package.name == READERS_CRATE) {
             let folder = scheduler.folder().join(READERS_FOLDER);
-            builder.readers = folder_digest(scheduler.folder(), &folder)?;
+            let (digest, files) = folder_digest(scheduler.folder(), &folder)?;
+            builder.readers = digest;
+            builder.covered.extend(files);
             builder.watched.push(folder);
         }
         Ok(builder)
@@ -220,6 +241,7 @@ impl<'a> FactsBuilder<'a> {
                 .map(|(edge, _)| (edge.name.as_str(), &self.reexports));
             let computed = sources(package, core)?;
             self.watched.extend(computed.watched.iter().cloned());
+            self.covered.extend(computed.files.iter().cloned());
             self.cache.insert(&package.name, computed);
         }
         Ok(&self.cache[&*package.name])

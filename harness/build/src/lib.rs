@@ -21,6 +21,7 @@ mod code;
 mod error;
 mod facts;
 mod included;
+mod inputs;
 mod judging;
 mod lock;
 mod metadata;

@@ -33,6 +33,7 @@ pub(crate) struct Package {
 
 #[derive(Debug, Deserialize)]
 struct Target {
+    name: String,
     kind: Vec<String>,
     src_path: PathBuf,
 }
@@ -71,6 +72,11 @@ impl Edge {
             .all(|kind| kind.kind.as_deref() == Some("dev"))
     }
 
+    pub(crate) fn is_for_build(&self) -> bool {
+        let mut kinds = self.dep_kinds.iter();
+        kinds.any(|kind| kind.kind.as_deref() == Some("build"))
+    }
+
     pub(crate) fn is_normal(&self) -> bool {
         self.dep_kinds.iter().any(|kind| kind.kind.is_none())
     }
@@ -85,6 +91,22 @@ impl Package {
 
     pub(crate) fn folder(&self) -> &Path {
         self.manifest_path.parent().unwrap_or(Path::new(""))
+    }
+
+    fn plain_library(&self) -> Option<&Target> {
+        let is_plain = |kind: &String| kind == "lib" || kind == "rlib";
+        let mut targets = self.targets.iter();
+        targets.find(|target| target.kind.iter().all(is_plain))
+    }
+
+    /// Returns whether the package is an ordinary library, and for example no macro.
+    pub(crate) fn has_plain_library(&self) -> bool {
+        self.plain_library().is_some()
+    }
+
+    /// Returns the name of the ordinary library, or an empty one.
+    pub(crate) fn library_name(&self) -> &str {
+        self.plain_library().map_or("", |target| &target.name)
     }
 
     /// Returns the root source file of the target of the given kind.

@@ -6,14 +6,14 @@ use std::process::Command;
 use std::{env, fs};
 
 use crate::error::{BuildError, path_error};
-use crate::facts::{Facts, facts_of};
+use crate::facts::{Facts, facts_and_inputs};
 use crate::lock::unlocked_marker;
 
 /// Writes `$OUT_DIR/build_facts.rs`, which `harness_cli::facts!()` reads, and tells cargo when to
 /// regenerate it.
 ///
 /// # Errors
-/// As [`facts_of`]. Also fails if called outside a build script.
+/// As [`facts_of`](crate::facts_of). Also fails if called outside a build script.
 #[expect(
     clippy::print_stdout,
     reason = "that is how a build script talks to cargo"
@@ -21,12 +21,18 @@ use crate::lock::unlocked_marker;
 pub fn state_facts() -> Result<(), BuildError> {
     let target = variable("TARGET")?;
     let manifest = Path::new(&variable("CARGO_MANIFEST_DIR")?).join("Cargo.toml");
-    let facts = facts_of(Path::new(&variable("CARGO")?), &manifest, &target)?;
+    let out = PathBuf::from(variable("OUT_DIR")?);
+    let inputs_file = out.join("inputs.txt");
+    let start = fs::write(&inputs_file, "").and_then(|()| fs::metadata(&inputs_file));
+    let start = start.map_err(|error| path_error(&inputs_file, error))?;
+
+    let (facts, inputs) = facts_and_inputs(Path::new(&variable("CARGO")?), &manifest, &target)?;
+    inputs.write(&inputs_file, &start)?;
     for path in &facts.watched {
         println!("cargo::rerun-if-changed={}", path.display());
     }
 
-    let file = PathBuf::from(variable("OUT_DIR")?).join("build_facts.rs");
+    let file = out.join("build_facts.rs");
     let unlocked_marker = unlocked_marker();
     if !unlocked_marker.is_empty() {
         println!(

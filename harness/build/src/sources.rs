@@ -34,6 +34,8 @@ pub(crate) struct Sources {
     pub(crate) digest: String,
     /// The files and directories that the digest covers.
     pub(crate) watched: Vec<PathBuf>,
+    /// The files that the digest covers.
+    pub(crate) files: Vec<PathBuf>,
     /// The modules excluded because they only evaluate claims.
     pub(crate) left_out: Vec<String>,
     /// Whether the remaining code uses the claim evaluation in `harness-core`.
@@ -78,6 +80,7 @@ pub(crate) fn sources(
     Ok(Sources {
         digest: files.digest(folder),
         watched,
+        files: files.0.into_keys().collect(),
         left_out,
         evaluates_claims,
     })
@@ -90,14 +93,17 @@ pub(crate) fn reexports(core: &Package, cell: &str) -> Result<BTreeSet<String>, 
     Ok(code.map_or_else(BTreeSet::new, |code| reexported_names(&code.tokens, cell)))
 }
 
-/// Returns the digest of a directory's sources, with paths relative to `base`.
-pub(crate) fn folder_digest(base: &Path, folder: &Path) -> Result<String, BuildError> {
+/// Returns the digest of a directory's sources, with paths relative to `base`, and the files that it covers.
+pub(crate) fn folder_digest(
+    base: &Path,
+    folder: &Path,
+) -> Result<(String, Vec<PathBuf>), BuildError> {
     let mut files = Files::default();
     let only_rust = true;
     files.add_folder(folder, only_rust)?;
     files.remove_tests();
     files.add_included(base)?;
-    Ok(files.digest(base))
+    Ok((files.digest(base), files.0.into_keys().collect()))
 }
 
 /// Returns a file's path inside a folder; `None` if it lies outside.

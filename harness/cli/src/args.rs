@@ -328,6 +328,9 @@ pub(crate) enum Command {
     /// Delete cached results
     #[command(after_help = "Example: cargo reproduce clean --stale")]
     Clean {
+        /// Delete only the results of these papers
+        #[arg(conflicts_with = "stale")]
+        papers: Vec<String>,
         /// Delete only results that no paper or variant needs
         #[arg(long)]
         stale: bool,

@@ -21,6 +21,7 @@ mod output;
 mod plot;
 mod progress;
 mod race;
+mod rebuild;
 mod remedies;
 mod session;
 mod shipped;
@@ -46,14 +47,27 @@ use harness_project::{Config, ErrorKind, error_text};
 
 use args::{Arguments, Command};
 use exit::Status;
+#[doc(hidden)]
+pub use harness_compiled::record;
+use rebuild::Record;
+#[doc(hidden)]
+pub use rebuild::with_record;
 use session::Session;
 
 /// Expands to the [`BuildFacts`] that the program's build script generated.
+///
+/// It also checks that the program's crates were compiled from the same text, and records that text's digests.
 #[macro_export]
 macro_rules! facts {
-    () => {
-        include!(concat!(env!("OUT_DIR"), "/build_facts.rs"))
-    };
+    () => {{
+        const FACTS: $crate::BuildFacts = include!(concat!(env!("OUT_DIR"), "/build_facts.rs"));
+        const PAPERS: [$crate::PaperFacts; FACTS.papers.len() + 1] =
+            $crate::with_record(&FACTS, $crate::record!());
+        $crate::BuildFacts {
+            papers: &PAPERS,
+            ..FACTS
+        }
+    }};
 }
 
 /// Runs the command line with these papers, which must be sorted by slug.
@@ -85,8 +99,13 @@ pub fn main_anywhere(
 type Prepare = fn(&Session, Option<&Command>) -> Result<()>;
 
 /// Parses the command line, runs the command, and returns its exit code.
-fn run(config: Config, prepare: Prepare) -> ExitCode {
+fn run(mut config: Config, prepare: Prepare) -> ExitCode {
     output::respect_unforced_colours();
+    let unchecked = match Record::take(&mut config.facts).rebuild_if_outdated() {
+        Ok(unchecked) => unchecked,
+        Err(error) => return ExitCode::from(print_error(&error)),
+    };
+
     // All steps of one command see the same contents of a user's file.
     let _files = harness_core::user_file::FileScope::new(output::error_line).enter();
 
@@ -99,7 +118,7 @@ fn run(config: Config, prepare: Prepare) -> ExitCode {
         Err(error) => return ExitCode::from(output::usage(&args::suggest_size(error))),
     };
 
-    let session = Session::new(arguments.common, config);
+    let session = Session::new(arguments.common, config, unchecked);
     let code = match run_command(
         &session,
         arguments.command,
@@ -187,7 +206,7 @@ fn dispatch(session: &Session, command: Option<Command>) -> Result<Status> {
         Some(Command::Export(export)) => commands::export::export(session, &export),
         Some(Command::New(new)) => commands::new::new(session, &new),
         Some(Command::Bench(bench)) => commands::bench::bench(session, &bench),
-        Some(Command::Clean { stale }) => commands::clean::clean(session, stale),
+        Some(Command::Clean { papers, stale }) => commands::clean::clean(session, &papers, stale),
         Some(Command::Completions { shell }) => commands::completions::completions(session, shell),
     }
 }

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use crate::args::GlobalOptions;
 use crate::progress::TerminalObserver;
+use crate::rebuild::Record;
 use crate::{call, output, remedies};
 
 /// The state that every command receives.
@@ -20,10 +21,16 @@ pub(crate) struct Session {
     pub(crate) config: Config,
     root: Option<PathBuf>,
     project: OnceCell<Project>,
+    /// The program's sources, unless they have been compared with the disk.
+    unchecked: Option<Record>,
 }
 
 impl Session {
-    pub(crate) fn new(common: GlobalOptions, mut config: Config) -> Self {
+    pub(crate) fn new(
+        common: GlobalOptions,
+        mut config: Config,
+        unchecked: Option<Record>,
+    ) -> Self {
         let GlobalOptions {
             root,
             store,
@@ -41,6 +48,7 @@ impl Session {
             config,
             root,
             project: OnceCell::new(),
+            unchecked,
         }
     }
 
@@ -54,6 +62,10 @@ impl Session {
             Some(root) => Project::open(root, self.config.clone())?,
             None => Project::discover(self.config.clone())?,
         };
+        // This comes first, because its advice must not be adapted to name the outdated program.
+        if let Some(warning) = self.unchecked.as_ref().and_then(|it| it.warning(&project)) {
+            output::error_line(&warning);
+        }
         if !self.json
             && let Some(typed) = call::typed()
         {

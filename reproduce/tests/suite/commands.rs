@@ -96,6 +96,9 @@ fn explain_names_what_is_new() {
     world.run(&["run", SLUG, "--size", "smoke", "--quiet"]);
     let all = world.succeed(&["explain", SLUG, "--size", "smoke"]);
     assert!(all.contains(" 0 to run"), "{all}");
+    world.succeed(&["clean", "adagrad-norm"]);
+    let all = world.succeed(&["explain", SLUG, "--size", "smoke"]);
+    assert!(all.contains(" 0 to run"), "{all}");
     world.succeed(&["clean"]);
     let nothing = world.succeed(&["explain", SLUG, "--size", "smoke"]);
     assert!(nothing.contains("no cell of this experiment is cached"));

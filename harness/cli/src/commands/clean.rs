@@ -8,9 +8,12 @@ use serde_json::json;
 use crate::exit::Status;
 use crate::session::Session;
 
-/// Deletes all results, or only the stale ones, and prints the counts.
-pub(crate) fn clean(session: &Session, stale: bool) -> Result<Status> {
-    let cleanup = session.project()?.clean(stale, clean_shards)?;
+/// Deletes all results, the stale ones or those of some papers, and prints the counts.
+pub(crate) fn clean(session: &Session, papers: &[String], stale: bool) -> Result<Status> {
+    let cleanup = match papers {
+        [] => session.project()?.clean(stale, clean_shards)?,
+        _ => session.project()?.clean_papers(papers)?,
+    };
     let Cleaned {
         kept,
         removed,

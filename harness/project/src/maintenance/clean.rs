@@ -83,6 +83,30 @@ impl Project {
             }),
         })
     }
+
+    /// Deletes the results of some papers, including those of their variants. It also deletes all snapshots, because a
+    /// snapshot does not name its paper.
+    #[doc(hidden)]
+    pub fn clean_papers(&self, names: &[String]) -> Result<Cleanup> {
+        let _files = self.enter_file_scope();
+        let papers = self.parsed(names)?;
+        let is_named = |slug: &str| papers.iter().any(|paper| paper.paper.slug == slug);
+
+        let directory = self.store();
+        let engine = self.engine(&directory, self.datasets())?;
+        let stored = engine.store().papers_by_key();
+        let store = Store::clean_stale(
+            &directory,
+            |key| stored.get(key).is_some_and(|slug| !is_named(slug)),
+            &BTreeSet::new(),
+        )?;
+        Ok(Cleanup {
+            store,
+            shards: 0,
+            script_runs: 0,
+            cache: None,
+        })
+    }
 }
 
 /// Removes what a store holds besides results: the records and data of variants, and the runs of scripts and entries.

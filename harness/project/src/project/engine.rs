@@ -61,7 +61,8 @@ unknown.slug
         let BuildFacts {
             papers, toolchain, ..
         } = self.config.facts;
-        let sources = papers.iter().map(|paper| self.source_digest(paper.slug));
+        let papers = papers.iter().filter(|paper| !paper.slug.is_empty());
+        let sources = papers.map(|paper| self.source_digest(paper.slug));
         let sources = blake3::hash(sources.collect::<String>().as_bytes()).to_hex();
         format!("{toolchain}, revision {}, {}", &sources[..12], processor())
     }

@@ -6,9 +6,11 @@ use harness_cell::ranges::BoundedInt;
 use harness_cell::{AxisError, CellContext, CellResult, Experiment, Outcome};
 use serde::Deserialize;
 
-use crate::experiments::setting::Setting;
+use crate::experiments::setting::{Loss, Setting, dimension};
 use crate::fast::interpolation::Grid;
 use crate::method::adapter::plain_weights;
+use crate::problems::axes::Samples;
+use crate::problems::data::Data;
 use crate::problems::logistic::Logistic;
 use crate::problems::points::Points;
 
@@ -31,6 +33,9 @@ enum Shown {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Idea {
+    loss: Loss,
+    data: Data,
+    samples: Samples,
     shown: Shown,
     per_axis: BoundedInt<2, 100>,
     degree: BoundedInt<0, 5>,
@@ -38,6 +43,11 @@ pub(crate) struct Idea {
 
 impl Experiment for Idea {
     fn validate(&self) -> Result<(), AxisError> {
+        if dimension(self.loss, &self.data, self.samples)? > 1 {
+            let message = "the figure needs data with one coordinate";
+            return Err(AxisError::invalid("data", message));
+        }
+
         let grid = Grid::new(self.per_axis.size(), 1, self.degree.size());
         grid.map(|_| ())
             .map_err(|error| AxisError::invalid("per-axis", error.to_string()))
@@ -46,10 +56,6 @@ impl Experiment for Idea {
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let instance = cell.shared::<Setting>()?;
         let (loss, samples) = (&instance.loss, &instance.points);
-        if samples.dimension() > 1 {
-            let reason = "the figure needs data with one coordinate".to_owned();
-            return Ok(Outcome::Skipped { reason });
-        }
 
         let nodes = Points::nodes(self.per_axis.size(), 1);
         let (points, values) = match self.shown {

@@ -353,8 +353,8 @@ fn a_sweep_names_its_problem_and_its_fixed_settings() {
     assert!(!read("figures/demo-error.svg").contains("conference"));
 
     let page = swept("lpi-gd/accelerations", "samples=77").1("README.md");
-    assert!(page.contains("caption: “With untuned steps"), "{page}");
-    assert!(!page.contains("regression to 77"), "{page}");
+    assert!(page.contains("caption: “All methods fit"), "{page}");
+    assert!(!page.contains("fit 77"), "{page}");
 }
 
 #[test]

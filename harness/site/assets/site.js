@@ -144,6 +144,7 @@ function draw(layers, chosen, width) {
     const panel = plot.panels.find(panel => panel.title === chosen.panel) ?? (plot.panels.length === 1 ? plot.panels[0] : { curves: [] });
     return panel.curves.map(({ series, overlay, points }) => ({
       layer, overlay,
+      isPoints: overlay === null && (scattered || plot.unconnected?.includes(series)),
       look: series === null ? null : plot.series[series].look,
       names: [series === null ? null : plot.series[series].name, overlay === null ? null : plot.overlays[overlay]].filter(name => name !== null),
       size: layers.length > 1 ? `, size ${size}` : "",
@@ -178,10 +179,10 @@ function draw(layers, chosen, width) {
     const line = curve.points.map(([x, y]) => coordinates(x, y)).join("L");
     const colour = curve.look === null ? "" : ` c${curve.look % 8}`;
     parts.push(`<g class="${curve.layer ? "other" : "own"}${colour}">`);
-    if (line && (curve.overlay !== null || !scattered)) parts.push(`<path class="curve${curve.overlay === null ? "" : " law"}" d="M${line}"/>`);
+    if (line && !curve.isPoints) parts.push(`<path class="curve${curve.overlay === null ? "" : " law"}" d="M${line}"/>`);
     if (curve.overlay === null) {
       const band = curve.points.filter(point => point.length > 2 && point[2] !== null && point[3] !== null && (!chosen.yLog || point[2] > 0));
-      if (band.length > 1) {
+      if (band.length > 1 && !curve.isPoints) {
         const edge = [...band.map(([x, , low]) => coordinates(x, low)), ...band.reverse().map(([x, , , high]) => coordinates(x, high))];
         parts.push(`<path class="spread" d="M${edge.join("L")}Z"/>`);
       }
@@ -191,7 +192,7 @@ function draw(layers, chosen, width) {
         const spread = low === undefined ? "" : ` (${low === null ? "…" : short(low)} to ${high === null ? "…" : short(high)})`;
         at.words = `${at.name || "value"}: ${short(vertical)}${spread} at ${x_label} ${xText(horizontal)}`;
         dots.push(at);
-        if (!scattered && Math.abs(at.x - last) < 14) continue;
+        if (!curve.isPoints && Math.abs(at.x - last) < 14) continue;
         last = at.x;
         parts.push(`<path fill="currentColor" transform="translate(${at.x.toFixed(1)} ${at.y.toFixed(1)})" d="${marker(curve.look)}"/>`);
       }

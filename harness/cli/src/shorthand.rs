@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use anyhow::Result;
 use clap::CommandFactory as _;
+use harness_project::text::{quoted, separate_sets};
 use harness_project::{CORE, unknown, usage_error};
 
 use crate::args::Arguments;
@@ -69,9 +70,10 @@ pub(crate) fn check(session: &Session, word: &str) -> Result<()> {
 pub(crate) fn check_stray(session: &Session, papers: &[String]) -> Result<()> {
     let arguments = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
     let arguments: Vec<String> = arguments.collect();
+    let is_stray = |word: &String| papers.contains(word) && check(session, word).is_err();
     for word in papers {
-        if let Some(problem) = stray(&arguments, word, papers.len())
-            && check(session, word).is_err()
+        if let Some(problem) = stray(&arguments, word, papers.len(), is_stray)
+            && is_stray(word)
         {
             return usage_error(problem);
         }
@@ -80,7 +82,12 @@ pub(crate) fn check_stray(session: &Session, papers: &[String]) -> Result<()> {
 }
 
 /// Says what a word is, if it is none of the `papers` words that should name papers.
-fn stray(arguments: &[String], word: &str, papers: usize) -> Option<String> {
+fn stray(
+    arguments: &[String],
+    word: &str,
+    papers: usize,
+    is_stray: impl Fn(&String) -> bool,
+) -> Option<String> {
     const LISTS: [&str; 3] = ["--set", "--case", "--cell"];
     if commands().any(|command| command == word) {
         return Some(format!(
@@ -89,19 +96,28 @@ fn stray(arguments: &[String], word: &str, papers: usize) -> Option<String> {
     }
 
     // A lone word is more likely a misspelt paper.
-    if papers == 1 && word.starts_with(char::is_alphabetic) {
+    if papers == 1 && word.starts_with(char::is_alphabetic) && !word.contains('=') {
         return None;
     }
     let index = arguments.iter().rposition(|argument| argument == word)?;
     let [.., flag, value] = &arguments[..index] else {
         return None;
     };
-    let is_list = |flag: &str| LISTS.contains(&flag);
-    let has_flag = value.split_once('=').is_some_and(|(flag, _)| is_list(flag));
-    (is_list(flag) || has_flag).then(|| {
-        let list = value.trim_end_matches(',');
-        format!("unexpected `{word}`; a list has commas and no spaces, as in `{list},{word}`")
-    })
+    let mut options = [Some((flag.as_str(), value.as_str())), value.split_once('=')].into_iter();
+    let (flag, value) = options.find_map(|it| it.filter(|(flag, _)| LISTS.contains(flag)))?;
+
+    let rest = arguments[index..].iter().take_while(|word| is_stray(word));
+    let words = std::iter::once(value).chain(rest.map(String::as_str));
+    let list = words
+        .map(|word| word.trim_matches(','))
+        .filter(|word| !word.is_empty());
+    let list = list.collect::<Vec<_>>().join(",");
+    let advice = if flag == "--set" && list.matches('=').count() > 1 {
+        separate_sets(&list)
+    } else {
+        format!("a list has commas and no spaces, as in `{}`", quoted(&list))
+    };
+    Some(format!("unexpected `{word}`; {advice}"))
 }
 
 fn commands() -> impl Iterator<Item = String> {

@@ -28,6 +28,37 @@ pub(crate) fn split(values: &str) -> Vec<String> {
     parts.map(|part| part.replace(HIDDEN, ",")).collect()
 }
 
+/// Returns the advice for a `--set` that lists several axes, such as `a=1,2,b=3`.
+#[doc(hidden)]
+pub fn separate_sets(list: &str) -> String {
+    let mut sets: Vec<(String, Vec<String>)> = Vec::new();
+    let mut index = 0;
+    for item in split(list) {
+        let (axis, value) = match item.split_once('=') {
+            Some((axis, value)) => (Some(axis), value),
+            None => (None, item.as_str()),
+        };
+        if let Some(axis) = axis {
+            index = sets.iter().take_while(|set| set.0 != axis).count();
+            if index == sets.len() {
+                sets.push((axis.to_owned(), Vec::new()));
+            }
+        }
+        if let Some((_, values)) = sets.get_mut(index) {
+            values.push(value.replace(',', "\\,"));
+        }
+    }
+
+    let option = |(axis, values): &(String, Vec<String>)| {
+        format!("--set {}", quoted(&format!("{axis}={}", values.join(","))))
+    };
+    let options: Vec<String> = sets.iter().map(option).collect();
+    format!(
+        "each axis needs one `--set` of its own: `{}`",
+        options.join(" ")
+    )
+}
+
 /// Quotes a word for a POSIX shell, if necessary.
 pub fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_alphanumeric() || "-_./:=,+@%".contains(c);
@@ -47,6 +78,15 @@ mod tests {
         assert_eq!(split("1,2"), ["1", "2"]);
         assert_eq!(split(r"file:a\,b.csv,uniform"), ["file:a,b.csv", "uniform"]);
         assert_eq!(split(r"a\b"), [r"a\b"]);
+    }
+
+    #[test]
+    fn each_axis_gets_one_option() {
+        let advice = separate_sets("a=1,2,b=x y,a=3");
+        assert!(
+            advice.ends_with("`--set a=1,2,3 --set 'b=x y'`"),
+            "{advice}"
+        );
     }
 
     #[test]

@@ -218,6 +218,18 @@ fn a_stray_word_is_named_with_its_cause() {
         ("run mspd/demo --set nodes=3, 4", "as in `nodes=3,4`"),
         ("run mspd --set nodes=3 4", "as in `nodes=3,4`"),
         ("run --set=graph=path star mspd", "unexpected `star`"),
+        (
+            "sparsified-sgd/demo --set density=0.1 steps=100 200",
+            "`--set density=0.1 --set steps=100,200`",
+        ),
+        (
+            "sparsified-sgd/demo --set density=0.1,steps=100",
+            "`--set density=0.1 --set steps=100`",
+        ),
+        (
+            "run --set density=0.1 steps=100",
+            "`--set density=0.1 --set steps=100`",
+        ),
         ("--jobs 1 run mspd/demo", "unexpected `run`; the command"),
         ("--size smoke check", "unexpected `check`; the command"),
         ("run mspd/demo lpi-gd", "unexpected `lpi-gd`"),

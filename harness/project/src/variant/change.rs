@@ -19,7 +19,7 @@ use crate::project::{LoadedPaper, Project, experiment};
 use crate::request::RunRequest;
 use crate::request::restriction::restrict;
 use crate::study::spelling;
-use crate::text::split;
+use crate::text::{separate_sets, split};
 
 /// One requested change.
 pub(crate) struct ManifestChange {
@@ -146,6 +146,26 @@ impl ManifestChange {
                 spec.datasets.contains(name) && reads(paper, spec, size, name)
             }
         }
+    }
+
+    /// Rejects a value that sets an axis, as in `--set a=1,b=2`. The values of a script may all have that form.
+    fn check_values(&self, manifest: &Manifest) -> Result<()> {
+        let sets_axis = |value: &String| {
+            let axis = value
+                .split_once('=')
+                .map(|(name, _)| split_experiment(name).1);
+            let mut specs = manifest.experiments.iter();
+            axis.is_some_and(|axis| specs.any(|spec| has_axis(manifest, spec, axis)))
+        };
+        if let ChangeKind::Values(_, values) = &self.kind
+            && let [first, rest @ ..] = &values[..]
+            && !first.contains('=')
+            && rest.iter().any(sets_axis)
+        {
+            let list = self.flag.trim_start_matches("--set ");
+            return usage_error(format!("{}: {}", self.flag, separate_sets(list)));
+        }
+        Ok(())
     }
 
     /// Rejects an axis that a named experiment does not have.
@@ -291,6 +311,7 @@ pub(crate) fn apply_changes(
     let mut editor = ManifestEditor::new(project, original, request, changes)?;
     let mut is_touched = changes.is_empty();
     for (change, is_used) in changes.iter().zip(used) {
+        change.check_values(&editor.base)?;
         let has_applied = editor.apply(project, change)?;
         *is_used |= has_applied;
         is_touched |= has_applied;

@@ -15,7 +15,7 @@ use crate::project::Project;
 use crate::project::provenance::{committed_text, is_modified};
 use crate::reports::inputs::Inputs;
 use crate::reports::same_results::{comparable, differing_tables, is_same_json};
-use crate::reports::verdicts::{Verdicts, parse_verdicts};
+use crate::reports::verdicts::{Verdicts, parse_texts, parse_verdicts};
 use crate::staleness::manifest_copy;
 
 /// The files that `compare` reads.
@@ -88,9 +88,16 @@ impl Baseline {
         }
     }
 
-    /// Returns the verdicts that a run must repeat. A claim that lacked its data has none.
-    pub(crate) fn verdicts(&self) -> Verdicts {
+    /// Returns the verdicts that a run must repeat. A claim that lacked its data has none. Neither has a claim that was
+    /// rewritten before any commit, as those of a template are.
+    pub(crate) fn verdicts(&self, folder: &Path, is_study: bool) -> Verdicts {
         let mut verdicts = parse_verdicts(&self.texts[0]);
+        // A study has no template, and its sentences change with any key of a claim.
+        if !self.is_committed && !is_study {
+            let now = fs::read_to_string(folder.join(FILES[0])).unwrap_or_default();
+            let [before, now] = [&self.texts[0], &now].map(|text| parse_texts(text, "says"));
+            verdicts.retain(|id, _| now.get(id).is_none_or(|says| before.get(id) == Some(says)));
+        }
         if self.has_outcome("skipped") {
             verdicts.retain(|_, verdict| verdict != Verdict::Untested.name());
         }

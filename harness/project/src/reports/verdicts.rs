@@ -10,11 +10,16 @@ pub type Verdicts = BTreeMap<String, String>;
 
 /// Parses the verdicts in a `claims.json`; empty if the text is invalid.
 pub(super) fn parse_verdicts(text: &str) -> Verdicts {
+    parse_texts(text, "verdict")
+}
+
+/// Parses the text that each claim has under a key.
+pub(super) fn parse_texts(text: &str, key: &str) -> BTreeMap<String, String> {
     let value: Value = serde_json::from_str(text).unwrap_or_default();
     let claims = value["claims"].as_array().into_iter().flatten();
     let word = |claim: &Value, key: &str| claim[key].as_str().map(str::to_owned);
     claims
-        .filter_map(|claim| Some((word(claim, "id")?, word(claim, "verdict")?)))
+        .filter_map(|claim| Some((word(claim, "id")?, word(claim, key)?)))
         .collect()
 }
 

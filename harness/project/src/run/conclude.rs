@@ -154,6 +154,7 @@ impl FinishedRun<'_> {
             &written.folder,
         );
 
+        let committed = baseline.verdicts(&written.folder, model.study().is_some());
         let mut paper = PaperRun {
             changed: destination
                 .variants
@@ -179,7 +180,7 @@ impl FinishedRun<'_> {
             runs,
             report: written.report,
             claims: written.findings,
-            committed: baseline.verdicts(),
+            committed,
             changes: None,
             has_commit: baseline.is_committed,
             is_own,

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
-use harness_core::run::{Outcome, Run};
+use harness_core::manifest::Study;
+use harness_core::run::{Outcome, Records, Run};
 
 use crate::axes_text::{ColumnDecoder, encode_all};
 use crate::csv::{self, Row, rows};
@@ -41,6 +42,19 @@ pub fn reason(outcome: &Outcome) -> Option<&str> {
     }
 }
 
+/// Returns the digest of a cell in a report. It leaves out the curves that only audit a table's repeated steps, because
+/// the reports of version 0.12 lack them.
+#[doc(hidden)]
+pub fn digest(records: &Records, outcome: &Outcome) -> String {
+    let is_audit = |name: &String| name.starts_with(Study::LATER);
+    if !records.curves.keys().any(is_audit) {
+        return records.digest(outcome);
+    }
+    let mut records = records.clone();
+    records.curves.retain(|name, _| !is_audit(name));
+    records.digest(outcome)
+}
+
 /// One row of `cells.csv`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CellRow {
@@ -64,7 +78,7 @@ impl CellRow {
             axes: run.cell.axes.clone(),
             replicate: run.cell.replicate,
             outcome: run.outcome.clone(),
-            digest: run.records.digest(&run.outcome),
+            digest: digest(&run.records, &run.outcome),
         }
     }
 

@@ -19,7 +19,7 @@ use crate::Files;
 use crate::csv::{self, AXIS_PREFIX};
 use crate::error::ReportError;
 use crate::frame::with_real_axes;
-use crate::outcomes::{reason, step};
+use crate::outcomes::{digest, reason, step};
 use crate::{column, parquet, table};
 
 /// The name of the Parquet file with one row for each cell.
@@ -167,7 +167,10 @@ fn cells(
         column("outcome", all().map(|run| run.outcome.name())),
         column("step", all().map(|run| step(&run.outcome))),
         column("reason", all().map(|run| reason(&run.outcome))),
-        column("digest", all().map(|run| run.records.digest(&run.outcome))),
+        column(
+            "digest",
+            all().map(|run| digest(&run.records, &run.outcome)),
+        ),
     ];
     columns.extend(
         axes.iter()

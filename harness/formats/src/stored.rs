@@ -10,7 +10,7 @@ use harness_core::run::{Curve, Records, Run, RunTable};
 use polars_arrow::array::{Array, Float64Array, UInt64Array, Utf8ViewArray};
 use polars_parquet::read::{infer_schema, read_metadata};
 
-use crate::outcomes::CellRow;
+use crate::outcomes::{CellRow, digest};
 use crate::parquet_table::decode;
 use crate::runs::VALUES_FILE;
 
@@ -21,7 +21,7 @@ pub fn read_runs(folder: &Path, slug: &str, cells: &[CellRow]) -> Option<RunTabl
     let runs = cells.iter().map(|row| {
         let cell = row.cell(slug);
         let records = records.remove(&cell.id().to_string()).unwrap_or_default();
-        (records.digest(&row.outcome) == row.digest).then(|| Run {
+        (digest(&records, &row.outcome) == row.digest).then(|| Run {
             cell,
             outcome: row.outcome.clone(),
             records,

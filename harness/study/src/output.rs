@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
-pub(crate) use self::steps::{Counter, Entry, Mention, Steps};
+pub(crate) use self::steps::{Counter, Entry, Mention, Steps, keeping_last};
 use super::columns::{Columns, Events, Wanted, is_empty, number};
 use super::counters::Lengths;
 use super::log::Lines;

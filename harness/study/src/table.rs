@@ -3,6 +3,7 @@
 mod blanks;
 pub(crate) mod files;
 mod notes;
+mod repeats;
 mod restarts;
 mod subfolders;
 pub(crate) mod totals;
@@ -438,7 +439,16 @@ impl Table {
                     points.push((step, mean(&repeats)));
                 }
             }
-            for (step, value) in curve(&points) {
+            let mut means: Vec<_> = curve(&points).collect();
+            if self.study.step.is_some()
+                && let Some(later) = repeats::resolve(self, run, values, &mut means)
+            {
+                let name = format!("{}{}", Study::LATER, metric.name);
+                for (step, value) in later {
+                    context.at(step, &[(&name, value)])?;
+                }
+            }
+            for (step, value) in means {
                 match self.study.step {
                     Some(_) => context.at(step, &[(&metric.name, value)])?,
                     None => context.scalar(&metric.name, value)?,

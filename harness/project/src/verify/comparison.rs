@@ -12,6 +12,7 @@ use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_engine::Execution;
+use harness_formats::outcomes;
 use harness_report::{Context, Report, Results};
 use walkdir::WalkDir;
 
@@ -83,7 +84,7 @@ impl DifferenceLog {
     ) {
         for run in runs {
             let committed_digest = digests.get(&run.cell);
-            let digest = run.records.digest(&run.outcome);
+            let digest = outcomes::digest(&run.records, &run.outcome);
             let same = committed_digest.is_some_and(|committed| **committed == digest);
             if !same && let Outcome::Skipped { reason } = &run.outcome {
                 let Cell {

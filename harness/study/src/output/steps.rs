@@ -151,6 +151,11 @@ impl Output {
     }
 }
 
+/// Returns the curve of values with known steps, in the order of their log. An infinite step follows the step `end`.
+pub(crate) fn keeping_last(points: &[(f64, f64)], end: f64) -> Vec<(u64, f64)> {
+    Sequence::new(points, end, true).keeping_last()
+}
+
 /// Chooses the counter that fits best, then one on the values' own lines, and then the first. Other metrics have no say,
 /// so listing one changes no steps. The audit notices a claim that relates metrics with different counters.
 fn guess_counter<'a>(

@@ -120,10 +120,15 @@ impl Notes<'_> {
             })?;
             Some(self.name(&rows[1]))
         });
-        note(
-            "Repeated runs are averaged and count once; if they differ in a setting or step, name its column in `axes` or `step`",
-            repeated,
-        )
+        let title = match self.table.study.step {
+            Some(_) => {
+                "Rows that repeat a step are averaged, unless they evaluate a run again at its end"
+            }
+            None => {
+                "Repeated runs are averaged and count once; if they differ in a setting or step, name its column in `axes` or `step`"
+            }
+        };
+        note(title, repeated)
     }
 
     /// Names the runs without a seed that equal an earlier run of their setting. Equal scores can be real, so they stay.

@@ -4,6 +4,7 @@ use super::observing::run_with;
 use super::remedies::suggested;
 use super::scripts::shell;
 use super::{CLAIM, assert_contains, edit, page, read, study};
+use crate::own_programs::Folder;
 
 #[test]
 fn a_claim_reads_the_printed_step() {
@@ -127,4 +128,63 @@ fn folds_within_a_run_get_a_warning_whose_remedy_scores_them_all() {
         page.contains("3-fold") && !page.contains("scores only"),
         "{page}"
     );
+}
+
+/// Returns what a study prints about the same logs as a table, and as a script's results. Each side's log has these steps
+/// and losses, to which the seed adds a little.
+fn as_table_and_from_script(logs: [&[(u32, u32)]; 2]) -> [String; 2] {
+    let folder = Folder::new();
+    for (side, (method, log)) in (1..).zip(["a", "b"].into_iter().zip(logs)) {
+        for seed in 0..3 {
+            let row = |(step, loss): &(u32, u32)| format!("{step},{loss}.0{}\n", side * seed);
+            let rows: String = log.iter().map(row).collect();
+            folder.write(
+                &format!("{method}-{seed}.csv"),
+                &format!("step,loss\n{rows}"),
+            );
+        }
+    }
+    [
+        "results = '{method}-{seed}.csv'\naxes = ['method']\nseed = 'seed'",
+        "command = 'cp {method}-{seed}.csv {out}/log.csv'\nresults = '{out}/log.csv'\naxes.method = ['a', 'b']\nseeds = [0, 1, 2]\nstep-line = 'same'",
+    ]
+    .map(|source| {
+        let keys = "schema = 2\npaper.title = 'Logs'\n[[claim]]\ntest = 'a beats b'\n[study]\nstep = 'step'\nmetrics.loss = 'lower'";
+        folder.write("paper.toml", &format!("{keys}\n{source}"));
+        let printed = folder.succeed(&["run"]);
+        printed.split_whitespace().collect::<Vec<_>>().join(" ")
+    })
+}
+
+#[test]
+fn a_table_reads_a_repeated_step_as_a_script_does() {
+    let baseline = [(1, 6), (2, 5), (3, 4)];
+    for log in [
+        // The best checkpoint is evaluated again.
+        &[(1, 6), (2, 2), (3, 9), (3, 2)][..],
+        // The run is resumed.
+        &[(1, 6), (2, 5), (2, 4), (3, 2)],
+        &[(1, 6), (2, 5), (1, 7), (2, 4), (3, 2)],
+        &[(1, 6), (2, 5), (3, 3), (2, 4), (3, 2)],
+    ] {
+        for printed in as_table_and_from_script([log, &baseline]) {
+            assert_contains(&printed, &["C1 reproduced", "loss: -2.01"]);
+        }
+    }
+}
+
+#[test]
+fn a_table_is_undecided_if_its_mean_and_its_later_row_give_different_verdicts() {
+    let baseline = [(1, 6), (2, 5), (3, 4)];
+    for log in [
+        &[(1, 9), (1, 6), (2, 9), (2, 5), (3, 9), (3, 2)][..],
+        &[(1, 6), (2, 2), (3, 9), (2, 2)],
+    ] {
+        let [table, _] = as_table_and_from_script([log, &baseline]);
+        assert_contains(&table, &["C1 inconclusive", "in `axes` or `step`"]);
+    }
+
+    // The order of a reordered table says nothing about its steps.
+    let [table, _] = as_table_and_from_script([&[(3, 2), (3, 2), (2, 7), (1, 8)], &baseline]);
+    assert_contains(&table, &["C1 reproduced", "loss: -2.01"]);
 }

@@ -197,7 +197,9 @@ impl SmokeDigests {
         for (name, cells) in chosen {
             let experiment = digests.experiments.entry(name.to_owned()).or_default();
             for cell in &cells {
-                let digest = runs.get(cell).map(|run| run.records.digest(&run.outcome));
+                let digest = runs
+                    .get(cell)
+                    .map(|run| harness_formats::outcomes::digest(&run.records, &run.outcome));
                 experiment.insert(cell.id().short(), digest);
             }
         }

@@ -391,7 +391,7 @@ impl Update {
 
     /// Returns whether a run has the committed result, or one that native arithmetic tolerates on another processor.
     fn agrees_with(&self, run: &Run, digest: &str) -> bool {
-        if digest == run.records.digest(&run.outcome) {
+        if digest == harness_formats::outcomes::digest(&run.records, &run.outcome) {
             return true;
         }
         match (

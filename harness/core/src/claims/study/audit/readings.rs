@@ -9,7 +9,7 @@ use super::steps::UnclearSteps;
 use super::{CONFIRMATION, REMEDY, TUNING};
 use crate::claims::finding::{Finding, Measured, Measurement, PartState, Verdict};
 use crate::claims::reasons::with_notes;
-use crate::model::{Model, Target, TypedClaim};
+use crate::model::{Model, Study, Target, TypedClaim};
 use crate::run::RunTable;
 use crate::size::Size;
 
@@ -29,6 +29,9 @@ pub(in crate::claims) fn measure(
 ) -> Vec<Measurement> {
     let mut added = Vec::new();
     let mut seen = Vec::new();
+    let later = model
+        .study()
+        .and_then(|study| with_later_rows(study, table));
     for test in &claim.tests {
         let target = model.target_of(test);
         let unclear = UnclearSteps::find(model, claim, test, target.as_ref(), size, table);
@@ -38,6 +41,7 @@ pub(in crate::claims) fn measure(
         for (altered, cause) in unclear
             .iter()
             .flat_map(UnclearSteps::readings)
+            .chain(later.clone())
             .chain(shifted)
         {
             if seen.is_empty() {
@@ -70,6 +74,29 @@ pub(in crate::claims) fn measure(
         }
     }
     added
+}
+
+/// Returns a table's runs as a script's log would give them, with what is unclear; `None` if that changes no curve.
+fn with_later_rows(study: &Study, table: &RunTable) -> Option<(RunTable, String)> {
+    let mut names = table
+        .runs()
+        .iter()
+        .flat_map(|run| run.records.curves.keys());
+    names.find(|name| name.starts_with(Study::LATER))?;
+
+    let mut runs = table.runs().to_vec();
+    for curves in runs.iter_mut().map(|run| &mut run.records.curves) {
+        for metric in &study.metrics {
+            let later = curves.remove(&format!("{}{}", Study::LATER, metric.name));
+            curves.extend(later.map(|curve| (metric.name.clone(), curve)));
+        }
+    }
+    let step = study.step.as_ref()?;
+    let cause = format!(
+        "rows that repeat a run's `{step}` are averaged, although the later one may replace the others{REMEDY}keep \
+         one row for each `{step}`, or name the column that tells them apart in `axes` or `step`"
+    );
+    Some((RunTable::new(runs), cause))
 }
 
 /// Returns the runs as if work had preceded a cost of 0, with what is unclear; `None` if no run counts from 0.
@@ -148,6 +175,24 @@ fn recorded<'a>(claim: &str, measurements: &'a [Measurement]) -> Vec<Reading<'a>
     readings.into_values().collect()
 }
 
+/// Returns whether the estimates and intervals agree up to rounding, as those of a difference do when both sides shift.
+fn has_same_numbers(a: &Finding, b: &Finding) -> bool {
+    const ROUNDING: f64 = 1e-9;
+    let numbers = |finding: &Finding| -> Vec<f64> {
+        let parts = finding.parts.iter();
+        parts
+            .flat_map(|it| [it.estimate, it.low, it.high])
+            .collect()
+    };
+    let (a, b) = (numbers(a), numbers(b));
+    let finite = a.iter().filter(|number| number.is_finite());
+    let slack = ROUNDING * finite.fold(0.0, |size, number| number.abs().max(size));
+    let is_same = |(a, b): (&f64, &f64)| {
+        a.total_cmp(b).is_eq() || a.is_nan() && b.is_nan() || (a - b).abs() <= slack
+    };
+    a.len() == b.len() && a.iter().zip(&b).all(is_same)
+}
+
 /// Makes a finding inconclusive if another reading changes its verdict, and adds a note if only its numbers change.
 pub(in crate::claims) fn audit(
     finding: &mut Finding,
@@ -160,9 +205,13 @@ pub(in crate::claims) fn audit(
         note => vec![note.to_owned()],
     };
 
+    let mut with_other_numbers = None;
     for reading in &readings {
         let other = judge_claim(&reading.rows);
         if other.verdict == finding.verdict {
+            if !has_same_numbers(finding, &other) {
+                with_other_numbers.get_or_insert(reading);
+            }
             continue;
         }
 
@@ -186,7 +235,7 @@ pub(in crate::claims) fn audit(
         return;
     }
 
-    if let Some(reading) = readings.first()
+    if let Some(reading) = with_other_numbers
         && finding.verdict != Verdict::Untested
     {
         let note = reading.cause.replacen(

@@ -146,13 +146,21 @@ pub(crate) const fn colour(verdict: Verdict) -> Colour {
 /// reasons and notes after all verdicts instead.
 fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: bool) -> Vec<String> {
     let statement = output::one_line(&claim.says);
-    let overall = match finding.deciding(claim) {
+    let overall = match paper.model().shown_part(claim, finding) {
         Some(part) if finding.cause().is_empty() => part,
-        _ if !has_reasons => return vec![statement, "The reason is below.".to_owned()],
-        _ if finding.verdict == Verdict::Inconclusive => {
-            return vec![statement, format!("Not decided: {}", finding.reason)];
+        part => {
+            let number = part.map(|part| format!("Measured: {}.", measured(paper, part, None)));
+            let reason = match finding.verdict {
+                _ if !has_reasons => "The reason is below.".to_owned(),
+                Verdict::Inconclusive => format!("Not decided: {}", finding.reason),
+                _ => format!("Untested: {}", finding.reason),
+            };
+            return [statement]
+                .into_iter()
+                .chain(number)
+                .chain([reason])
+                .collect();
         }
-        _ => return vec![statement, format!("Untested: {}", finding.reason)],
     };
 
     // With `--data`, only measurements of the user's data are shown.

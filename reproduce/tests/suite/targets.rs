@@ -135,6 +135,8 @@ fn a_resumed_clock_leaves_the_other_claims_their_verdicts() {
     assert_eq!(code, Some(1), "{out}{errors}");
     assert_says(&out, "C2 reproduced");
     assert_says(&out, "`seconds` falls from 3 to 1 at epoch 4");
+    // The note on that run is no setting.
+    assert_eq!(page(&folder, "README.md").matches("\n| adam |").count(), 1);
 }
 
 #[test]
@@ -158,6 +160,42 @@ fn a_note_on_a_set_up_names_its_cost_as_code() {
 
     assert_says(&folder.succeed(&["run"]), "C1 reproduced");
     assert_says(&page(&folder, "README.md"), "count `seconds` from");
+}
+
+#[test]
+fn a_target_shows_its_interval_although_the_checkpoints_leave_it_undecided() {
+    let mut rows = vec!["method,seed,epoch,val_acc".to_owned()];
+    for (method, digit) in [("adam", 1), ("sgd", 2)] {
+        for seed in 0..5 {
+            rows.push(format!(
+                "{method},{seed},10,0.5\n{method},{seed},20,0.9{digit}{seed}"
+            ));
+        }
+    }
+    let folder = Folder::new();
+    folder.write("runs.csv", &rows.join("\n"));
+    let source = "results = 'runs.csv'\naxes = ['method']\nseed = 'seed'";
+    folder.write("paper.toml", &format!("{STUDY}{source}"));
+
+    for text in [folder.succeed(&["run"]), page(&folder, "README.md")] {
+        assert_says(&text, "log `val_acc` more often");
+        assert_says(&text, "Measured: difference in needed: 0");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_rewritten_claim_is_not_compared_with_its_uncommitted_predecessor() {
+    let folder = Folder::new();
+    folder.write("paper.toml", PAPER);
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run"]);
+
+    let rewritten = PAPER.replace("It needs fewer steps.", "It arrives at once.");
+    folder.write("paper.toml", &rewritten.replace("0.2 }", "0.001 }"));
+    let out = folder.succeed(&["run"]);
+    assert_says(&out, "C1 inconclusive");
+    assert!(!out.contains("Changed verdicts"), "{out}");
 }
 
 #[test]
@@ -239,7 +277,7 @@ fn a_script_that_logs_less_often_does_not_win_by_its_count_of_values() {
     folder.write("paper.toml", &format!("{STUDY}{source}"));
 
     folder.write("train.py", &script("step"));
-    assert_says(&folder.succeed(&["run"]), "record more steps");
+    assert_says(&folder.succeed(&["run"]), "log `val_acc` more often");
 
     folder.write("train.py", &script("step / 8"));
     let (code, out, errors) = folder.run(&["run"]);

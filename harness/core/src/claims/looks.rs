@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use super::finding::{Finding, Part, PartState, Verdict};
 use super::study::confirm::can_confirm;
-use crate::model::{Claim, Manifest, Model, Test};
+use crate::model::{Claim, Estimand, Manifest, Model, Test};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
 
@@ -23,6 +23,22 @@ pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) 
 }
 
 impl Model<'_> {
+    /// Returns the deciding part of a claim whose measurement is worth showing. If the claim has a cause, that is only a
+    /// target's finite interval which contains a limit, because it covers every cost that the cause leaves open.
+    #[doc(hidden)]
+    pub fn shown_part<'f>(&self, claim: &Claim, finding: &'f Finding) -> Option<&'f Part> {
+        let part = finding.deciding(claim)?;
+        if finding.cause().is_empty() {
+            return Some(part);
+        }
+        self.target_of(claim.tests.iter().find(|test| test.name == part.test)?)?;
+        let limits = [part.criterion.low, part.criterion.high];
+        let is_open = (part.estimate + part.low + part.high).is_finite()
+            && matches!(part.estimand, Estimand::Mean | Estimand::Median)
+            && limits.iter().any(|it| (part.low..=part.high).contains(it));
+        (finding.verdict == Verdict::Inconclusive && is_open).then_some(part)
+    }
+
     /// Returns whether a claim is inconclusive, and more replicates may decide it.
     #[doc(hidden)]
     pub fn is_undecided(&self, claim: &Claim, findings: &[impl Borrow<Finding>]) -> bool {

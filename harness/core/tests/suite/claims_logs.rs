@@ -64,7 +64,7 @@ fn a_verdict_must_hold_whether_or_not_step_0_follows_training() {
     let found = finding(&beats, |side, seed| {
         from_zero(arriving(1, 12, [3, 4][side], seed))
     });
-    assert_finds(&found, Reproduced, "", FACT);
+    assert_finds(&found, Reproduced, "", "");
     let found = finding(&beats, |side, seed| match side {
         0 => from_zero(arriving(1, 12, 4, seed)),
         _ => arriving(1, 12, 4, seed + 1),
@@ -77,6 +77,67 @@ fn a_verdict_must_hold_whether_or_not_step_0_follows_training() {
         from_zero(arriving(5, 50, [10, 30][side], seed))
     });
     assert_finds(&found, Inconclusive, FACT, "");
+}
+
+#[test]
+fn another_curve_at_step_0_matters_only_if_the_metrics_own_steps_are_irregular() {
+    let manifest = manifest(STUDY, TARGET, "test = 'a reaches 4 on needed'");
+    let judge = |steps: &[u64], at_zero: f64| {
+        let runs = (0..SEEDS).map(|seed| {
+            let mut loss = arriving(1, steps.len() as u64, 1, seed);
+            loss.steps = steps.to_vec();
+            loss.values[0] = 1.0;
+            let mut run = run(&manifest, Axes::new().with("method", "a"), seed, loss);
+            let bits = from_zero(logged(1, 9, |step| at_zero + (step - 1) as f64));
+            run.records.curves.insert("bits".to_owned(), bits);
+            run
+        });
+        judged(&manifest, runs.collect())
+    };
+    for (steps, at_zero) in [([2, 4, 6], 0.0), ([2, 4, 6], 30.0), ([1, 4, 8], 0.0)] {
+        assert_finds(&judge(&steps, at_zero), Reproduced, "", "");
+    }
+    assert_finds(&judge(&[1, 4, 8], 1.0), Inconclusive, "count from 0", "");
+}
+
+#[test]
+fn a_start_that_the_compared_runs_share_cancels_in_a_difference() {
+    let judge = |claim: &str, every: [u64; 2], start: &dyn Fn(usize, u32) -> u64| {
+        finding(&manifest(STUDY, TARGET, claim), |side, seed| {
+            let arrival = [600, 1700][side] + 100 * u64::from(seed % 3);
+            let mut loss = arriving(every[side], 2000, arrival, seed);
+            loss.steps
+                .iter_mut()
+                .for_each(|it| *it += start(side, seed));
+            loss
+        })
+    };
+    let numbers = |found: &Finding| {
+        let part = &found.parts[0];
+        [part.estimate, part.low, part.high].map(|it| format!("{it:.6}"))
+    };
+
+    // All runs continue one checkpoint, or each seed its own.
+    for every in [[100, 100], [100, 250]] {
+        let fresh = judge(BEATS, every, &|_, _| 0);
+        for spread in [0, 9000] {
+            let found = judge(BEATS, every, &|_, seed| 250_000 + spread * u64::from(seed));
+            assert_finds(&found, Reproduced, "", "");
+            assert_eq!(numbers(&found), numbers(&fresh));
+        }
+    }
+
+    // A ratio depends on the start, and so does a difference between runs with different starts.
+    let halved = ratio("'median'", "below = 0.5");
+    let found = judge(&halved, [100; 2], &|_, _| 250_000);
+    assert_finds(&found, Inconclusive, "continues a checkpoint", "");
+    let found = judge(BEATS, [100; 2], &|side, _| [250_000, 260_000][side]);
+    assert_finds(&found, Inconclusive, "continues a checkpoint", "");
+
+    // The same holds for another cost.
+    let tokens = |_, _, step: u64| 1e9 + 1e3 * step as f64;
+    assert_eq!(on_costs(BEATS, [3, 9], tokens).verdict, Reproduced);
+    assert_eq!(on_costs(BEATS, [9, 3], tokens).verdict, NotReproduced);
 }
 
 #[test]
@@ -234,7 +295,7 @@ fn advice_names_a_level_that_is_too_easy_and_a_log_of_improvements() {
     let beats = manifest(STUDY, TARGET, BEATS);
     let found = finding(&beats, |side, seed| arriving(1, 12, 0, seed + side as u32));
     assert_finds(&found, Inconclusive, "choose a harder level", "");
-    assert!(!found.cause().contains("record more steps"), "{found:?}");
+    assert!(!found.cause().contains("more often"), "{found:?}");
 
     let found = finding(&beats, |side, seed| {
         let every = 7 + u64::from(seed);

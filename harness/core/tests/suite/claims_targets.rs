@@ -381,7 +381,23 @@ fn only_costs_that_point_both_ways_are_blamed() {
     let found = finding(&manifest, |side, seed| {
         arriving(50, 100, [60, 90][side], seed + side as u32)
     });
-    assert_finds(&found, Inconclusive, "record more steps", "");
+    assert_finds(&found, Inconclusive, "log `loss` more often", "");
+    let paper = self::manifest(PAPER, TARGET, &ratio("'median'", "below = 1"));
+    let found = finding(&paper, |side, seed| {
+        arriving(50, 100, [60, 90][side], seed + side as u32)
+    });
+    assert_finds(&found, Inconclusive, "a smaller `every`", "");
+
+    // No costs between the checkpoints would decide this, and neither would more seeds alone.
+    let found = finding(&manifest, |side, seed| {
+        let arrival = [20, 80][(side + seed as usize) % 2];
+        arriving(5, 100, arrival, seed)
+    });
+    assert_finds(&found, Inconclusive, "", "");
+    assert_eq!(
+        (found.parts[0].estimate, found.parts[0].needed),
+        (0.0, None)
+    );
 
     // Here more seeds would decide.
     let found = finding(&manifest, |side, seed| {

@@ -58,14 +58,10 @@ pub(super) fn measured_under_name(
         escape_markdown
     };
 
-    let part = if finding.cause().is_empty() {
-        finding.deciding(claim)
-    } else {
-        None
-    };
+    let reason = escape(finding.cause().trim_end_matches('.'));
+    let part = manifest.shown_part(claim, finding);
     let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
     let Some((part, test)) = part.zip(test) else {
-        let reason = escape(finding.cause().trim_end_matches('.'));
         let state = if finding.verdict == Verdict::Inconclusive {
             "not decided"
         } else {
@@ -96,6 +92,12 @@ pub(super) fn measured_under_name(
     }
     if !notes.is_empty() {
         measured.extend([" (", &notes.join("; "), ")"]);
+    }
+    if !reason.is_empty() {
+        return (
+            format!("not decided: {reason}. Measured: {measured}"),
+            String::new(),
+        );
     }
     (measured, wanted)
 }
@@ -239,6 +241,14 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
         scaled.map(|x| rounded(x, magnitude(half_width).min(estimate_place)))
     };
     let [value, low, high] = texts;
+    if let Format::Compared { more, .. } = format
+        && is_zero(&value)
+    {
+        // A factor of 1 reads as a tie, unlike 0 % more.
+        let place = magnitude(numbers[2].min(2.0) - numbers[1].max(0.0)).min(-1) - 1;
+        let [value, low, high] = numbers.map(|x| rounded(x, place));
+        return Some(format!("{value}× [{low}, {high}] {more}"));
+    }
     let word = word.map_or_else(String::new, |word| format!(" {word}"));
     Some(format!("{value}{unit} [{low}, {high}]{word}"))
 }
@@ -367,10 +377,18 @@ fn format_with(
             } else {
                 let value = 100.0 * (value - 1.0).abs();
                 let half_width = 100.0 * half_width;
-                format!("{} % {word}", text(MeasuredNumber { value, half_width }))
+                match text(MeasuredNumber { value, half_width }) {
+                    change if is_zero(&change) => format!("no {more}"),
+                    change => format!("{change} % {word}"),
+                }
             })
         }
     }
+}
+
+/// Returns whether a number has been rounded to 0.
+fn is_zero(number: &str) -> bool {
+    number.chars().all(|c| matches!(c, '0' | '.' | '−'))
 }
 
 /// Formats a limit of a criterion, which is exact.
@@ -392,7 +410,7 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
     let Criterion { low, high, open } = *criterion;
     match (low.is_finite(), high.is_finite()) {
         (true, true) if low.total_cmp(&high).is_eq() => format_limit(format, low),
-        (true, true) if matches!(format, Format::Compared { .. }) && low < 1.0 && high > 1.0 => {
+        (true, true) if matches!(format, Format::Compared { .. }) && low <= 1.0 && high >= 1.0 => {
             format!("{}× to {}×", significant(low, 3), significant(high, 3))
         }
         (true, true) => format!(
@@ -509,6 +527,9 @@ mod tests {
         assert_eq!(shown(&compared(), 0.57, 0.02), "43 % fewer");
         assert_eq!(shown(&compared(), 0.001_614, 0.0001), "620× fewer");
         assert_eq!(shown(&compared(), -1.0, 0.1), "");
+        for half_width in [0.0, 0.1] {
+            assert_eq!(shown(&compared(), 1.0, half_width), "no more");
+        }
     }
 
     #[test]
@@ -522,6 +543,8 @@ mod tests {
             ),
             (compared(), [0.83, 0.78, 0.9], "17 % [10, 22] fewer"),
             (compared(), [1.02, 0.97, 1.07], "2 % [−3, 7] more"),
+            (compared(), [1.0, 0.91, 1.03], "1.00× [0.91, 1.03] more"),
+            (compared(), [0.999, 0.89, 1.11], "1.00× [0.89, 1.11] more"),
             (compared(), [0.25, 0.2, 0.3], "4.0× [3.3, 5.0] fewer"),
             (compared(), [11.23, 9.0, 13.0], "11× [9, 13] more"),
             (compared(), [1.2, 0.0204, 68.0], "1.2× [0.02, 68] more"),
@@ -549,6 +572,7 @@ mod tests {
                 "at most 10 % fewer",
             ),
             (ends(no, 1.0, false), "at most 1", "not more"),
+            (ends(1.0, 1.5, false), "between 1 and 1.5", "1× to 1.5×"),
             (ends(0.5, 1.5, false), "between 0.5 and 1.5", "0.5× to 1.5×"),
         ] {
             assert_eq!(format_criterion(&Format::Plain, &criterion), plain);

@@ -8,7 +8,7 @@ use crate::claims::bracket::{self, Kind};
 use crate::claims::finding::{Measured, Sink};
 use crate::claims::looks::Design;
 use crate::claims::study::audit::{CONFIRMATION, CURVE};
-use crate::model::{Arrival, Control, Doubt, Statistic, Target, TypedClaim};
+use crate::model::{Arrival, Comparison, Control, Doubt, HeadStart, Statistic, Target, TypedClaim};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::statistics::mean;
 use crate::value::Value;
@@ -42,7 +42,7 @@ impl Source<'_> {
             };
             let confirms = claim.is_one_line && design.confirms(self.test);
             let members = self.members(&group, control, replicates, confirms);
-            let costs = Costs::new(target, &members);
+            let costs = Costs::new(target, &self.test.statistic, &members);
             let control_name = control.map(|control| control.name.as_str());
             costs.record_counts(control_name, self.model.study().is_some(), sink);
             if claim.is_one_line {
@@ -106,16 +106,26 @@ struct Costs<'a> {
     stays: Option<bool>,
     is_even: bool,
     has_shared_clock: bool,
+    /// The start that cancels in a difference, by replicate; empty if there is none.
+    common_starts: BTreeMap<u32, f64>,
 }
 
 impl<'a> Costs<'a> {
-    fn new(target: &'a Target, members: &'a [Member<'a>]) -> Self {
+    fn new(target: &'a Target, statistic: &Statistic, members: &'a [Member<'a>]) -> Self {
+        let common_starts = match statistic {
+            Statistic::Compare {
+                comparison: Comparison::Difference,
+                ..
+            } => common_starts(target, members),
+            _ => None,
+        };
         let mut costs = Self {
             target,
             members,
             stays: target.stays,
             is_even: true,
             has_shared_clock: share_a_clock(target, members),
+            common_starts: common_starts.unwrap_or_default(),
         };
         costs.is_even = costs.are_logged_alike();
         // On a noisy curve, more checkpoints see an earlier first hit, and fewer or shorter ones an earlier last crossing.
@@ -140,10 +150,11 @@ impl<'a> Costs<'a> {
         let needs_same_end = self.stays == Some(true);
         are_alike(&steps, needs_same_end)
             || self.target.cost.as_ref().is_some_and(|cost| {
-                // A cost that is logged apart from the metric says nothing about the metric's checkpoints.
+                // Only the costs at the metric's own steps say how often it is logged.
                 let pairs = curves(cost).zip(curves(&self.target.metric));
                 let costs = pairs.map(|(cost, metric)| {
-                    (cost.steps == metric.steps).then(|| cost.values.clone())
+                    let at = |step: &u64| Some(cost.values[cost.steps.binary_search(step).ok()?]);
+                    metric.steps.iter().map(at).collect::<Option<Vec<f64>>>()
                 });
                 let costs: Option<Vec<_>> = costs.collect();
                 costs.is_some_and(|costs| are_alike(&costs, needs_same_end))
@@ -163,7 +174,11 @@ impl<'a> Costs<'a> {
                 if let Some(start) = self.target.head_start(&run.records)
                     && (start.is_nearly_constant || self.has_shared_clock)
                 {
-                    arrival.earliest = (arrival.earliest - start.first).max(0.0);
+                    let unknown = match self.common_starts.get(&run.cell.replicate) {
+                        Some(common) => start.origin - common,
+                        None => start.first,
+                    };
+                    arrival.earliest = (arrival.earliest - unknown).max(0.0);
                 }
                 Some(arrival)
             }
@@ -247,13 +262,16 @@ impl<'a> Costs<'a> {
 
     fn record_counts(&self, control: Option<&str>, is_study: bool, sink: Sink<'_>) {
         let improving = (is_study && self.hold_only_improvements()).then_some(Kind::Improving);
+        // Steps that start together are beyond doubt, but another cost may still be that of one step.
+        let is_start_clear = self.target.cost.is_none() && !self.common_starts.is_empty();
         let mut counts: BTreeMap<(Kind, &Axes), f64> = BTreeMap::new();
         for &Member { label, run } in self.members {
-            if let Some(arrival) = self.arrival(run) {
-                let head_start = self
-                    .target
-                    .head_start(&run.records)
-                    .map(|_| Kind::HeadStart);
+            if let Some(mut arrival) = self.arrival(run) {
+                // The range that a clock adds is no gap between checkpoints.
+                let logged = self.target.arrival(&run.outcome, &run.records, self.stays);
+                arrival.earliest = logged.unwrap_or(arrival).earliest;
+                let has_head_start = self.target.head_start(&run.records).is_some();
+                let head_start = (has_head_start && !is_start_clear).then_some(Kind::HeadStart);
                 for kind in [self.kind(arrival)]
                     .into_iter()
                     .chain(head_start)
@@ -317,6 +335,35 @@ impl<'a> Costs<'a> {
         // A control may put a cell on both sides. It keeps its first cost, because it cannot differ from itself.
         RunTable::new(runs.collect())
     }
+}
+
+/// Returns where the runs of each replicate began, if all runs began within one checkpoint of each other, as they do when
+/// they continue one model. It suffices that this holds for each replicate, if that has a run of every setting.
+fn common_starts(target: &Target, members: &[Member<'_>]) -> Option<BTreeMap<u32, f64>> {
+    let mut replicates: BTreeMap<u32, Vec<HeadStart>> = BTreeMap::new();
+    for Member { run, .. } in members {
+        // A run that diverged at once does not show where it began.
+        let curve = run.records.curves.get(&target.metric);
+        if curve.is_some_and(|it| it.values.iter().skip(1).any(|value| value.is_finite())) {
+            let starts = replicates.entry(run.cell.replicate).or_default();
+            starts.push(target.head_start(&run.records)?);
+        }
+    }
+
+    let common = |starts: &[HeadStart]| {
+        let first = starts.iter().map(|it| it.first).reduce(f64::min)?;
+        let origins = starts.iter().map(|it| it.origin);
+        let is_common = origins.clone().all(|origin| origin <= first);
+        is_common.then(|| origins.fold(first, f64::min))
+    };
+    let of_all = common(&replicates.values().flatten().copied().collect::<Vec<_>>());
+    let settings = members.chunk_by(|a, b| a.label == b.label).count();
+    let is_paired = replicates.values().all(|starts| starts.len() == settings);
+    let starts = replicates.iter().map(|(replicate, starts)| {
+        let own = if is_paired { common(starts) } else { None };
+        Some((*replicate, of_all.or(own)?))
+    });
+    starts.collect()
 }
 
 /// Returns whether the costs of some setting's runs follow one another, or all follow those of another setting, unlike

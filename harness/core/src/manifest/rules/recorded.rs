@@ -125,7 +125,7 @@ pub(super) fn window(
         );
         let problem = Problem::new(location.span, message);
         location.push(problem.note(format!(
-            "needed: {needed}; record more steps, run longer, or widen the window"
+            "needed: {needed}; make `record` denser, run longer, or widen the window"
         )));
     }
 }

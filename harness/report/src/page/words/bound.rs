@@ -90,6 +90,9 @@ impl Bound {
                 more: "more".to_owned(),
                 less: less.to_owned(),
             }),
+            Some(Comparison::Difference) if self.limit == 0.0 => {
+                format!("no {}", if self.is_upper { "more" } else { less })
+            }
             Some(Comparison::Difference) => {
                 let limit = self.rounded(3);
                 let is_lower_cost = limit < 0.0;
@@ -145,6 +148,8 @@ mod tests {
             (2.001, true, difference, "at most 2.01 more steps"),
             (13.29, false, difference, "at least 13.2 more steps"),
             (-2.001, false, difference, "at most 2.01 fewer steps"),
+            (0.0, true, difference, "no more steps"),
+            (0.0, false, difference, "no fewer steps"),
             (101.0, false, None, "at least 101 steps"),
         ] {
             let bound = Bound { limit, is_upper };

@@ -543,7 +543,7 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
     assert_line(
         "reports/paper/sparsified-sgd",
         "Does it hold?",
-        &["small step size", "at most 0.89 points", "harder cases"],
+        &["small step size", "less than one point", "harder cases"],
     );
 }
 

@@ -146,9 +146,8 @@ pub(crate) fn short(paper: &PaperRun, answer: &str, full_size: Option<String>) -
         rows.push(("Full size", full));
         format!("{}.", results.count_tests())
     } else {
-        let note = conclusion.central_note().unwrap_or_default();
-        let heading = format!("{} {answer}. {note}", results.answer_sign());
-        heading.trim_end().to_owned()
+        let answer = results.with_main_result(answer);
+        format!("{} {answer}", results.answer_sign())
     };
     labelled(&format!("{}: {heading}", paper.paper.slug), &rows)
 }

@@ -65,15 +65,34 @@ impl TypedResults<'_> {
     /// Describes the reservations, as in `we replaced a failed test, and 1 of 10 new problems failed`.
     pub(crate) fn reasons(&self) -> Option<String> {
         let reservations = self.reservations();
-        let total = self.held_out().map_or(0, |all| all.entries.len());
-        let problems = match reservations.failed_problems.len() {
-            0 => None,
-            1 if total <= 1 => Some("a new problem failed".to_owned()),
-            failed => Some(format!("{failed} of {total} new problems failed")),
-        };
+        let problems = self.count_failed_problems(reservations.failed_problems.len());
         let tests = changed_tests(&reservations).map(|change| format!("we {change}"));
         let reasons: Vec<String> = tests.into_iter().chain(problems).collect();
         (!reasons.is_empty()).then(|| reasons.join(", and "))
+    }
+
+    fn count_failed_problems(&self, failed: usize) -> Option<String> {
+        let total = self.held_out().map_or(0, |all| all.entries.len());
+        match failed {
+            0 => None,
+            1 if total <= 1 => Some("a new problem failed".to_owned()),
+            _ => Some(format!("{failed} of {total} new problems failed")),
+        }
+    }
+
+    /// Ends an answer with a full stop, and says what became of the main result unless the answer implies it.
+    #[doc(hidden)]
+    pub fn with_main_result(&self, answer: &str) -> String {
+        let conclusion = self.conclusion();
+        let problems = self.held_out().into_iter().flat_map(|all| all.entries);
+        let failed = self.count_failed_problems(problems.filter(Entry::has_failed).count());
+        match (conclusion.central_note(), failed) {
+            (None, _) => format!("{answer}."),
+            (Some(_), Some(failed)) if conclusion.answer >= Holds::Partly => {
+                format!("{answer}. The main result held, but {failed}.")
+            }
+            (Some(note), _) => format!("{answer}. {note}"),
+        }
     }
 
     /// Returns sentences on the failed tests behind a Yes, and on all held-out problems; may be empty.

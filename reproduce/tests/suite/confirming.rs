@@ -87,7 +87,7 @@ fn a_confirmation_replaces_the_counts_of_revisions_until_a_criterion_changes() {
     );
     folder.succeed(&["run", "--size", "full"]);
     folder.succeed(&["run"]);
-    let (changes, confirmed) = ("1 revised", "and they passed again");
+    let (changes, confirmed) = ("1 revised", "no outcome in the table changed");
     assert!(report(&folder, "paper", "evidence.md").contains(changes));
     assert!(!report(&folder, "paper", "README.md").contains(confirmed));
 
@@ -140,7 +140,7 @@ fn other_seeds_count_only_for_the_numbers_that_they_repeated() {
             assert_eq!(page.contains("2 other seeds"), is_counted, "{page}");
         }
         let page = report(&folder, "paper", "README.md");
-        let sentence = "repeated the final tests on new seeds, and they passed again";
+        let sentence = "repeated the tests on new seeds, and no outcome in the table changed";
         assert_eq!(page.contains(sentence), is_counted, "{page}");
     };
     assert_counted(true);
@@ -180,7 +180,7 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
     assert!(printed.contains("C2 is reproduced; other seeds give not reproduced"));
     for (size, words) in [
         ("paper", "Does it hold? Undecided"),
-        ("paper", "which we therefore call inconclusive"),
+        ("paper", "The two runs disagreed on"),
         ("quick", "gives our answer: ❔&nbsp;Undecided"),
     ] {
         let page = report(&folder, size, "README.md");

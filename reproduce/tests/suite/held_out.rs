@@ -60,7 +60,7 @@ def rows(cell, copies):
 worker.serve(rows)
 ";
 
-fn shell(folder: &Folder, line: &str) {
+pub(crate) fn shell(folder: &Folder, line: &str) {
     let mut shell = Command::new("sh");
     shell.current_dir(folder.path()).args(["-c", line]);
     for role in ["AUTHOR", "COMMITTER"] {

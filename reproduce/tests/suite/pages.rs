@@ -108,7 +108,7 @@ fn the_page_and_the_terminal_show_the_same_statements() {
     for text in [
         "Halving converges",
         "no lower bound is known",
-        "We compared 2 of the paper’s numbers with this smaller run, and 1 agreed",
+        "This smaller run matched 1 of the 2 published numbers that we compared",
     ] {
         assert!(
             terminal.contains(text) && page.contains(text),

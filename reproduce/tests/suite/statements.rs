@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use crate::held_out::shell;
 use crate::own_programs::Folder;
 use crate::world::copy_folder;
 
@@ -517,6 +518,23 @@ fn a_new_problem_that_has_not_run_is_only_declared() {
         page.contains(sentence) && !page.contains("also tested"),
         "{page}"
     );
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_main_result_that_held_comes_with_the_new_problems_that_failed() {
+    let folder = Folder::new();
+    let problem = "\n[[held-out]]\nname = \"Larger\"\ntests = \"C1\"\nset = { scale = 50 }\n";
+    folder.write("paper.toml", &format!("{MANIFEST}{problem}"));
+    folder.write("experiment.py", EXPERIMENT);
+    folder.succeed(&["run", "--size", "full"]);
+    // The first call prints the command that commits the problem.
+    let (_, _, errors) = folder.run(&["stability", "--held-out"]);
+    shell(&folder, errors.lines().last().expect("a remedy"));
+    folder.succeed(&["stability", "--held-out"]);
+    let page = fs::read_to_string(folder.path().join("reports/paper/halving/README.md"));
+    let sentence = "The main result held, but a new problem failed.**";
+    assert_contains(&page.expect("a page"), &[sentence]);
 }
 
 #[test]

@@ -62,12 +62,9 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     };
     let model = Model::new(entry.manifest);
     let results = results.typed(&model);
-    let note = results.conclusion().central_note().unwrap_or_default();
     [
         results.answer_sign().to_owned(),
-        format!("{}. {note}", results.headline())
-            .trim_end()
-            .to_owned(),
+        results.with_main_result(&results.headline()),
         measured_markdown(&results),
     ]
 }

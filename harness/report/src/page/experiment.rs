@@ -226,7 +226,7 @@ fn explain_lines(
         .collect();
     let runs = measured.iter().map(|y| y.n).max().unwrap_or(0);
     if runs < 2 {
-        return "From a single run.".to_owned();
+        return "The figure shows one run per setting.".to_owned();
     }
 
     // The page of a paper with statements has only complete sentences.

@@ -165,16 +165,11 @@ fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
         } else {
             fill_in_numbers
         };
-        let says: Vec<String> = answer
-            .says
-            .iter()
-            .filter_map(|sentence| fill(results, sentence))
-            .collect();
+        let says = answer.says.iter().filter_map(|text| fill(results, text));
 
         context! {
             question => escape_markdown(&answer.question),
-            text => escape_markdown(&says.join(" ")),
-            is_complete => says.len() == answer.says.len(),
+            text => escape_markdown(&says.collect::<Vec<_>>().join(" ")),
             claims => claims.collect::<Value>(),
         }
     });

@@ -114,7 +114,7 @@ fn with_thresholds(
     for (index, (sentence, text)) in sentences.iter().zip(&filled).enumerate() {
         let (text, bare) = (text.trim(), text.trim().trim_end_matches('.'));
         texts.push(match threshold(sentence) {
-            Some(criterion) => format!("{bare}. The test passes {criterion}."),
+            Some(criterion) => format!("{bare}. The test {criterion}."),
             None if index + 1 == filled.len() => bare.to_owned(),
             None => text.to_owned(),
         });
@@ -135,7 +135,7 @@ fn deciding_tests(results: &TypedResults<'_>, ids: &[String]) -> Vec<String> {
         .collect()
 }
 
-/// Links the tests that explain why a statement did not hold and those that it quotes, or else its first tests.
+/// Links the tests that explain why a statement did not hold and those that it quotes, or else the first that ran.
 pub(super) fn test_links(results: &TypedResults<'_>, row: &StatementRow) -> String {
     let statement = &row.judged.statement;
     let tests = results.tests_of(statement);
@@ -159,7 +159,8 @@ pub(super) fn test_links(results: &TypedResults<'_>, row: &StatementRow) -> Stri
         }
     }
     if ids.is_empty() {
-        ids.extend(tests.iter().copied().take(MAX_LINKS));
+        let has_run = |id: &&str| results.finding(id).is_some_and(|it| !it.parts.is_empty());
+        ids.extend(tests.iter().copied().filter(has_run).take(MAX_LINKS));
     }
 
     let mut links = Vec::new();

@@ -218,7 +218,7 @@ fn own_result(results: &TypedResults<'_>, row: &StatementRow) -> String {
     let is_larger = ids.iter().any(|id| results.needs_full_size(id));
     let is_waiting = is_larger || row.judged.at_full_size.is_some();
     if is_waiting && row.own_verdict == Verdict::Untested && row.own.is_empty() {
-        return "Not run at this size".to_owned();
+        return "Needs the full size".to_owned();
     }
     let sign = symbol(Kind::Headline, row.own_verdict);
     let mut parts = vec![describe(results, row, None), test_links(results, row)];

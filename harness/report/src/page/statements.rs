@@ -237,14 +237,16 @@ impl TypedResults<'_> {
         let missed = matches.len() - matched;
         if !matches.is_empty() && missed >= min_missed {
             let run = if self.size < Size::Paper {
-                "this smaller run"
+                "This smaller run"
             } else {
-                "our results"
+                "Our results"
             };
-            sentences.push(format!(
-                "We compared {} of the paper’s numbers with {run}, and {matched} agreed.",
-                matches.len()
-            ));
+            let outcome = match (matched, matches.len()) {
+                (0, 1) => "missed the only published number".to_owned(),
+                (1, 1) => "matched the only published number".to_owned(),
+                (_, total) => format!("matched {matched} of the {total} published numbers"),
+            };
+            sentences.push(format!("{run} {outcome} that we compared."));
         }
         sentences
     }

@@ -5,7 +5,7 @@ use harness_core::manifest::Statement;
 
 use super::paper::sources;
 use super::text::{self, list};
-use crate::held_out::Summary;
+use crate::held_out::{Entry, Summary};
 use crate::reservations::{changed_failures, set_aside_failures};
 use crate::results::TypedResults;
 use crate::templates::{escape_literal, escape_markdown};
@@ -75,26 +75,24 @@ fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
 fn revisions(conclusion: &Conclusion) -> Option<String> {
     let subject = match (conclusion.main.revised.len(), conclusion.main.total()) {
         (0, _) => return None,
-        (_, 1) => "our main test after seeing how it came out".to_owned(),
-        (revised, total) => {
-            format!("{revised} of our {total} main tests after seeing how they came out")
-        }
+        (_, 1) => "our main test after seeing how it".to_owned(),
+        (n, total) if n == total => format!("each of our {n} main tests after seeing how it"),
+        (n, total) => format!("{n} of our {total} main tests after seeing how they"),
     };
     Some(format!(
-        "We changed {subject}, which can make a pass easier."
+        "We changed {subject} came out, which can make a pass easier."
     ))
 }
 
 fn loosenings(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
     let ids = changed_failures(results, conclusion);
     let links = list(ids.iter().map(|id| format!("[{id}](claims/{id}.md)")));
-    match ids.len() {
-        0 => None,
-        1 => Some(format!("We changed the test {links} after it had failed.")),
-        _ => Some(format!(
-            "We changed the tests {links} after they had failed."
-        )),
-    }
+    let changed = match ids.len() {
+        0 => return None,
+        1 => format!("test {links} after it"),
+        _ => format!("tests {links} after they"),
+    };
+    Some(format!("We changed the {changed} had failed."))
 }
 
 fn demotions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
@@ -127,20 +125,11 @@ fn second_run(conclusion: &Conclusion, has_changes: bool) -> Option<String> {
     } else {
         "We"
     };
-    let mut runs = conclusion
-        .statements
-        .iter()
-        .filter_map(|judged| judged.runs);
     let outcome = match rows(conclusion, |judged| judged.disagreement().is_some()) {
-        Some(rows) => {
-            format!(". The outcome changed for {rows}, which we therefore call inconclusive")
-        }
-        None if runs.all(|[first, _]| first == Verdict::Reproduced) => {
-            ", and they passed again".to_owned()
-        }
-        None => ", with the same outcomes".to_owned(),
+        Some(rows) => format!(". The two runs disagreed on {rows}, which we call inconclusive"),
+        None => ", and no outcome in the table changed".to_owned(),
     };
-    let mut sentences = format!("{start} repeated the final tests on new seeds{outcome}.");
+    let mut sentences = format!("{start} repeated the tests on new seeds{outcome}.");
 
     let is_open =
         |judged: &JudgedStatement| judged.runs.is_none() && judged.verdict != Verdict::Untested;
@@ -164,17 +153,10 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
     }
 
     summary.entries.retain(|entry| !entry.runs.is_empty());
-    let pending = match declared - summary.entries.len() {
-        0 => None,
-        1 => Some(format!(
-            "We declared {} that has not run yet.",
-            new_problems(1)
-        )),
-        count => Some(format!(
-            "We declared {} that have not run yet.",
-            new_problems(count)
-        )),
-    };
+    let count = declared - summary.entries.len();
+    let verb = if count == 1 { "has" } else { "have" };
+    let problems = new_problems(count);
+    let pending = (count > 0).then(|| format!("We declared {problems} that {verb} not run yet."));
     let tested =
         (!summary.entries.is_empty()).then(|| tested_problems(results, conclusion, &summary));
     paragraph(tested.into_iter().chain(pending))
@@ -202,17 +184,17 @@ fn tested_problems(
     });
     let tested: Vec<&Statement> = tested.collect();
     let is_tested = |judged: &JudgedStatement| tested.iter().any(|one| **one == judged.statement);
-    let subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
-    let methods = if summary.has_stand_ins {
-        "our substitutes for "
-    } else {
-        ""
+    let mut subject = rows(conclusion, is_tested).unwrap_or_else(|| "other results".to_owned());
+    if summary.has_stand_ins {
+        subject.insert_str(0, "our substitutes for ");
+    }
+    let has_passed = |it: &Entry| it.outcome() == Some(Verdict::Reproduced) && !it.is_corrected();
+    let outcome = match &summary.entries[..] {
+        all @ [_, _, ..] if all.iter().all(has_passed) => ", and all passed".to_owned(),
+        _ => format!(": {}", summary.counts()),
     };
-    let mut sentences = format!(
-        "We also tested {methods}{subject} on {}: {}.",
-        new_problems(summary.entries.len()),
-        summary.counts()
-    );
+    let problems = new_problems(summary.entries.len());
+    let mut sentences = format!("We also tested {subject} on {problems}{outcome}.");
 
     for (has_passed, start) in [
         (false, " The test failed on "),

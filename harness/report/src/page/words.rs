@@ -232,9 +232,11 @@ fn with_interval(format: &Format, numbers: [f64; 3]) -> Option<String> {
     let texts = if half_width.is_infinite() || low > 0.0 && high > 10.0 * low {
         scaled.map(|x| significant(x, 2))
     } else {
-        // One digit of the half width, and at least two of an estimate that is clear of zero.
+        // One digit of the half width, and at least two of an estimate that is clear of zero. 0.6 never becomes 1.
         let estimate_place = if value.abs() > half_width {
             magnitude(value) - 1
+        } else if magnitude(2.0 * value) == magnitude(half_width) {
+            magnitude(value)
         } else {
             i32::MAX
         };
@@ -440,20 +442,19 @@ pub(super) fn format_criterion(format: &Format, criterion: &Criterion) -> String
     }
 }
 
-/// Formats a criterion as the words that follow "The test passes", such as `up to 1.3`.
+/// Formats a criterion as the words that follow "The test", such as `passes up to 1.3`.
 fn format_passing_range(format: &Format, criterion: &Criterion) -> String {
     let [low, high] = [criterion.low, criterion.high].map(|limit| format_limit(format, limit));
-    match (
-        criterion.low.is_finite(),
-        criterion.high.is_finite(),
-        criterion.open,
-    ) {
-        (true, true, _) if low == high => format!("only at {low}"),
-        (true, true, _) => format!("from {low} to {high}"),
-        (true, false, true) => format!("above {low}"),
-        (true, false, false) => format!("down to {low}"),
-        (false, _, true) => format!("below {high}"),
-        (false, _, false) => format!("up to {high}"),
+    match [criterion.low, criterion.high].map(f64::is_finite) {
+        _ if matches!(format, Format::Compared { .. }) => {
+            format!("passes if this is {}", format_criterion(format, criterion))
+        }
+        [true, true] if low == high => format!("passes only at {low}"),
+        [true, true] => format!("passes from {low} to {high}"),
+        [true, false] if criterion.open => format!("requires more than {low}"),
+        [true, false] => format!("requires at least {low}"),
+        [false, _] if criterion.open => format!("requires less than {high}"),
+        [false, _] => format!("passes up to {high}"),
     }
 }
 
@@ -541,6 +542,7 @@ mod tests {
                 [0.9666, 0.964, 0.9694],
                 "96.7 % [96.4, 96.9]",
             ),
+            (Format::Plain, [0.6, -0.8, 2.1], "0.6 [−0.8, 2.1]"),
             (compared(), [0.83, 0.78, 0.9], "17 % [10, 22] fewer"),
             (compared(), [1.02, 0.97, 1.07], "2 % [−3, 7] more"),
             (compared(), [1.0, 0.91, 1.03], "1.00× [0.91, 1.03] more"),

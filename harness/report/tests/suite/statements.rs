@@ -92,7 +92,26 @@ fn a_threshold_follows_only_a_sentence_whose_numbers_all_have_it() {
 
     let cell = measured_cell(&format!("'It was {SLOPE}, or {SPREAD}'"), |_| {});
     let end = ". Tests: [1](claims/C1.md), [2](claims/C3.md)";
-    assert!(!cell.contains("passes") && cell.ends_with(end), "{cell}");
+    assert!(!cell.contains("The test") && cell.ends_with(end), "{cell}");
+}
+
+#[test]
+fn a_comparison_shows_a_threshold_only_in_its_own_unit() {
+    let phrase = "'It was {C3.spread over batches[sampler=reshuffled]:more|less}'";
+    for (limit, threshold) in [(0.4, Some("at least 2.5× less")), (0.8, None), (1.0, None)] {
+        let cell = measured_cell(phrase, |results| {
+            for part in &mut results.claims[2].finding.parts {
+                [part.estimate, part.low, part.high] = [0.25, 0.2, 0.3];
+                part.criterion.high = limit;
+            }
+        });
+        assert!(
+            cell.starts_with("✅ It was 4.0× [3.3, 5.0] less."),
+            "{cell}"
+        );
+        assert_eq!(cell.contains("The test"), threshold.is_some(), "{cell}");
+        assert!(threshold.is_none_or(|text| cell.contains(text)), "{cell}");
+    }
 }
 
 #[test]
@@ -106,7 +125,7 @@ fn a_failed_row_starts_with_its_failure() {
     };
     let cell = measured_cell(&format!("['Slope {SLOPE}', 'Spread {SPREAD}']"), fail);
     assert!(cell.starts_with("❌ Failed. Spread "), "{cell}");
-    assert_eq!(cell.matches("The test passes").count(), 1, "{cell}");
+    assert_eq!(cell.matches("The test ").count(), 1, "{cell}");
     assert!(!cell.contains("−1.05"), "{cell}");
 
     let cell = measured_cell(&format!("'Slope {SLOPE}'"), fail);
@@ -298,7 +317,7 @@ fn a_sheet_takes_no_number_of_this_run_from_the_full_size_report() {
     let smaller = without_runs(&quick);
     let [page, _] = pages(&smaller, Some(Size::Paper));
     assert!(
-        page.contains("*This run:* Not run at this size<br><br>*Full size:* ✅ exponent −"),
+        page.contains("*This run:* Needs the full size<br><br>*Full size:* ✅ exponent −"),
         "{page}"
     );
     assert!(

@@ -263,8 +263,8 @@ fn criterion_of(
     }
 }
 
-/// Returns the criterion that all measured numbers of a sentence share, such as `up to 2.3`. Returns `None` unless
-/// each of them is the estimate of a test of these claims, and has this state.
+/// Returns the criterion that all measured numbers of a sentence share, such as `passes up to 2.3`. Returns `None`
+/// unless each of them is the estimate of a test of these claims, and has this state and its criterion's unit.
 pub(in crate::page) fn shared_criterion(
     results: &Results<'_>,
     sentence: &Sentence,
@@ -287,18 +287,20 @@ pub(in crate::page) fn shared_criterion(
         if !is_judged || part.state != state {
             return None;
         }
-        let criterion = if part.estimand == Estimand::Deterministic && shown.over.is_none() {
-            part.criterion
-        } else {
-            Estimate::of(results, shown)?.criterion
+        let criterion = match (&part.estimand, &shown.over) {
+            (Estimand::Deterministic, None) => part.criterion,
+            _ => Estimate::of(results, shown)?.criterion,
         };
-        let text = |words: fn(&Format, &Criterion) -> String| {
-            criterion_of(sentence, (index, shown), &criterion, words)
-        };
-        criteria.insert(match shown.format {
-            Format::Compared { .. } => format!("if this is {}", text(format_criterion)),
-            Format::Plain | Format::Percent => text(format_passing_range),
-        });
+        let value = evaluate(results, shown)?.value;
+        // A comparison is printed as a factor, as a percentage or, at 1, without a number.
+        let unit = |x: f64| [x <= 0.5 || x >= 2.0, (x - 1.0).abs() < f64::EPSILON];
+        let differs = |limit: f64| limit.is_finite() && unit(limit) != unit(value);
+        let has_other_unit = differs(criterion.low) || differs(criterion.high);
+        if has_other_unit && matches!(shown.format, Format::Compared { .. }) {
+            return None;
+        }
+        let words = format_passing_range;
+        criteria.insert(criterion_of(sentence, (index, shown), &criterion, words));
     }
     only(criteria.into_iter())
 }

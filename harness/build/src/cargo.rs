@@ -1,8 +1,13 @@
-//! Reads the command line of the cargo that runs a build script.
+//! Reads the command line and the age of the cargo that runs a build script.
 
 use std::fs;
 use std::os::unix::process::parent_id;
+use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
+
+/// The unit of the start times in `/proc`.
+const TICK: Duration = Duration::from_millis(10);
 
 /// Returns the words of the parent process's command line; empty if the system does not report it.
 pub fn cargo_arguments() -> Vec<String> {
@@ -10,6 +15,24 @@ pub fn cargo_arguments() -> Vec<String> {
     from_proc(parent_id())
         .or_else(|| from_ps(parent_id()))
         .unwrap_or_default()
+}
+
+/// Returns for how long the build had been running when this script started; `None` if the system does not report it.
+pub(crate) fn build_age() -> Option<Duration> {
+    let start_of = |task: &Path| -> Option<u64> {
+        let status = fs::read_to_string(task.join("stat")).ok()?;
+        status.rsplit_once(") ")?.1.split(' ').nth(19)?.parse().ok()
+    };
+
+    // Cargo starts a thread when it has planned the build. Its process may be far older, since `exec` keeps that time.
+    let cargo = parent_id().to_string();
+    let threads = fs::read_dir(format!("/proc/{cargo}/task")).ok()?.flatten();
+    let threads = threads.filter(|thread| thread.file_name() != *cargo);
+    let first = threads
+        .filter_map(|thread| start_of(&thread.path()))
+        .min()?;
+    let ticks = start_of(Path::new("/proc/self"))?.checked_sub(first + 1)?;
+    Some(TICK * ticks.try_into().ok()?)
 }
 
 fn from_proc(process: u32) -> Option<Vec<String>> {

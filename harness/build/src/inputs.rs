@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::error::{BuildError, path_error};
 use crate::metadata::{Metadata, Package};
@@ -53,14 +54,16 @@ impl Inputs {
         Self { root, lines, files }
     }
 
-    /// Writes the file. `start` describes a file that was written before the sources were read.
-    pub(crate) fn write(mut self, path: &Path, start: &fs::Metadata) -> Result<(), BuildError> {
-        let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
+    /// Writes the file. `start` is the time at which the build started, by the file system's clock.
+    pub(crate) fn write(mut self, path: &Path, start: SystemTime) -> Result<(), BuildError> {
+        let changed = |file: &fs::Metadata| {
+            UNIX_EPOCH + Duration::new(file.ctime() as u64, file.ctime_nsec() as u32)
+        };
         for file in &self.files {
             let bytes = fs::read(file).map_err(|error| path_error(file, error))?;
-            // The keys may name either text of a file that was saved meanwhile.
+            // If a file was saved meanwhile, Cargo and this script may have read different texts.
             let digest = match fs::metadata(file) {
-                Ok(now) if changed(&now) <= changed(start) => format!("{:x}", md5::compute(bytes)),
+                Ok(now) if changed(&now) <= start => format!("{:x}", md5::compute(bytes)),
                 _ => "unknown".to_owned(),
             };
             let name = relative(file, &self.root).display();

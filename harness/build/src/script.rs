@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use crate::cargo::build_age;
 use crate::error::{BuildError, path_error};
 use crate::facts::{Facts, facts_and_inputs};
 use crate::lock::unlocked_marker;
@@ -23,11 +24,12 @@ pub fn state_facts() -> Result<(), BuildError> {
     let manifest = Path::new(&variable("CARGO_MANIFEST_DIR")?).join("Cargo.toml");
     let out = PathBuf::from(variable("OUT_DIR")?);
     let inputs_file = out.join("inputs.txt");
-    let start = fs::write(&inputs_file, "").and_then(|()| fs::metadata(&inputs_file));
-    let start = start.map_err(|error| path_error(&inputs_file, error))?;
+    let now = fs::write(&inputs_file, "").and_then(|()| fs::metadata(&inputs_file)?.modified());
+    let now = now.map_err(|error| path_error(&inputs_file, error))?;
+    let start = now - build_age().unwrap_or_default();
 
     let (facts, inputs) = facts_and_inputs(Path::new(&variable("CARGO")?), &manifest, &target)?;
-    inputs.write(&inputs_file, &start)?;
+    inputs.write(&inputs_file, start)?;
     for path in &facts.watched {
         println!("cargo::rerun-if-changed={}", path.display());
     }

@@ -275,6 +275,23 @@ def test_every_result_comes_from_the_text_on_disk(checkouts):
         assert "Compiling" not in messages, history
 
 
+def test_a_feature_that_is_enabled_before_the_keys_are_computed_takes_effect(checkouts):
+    checkout = checkouts[0]
+    manifest = checkout.path / "crates/helper/Cargo.toml"
+    with_feature = PACKAGE.format("helper") + '[features]\nmore = []\ndefault = ["more"]\n'
+    (checkout.shared / "manifest").write_text(with_feature)
+    manifest.write_text(with_feature.replace('["more"]', "[]"))
+    checkout.file("dependency").write_text('pub fn value() -> f64 { if cfg!(feature = "more") { 20.0 } else { 10.0 } }')
+    assert checkout.run(CALLS["cargo"])[0]["dependency"] == 10
+
+    # Cargo has already read the manifest when it compiles the program's build script.
+    (checkout.path / "reproduce/build.rs").touch()
+    hook = f"sleep 0.2; cp '{checkout.shared}/manifest' '{manifest}'; sleep 0.2"
+    (checkout.shared / "before-build_script_build").write_text(hook)
+    assert checkout.run(CALLS["cargo"])[0]["dependency"] == 20
+    edit(checkouts, "dependency", 1)
+
+
 def test_a_program_that_is_started_directly_says_that_it_is_outdated(checkouts):
     checkout = checkouts[0]
     program = [checkout.shared / "target/release/reproduce"]

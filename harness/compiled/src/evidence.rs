@@ -120,7 +120,9 @@ pub(crate) fn is_library_current(
     // The compiler records the digest of every module, but not of every included file.
     let pairs = || names.iter().zip(sources);
     let has_digests = !is_reused && pairs().any(|(name, source)| has_digest(name, source));
-    let is_current = (is_built_here || !has_absolute_name)
+    // Another checkout may have given it generated code, or files by their absolute paths.
+    let may_be_foreign = has_absolute_name || inputs.packages.iter().any(|it| it.is_indirect);
+    let is_current = (is_built_here || !may_be_foreign)
         && pairs().all(|(name, source)| {
             let is_recorded = has_digests && !ends_of(name).is_empty();
             has_digest(name, source)

@@ -8,10 +8,11 @@ import pytest
 from released import RELEASED, check, commit, edited, enter_copy, succeed
 
 # Variants, which are in `scratch`, and exports are left out: `verify` reads only a project's own reports.
+# One report of 0.12.0 is stored without its `claims.json`, and is left out too.
 REPORTS = sorted(
     str(claims.parent.relative_to(RELEASED))
     for size in ["quick", "paper"]
-    for claims in RELEASED.glob(f"*/work/**/reports/{size}/*/claims.csv")
+    for claims in RELEASED.glob(f"*/work/**/reports/{size}/*/claims.json")
 )
 OTHER_RECORDS = "a run of a script now records more about its output, and its digest covers that"
 UNVERIFIABLE = {
@@ -77,10 +78,37 @@ def test_an_edited_number_or_verdict_is_a_difference(enter):
         ("claims.json", r"\}\n\Z", ""),
         ("conclusion.json", r'(?<="answer": ")[^"]*', "No"),
         ("conclusion.json", r'(?<="result": ")held', "failed"),
+        ("claims.json", r"(?s).+", "{}"),
+        ("claims.json", r'"verdict": "reproduced",', ""),
+        ("conclusion.json", r"(?s).+", "{}"),
+        ("tables/descent-costs.csv", r"(?s)(?<=\n).+", ""),
+        ("tables/descent.tuning.csv", r".*\n\Z", ""),
     ]:
         text = (folder / name).read_text(encoding="utf-8")
         with edited(folder / name, text, re.sub(old, new, text, count=1)):
             assert f"{folder}/{name}: contents differ" in verify(folder, 1)["differences"], old
+
+
+def test_a_missing_file_of_results_is_a_difference(enter):
+    folder = enter(AIMS)
+    names = ["claims.json", "conclusion.json", "figures/descent-distance.csv", "tables/descent.tuning.csv"]
+    for name in names:
+        (folder / name).unlink()
+    assert verify(folder, 1)["differences"] == [f"{folder}/{name}: not committed" for name in names]
+
+
+def test_an_edited_number_in_a_sentence_and_a_page_that_is_cut_off_are_differences(enter):
+    folder = enter(AIMS)
+    succeed("run --size full")
+    for name, old, new in [
+        ("conclusion.json", "a ratio of 0.25", "a ratio of 0.15"),
+        ("README.md", "0.25", "0.15"),
+        ("README.md", "(?s)0.25.*", "0."),
+        ("README.md", "(?s).+", ""),
+    ]:
+        text = (folder / name).read_text(encoding="utf-8")
+        with edited(folder / name, text, re.sub(old, new, text, count=1)):
+            assert verify(folder, 1)["differences"] == [f"{folder}/{name}: contents differ"], old
 
 
 def make_older(folder):

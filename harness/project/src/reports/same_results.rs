@@ -1,11 +1,12 @@
 //! Decides whether a fresh report has the results of a stored one, which an earlier version may have written.
 //!
-//! Wording does not count. Nor does a file, key, column or kind of row that only one of the two has. Everything else
-//! must be equal, and the measurements of claims and their controls must be in both.
+//! Wording does not count. Nor does a key, a column, or a kind of note or audit row that only one of the two has.
+//! Everything else must be equal, and every result must be in both.
 
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Measured, Measurement, is_audit};
+use harness_core::tuning::CANDIDATES;
 use harness_report::{Report, Summary};
 use serde_json::Value;
 
@@ -30,6 +31,18 @@ const WORDING: [&str; 17] = [
     "what",
 ];
 
+/// The keys of those files that every version has written, so a report without them has lost its results.
+const RESULTS: [&str; 8] = [
+    "answer",
+    "claims",
+    "interval",
+    "parts",
+    "result",
+    "statements",
+    "value",
+    "verdict",
+];
+
 /// Returns the parts of a stored and a fresh report that must be equal.
 pub(crate) fn comparable(stored: &Report, fresh: &Report) -> [Report; 2] {
     let [stored, mut fresh] = [(stored, fresh), (fresh, stored)].map(|(report, other)| {
@@ -42,7 +55,7 @@ pub(crate) fn comparable(stored: &Report, fresh: &Report) -> [Report; 2] {
     [stored, fresh]
 }
 
-/// Names the CSV files in which two [`comparable`] reports differ.
+/// Names the CSV files in which two [`comparable`] reports differ, or that only one has.
 pub(crate) fn differing_tables([stored, fresh]: &[Report; 2]) -> BTreeSet<String> {
     fn rows(bytes: &[u8]) -> Vec<&[u8]> {
         let mut rows: Vec<&[u8]> = bytes.split(|byte| *byte == b'\n').collect();
@@ -50,10 +63,12 @@ pub(crate) fn differing_tables([stored, fresh]: &[Report; 2]) -> BTreeSet<String
         rows
     }
 
-    let stored = stored.files();
-    let mut files = fresh.files();
-    files.retain(|name, bytes| stored.get(name).is_none_or(|old| rows(old) != rows(bytes)));
-    files.into_keys().collect()
+    let (stored, fresh) = (stored.files(), fresh.files());
+    let differs = |name: &&String| {
+        stored.get(*name).map(|it| rows(it)) != fresh.get(*name).map(|it| rows(it))
+    };
+    let names = stored.keys().chain(fresh.keys());
+    names.filter(differs).cloned().collect()
 }
 
 /// Returns whether two JSON files are valid, and have the same numbers and verdicts.
@@ -66,16 +81,41 @@ pub(crate) fn is_same_json(stored: &[u8], fresh: &[u8]) -> bool {
 
 fn is_same_value(stored: &Value, fresh: &Value) -> bool {
     match (stored, fresh) {
-        (Value::Object(stored), Value::Object(fresh)) => stored.iter().all(|(key, old)| {
-            WORDING.contains(&key.as_str())
-                || fresh.get(key).is_none_or(|new| is_same_value(old, new))
-        }),
+        (Value::Object(stored), Value::Object(fresh)) => {
+            let mut keys = stored.keys().chain(fresh.keys());
+            keys.all(|key| match (stored.get(key), fresh.get(key)) {
+                (Some(old), Some(new)) if WORDING.contains(&key.as_str()) => {
+                    !differs_only_in_numbers(&old.to_string(), &new.to_string())
+                }
+                (Some(old), Some(new)) => is_same_value(old, new),
+                _ => !RESULTS.contains(&key.as_str()),
+            })
+        }
         (Value::Array(stored), Value::Array(fresh)) => {
             let mut pairs = stored.iter().zip(fresh);
             stored.len() == fresh.len() && pairs.all(|(old, new)| is_same_value(old, new))
         }
         _ => stored == fresh,
     }
+}
+
+/// Returns whether a stored page is cut off, or has the fresh one's words with other numbers.
+pub(crate) fn is_damaged_page(stored: &[u8], fresh: &[u8]) -> bool {
+    let [stored, fresh] = [stored, fresh].map(String::from_utf8_lossy);
+    let is_cut_off = !stored.ends_with('\n') && fresh.starts_with(&*stored);
+    is_cut_off && stored.trim_end() != fresh.trim_end() || differs_only_in_numbers(&stored, &fresh)
+}
+
+/// Returns whether two texts have the same words, but other numbers. A version such as 0.12.0 is not a number.
+fn differs_only_in_numbers(stored: &str, fresh: &str) -> bool {
+    let is_numeric = |character: char| character.is_ascii_digit() || character == '.';
+    let numbers = |text: &str| -> Vec<f64> {
+        let tokens = text.split(|character| !is_numeric(character));
+        let parsed = tokens.map(|token| token.trim_end_matches('.').parse());
+        parsed.flatten().collect()
+    };
+    stored.replace(is_numeric, "") == fresh.replace(is_numeric, "")
+        && numbers(stored) != numbers(fresh)
 }
 
 /// Removes the wording of reasons, and the kinds of a claim's audit rows that `other` lacks.
@@ -96,16 +136,15 @@ pub(crate) fn keep_shared_measurements(rows: &mut Vec<Measurement>, other: &[Mea
     }
 }
 
-/// Removes the figures, the tables and the metrics of tables that `other` lacks. A note in a table is such a metric.
+/// Removes the notes in tables that `other` lacks, and likewise the tables of candidates, which version 0.9 did not write.
 pub(crate) fn keep_shared_summaries(report: &mut Report, other: &Report) {
-    report
-        .figures
-        .retain(|stem, _| other.figures.contains_key(stem));
     report.tables.retain(|stem, table| {
         let others = other.tables.get(stem).into_iter().flat_map(|it| &it.rows);
         let metrics: BTreeSet<&String> = others.map(|row| &row.metric).collect();
-        table.rows.retain(|row| metrics.contains(&row.metric));
-        !table.rows.is_empty()
+        table
+            .rows
+            .retain(|row| !row.metric.starts_with("study:") || metrics.contains(&row.metric));
+        !stem.ends_with(CANDIDATES) || other.tables.contains_key(stem)
     });
 }
 

@@ -20,7 +20,7 @@ use crate::privacy::redaction::{is_redacted, redact};
 use crate::project::{ParsedPaper, Project};
 use crate::reports::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::reports::full_size::with_full_size;
-use crate::reports::same_results::{comparable, differing_tables, is_same_json};
+use crate::reports::same_results::{comparable, differing_tables, is_damaged_page, is_same_json};
 use crate::staleness::record;
 use crate::text::count;
 use crate::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
@@ -245,15 +245,22 @@ impl DifferenceLog {
             let extension = Path::new(name).extension().and_then(OsStr::to_str);
             let differs = match (old.zip(new), extension) {
                 _ if old == new => Some(false),
-                (Some(_), Some("csv")) => Some(tables.contains(name)),
+                _ if tables.contains(name) => Some(true),
+                (Some(_), Some("csv")) => Some(false),
                 (Some((old, new)), Some("json")) => Some(!is_same_json(old, new)),
-                // Pages and figures only show those results.
+                (None, Some("json")) if new.is_some() => Some(true),
+                (Some((old, new)), Some("md")) if is_damaged_page(old, new) => Some(true),
+                // Otherwise pages and figures only show those results.
                 _ => None,
             };
             self.files += usize::from(differs.is_some());
             if differs == Some(true) {
-                let difference = format!("{folder}/{name}: contents differ");
-                self.differences.push(difference);
+                let problem = match (old, new) {
+                    (None, _) => "not committed",
+                    (_, None) => "no longer generated",
+                    _ => "contents differ",
+                };
+                self.differences.push(format!("{folder}/{name}: {problem}"));
             } else if old != new {
                 rewritten.push(name.clone());
             }

@@ -21,9 +21,11 @@ pub(super) fn resolve(
     if rows.len() == means.len() {
         return None;
     }
-    // A further column would repeat every step.
-    if steps(&rows).any(|rows| rows.len() == 1) {
-        means.last_mut()?.1 = values[rows.last()?.index]?;
+    // A further column would repeat every step, or give the last one several new values, as test episodes do.
+    let last = values[rows.last()?.index]?;
+    let is_last = |row: &Row| values[row.index].map(f64::to_bits) == Some(last.to_bits());
+    if steps(&rows).any(|rows| rows.len() == 1) && steps(&rows).last()?[1..].iter().all(is_last) {
+        means.last_mut()?.1 = last;
     }
 
     let mut written = rows.clone();

@@ -179,6 +179,8 @@ fn a_table_is_undecided_if_its_mean_and_its_later_row_give_different_verdicts() 
     for log in [
         &[(1, 9), (1, 6), (2, 9), (2, 5), (3, 9), (3, 2)][..],
         &[(1, 6), (2, 2), (3, 9), (2, 2)],
+        // The run ends with three test episodes.
+        &[(1, 6), (2, 5), (3, 9), (3, 8), (3, 2)],
     ] {
         let [table, _] = as_table_and_from_script([log, &baseline]);
         assert_contains(&table, &["C1 inconclusive", "in `axes` or `step`"]);

@@ -10,7 +10,7 @@ use kit_files::table::Table;
 use super::MAX_LABELS;
 
 /// With fewer rows, a column could match the labels by chance.
-const MIN_ROWS: usize = 30;
+const MIN_ROWS: usize = 10;
 
 /// A table's columns besides the labels, remembered before they lose their names.
 #[derive(Default)]

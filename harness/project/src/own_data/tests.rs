@@ -125,6 +125,13 @@ fn a_feature_that_repeats_the_labels_is_named() {
 }
 
 #[test]
+fn a_copy_of_the_labels_is_named_in_a_small_table() {
+    let text = format!("a,copy,kind\n{}", "1,0,no\n2,1,yes\n3,0,no\n".repeat(4));
+    let (_, summary) = fitted(",label=kind", &text).expect("a table");
+    assert!(summary.contains("feature column `copy`"), "{summary}");
+}
+
+#[test]
 fn a_constant_or_merely_useful_feature_does_not_repeat_the_labels() {
     let features: [fn(usize) -> usize; 3] =
         [|_| 1, |row| row % 6, |row| (row % 3).max(row / 59 * 5)];

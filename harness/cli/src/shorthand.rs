@@ -114,6 +114,8 @@ fn stray(
     let list = list.collect::<Vec<_>>().join(",");
     let advice = if flag == "--set" && list.matches('=').count() > 1 {
         separate_sets(&list)
+    } else if flag == "--set" && !list.contains('=') {
+        format!("write `--set {}`", quoted(&list.replacen(',', "=", 1)))
     } else {
         format!("a list has commas and no spaces, as in `{}`", quoted(&list))
     };

@@ -217,6 +217,7 @@ fn a_stray_word_is_named_with_its_cause() {
     for (line, expected) in [
         ("run mspd/demo --set nodes=3, 4", "as in `nodes=3,4`"),
         ("run mspd --set nodes=3 4", "as in `nodes=3,4`"),
+        ("run mspd --set nodes 3 4", "write `--set nodes=3,4`"),
         ("run --set=graph=path star mspd", "unexpected `star`"),
         (
             "sparsified-sgd/demo --set density=0.1 steps=100 200",

@@ -163,7 +163,7 @@ fn an_edit_is_named_and_each_failure_is_stated_once() {
         edited,
         "The small error is small",
         "small 30.0 [29.6, 30.4] (passes if at most 10)\n",
-        "in claim C3, an error of 30.0 [29.6, 30.4] metres (passes if at most 5)\n",
+        "in claim C3, an error of 30.0 [29.6, 30.4] metres (passes if at most 5); at scale 1\n",
         "C4  not reproduced  30.0 [29.6, 30.4] metres off (passes if at most 6)\n",
         "Reason: it needs the full-size report, which is now out of date\n",
         "If the change is intended, ",

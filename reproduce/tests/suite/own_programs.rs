@@ -314,7 +314,7 @@ fn a_paper_without_claims_shows_its_figures_and_check_names_what_it_lacks() {
     let (code, _, warnings) = folder.run(&["check"]);
     assert_eq!(code, Some(0), "{warnings}");
     assert!(
-        warnings.contains("publication needs a [[claim]], `discussion`"),
+        warnings.contains("publication needs a [[claim]], `lead`"),
         "{warnings}"
     );
 

@@ -352,9 +352,9 @@ fn a_sweep_names_its_problem_and_its_fixed_settings() {
     }
     assert!(!read("figures/demo-error.svg").contains("conference"));
 
-    let page = swept("lpi-gd/accelerations", "samples=77").1("README.md");
-    assert!(page.contains("caption: “All methods fit"), "{page}");
-    assert!(!page.contains("fit 77"), "{page}");
+    let page = swept("lpi-gd/race", "samples=77").1("README.md");
+    assert!(page.contains("caption: “This logistic"), "{page}");
+    assert!(!page.contains("has 77"), "{page}");
 }
 
 #[test]

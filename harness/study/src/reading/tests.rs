@@ -98,7 +98,14 @@ fn an_unclear_step_withholds_only_the_verdicts_that_depend_on_it() {
         );
     }
 
+    // At this step, both readings give the same difference, unless one value changes.
     let found = findings(&manifest_text("", 3), FOOTERS);
+    assert_eq!(
+        (found[0].verdict, found[0].note()),
+        (Verdict::Reproduced, "")
+    );
+    let other = FOOTERS[1].replace("acc 7~", "acc 6~");
+    let found = findings(&manifest_text("", 3), [FOOTERS[0], &other]);
     assert_eq!(found[0].verdict, Verdict::Reproduced);
     assert!(
         found[0]

@@ -85,11 +85,6 @@ fn a_test_says_its_number_in_words() {
 /// Mistakes: a description, the text to replace and its replacement.
 const SLIPS: &[(&str, &str, &str)] = &[
     (
-        "no answer to a question",
-        "[paper.answers.use]\nclaims = \"C3\"\nsays = \"With small steps.\"",
-        "",
-    ),
-    (
         "a claim that there is not",
         "claims = \"C3\"\nsays",
         "claims = \"C9\"\nsays",

@@ -146,7 +146,7 @@ pub(crate) fn changed_failures(results: &TypedResults<'_>, conclusion: &Conclusi
 
 /// Returns the claims that failed, and were then superseded, withdrawn or reclassified.
 pub(crate) fn set_aside_failures<'a>(
-    results: &TypedResults<'_>,
+    results: &'a TypedResults<'_>,
     conclusion: &'a Conclusion,
 ) -> BTreeSet<&'a String> {
     // A reclassified claim has failed, even if its present run does not.
@@ -160,5 +160,14 @@ pub(crate) fn set_aside_failures<'a>(
         finding.is_some_and(|finding| finding.verdict == Verdict::NotReproduced)
     };
     let failed = set_aside.into_iter().flatten().filter(has_failed);
+
+    // So has one that failed in the confirmation, and has since been renamed or left its statement.
+    let annotations = results.manifest.annotations();
+    let deciding = annotations.deciding_claims();
+    let second_run = annotations.second_run.iter();
+    let lost = second_run.filter(|(id, verdict)| {
+        **verdict == Verdict::NotReproduced && !deciding.contains(id.as_str())
+    });
+    let failed = failed.chain(lost.map(|(id, _)| id));
     failed.chain(&conclusion.reclassified).collect()
 }

@@ -205,12 +205,26 @@ fn a_criterion_that_was_fitted_to_the_first_seed_becomes_inconclusive() {
         ("at-least = 0", "at-least = -1"),
         ("1001", "1002"),
         ("confirmation-seed = 1001", ""),
+        (&range, "[0, 1]"),
+        ("\"noise\", within", "\"noise\", name = \"new\", within"),
     ] {
         folder.write("paper.toml", &fitted.replace(from, to));
-        folder.succeed(&["report"]);
+        folder.succeed(&["run", "--size", "full"]);
         let conclusion = report(&folder, "paper", "conclusion.json");
         assert!(conclusion.contains("\"Undecided\""), "{to}: {conclusion}");
     }
+    folder.write("paper.toml", &fitted.replace("C2", "C3"));
+    folder.succeed(&["run", "--size", "full"]);
+    assert_eq!(
+        json(&report(&folder, "paper", "conclusion.json"))["reservations"],
+        serde_json::json!([{ "kind": "removed-test", "name": "C2" }])
+    );
+
+    // Only a new confirmation replaces the failure.
+    folder.write("paper.toml", &MANIFEST.replace("1001", "1002"));
+    folder.succeed(&["run", "--size", "full"]);
+    folder.succeed(&["stability", "--confirm"]);
+    assert!(report(&folder, "paper", "README.md").contains("Does it hold? Yes"));
 }
 
 #[test]

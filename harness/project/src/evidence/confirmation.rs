@@ -5,17 +5,17 @@
 //! a [digest of them](table_digest), and a table with another digest confirms nothing. A digest of the whole manifest
 //! would demand a new run after every rewording.
 //!
-//! The table stores measurements, which are judged again whenever the paper is loaded. `maintenance/confirm.rs` writes
-//! it, and `docs/methodology.md` explains how it enters the answer.
+//! The table stores measurements, which are judged again whenever the paper is loaded, and each [`failure`].
+//! `maintenance/confirm.rs` writes it, and `docs/methodology.md` explains how it enters the answer.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::Size;
-use harness_core::claims::{Measurement, Verdict};
+use harness_core::claims::{Measured, Measurement, Verdict};
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::{Manifest, Model};
+use harness_core::{Axes, Size};
 use harness_report::{Context, Report, Results, Stability};
 
 use crate::evidence::digest::{digest, without_controls};
@@ -95,6 +95,19 @@ pub(crate) fn table_digest(whole: &Model<'_>, deciding: &Manifest, rows: &[Measu
     format!("{frozen}-{}", digest(deciding, Size::Paper, rows))
 }
 
+/// Returns the row without a test that records a claim's failure, so that no later edit of the claim can hide it.
+/// Version 0.12 wrote no such rows.
+pub(crate) fn failure(claim: &str) -> Measurement {
+    Measurement {
+        claim: claim.to_owned(),
+        test: String::new(),
+        group: Axes::new(),
+        control: None,
+        replicate: 0,
+        value: Measured::Failed(String::new()),
+    }
+}
+
 /// Returns whether a table confirms the full-size measurements `first` under the present criteria.
 fn is_current(table: &Stability, model: &Model<'_>, first: &[Measurement]) -> bool {
     let (manifest, rows) = deciding(model, first);
@@ -135,7 +148,9 @@ pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<S
 pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
     let mut verdicts = BTreeMap::new();
     let mut numbers = (BTreeMap::new(), Vec::new());
-    if let Some((measurements, is_current)) = second_run(root, &model, first) {
+    if let Some((rows, is_current)) = second_run(root, &model, first) {
+        let (failures, measurements): (Vec<_>, _) =
+            rows.into_iter().partition(|row| row.test.is_empty());
         let report = Report {
             measurements,
             ..Report::default()
@@ -149,6 +164,11 @@ pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) 
         if !verdicts.is_empty() {
             numbers = results.typed(&model).numbers_as_text();
         }
+        verdicts.extend(
+            failures
+                .into_iter()
+                .map(|row| (row.claim, Verdict::NotReproduced)),
+        );
     }
 
     model.annotate(|annotations| {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_core::claims::{self, Measurement};
+use harness_core::claims::{self, Measurement, Verdict};
 use harness_core::manifest::Manifest;
 use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
@@ -92,9 +92,13 @@ fn confirm(
     if let Some(problem) = runs.runs().iter().find_map(missing_result) {
         bail!("{slug} is not confirmed, because {problem}");
     }
-    let measured = claims::measure(&manifest, paper.paper.checks, SIZE, &runs);
+    let mut measured = claims::measure(&manifest, paper.paper.checks, SIZE, &runs);
     let first_findings = claims::judge_at(&manifest, SIZE, &committed);
     let second_findings = claims::judge_at(&manifest, SIZE, &measured);
+    let failed = second_findings
+        .iter()
+        .filter(|it| it.verdict == Verdict::NotReproduced);
+    measured.extend(failed.map(|it| confirmation::failure(&it.claim)));
 
     let table = Stability {
         cells: table_digest(&paper.model, &manifest, &committed),

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Verdict, judge};
-use harness_core::manifest::{Manifest, override_axis};
+use harness_core::manifest::{Manifest, Model, override_axis, parse};
 use harness_core::run::{Outcome, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
 use harness_report::{
-    IndexEntry, JudgedClaim, Origin, Overview, Report, Results, collect, numbers, overview,
+    Context, IndexEntry, JudgedClaim, Origin, Overview, PaperList, Report, Results, SeedsByPaper,
+    collect, numbers, overview,
 };
 use harness_tools::insta;
 
@@ -72,6 +73,47 @@ fn every_picture_has_its_numbers() {
 #[test]
 fn verdicts_for_machines() {
     insta::assert_snapshot!("claims_json", text(&made().files["claims.json"]));
+}
+
+#[test]
+fn the_templates_of_new_enter_no_count() {
+    let limits = |manifests: &[&Manifest], size: Size| {
+        let models: Vec<Model<'_>> = manifests.iter().map(|it| Model::new(it)).collect();
+        let sizes = [Size::Paper, size];
+        let entries = models
+            .iter()
+            .zip(manifests)
+            .zip(sizes)
+            .map(|((model, manifest), size)| {
+                let results = Results::judge(model, size, Report::default(), &Context::default());
+                IndexEntry {
+                    manifest,
+                    results: [(size, results)].into(),
+                    provenance: None,
+                }
+            });
+        let entries: Vec<_> = entries.collect();
+        let seeds = SeedsByPaper::new();
+        PaperList::new(&models, &entries, &seeds)
+            .limits()
+            .expect("the template fits")
+    };
+    let finished = paper();
+    let alone = limits(&[&finished], Size::Paper);
+
+    let example = include_str!("../../../../examples/my-paper/paper.toml");
+    for text in [
+        example,
+        include_str!("../../../../examples/my-draft/paper.toml"),
+    ] {
+        let template = parse("my-paper/paper.toml", text).expect("a manifest");
+        for size in [Size::Quick, Size::Paper] {
+            assert_eq!(limits(&[&finished, &template], size), alone);
+        }
+    }
+    let edited = example.replace("lets SGD converge", "helps SGD");
+    let edited = parse("my-paper/paper.toml", &edited).expect("a manifest");
+    assert_ne!(limits(&[&finished, &edited], Size::Paper), alone);
 }
 
 #[test]

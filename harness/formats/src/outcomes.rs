@@ -42,16 +42,22 @@ pub fn reason(outcome: &Outcome) -> Option<&str> {
     }
 }
 
-/// Returns the digest of a cell in a report. It leaves out the curves that only audit a table's repeated steps, because
+/// Returns the digest of a cell in a report. It leaves out the values that only audit a table's repeated rows, because
 /// the reports of version 0.12 lack them.
 #[doc(hidden)]
 pub fn digest(records: &Records, outcome: &Outcome) -> String {
     let is_audit = |name: &String| name.starts_with(Study::LATER);
-    if !records.curves.keys().any(is_audit) {
+    if !records
+        .curves
+        .keys()
+        .chain(records.scalars.keys())
+        .any(is_audit)
+    {
         return records.digest(outcome);
     }
     let mut records = records.clone();
     records.curves.retain(|name, _| !is_audit(name));
+    records.scalars.retain(|name, _| !is_audit(name));
     records.digest(outcome)
 }
 

@@ -18,6 +18,7 @@ use kit_files::records::Records;
 
 pub(crate) use self::events::{Events, Subfolder};
 pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
+use crate::log::Split;
 use crate::output::only_called;
 
 /// The axis value of an empty cell.
@@ -341,8 +342,8 @@ impl Columns {
         &mut self.all[index]
     }
 
-    /// Parses JSON or delimited text. Only the wanted columns are filled, except in an exported
-    /// chart, which is read whole and unpivoted.
+    /// Parses JSON or delimited text. Only the wanted columns are filled, and those that label a split. An exported
+    /// chart is read whole and unpivoted.
     fn text(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
         let text = kit_files::text::decode(bytes, &Options::default())?.text;
         if json::is_json(&text) {
@@ -358,17 +359,20 @@ impl Columns {
             })
             .collect();
         let is_chart = wide::is_chart(&records.names);
-        let wanted: Vec<usize> = (0..all.len())
-            .filter(|index| is_chart || (wanted.column)(&all[*index].name))
-            .collect();
 
+        let mut filled: Vec<usize> = Vec::new();
         let mut lines = Vec::new();
         let remarks = records.for_each(|record| {
-            for &index in &wanted {
+            if lines.is_empty() {
+                let is_split = |index: usize| Split::of(record.cell(index).trim_ascii()).is_some();
+                let is_wanted = |index: usize| is_chart || (wanted.column)(&all[index].name);
+                filled.extend((0..all.len()).filter(|&index| is_wanted(index) || is_split(index)));
+            }
+            for &index in &filled {
                 all[index].push(record.cell(index));
             }
             lines.push(record.line() as u32);
-            check_size(lines.len(), wanted.len())
+            check_size(lines.len(), filled.len())
         })?;
 
         let mut table = Self::new(all, "line", lines.into_iter());

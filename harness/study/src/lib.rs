@@ -35,7 +35,7 @@ use self::table::Table;
 pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
-const READERS: &str = "4";
+const READERS: &str = "5";
 /// The same for the output of scripts, which includes tables. Saved runs are then read again, without training.
 const SCRIPT_READERS: &str = "6";
 /// The usual names of a column of steps, most specific first.

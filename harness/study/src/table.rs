@@ -8,7 +8,7 @@ mod restarts;
 mod subfolders;
 pub(crate) mod totals;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 
@@ -21,6 +21,7 @@ use self::files::Files;
 use self::notes::Notes;
 use crate::columns::{Column, Columns, NONE, Wanted, refine};
 use crate::counters::{is_counter, length};
+use crate::log::Split;
 use crate::names::Name;
 use crate::output::is_called_in_any_case;
 use crate::pattern::Pattern;
@@ -72,6 +73,8 @@ pub(crate) struct Table {
     counters: Vec<(String, Vec<Option<f64>>)>,
     /// The names of the scalars that say where a run's steps start again, by its setting and replicate.
     restarts: BTreeMap<(u32, u32), Vec<String>>,
+    /// A column that labels rows as `train`, `val` or `test`, and that the study does not name.
+    splits: Option<Column>,
 }
 
 impl Table {
@@ -115,7 +118,7 @@ impl Table {
                 .any(|column| is_called_in_any_case(name, column))
         };
         let (mut columns, digest) = files.read(Wanted {
-            column: &|name| is_named(name) || is_nested(name) || is_wide(name),
+            column: &|name| is_named(name) || is_nested(name) || is_wide(name) || name == "split",
             metrics: if wide.is_some() { &[] } else { &study.metrics },
             step: study.step.as_deref(),
             is_run: false,
@@ -131,7 +134,8 @@ impl Table {
             indices.iter().any(|index| index.as_deref() == Some(name))
         });
         if let (Some(pattern), Some(metric)) = (&study.columns, study.metrics.first()) {
-            columns.unpivot(pattern, &metric.column, &is_named, study.step.is_some())?;
+            let is_kept = |name: &str| is_named(name) || !is_wide(name);
+            columns.unpivot(pattern, &metric.column, &is_kept, study.step.is_some())?;
         }
 
         Ok(Self {
@@ -151,6 +155,7 @@ impl Table {
             metrics: metrics.collect::<Result<_, _>>()?,
             counters: Vec::new(),
             restarts: BTreeMap::new(),
+            splits: None,
             imported: Imported::default(),
             rows: Vec::new(),
             settings: BTreeMap::new(),
@@ -196,6 +201,13 @@ impl Table {
         }
         table.rank_steps();
         table.counters = table.read_counters(columns);
+        let has_splits = |column: &&Column| {
+            let first = column.cells().find(|cell| !cell.is_empty());
+            first.and_then(Split::of).is_some()
+                && column.varies()
+                && !table.identifies_runs(&column.name)
+        };
+        table.splits = columns.loaded().find(has_splits).cloned();
         table.imported.unused_folds = table.unused_folds(columns);
         table.imported.unused_columns = table.unused_columns(columns, states);
 
@@ -420,40 +432,66 @@ impl Table {
             .collect()
     }
 
+    /// Returns a run's mean value at each step. Where a step has preferred rows, only those count.
+    fn means(
+        &self,
+        run: &[Row],
+        values: &[Option<f64>],
+        is_preferred: impl Fn(&Row) -> bool,
+    ) -> Vec<(u64, f64)> {
+        let mut points = Vec::new();
+        let mut repeats = Vec::new();
+        let after_last = self.step_number(last_step(run)) + 1.0;
+        for rows in steps(run) {
+            repeats.clear();
+            let preferred = rows.iter().filter(|row| is_preferred(row));
+            repeats.extend(preferred.filter_map(|row| values[row.index]));
+            if repeats.is_empty() {
+                repeats.extend(rows.iter().filter_map(|row| values[row.index]));
+            }
+            if !repeats.is_empty() {
+                let step = self.step_number(rows[0].step).min(after_last);
+                points.push((step, mean(&repeats)));
+            }
+        }
+        curve(&points).collect()
+    }
+
     /// Records the metrics of one run.
     pub(crate) fn record(&self, cell: &Cell, context: &CellContext<'_>) -> CellResult {
         let rows = &self.rows[self.settings.get(&cell.axes).cloned().unwrap_or_default()];
         let rows = &rows[rows.partition_point(|row| row.replicate < cell.replicate)..];
         let run = &rows[..rows.partition_point(|row| row.replicate == cell.replicate)];
 
-        let mut points = Vec::new();
-        let mut repeats = Vec::new();
-        let after_last = self.step_number(last_step(run)) + 1.0;
+        let labelled = |row: &Row| self.splits.as_ref().map(|column| column.cell(row.index));
+        let mut splits: BTreeSet<&str> = run.iter().filter_map(labelled).collect();
+        splits.retain(|label| Split::of(label).is_some());
+
         for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
-            points.clear();
-            for rows in steps(run) {
-                repeats.clear();
-                repeats.extend(rows.iter().filter_map(|row| values[row.index]));
-                if !repeats.is_empty() {
-                    let step = self.step_number(rows[0].step).min(after_last);
-                    points.push((step, mean(&repeats)));
+            let record = |name: &str, curve: &[(u64, f64)]| {
+                curve
+                    .iter()
+                    .try_for_each(|&(step, value)| match self.study.step {
+                        Some(_) => context.at(step, &[(name, value)]),
+                        None => context.scalar(name, value),
+                    })
+            };
+            let mut means = self.means(run, values, |_| true);
+            for &split in &splits {
+                let other = self.means(run, values, |row| labelled(row) == Some(split));
+                if let Some(Column { name, .. }) = &self.splits
+                    && other != means
+                {
+                    record(
+                        &format!("{}{name}:{split}:{}", Study::LATER, metric.name),
+                        &other,
+                    )?;
                 }
             }
-            let mut means: Vec<_> = curve(&points).collect();
-            if self.study.step.is_some()
-                && let Some(later) = repeats::resolve(self, run, values, &mut means)
-            {
-                let name = format!("{}{}", Study::LATER, metric.name);
-                for (step, value) in later {
-                    context.at(step, &[(&name, value)])?;
-                }
+            if let Some(later) = repeats::resolve(self, run, values, &mut means) {
+                record(&format!("{}:{}", Study::LATER, metric.name), &later)?;
             }
-            for (step, value) in means {
-                match self.study.step {
-                    Some(_) => context.at(step, &[(&metric.name, value)])?,
-                    None => context.scalar(&metric.name, value)?,
-                }
-            }
+            record(&metric.name, &means)?;
         }
 
         for (name, values) in &self.counters {

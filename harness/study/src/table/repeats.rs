@@ -1,4 +1,4 @@
-//! Reads a metric that a run logs several times at one step.
+//! Reads a metric that a run logs several times at one step, or in a table without steps.
 //!
 //! In a script's log, the later value counts. A table's rows may instead differ in a column that the study does not name,
 //! such as a client or an episode. They are therefore averaged, and a verdict must also hold by the script's rule.
@@ -24,6 +24,9 @@ pub(super) fn resolve(
     // A further column would repeat every step, or give the last one several new values, as test episodes do.
     let last = values[rows.last()?.index]?;
     let is_last = |row: &Row| values[row.index].map(f64::to_bits) == Some(last.to_bits());
+    if table.study.step.is_none() {
+        return (!rows.iter().all(is_last)).then(|| vec![(0, last)]);
+    }
     if steps(&rows).any(|rows| rows.len() == 1) && steps(&rows).last()?[1..].iter().all(is_last) {
         means.last_mut()?.1 = last;
     }

@@ -190,3 +190,48 @@ fn a_table_is_undecided_if_its_mean_and_its_later_row_give_different_verdicts() 
     let [table, _] = as_table_and_from_script([&[(3, 2), (3, 2), (2, 7), (1, 8)], &baseline]);
     assert_contains(&table, &["C1 reproduced", "loss: -2.01"]);
 }
+
+/// Returns what a study with these keys prints about a table in which each run of `a` has these rows of `epoch,phase,loss`.
+/// The loss of `b` is always 5.
+fn with_rows(keys: &str, rows: &[&str]) -> String {
+    let mut lines = vec!["method,seed,epoch,phase,loss".to_owned()];
+    for seed in 0..3 {
+        for row in rows {
+            let (labels, _) = row.rsplit_once(',').expect("a loss");
+            lines.push(format!("a,{seed},{row}.0{seed}\nb,{seed},{labels},5"));
+        }
+    }
+    let folder = Folder::new();
+    folder.write("runs.csv", &(lines.join("\n") + "\n"));
+    let study = "schema = 2\npaper.title = 'Logs'\n[[claim]]\ntest = 'a beats b'\n[study]\nresults = 'runs.csv'\nseed = 'seed'\nmetrics.loss = 'lower'";
+    folder.write("paper.toml", &format!("{study}\n{keys}"));
+    let printed = folder.succeed(&["run"]);
+    printed.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_table_without_steps_is_undecided_if_its_last_row_gives_another_verdict() {
+    let rows = ["1,val,1", "2,val,1", "3,val,7"];
+    let printed = with_rows("axes = 'method'", &rows);
+    assert_contains(&printed, &["C1 inconclusive", "in `axes` or `step`"]);
+    let printed = with_rows("axes = 'method'\nstep = 'epoch'", &rows);
+    assert_contains(&printed, &["C1 not reproduced"]);
+
+    let printed = with_rows("axes = 'method'", &["1,val,1", "2,val,3"]);
+    assert_contains(&printed, &["C1 reproduced", "loss: -2.99"]);
+}
+
+#[test]
+fn a_table_is_undecided_if_its_splits_give_different_verdicts() {
+    for keys in ["axes = 'method'", "axes = 'method'\nstep = 'epoch'"] {
+        // The mean and the later row both favour `a`.
+        let printed = with_rows(keys, &["1,val,6", "2,val,6", "2,test,1"]);
+        assert_contains(&printed, &["C1 inconclusive", "add `phase` to `axes`"]);
+        let printed = with_rows(keys, &["1,val,4", "2,val,3", "2,test,1"]);
+        assert_contains(&printed, &["C1 reproduced"]);
+    }
+
+    let keys = "axes = ['method', 'phase']\nstep = 'epoch'";
+    let printed = with_rows(keys, &["1,val,6", "2,val,6", "2,test,1"]);
+    assert_contains(&printed, &["C1 not reproduced"]);
+}

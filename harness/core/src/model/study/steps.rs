@@ -35,7 +35,8 @@ impl Study {
     /// keep the last, and the optional 2 and 3 the first.
     #[doc(hidden)]
     pub const READING: &str = "study:reading:";
-    /// The prefix of a table's curve `METRIC`, in which a later row replaces the earlier ones at its step.
+    /// The prefix of the other readings of a table's repeated rows. In `:METRIC`, a later row replaces the earlier ones at
+    /// its step. In `COLUMN:LABEL:METRIC`, the rows with that label replace the others.
     #[doc(hidden)]
     pub const LATER: &str = "study:later:";
     /// The prefix of the row in the table of means that names the counter of a metric's figure, as `METRIC:COUNTER`.

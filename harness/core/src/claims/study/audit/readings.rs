@@ -3,7 +3,7 @@
 //! Another reading can change which runs have a value and which setting is best. It therefore gets a complete set of
 //! measurements, whose control names have a prefix, instead of one further value for each run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::steps::UnclearSteps;
 use super::{CONFIRMATION, REMEDY, TUNING};
@@ -29,9 +29,7 @@ pub(in crate::claims) fn measure(
 ) -> Vec<Measurement> {
     let mut added = Vec::new();
     let mut seen = Vec::new();
-    let later = model
-        .study()
-        .and_then(|study| with_later_rows(study, table));
+    let repeats = model.study().map(|study| with_other_rows(study, table));
     for test in &claim.tests {
         let target = model.target_of(test);
         let unclear = UnclearSteps::find(model, claim, test, target.as_ref(), size, table);
@@ -41,7 +39,7 @@ pub(in crate::claims) fn measure(
         for (altered, cause) in unclear
             .iter()
             .flat_map(UnclearSteps::readings)
-            .chain(later.clone())
+            .chain(repeats.iter().flatten().cloned())
             .chain(shifted)
         {
             if seen.is_empty() {
@@ -76,27 +74,46 @@ pub(in crate::claims) fn measure(
     added
 }
 
-/// Returns a table's runs as a script's log would give them, with what is unclear; `None` if that changes no curve.
-fn with_later_rows(study: &Study, table: &RunTable) -> Option<(RunTable, String)> {
-    let mut names = table
-        .runs()
-        .iter()
-        .flat_map(|run| run.records.curves.keys());
-    names.find(|name| name.starts_with(Study::LATER))?;
+/// Returns a table's runs under each other reading of their repeated rows, with what is unclear.
+fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, String)> {
+    let records = table.runs().iter().map(|run| &run.records);
+    let names = records.flat_map(|it| it.curves.keys().chain(it.scalars.keys()));
+    let readings: BTreeSet<&str> = names
+        .filter_map(|name| Some(name.strip_prefix(Study::LATER)?.rsplit_once(':')?.0))
+        .collect();
 
-    let mut runs = table.runs().to_vec();
-    for curves in runs.iter_mut().map(|run| &mut run.records.curves) {
-        for metric in &study.metrics {
-            let later = curves.remove(&format!("{}{}", Study::LATER, metric.name));
-            curves.extend(later.map(|curve| (metric.name.clone(), curve)));
+    let read = |reading: &str| {
+        let mut runs = table.runs().to_vec();
+        for records in runs.iter_mut().map(|run| &mut run.records) {
+            for metric in &study.metrics {
+                let name = format!("{}{reading}:{}", Study::LATER, metric.name);
+                let (curve, scalar) = (records.curves.remove(&name), records.scalars.remove(&name));
+                records
+                    .curves
+                    .extend(curve.map(|it| (metric.name.clone(), it)));
+                records
+                    .scalars
+                    .extend(scalar.map(|it| (metric.name.clone(), it)));
+            }
         }
-    }
-    let step = study.step.as_ref()?;
-    let cause = format!(
-        "rows that repeat a run's `{step}` are averaged, although the later one may replace the others{REMEDY}keep \
-         one row for each `{step}`, or name the column that tells them apart in `axes` or `step`"
-    );
-    Some((RunTable::new(runs), cause))
+        let cause = match (reading.rsplit_once(':'), &study.step) {
+            (Some((column, _)), _) => format!(
+                "a run's rows differ in `{column}`, which the study does not name{REMEDY}add `{column}` to `axes`, or \
+                 keep only the rows of one `{column}`"
+            ),
+            (None, Some(step)) => format!(
+                "rows that repeat a run's `{step}` are averaged, although the later one may replace the others{REMEDY}keep \
+                 one row for each `{step}`, or name the column that tells them apart in `axes` or `step`"
+            ),
+            (None, None) => format!(
+                "a run's rows are averaged, although the last one may replace the others{REMEDY}keep one row for each \
+                 run, or name the column that tells them apart in `axes` or `step`"
+            ),
+        };
+        (RunTable::new(runs), cause)
+    };
+    // The readings that name a column come first, because their advice is more specific.
+    readings.into_iter().rev().map(read).collect()
 }
 
 /// Returns the runs as if work had preceded a cost of 0, with what is unclear; `None` if no run counts from 0.

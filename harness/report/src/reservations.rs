@@ -83,15 +83,23 @@ impl TypedResults<'_> {
     /// Ends an answer with a full stop, and says what became of the main result unless the answer implies it.
     #[doc(hidden)]
     pub fn with_main_result(&self, answer: &str) -> String {
+        match self.conclusion().central_note() {
+            Some(note) => format!("{answer}. {note}"),
+            None => format!("{answer}."),
+        }
+    }
+
+    /// Returns the answer of a paper's page. Unlike an overview's, it counts the new problems that failed.
+    pub(crate) fn page_answer(&self) -> String {
+        let answer = self.headline();
         let conclusion = self.conclusion();
         let problems = self.held_out().into_iter().flat_map(|all| all.entries);
         let failed = self.count_failed_problems(problems.filter(Entry::has_failed).count());
         match (conclusion.central_note(), failed) {
-            (None, _) => format!("{answer}."),
             (Some(_), Some(failed)) if conclusion.answer >= Holds::Partly => {
                 format!("{answer}. The main result held, but {failed}.")
             }
-            (Some(note), _) => format!("{answer}. {note}"),
+            _ => self.with_main_result(&answer),
         }
     }
 

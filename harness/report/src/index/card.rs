@@ -41,7 +41,7 @@ fn card(entry: &IndexEntry<'_>) -> Option<Card> {
         slug: paper.slug.clone(),
         title: escape_markdown(&paper.title),
         holds: conclusion.answer.name(),
-        says: summary_sentence(model),
+        says: typeset(&summary_sentence(model)),
         headline: reproduced_count(conclusion),
         report: format!("reports/{size}/{}", paper.slug),
         figure: lead_figure(entry.manifest),

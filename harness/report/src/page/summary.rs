@@ -62,7 +62,7 @@ pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value
 
     context! {
         result,
-        answer => results.with_main_result(&results.headline()),
+        answer => results.page_answer(),
         against_baseline => text.against_baseline.as_ref().filter(|_| !is_contradicted),
         failures => (!is_described).then(|| escape_markdown(&conclusion.failures())),
         is_contradicted,

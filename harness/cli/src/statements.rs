@@ -71,7 +71,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
         (Verdict::Untested, _) => add("Measured instead", &row.measured),
         (_, Some(_)) => add("Measured", &join_phrases(&row.own)),
         (_, None) if row.own.is_empty() => {
-            add(&format!("Measured{}", row.qualifier), &row.measured)
+            add(&format!("Measured{}", row.qualifier), &row.measured);
         }
         (_, None) => add(
             &format!("Measured{}", row.qualifier),

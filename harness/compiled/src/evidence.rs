@@ -28,10 +28,6 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "the time only decides whether the program must read the file again"
-    )]
     pub(crate) fn read(path: PathBuf) -> Self {
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         let identity = match fs::metadata(&path) {

@@ -31,6 +31,13 @@ pub(crate) struct Inputs {
 
 impl Inputs {
     pub(crate) fn read() -> io::Result<Self> {
+        let arguments: Vec<String> = env::args().collect();
+        let is_link = |option: &String| option.starts_with("--emit=") && option.contains("link");
+        if !arguments.iter().any(is_link) {
+            // Clippy, rustdoc and editors produce no program, so their units are left alone.
+            return Err(io::Error::other("the compiler was not asked to link"));
+        }
+
         let folder = |name: &str| {
             let value = env::var_os(name).ok_or(io::Error::other(format!("{name} is not set")))?;
             fs::canonicalize(value)
@@ -42,7 +49,7 @@ impl Inputs {
             out,
             packages: Vec::new(),
             key_files: BTreeMap::new(),
-            arguments: env::args().collect(),
+            arguments,
         };
 
         // The script may have run in another checkout, so its paths are relative.

@@ -85,7 +85,10 @@ fn summary_with(option: &str, head: &str, more: impl Fn(usize) -> String) -> Str
     let species = ["short", "long", "wide"];
     let rows =
         (0..60).map(|row| format!("{row}.5,{},{},{}.25", more(row), species[row % 3], row % 7));
-    let text = format!("x,{head},species,y\n{}", Vec::from_iter(rows).join("\n"));
+    let text = format!(
+        "x,{head},species,y\n{}",
+        rows.collect::<Vec<_>>().join("\n")
+    );
     fitted(option, &text).expect("a table").1
 }
 

@@ -235,7 +235,8 @@ impl DifferenceLog {
         let folder = format!("reports/{size}/{slug}");
         let earlier_differences = self.differences.len();
         let mut rewritten = Vec::new();
-        for name in BTreeSet::from_iter(fresh.keys().chain(committed.keys())) {
+        let names: BTreeSet<_> = fresh.keys().chain(committed.keys()).collect();
+        for name in names {
             if self.depends_on_skipped(slug, name) {
                 self.files_with_skipped.push(format!("{folder}/{name}"));
                 continue;

@@ -106,16 +106,27 @@ pub(crate) fn is_damaged_page(stored: &[u8], fresh: &[u8]) -> bool {
     is_cut_off && stored.trim_end() != fresh.trim_end() || differs_only_in_numbers(&stored, &fresh)
 }
 
-/// Returns whether two texts have the same words, but other numbers. A version such as 0.12.0 is not a number.
+/// Returns whether two texts have the same words, but other numbers. Another rounding is no difference, and a version
+/// such as 0.12.0 is not a number.
 fn differs_only_in_numbers(stored: &str, fresh: &str) -> bool {
     let is_numeric = |character: char| character.is_ascii_digit() || character == '.';
-    let numbers = |text: &str| -> Vec<f64> {
+    // Each number comes with half the unit of its last digit.
+    let numbers = |text: &str| -> Vec<(f64, f64)> {
         let tokens = text.split(|character| !is_numeric(character));
-        let parsed = tokens.map(|token| token.trim_end_matches('.').parse());
-        parsed.flatten().collect()
+        let parse = |token: &str| {
+            let decimals = token.split_once('.').map_or(0, |(_, digits)| digits.len());
+            let half_unit = format!("5e-{}", decimals + 1);
+            Some((token.parse().ok()?, half_unit.parse().ok()?))
+        };
+        tokens
+            .filter_map(|token| parse(token.trim_end_matches('.')))
+            .collect()
     };
+    // The factor absorbs the error of the subtraction.
+    let differs =
+        |(old, new): ((f64, f64), (f64, f64))| (old.0 - new.0).abs() > 1.001 * old.1.max(new.1);
     stored.replace(is_numeric, "") == fresh.replace(is_numeric, "")
-        && numbers(stored) != numbers(fresh)
+        && numbers(stored).into_iter().zip(numbers(fresh)).any(differs)
 }
 
 /// Removes the wording of reasons, and the kinds of a claim's audit rows that `other` lacks.
@@ -159,6 +170,24 @@ fn omit_new_ranges(fresh: &mut Report, stored: &Report) {
             if !metrics.contains(&row.metric) {
                 (row.y.low, row.y.high) = (row.y.median, row.y.median);
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::differs_only_in_numbers;
+
+    #[test]
+    fn another_rounding_is_no_difference() {
+        for (stored, fresh, differs) in [
+            ("lost 1 [−1, 2].", "lost 0.6 [−0.9, 2.1].", false),
+            ("0.45", "0.5", false),
+            ("0.89", "0.90", true),
+            ("lost 1 point", "lost 0.4 point", true),
+            ("version 0.12.0", "version 0.13.0", false),
+        ] {
+            assert_eq!(differs_only_in_numbers(stored, fresh), differs, "{stored}");
         }
     }
 }

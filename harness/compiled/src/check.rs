@@ -46,6 +46,11 @@ pub(crate) fn record() -> io::Result<String> {
 
     // Without its build script's run, Cargo compiles the program again too.
     script.discard()?;
+    // Whatever outdated a library may also have outdated the code that was generated for it.
+    for package in inputs.packages.iter().filter(|package| package.is_indirect) {
+        let mut own = units.iter().filter(|unit| unit.package == package.name);
+        own.try_for_each(Unit::discard)?;
+    }
     let names = Vec::from_iter(check.outdated).join(", ");
     let reason = format!("Cargo reused a build of {names} that differs from the sources");
     eprintln!("note: {reason}, so the program needs another build");

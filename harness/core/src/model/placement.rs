@@ -2,7 +2,7 @@
 
 use crate::markdown;
 
-/// What a line such as `<!-- table -->` places.
+/// The table or figure that a line such as `<!-- table -->` places.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Placement {

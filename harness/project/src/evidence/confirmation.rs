@@ -144,7 +144,7 @@ pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<S
 }
 
 /// Gives a model the verdicts and numbers that confirm the full-size measurements `first`, in place of any that it had.
-/// Of an outdated table, only the failures count. `check` names such a table, and a damaged one.
+/// Only the failures of an outdated table count. `check` names such a table, and a damaged one.
 pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
     let mut verdicts = BTreeMap::new();
     let mut numbers = (BTreeMap::new(), Vec::new());

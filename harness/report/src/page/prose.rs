@@ -208,7 +208,7 @@ struct Filled {
     level: usize,
     /// `None` if it is left out.
     text: Option<String>,
-    /// What the block places instead of having a text.
+    /// The table or figure that the block places instead of having a text.
     placement: Option<Placement>,
 }
 

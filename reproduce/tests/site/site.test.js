@@ -239,7 +239,7 @@ test("formulas are typeset with the font of the site", async () => {
 });
 
 test("exponents are superscripts", async () => {
-  const page = await open("reports/paper/resnet-scaling/index.html");
+  const page = await open("reports/paper/mspd/index.html");
   assert.ok(await page.locator("main table sup").count() > 0);
   assert.doesNotMatch(await page.locator("main").textContent(), /<sup>/);
 });

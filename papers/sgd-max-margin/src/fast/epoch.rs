@@ -84,9 +84,7 @@ fn sweep(
         for increment in &mut *increments {
             *increment = step * pull(*increment);
         }
-        for (increment, position) in increments.iter().zip(batch) {
-            inlined::axpy(*increment, row(position), weights);
-        }
+        add_rows(batch.iter().map(row), increments, weights);
     }
 }
 
@@ -105,9 +103,56 @@ pub fn divided_step(rows: &Rows, step: f64, softmax: &mut [f64], weights: &mut [
             }
 
             let sum: f64 = softmax.iter().sum();
-            for (term, row) in softmax.iter().zip(rows.each()) {
-                inlined::axpy(step * term / sum, row, weights);
+            for term in &mut *softmax {
+                *term = step * *term / sum;
             }
+            add_rows(rows.each(), softmax, weights);
         },
     );
+}
+
+/// Computes w ← w + Σ cₙ xₙ in row order. Adding four rows per pass saves three of four stores, whose
+/// speed depends on the alignment of `weights`.
+#[inline(always)]
+fn add_rows<'a>(
+    mut rows: impl Iterator<Item = &'a [f64]>,
+    coefficients: &[f64],
+    weights: &mut [f64],
+) {
+    let (blocks, rest) = coefficients.as_chunks::<4>();
+    for [a, b, c, d] in blocks {
+        let [p, q, r, s] = [(); 4].map(|()| rows.next().unwrap_or_default());
+        let entries = p.iter().zip(q).zip(r.iter().zip(s));
+        for (w, ((p, q), (r, s))) in weights.iter_mut().zip(entries) {
+            *w = (((*w + a * p) + b * q) + c * r) + d * s;
+        }
+    }
+    for (coefficient, row) in rest.iter().zip(rows) {
+        inlined::axpy(*coefficient, row, weights);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng;
+    use rand_chacha::ChaCha8Rng;
+
+    use super::*;
+    use crate::problems::data::normals;
+
+    #[test]
+    fn adding_rows_in_blocks_gives_the_bits_of_adding_them_singly() {
+        let rng = &mut ChaCha8Rng::seed_from_u64(1);
+        for (count, dimension) in [(0, 3), (3, 1), (4, 5), (11, 64)] {
+            let rows = normals(count * dimension, rng);
+            let coefficients = normals(count, rng);
+            let mut plain = normals(dimension, rng);
+            let mut fast = plain.clone();
+            add_rows(rows.chunks(dimension), &coefficients, &mut fast);
+            for (coefficient, row) in coefficients.iter().zip(rows.chunks(dimension)) {
+                inlined::axpy(*coefficient, row, &mut plain);
+            }
+            assert_eq!(fast, plain);
+        }
+    }
 }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::path::Path;
-use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
+use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
 use harness_core::manifest::Study;
@@ -23,11 +23,16 @@ const MANY_PAPERS: usize = 10;
 const RUN_LESS: &str = "To run less, press Ctrl-C (finished cells stay cached) and name a paper: `reproduce PAPER`.\n\
     `reproduce core` runs the core papers, and `reproduce list` shows all.";
 
+/// The bars of [`ProgressMode::Transient`]. They are shared, because several papers may run smoke cells at once.
+static TRANSIENT_BARS: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
+
 /// The way in which progress is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ProgressMode {
     /// Bars on a terminal.
     Bars,
+    /// Bars that disappear when their cells have ended, and no lines.
+    Transient,
     /// A line every few seconds.
     Lines,
     /// Not at all.
@@ -81,10 +86,11 @@ impl Observer for TerminalObserver {
         } = *batch;
 
         let is_quiet = self.quiet || (self.json && !is_progress_requested());
-        let mode = match purpose {
-            Purpose::Shard if !self.quiet => ProgressMode::Lines,
-            Purpose::Shard | Purpose::Read | Purpose::Smoke => ProgressMode::Silent,
-            _ => ProgressMode::choose(is_quiet),
+        let mode = match (purpose, ProgressMode::choose(is_quiet)) {
+            (Purpose::Shard, _) if !self.quiet => ProgressMode::Lines,
+            (Purpose::Smoke, ProgressMode::Bars) => ProgressMode::Transient,
+            (Purpose::Shard | Purpose::Read | Purpose::Smoke, _) => ProgressMode::Silent,
+            (_, mode) => mode,
         };
 
         // This installs the stop guard before anything is printed, so an early Ctrl-C still reports progress.
@@ -214,8 +220,11 @@ impl PaperProgress {
 
 impl ProgressDisplay {
     fn new(mode: ProgressMode) -> Self {
-        let bars = MultiProgress::new();
-        if mode == ProgressMode::Bars {
+        let bars = match mode {
+            ProgressMode::Transient => TRANSIENT_BARS.clone(),
+            _ => MultiProgress::new(),
+        };
+        if matches!(mode, ProgressMode::Bars | ProgressMode::Transient) {
             output::register_bars(&bars);
         }
         Self {
@@ -231,10 +240,13 @@ impl ProgressDisplay {
 
     /// Adds a paper with its number of cells to run and their expected CPU time.
     fn start(&self, slug: &str, cells: usize, expected: Option<Duration>, threads: usize) {
+        let visible = |unit| {
+            let bar = ProgressBar::new(cells as u64).with_style(style(unit));
+            self.bars.add(bar)
+        };
         let bar = match self.mode {
-            ProgressMode::Bars => self
-                .bars
-                .add(ProgressBar::new(cells as u64).with_style(style())),
+            ProgressMode::Bars => visible("cells"),
+            ProgressMode::Transient => visible("sample cells"),
             ProgressMode::Lines | ProgressMode::Silent => ProgressBar::hidden(),
         };
         bar.set_prefix(slug.to_owned());
@@ -286,7 +298,10 @@ impl ProgressDisplay {
         paper.bar.set_message(paper.message(remaining));
         paper.bar.inc(1);
         if paper.done == paper.total {
-            paper.bar.finish();
+            match self.mode {
+                ProgressMode::Transient => paper.bar.finish_and_clear(),
+                _ => paper.bar.finish(),
+            }
         }
         if self.mode == ProgressMode::Lines {
             self.print_progress(&papers, remaining);
@@ -333,9 +348,9 @@ impl ProgressDisplay {
         file.write_throttled(STATUS_INTERVAL, || rows.collect());
     }
 
-    /// Prints a line above the bars, unless silent.
+    /// Prints a line above the bars, in the modes that have lines.
     fn print(&self, text: &str) {
-        if self.mode != ProgressMode::Silent {
+        if matches!(self.mode, ProgressMode::Bars | ProgressMode::Lines) {
             output::error_line(text);
         }
     }
@@ -395,9 +410,9 @@ impl Monitor for ProgressDisplay {
     }
 }
 
-fn style() -> ProgressStyle {
-    let template = "{prefix:20} {wide_bar} {pos}/{len} cells  {msg}";
-    ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
+fn style(unit: &str) -> ProgressStyle {
+    let template = format!("{{prefix:20}} {{wide_bar}} {{pos}}/{{len}} {unit}  {{msg}}");
+    ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
 /// Summarises a plan of `total` cells, of which `misses` have to run, with a line for each of a study's `reasons`.

@@ -146,6 +146,18 @@ fn a_terminal_that_draws_nothing_gets_lines() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+fn a_terminal_shows_the_progress_of_smoke_cells() {
+    let world = World::new();
+    // Only a paper's own report records smoke results, and this paper is the quickest.
+    let mut command = on_a_terminal(&world, &["run", "d-ladmm"]);
+    let output = command.env("TERM", "xterm").stdin(Stdio::null()).output();
+    let output = output.expect("script (bsdutils) is installed");
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains(" sample cells"), "{text}");
+}
+
+#[test]
 fn an_ignored_signal_stays_ignored() {
     let world = World::new();
     let binary = env!("CARGO_BIN_EXE_reproduce");

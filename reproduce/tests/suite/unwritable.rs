@@ -43,6 +43,8 @@ fn as_another_user(world: &World, arguments: &[&str]) -> Output {
         .args(["-c", script, "sh"])
         .arg(&binary)
         .args(arguments);
+    // With this variable, the program would look for its sources in a checkout that the other user may not read.
+    shell.env_remove("CARGO_MANIFEST_DIR");
     shell.current_dir(folder).output().expect("a shell starts")
 }
 

@@ -39,27 +39,15 @@
 //! `harness-cluster`.
 
 mod error;
-mod evidence;
-pub mod execution;
-mod explain;
 mod maintenance;
-pub mod own_data;
-mod privacy;
-mod project;
-pub mod race;
-mod reports;
-mod request;
+mod optional;
+mod publish;
+mod records;
 mod run;
-mod staleness;
-mod study;
 pub mod text;
-mod uncompiled;
-pub mod variant;
-mod verify;
+mod workspace;
 
 pub use error::{ErrorKind, error_text, unknown, usage_error};
-#[doc(hidden)]
-pub use explain::Miss;
 pub use harness_core::{Paper, Size};
 pub use harness_engine::{BuildFacts, Finished, PaperFacts, Progress};
 pub use harness_report::{ExportFormat, Format};
@@ -69,23 +57,26 @@ pub use maintenance::clean::Cleanup;
 pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
+pub use optional::{own_data, race};
 pub use polars;
 pub use polars::prelude::DataFrame;
-pub use project::config::{Config, Release};
-pub use project::featured::CORE;
-pub use project::observer::{Batch, Monitor, Observer, Purpose};
-pub use project::release::Installation;
-pub use project::{LoadedPaper, Project, experiment, layout, outline};
-pub use reports::changes::Changes;
-pub use reports::compare::{
+pub use publish::changes::Changes;
+pub use publish::compare::{
     ChangedClaim, ChangedConclusion, ChangedEstimate, Comparison, Regressions,
 };
-pub use reports::export::{ExportRequest, Exported};
-pub use reports::frame::write_csv;
-pub use reports::overview::FRONT_PAGE;
-pub use reports::performance;
-pub use reports::verdicts::Verdicts;
-pub use request::extension::{CheckedExtension, Extension};
-pub use request::{GeneratedManifest, RunRequest, axes, selection, variant_name};
-pub use run::{PaperRun, Reference, RunOutcome, RunPlan};
-pub use verify::{Verification, VerifyRequest};
+pub use publish::export::{ExportRequest, Exported};
+pub use publish::frame::write_csv;
+pub use publish::overview::FRONT_PAGE;
+pub use publish::performance;
+pub use publish::verdicts::Verdicts;
+pub use records::verify::{Verification, VerifyRequest};
+#[doc(hidden)]
+pub use run::explain::Miss;
+pub use run::request::extension::{CheckedExtension, Extension};
+pub use run::request::{GeneratedManifest, RunRequest, axes, selection, variant_name};
+pub use run::{PaperRun, Reference, RunOutcome, RunPlan, execution, variant};
+pub use workspace::config::{Config, Release};
+pub use workspace::featured::CORE;
+pub use workspace::observer::{Batch, Monitor, Observer, Purpose};
+pub use workspace::release::Installation;
+pub use workspace::{LoadedPaper, Project, experiment, layout, outline};

@@ -126,13 +126,10 @@ fn the_files_of_five_crates_have_no_cycles() {
 #[test]
 fn the_executor_knows_nothing_about_races_or_studies() {
     let sources = sources("project");
-    let executor = ["execution", "executor"].map(str::to_owned).to_vec();
+    let executor = ["run", "execution", "executor"].map(str::to_owned).to_vec();
     for module in reachable(&imports(&sources), &executor) {
-        let folder = module[0].as_str();
-        assert!(
-            !["maintenance", "race", "study"].contains(&folder),
-            "{module:?}"
-        );
+        let is_excluded = |name: &String| ["maintenance", "race", "study"].contains(&name.as_str());
+        assert!(!module.iter().any(is_excluded), "{module:?}");
     }
     for word in ["kit_race", "Race", "Study", "study("] {
         assert!(!sources[&executor].contains(word), "{word}");
@@ -177,15 +174,18 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Give the audit the range of each run's cost of reaching a target.
     ("core", "claims/bracket claims/measure/target"),
     // Add a race's entries and the user's data to a request.
-    ("project", "request request/selection"),
+    ("project", "run/request run/request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
-    ("project", "execution"),
+    ("project", "run/execution"),
     // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.
     ("project", "run/conclude run/inputs run/runner run/writing"),
     // Look up the cached results of a run on the user's data.
-    ("project", "explain staleness/warnings"),
+    ("project", "run/explain records/staleness/warnings"),
     // Ask which files and variables a script has read.
-    ("project", "staleness/cached_runs staleness/recording"),
+    (
+        "project",
+        "records/staleness/cached_runs records/staleness/recording",
+    ),
     // Collect, store and compare their tables.
     ("report", "collect results files differences"),
     // Write their Parquet tables.

@@ -6,16 +6,16 @@ use anyhow::Result;
 use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
 
-use crate::evidence::stability::{self, TableState};
-use crate::evidence::{confirmation, recorded};
 use crate::maintenance::{held_out, requirements};
-use crate::privacy::partial;
-use crate::project::layout::COMMITTED;
-use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_claims, committed_folder};
-use crate::staleness::change::{Change, Unknown};
-use crate::staleness::{Stamp, leaks, memo, messages, report_changes};
-use crate::verify::native::{NATIVE_FILE, Samples};
+use crate::publish::committed::{committed_claims, committed_folder};
+use crate::records::evidence::stability::{self, TableState};
+use crate::records::evidence::{confirmation, recorded};
+use crate::records::privacy::partial;
+use crate::records::staleness::change::{Change, Unknown};
+use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes};
+use crate::records::verify::native::{NATIVE_FILE, Samples};
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::{ParsedPaper, Project};
 
 /// The result of validating a project.
 #[derive(Clone, Debug)]

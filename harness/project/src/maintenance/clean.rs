@@ -12,12 +12,13 @@ use harness_core::{Cell, Size, user_file};
 use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work, count_outputs, folder_size};
 
 use crate::error::{error_text, usage_error};
-use crate::project::Project;
-use crate::project::layout::{VARIANTS, pending_plans};
-use crate::request::RunRequest;
-use crate::request::selection::{planned, select};
-use crate::variant::VariantRecord;
-use crate::{own_data, variant};
+use crate::optional::own_data;
+use crate::run::request::RunRequest;
+use crate::run::request::selection::{planned, select};
+use crate::run::variant;
+use crate::run::variant::VariantRecord;
+use crate::workspace::Project;
+use crate::workspace::layout::{VARIANTS, pending_plans};
 
 /// The result of a clean-up.
 #[derive(Clone, Debug)]
@@ -122,7 +123,7 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
     } else {
         remove_variant_records(store)?;
         harness_engine::remove_outputs(store).context("cannot remove the output of scripts")?;
-        crate::race::entries::journal::remove_all(store);
+        crate::optional::race::entries::journal::remove_all(store);
     }
 
     remove_unused_data(store)?;

@@ -13,12 +13,12 @@ use super::stability::execution::run_cells;
 use super::stability::operation::render_again;
 use super::stability::{FragileClaim, StabilityRequest, missing_result};
 use crate::error::usage_error;
-use crate::evidence::confirmation::{self, FOLDER, table_digest, table_path};
-use crate::evidence::digest::cells;
-use crate::project::writable::unwritable;
-use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::measurements;
-use crate::staleness::warnings::warn_of_report;
+use crate::publish::committed::measurements;
+use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
+use crate::records::evidence::digest::cells;
+use crate::records::staleness::warnings::warn_of_report;
+use crate::workspace::writable::unwritable;
+use crate::workspace::{ParsedPaper, Project};
 
 const SIZE: Size = Size::Paper;
 

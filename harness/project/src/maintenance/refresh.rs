@@ -9,25 +9,25 @@ use harness_engine::Estimate;
 use harness_report::{PROVENANCE_FILE, Report};
 
 use crate::error::ErrorKind;
-use crate::evidence::recorded;
-use crate::evidence::smoke::listed;
-use crate::execution::missing_data::MissingData;
 use crate::maintenance::stability::operation::render_again;
 use crate::maintenance::update::{self, UpdateRequest};
 use crate::maintenance::{confirm, stability};
-use crate::project::layout::COMMITTED;
-use crate::project::provenance::committed_text;
-use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::committed_folder;
-use crate::reports::inputs::Inputs;
-use crate::reports::render::render_report;
-use crate::reports::verdicts::{Verdicts, verdicts};
-use crate::request::RunRequest;
-use crate::staleness::change::{Change, is_stale};
-use crate::staleness::recording::record_smoke_results;
-use crate::staleness::{Stamp, current, leaks, memo, report_changes};
+use crate::publish::committed::committed_folder;
+use crate::publish::inputs::Inputs;
+use crate::publish::render::render_report;
+use crate::publish::verdicts::{Verdicts, verdicts};
+use crate::records::evidence::recorded;
+use crate::records::evidence::smoke::listed;
+use crate::records::staleness::change::{Change, is_stale};
+use crate::records::staleness::recording::record_smoke_results;
+use crate::records::staleness::{Stamp, current, leaks, memo, report_changes};
+use crate::records::verify::{Verification, verify_experiment};
+use crate::run::execution::missing_data::MissingData;
+use crate::run::request::RunRequest;
 use crate::text::{approximate_time, count};
-use crate::verify::{Verification, verify_experiment};
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::provenance::committed_text;
+use crate::workspace::{ParsedPaper, Project};
 
 impl Project {
     /// Regenerates the stale reports, smoke digests, recorded results and stability tables of some papers, or of

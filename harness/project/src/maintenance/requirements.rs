@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use harness_core::manifest::{self, Model};
 use toml::{Table, Value};
 
-use crate::project::layout::COMMITTED;
-use crate::project::{ParsedPaper, Project};
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::{ParsedPaper, Project};
 
 /// Returns one message for each requirement that a paper under `papers/` misses.
 pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {

@@ -14,18 +14,20 @@ use harness_engine::{Engine, Estimate, Execution, Work};
 use harness_report::{Report, Stability, Tally};
 
 use crate::error::usage_error;
-use crate::evidence::digest::{cells, digest, first_seed, is_current, without_controls};
-use crate::evidence::smoke::has_result;
-use crate::evidence::stability::{TableState, folder, stability_entry, table_state, write_table};
-use crate::execution::estimates::estimate;
-use crate::execution::{execute, missing_data, threads};
-use crate::privacy::redaction::redact;
-use crate::project::layout::COMMITTED;
-use crate::project::observer::Purpose;
-use crate::project::writable::unwritable;
-use crate::project::{ParsedPaper, Project};
-use crate::reports::committed::{committed_folder, judged_seeds, measurements, stability_table};
-use crate::reports::stability::pages;
+use crate::publish::committed::{committed_folder, judged_seeds, measurements, stability_table};
+use crate::publish::stability::pages;
+use crate::records::evidence::digest::{cells, digest, first_seed, is_current, without_controls};
+use crate::records::evidence::smoke::has_result;
+use crate::records::evidence::stability::{
+    TableState, folder, stability_entry, table_state, write_table,
+};
+use crate::records::privacy::redaction::redact;
+use crate::run::execution::estimates::estimate;
+use crate::run::execution::{execute, missing_data, threads};
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::observer::Purpose;
+use crate::workspace::writable::unwritable;
+use crate::workspace::{ParsedPaper, Project};
 
 /// The store of the cells under other root seeds, which nothing else uses.
 pub(super) const STORE: &str = "scratch/stability/store";

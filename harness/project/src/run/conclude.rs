@@ -14,20 +14,20 @@ use super::destination::Destination;
 use super::inputs::record_inputs;
 use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
-use crate::evidence::smoke::SmokeDigests;
-use crate::evidence::{confirmation, recorded};
-use crate::execution::{Executed, threads};
-use crate::own_data;
-use crate::project::edits;
-use crate::project::provenance::cpu;
-use crate::reports::changes::{Baseline, Changes};
-use crate::reports::full_size::with_full_size;
-use crate::reports::latest;
-use crate::reports::pages::update_other_pages;
-use crate::request::selection::{Selected, Selection};
-use crate::staleness::manifest_copy;
-use crate::staleness::recording::record_smoke_results;
-use crate::variant;
+use crate::optional::own_data;
+use crate::publish::changes::{Baseline, Changes};
+use crate::publish::full_size::with_full_size;
+use crate::publish::latest;
+use crate::publish::pages::update_other_pages;
+use crate::records::evidence::smoke::SmokeDigests;
+use crate::records::evidence::{confirmation, recorded};
+use crate::records::staleness::manifest_copy;
+use crate::records::staleness::recording::record_smoke_results;
+use crate::run::execution::{Executed, threads};
+use crate::run::request::selection::{Selected, Selection};
+use crate::run::variant;
+use crate::workspace::edits;
+use crate::workspace::provenance::cpu;
 
 /// A selected paper whose cells have finished.
 struct FinishedPaper {

@@ -11,14 +11,14 @@ use harness_engine::Plan;
 use harness_report::{Provenance, Report, Variant, check_place, is_same_file, lock_folder};
 
 use crate::error::usage_error;
-use crate::evidence;
-use crate::project::Project;
-use crate::project::layout::COMMITTED;
-use crate::project::writable::unwritable;
-use crate::reports::inputs::Inputs;
-use crate::request::RunRequest;
-use crate::request::selection::Selection;
-use crate::variant;
+use crate::publish::inputs::Inputs;
+use crate::records::evidence;
+use crate::run::request::RunRequest;
+use crate::run::request::selection::Selection;
+use crate::run::variant;
+use crate::workspace::Project;
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::writable::unwritable;
 
 /// The destination of a run's reports.
 pub(super) struct Destination<'a> {

@@ -9,15 +9,16 @@ use harness_engine::Work;
 use harness_report::is_same_file;
 
 use super::destination::Destination;
-use crate::privacy::redaction::redact_inputs;
-use crate::project::layout::COMMITTED;
-use crate::project::{Project, edits};
-use crate::reports::inputs::{Inputs, options, with_digest};
-use crate::request::RunRequest;
-use crate::request::selection::Selected;
-use crate::staleness::recording::record_run;
-use crate::study::script::tracked_inputs;
-use crate::{own_data, variant};
+use crate::optional::own_data;
+use crate::optional::study::script::tracked_inputs;
+use crate::publish::inputs::{Inputs, options, with_digest};
+use crate::records::privacy::redaction::redact_inputs;
+use crate::records::staleness::recording::record_run;
+use crate::run::request::RunRequest;
+use crate::run::request::selection::Selected;
+use crate::run::variant;
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::{Project, edits};
 
 /// Records what produced the report in a folder.
 pub(super) fn record_inputs(
@@ -60,7 +61,7 @@ pub(super) fn record_inputs(
     let is_adopted = destination.mixed.contains(&slug);
     if COMMITTED.contains(&request.size) && !project.is_release() && !is_adopted {
         record_run(project, &work, request.size, runs, folder)?;
-        if let Some(report) = crate::privacy::partial::find(folder) {
+        if let Some(report) = crate::records::privacy::partial::find(folder) {
             project.warn(&report.message);
         }
     }

@@ -13,11 +13,11 @@ use harness_report::{
 };
 use polars::prelude::DataFrame;
 
-use crate::execution::missing_data::{self, MissingData};
-use crate::project::Project;
-use crate::reports::changes::Changes;
-use crate::reports::verdicts::Verdicts;
-use crate::request::RunRequest;
+use crate::publish::changes::Changes;
+use crate::publish::verdicts::Verdicts;
+use crate::run::execution::missing_data::{self, MissingData};
+use crate::run::request::RunRequest;
+use crate::workspace::Project;
 
 /// The cells and estimated time of a run that has not started.
 #[derive(Clone, Debug)]

@@ -12,11 +12,11 @@ use serde_json::Value;
 use walkdir::WalkDir;
 
 use super::destination::Destination;
-use crate::evidence::smoke::has_result;
-use crate::reports::committed::committed_folder;
-use crate::reports::latest;
+use crate::publish::committed::committed_folder;
+use crate::publish::latest;
+use crate::records::evidence::smoke::has_result;
+use crate::run::variant::{self, PREFIX};
 use crate::text::count;
-use crate::variant::{self, PREFIX};
 
 impl Destination<'_> {
     /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace

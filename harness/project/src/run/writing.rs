@@ -13,14 +13,14 @@ use harness_report::{
 
 use super::destination::Destination;
 use super::outcome::Reference;
-use crate::privacy::redaction::redact;
-use crate::reports::committed::{committed_origin, context_of, methodology_link};
-use crate::reports::full_size::with_full_size;
-use crate::request::selection::Selected;
-use crate::staleness::messages::MAX_NAMES;
-use crate::study::script::write_runs;
-use crate::variant;
-use crate::verify::native;
+use crate::optional::study::script::write_runs;
+use crate::publish::committed::{committed_origin, context_of, methodology_link};
+use crate::publish::full_size::with_full_size;
+use crate::records::privacy::redaction::redact;
+use crate::records::staleness::messages::MAX_NAMES;
+use crate::records::verify::native;
+use crate::run::request::selection::Selected;
+use crate::run::variant;
 
 /// A paper's written report.
 pub(super) struct WrittenReport {

@@ -8,10 +8,10 @@ use harness_report::held_out::{Entry, Summary};
 
 use super::{manifests, problems};
 use crate::error::error_text;
-use crate::evidence::held_out::{FOLDER, replacing_file, table_path};
-use crate::evidence::held_out_files::HeldOutFiles;
-use crate::own_data::DataArgument;
-use crate::project::{ParsedPaper, Project};
+use crate::optional::own_data::DataArgument;
+use crate::records::evidence::held_out::{FOLDER, replacing_file, table_path};
+use crate::records::evidence::held_out_files::HeldOutFiles;
+use crate::workspace::{ParsedPaper, Project};
 
 /// The messages of a check.
 #[derive(Default)]

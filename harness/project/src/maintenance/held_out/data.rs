@@ -8,12 +8,12 @@ use harness_core::manifest::HeldOutProblem;
 use harness_engine::Datasets;
 use harness_report::write_atomically;
 
-use crate::execution::missing_data;
 use crate::maintenance::stability::STORE;
-use crate::own_data::{self, link};
-use crate::project::Project;
-use crate::project::layout::VARIANTS;
-use crate::request::RunRequest;
+use crate::optional::own_data::{self, link};
+use crate::run::execution::missing_data;
+use crate::run::request::RunRequest;
+use crate::workspace::Project;
+use crate::workspace::layout::VARIANTS;
 
 /// Returns a folder in which `data` has replaced the project's datasets. Fails if one of those that are `read` must be
 /// fetched first.

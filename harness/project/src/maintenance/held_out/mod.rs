@@ -18,14 +18,14 @@ pub use self::plan::HeldOutPlan;
 use super::stability::StabilityRequest;
 use super::stability::operation::render_again;
 use crate::error::{ErrorKind, unknown, usage_error};
-use crate::evidence::held_out::FOLDER;
-use crate::project::manifest_text::manifest_paths;
-use crate::project::writable::unwritable;
-use crate::project::{ParsedPaper, Project, git, provenance};
-use crate::reports::committed::measurements;
-use crate::staleness::warnings::warn_of_report;
-use crate::staleness::{Stamp, messages, report_changes};
+use crate::publish::committed::measurements;
+use crate::records::evidence::held_out::FOLDER;
+use crate::records::staleness::warnings::warn_of_report;
+use crate::records::staleness::{Stamp, messages, report_changes};
 use crate::text::quoted;
+use crate::workspace::manifest_text::manifest_paths;
+use crate::workspace::writable::unwritable;
+use crate::workspace::{ParsedPaper, Project, git, provenance};
 
 const SIZE: Size = Size::Paper;
 

@@ -8,12 +8,12 @@ use harness_engine::Work;
 use harness_report::held_out::{LOOKS, at_look};
 
 use super::{Pending, SIZE, data, prepare_all};
-use crate::evidence::digest::cells;
-use crate::execution::estimates::estimate;
-use crate::execution::threads;
 use crate::maintenance::stability::{STORE, StabilityRequest};
-use crate::project::{ParsedPaper, Project};
+use crate::records::evidence::digest::cells;
 use crate::run::RunPlan;
+use crate::run::execution::estimates::estimate;
+use crate::run::execution::threads;
+use crate::workspace::{ParsedPaper, Project};
 
 /// The cells that one held-out problem needs.
 #[doc(hidden)]

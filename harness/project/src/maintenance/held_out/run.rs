@@ -14,13 +14,15 @@ use harness_report::held_out::{
 };
 
 use super::{Pending, Prepared, SIZE, data, publish};
-use crate::evidence::digest::cells;
-use crate::evidence::held_out::{data_digest, definition_digest, measurements_digest, table_path};
-use crate::evidence::held_out_files::HeldOutFiles;
 use crate::maintenance::stability::execution::run_cells;
 use crate::maintenance::stability::{STORE, missing_result};
-use crate::project::{Project, provenance};
+use crate::records::evidence::digest::cells;
+use crate::records::evidence::held_out::{
+    data_digest, definition_digest, measurements_digest, table_path,
+};
+use crate::records::evidence::held_out_files::HeldOutFiles;
 use crate::text::quoted;
+use crate::workspace::{Project, provenance};
 
 /// Continues a problem's unfinished run, or else starts a new one.
 pub(super) fn run(

@@ -7,9 +7,9 @@ use harness_core::RunTable;
 use harness_engine::{Job, Work};
 
 use super::STORE;
-use crate::execution::{execute, missing_data, threads};
-use crate::project::Project;
-use crate::project::observer::Purpose;
+use crate::run::execution::{execute, missing_data, threads};
+use crate::workspace::Project;
+use crate::workspace::observer::Purpose;
 
 /// Runs one paper's cells on these datasets. Their results go to a store of their own, which no report reads.
 /// Also returns whether that store already had any of them.

@@ -3,12 +3,12 @@
 use anyhow::Result;
 
 use super::{FragileClaim, StabilityRequest, stability};
-use crate::project::Project;
-use crate::project::layout::COMMITTED;
-use crate::reports::committed::committed_folder;
-use crate::reports::overview::overview;
-use crate::reports::render::render_report;
-use crate::staleness::warnings::warn_of_report;
+use crate::publish::committed::committed_folder;
+use crate::publish::overview::overview;
+use crate::publish::render::render_report;
+use crate::records::staleness::warnings::warn_of_report;
+use crate::workspace::Project;
+use crate::workspace::layout::COMMITTED;
 
 impl Project {
     /// Evaluates every claim under other root seeds, writes `reports/stability` and returns the fragile

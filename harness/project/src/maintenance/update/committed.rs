@@ -8,12 +8,12 @@ use harness_core::manifest::{Model, join_files};
 use harness_report::{Provenance, Report};
 
 use crate::error::usage_error;
-use crate::project::scratch::Scratch;
-use crate::project::{ParsedPaper, Project, git};
-use crate::staleness::definition::Definition;
-use crate::staleness::manifest_copy;
-use crate::staleness::record::{Record, RecordFile};
-use crate::verify::native::Samples;
+use crate::records::staleness::definition::Definition;
+use crate::records::staleness::manifest_copy;
+use crate::records::staleness::record::{Record, RecordFile};
+use crate::records::verify::native::Samples;
+use crate::workspace::scratch::Scratch;
+use crate::workspace::{ParsedPaper, Project, git};
 
 /// A full-size report, with what produced it.
 pub(super) struct CommittedReport {

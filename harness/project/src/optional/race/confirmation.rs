@@ -1,0 +1,65 @@
+//! The overrides behind `race --confirm`, which shows whether a lead survives longer training.
+
+use anyhow::Result;
+use harness_core::Value;
+use harness_core::manifest::{Manifest, Race};
+use kit_race::Entry;
+
+use crate::error::usage_error;
+use crate::run::request::RunRequest;
+
+const STEPS_FACTOR: f64 = 8.0;
+
+/// Multiplies the steps of a run. To limit the cost, its replicates share one tuning and score one run each, unless
+/// the request sets these axes itself.
+pub(super) fn lengthen(
+    manifest: &Manifest,
+    problem: Option<&Entry>,
+    run: &mut RunRequest,
+) -> Result<()> {
+    let leaderboard = manifest.experiment(Race::LEADERBOARD);
+    let Some(spec) = leaderboard.filter(|spec| spec.axis_names().contains(&"runs")) else {
+        return usage_error(
+            "--confirm needs the race `networks`; lengthen another race with `--set budget=N`",
+        );
+    };
+    if is_set(run, "budget") {
+        return usage_error("--confirm and `--set budget=…` both set the steps; use one");
+    }
+
+    let mut budgets: Vec<f64> = problem
+        .iter()
+        .flat_map(|problem| &problem.declaration().budgets)
+        .map(|budget| *budget as f64)
+        .collect();
+    if budgets.is_empty() {
+        budgets.extend(
+            spec.axis_values("budget", run.size)
+                .iter()
+                .filter_map(Value::as_f64),
+        );
+    }
+    let budgets: Vec<String> = budgets
+        .iter()
+        .map(|budget| (STEPS_FACTOR * budget).to_string())
+        .collect();
+
+    for (axis, value) in [
+        ("budget", &*budgets.join(",")),
+        ("tuning", "once"),
+        ("runs", "1"),
+    ] {
+        if !is_set(run, axis) {
+            run.set.push(format!("{axis}={value}"));
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a request has a `--set` for an axis of the leaderboard.
+fn is_set(run: &RunRequest, axis: &str) -> bool {
+    run.set
+        .iter()
+        .filter_map(|text| text.split('=').next())
+        .any(|name| name.trim_start_matches("leaderboard.") == axis)
+}

@@ -1,0 +1,355 @@
+//! Exports cached results for other tools.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use anyhow::Result;
+use chrono::{DateTime, Utc};
+use harness_core::manifest::split_files;
+use harness_core::tuning::is_pilot;
+use harness_core::{Cell, RunTable, Size};
+use harness_engine::Work;
+use harness_report::{
+    CellRow, Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as,
+    write_export,
+};
+
+use crate::error::usage_error;
+use crate::publish::committed::{
+    committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
+};
+use crate::publish::full_size::with_full_size;
+use crate::publish::latest;
+use crate::records::evidence::smoke::has_result;
+use crate::records::staleness::warnings::{warn_of_report, warn_of_variant};
+use crate::run::execution::cached::Cached;
+use crate::run::execution::stored;
+use crate::run::request::RunRequest;
+use crate::run::request::selection::{Selected, select};
+use crate::run::variant::{self, VariantRecord, named};
+use crate::workspace::provenance::commit_date;
+use crate::workspace::{ParsedPaper, Project};
+
+/// The options of an export.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ExportRequest {
+    /// A slug, `PAPER/EXPERIMENT`, the name of a variant, or `NAME/PAPER` for a variant with several papers.
+    pub paper: String,
+    /// A new or empty folder.
+    pub folder: PathBuf,
+    /// The file format.
+    pub format: ExportFormat,
+    /// The problem size.
+    pub size: Size,
+}
+
+impl ExportRequest {
+    /// Creates a request at size quick.
+    pub fn new(paper: &str, format: impl Into<ExportFormat>, folder: impl Into<PathBuf>) -> Self {
+        Self {
+            paper: paper.to_owned(),
+            folder: folder.into(),
+            format: format.into(),
+            size: Size::Quick,
+        }
+    }
+}
+
+/// The result of an export.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Exported {
+    /// The file names, relative to the folder.
+    pub files: Vec<String>,
+    /// The number of cells, without the pilots.
+    pub cells: usize,
+    /// Whether the files hold only a committed report's summary of these cells.
+    #[doc(hidden)]
+    pub is_summary: bool,
+}
+
+impl Project {
+    /// Writes the cached results of a paper or a named variant to a folder. Without cached results at full size, it
+    /// writes those of the committed report.
+    pub fn export(&self, request: &ExportRequest) -> Result<Exported> {
+        let _files = self.enter_file_scope();
+        export(self, request)
+    }
+}
+
+fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
+    let ExportRequest { paper, size, .. } = request;
+    if let Some(record) = named::find(project, paper, *size)? {
+        return export_variant(project, request, Some(&record), &record.request);
+    }
+
+    if !project.has_paper(paper)
+        && let Some(folder) = variant::folders(project.scratch_parent(), paper).pop()
+    {
+        return usage_error(format!(
+            "the cache has no run named `{paper}`, so it cannot be exported; its report and CSV files are in {}",
+            folder.display()
+        ));
+    }
+
+    if paper.contains('/') {
+        return export_variant(
+            project,
+            request,
+            None,
+            &RunRequest::new(paper, *size).resolved()?,
+        );
+    }
+    export_paper(project, request)
+}
+
+/// Exports a paper's own run from the cache or, at full size, from its committed report.
+fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> {
+    let ExportRequest {
+        paper,
+        format,
+        size,
+        ..
+    } = request;
+    let paper = project.parsed_one(paper)?;
+    warn_of_report(project, paper.slug(), *size);
+    let work = reported_work(project, &paper, *size)?;
+    // An export is read outside the project, so it has no relative links.
+    let no_folder = Path::new("");
+    let origin = committed_origin(project, no_folder, paper.slug(), *size);
+
+    let has_frames = *size == Size::Paper && !paper.model.has_leaderboard();
+    if has_frames && let Some(exported) = export_committed(project, request, &paper, &work)? {
+        return Ok(exported);
+    }
+
+    let table = stored(project, &work, &origin.command)?;
+    let manifest = &with_full_size(project, &paper.model, *size);
+    let context = context(project, manifest, *size)?;
+    let results = Results::measure(manifest, paper.paper.checks, *size, &table, &context);
+
+    let metadata = metadata(
+        project,
+        request,
+        &results,
+        origin,
+        &context,
+        paper.paper.manifest,
+    )?;
+    let mut files = export_as(&results, &table, *format, &metadata)?;
+    if let (true, ExportFormat::Data(format)) = (has_frames, format) {
+        files.extend(results.frame_files(*format)?);
+    }
+    write(&request.folder, &files, exported_cells(&table))
+}
+
+/// Exports the committed full-size report, if the cache lacks some of its runs and the format does not need them.
+fn export_committed(
+    project: &Project,
+    request: &ExportRequest,
+    paper: &ParsedPaper,
+    work: &Work<'_>,
+) -> Result<Option<Exported>> {
+    let slug = paper.slug();
+    let size = request.size;
+    let needs_runs = [Format::Json, Format::RoCrate].map(ExportFormat::from);
+    if needs_runs.contains(&request.format) || !committed_folder(project, size, slug).is_dir() {
+        return Ok(None);
+    }
+
+    let results = committed_results(project, &paper.model, size)?;
+    let engine = project.engine(project.store(), project.datasets())?;
+    let plan = Cached::look_up(project, &engine, work)?.plan;
+    let missing: BTreeSet<&Cell> = plan.misses().map(|job| &job.cell).collect();
+    let mut finished = results
+        .report
+        .cells
+        .iter()
+        .filter(|row| has_result(&row.outcome));
+    if !finished.any(|row| missing.contains(&row.cell(slug))) {
+        return Ok(None);
+    }
+
+    let command = committed_origin(project, Path::new(""), slug, size).command;
+    project.notice(&format!(
+        "exporting the committed report; the values of single runs need `{command}`"
+    ));
+    let files = match request.format {
+        ExportFormat::Data(format @ (Format::Parquet | Format::Csv)) => {
+            results.frame_files(format)?
+        }
+        format => {
+            let about = RoCrate {
+                command,
+                ..RoCrate::default()
+            };
+            export_as(&results, &RunTable::default(), format, &about)?
+        }
+    };
+    let cells = results.report.cells.iter();
+    let measured = cells.filter(|row| !is_pilot(row.replicate));
+    let exported = write(&request.folder, &files, measured.count())?;
+    Ok(Some(Exported {
+        is_summary: true,
+        ..exported
+    }))
+}
+
+/// Returns the paper that `target` selects. It is `NAME` or `NAME/PAPER` for a named run, and otherwise
+/// `PAPER/EXPERIMENT`.
+fn choose_paper<'a>(papers: &'a [Selected], target: &str, is_named: bool) -> Result<&'a Selected> {
+    let (first, second) = target.split_once('/').unwrap_or((target, ""));
+    let slug = if is_named { second } else { first };
+    let matching: Vec<&Selected> = papers
+        .iter()
+        .filter(|selected| slug.is_empty() || slug == selected.paper.slug)
+        .collect();
+    if let [selected] = matching[..] {
+        return Ok(selected);
+    }
+
+    let allowed: Vec<String> = papers
+        .iter()
+        .map(|selected| format!("{first}/{}", selected.paper.slug))
+        .collect();
+    usage_error(format!(
+        "`{target}` does not select exactly one paper of that run; allowed: {}",
+        allowed.join(", ")
+    ))
+}
+
+/// Exports the cached results of a variant.
+fn export_variant(
+    project: &Project,
+    request: &ExportRequest,
+    record: Option<&VariantRecord>,
+    run: &RunRequest,
+) -> Result<Exported> {
+    let target = &request.paper;
+    let selection = select(project, run)?;
+    let is_named = record.is_some();
+    let selected = choose_paper(&selection.papers, target, is_named)?;
+    if request.format == Format::RoCrate.into() && selected.manifest.race().is_none() {
+        return usage_error(format!(
+            "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
+        ));
+    }
+
+    let mut selected = selected.clone();
+    let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
+    if let Some(name) = &run.name {
+        let slug = selected.paper.slug;
+        let out_folder = match record {
+            Some(record) if record.has_out => latest::named(project, &format!("{name}/{slug}")),
+            _ => None,
+        };
+        let folder = out_folder.unwrap_or_else(|| named::reports(project, run).join(slug));
+        let rows: Vec<CellRow> = table.runs().iter().map(CellRow::of).collect();
+        warn_of_variant(
+            project,
+            run,
+            selected.work(selection.root_seed),
+            &folder,
+            &rows,
+        );
+    }
+
+    let Selected {
+        paper,
+        manifest,
+        is_changed,
+        ..
+    } = &selected;
+    let context = Context {
+        is_changed_grid: *is_changed,
+        ..Context::default()
+    };
+    let model = project.model_of(manifest);
+    let results = Results::measure(&model, paper.checks, run.size, &table, &context);
+
+    let origin = Origin {
+        command: variant::command(project, paper.slug, run),
+        root_seed: selection.root_seed,
+        also: None,
+        method: methodology_link(project, Path::new("")),
+    };
+    // The comments of a generated manifest name folders of this machine.
+    let generated = run.generated.as_ref().map(|generated| {
+        let lines = generated.text.split_inclusive('\n');
+        lines.filter(|line| !line.starts_with('#')).collect()
+    });
+    let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
+    let metadata = metadata(project, request, &results, origin, &context, &text)?;
+    let files = export_as(&results, &table, request.format, &metadata)?;
+    write(&request.folder, &files, exported_cells(&table))
+}
+
+/// Returns the command of a run and, for an RO-Crate, its report and its documents.
+fn metadata(
+    project: &Project,
+    request: &ExportRequest,
+    results: &Results<'_>,
+    origin: Origin,
+    context: &Context,
+    manifest: &str,
+) -> Result<RoCrate> {
+    let mut metadata = RoCrate::default();
+    if request.format == Format::RoCrate.into() {
+        metadata.date = match commit_date(&project.root) {
+            date if date.is_empty() => today(),
+            date => date,
+        };
+        metadata.revision = project.revision().0;
+        metadata.toolchain = project.toolchain(&results.manifest.paper.slug);
+        metadata.files = documents(project, manifest)?;
+        let report = results.report.files().into_iter();
+        let report =
+            report.chain(results.render_with_seeds(&origin, context.other_seeds.as_deref())?);
+        let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
+        metadata.files.extend(report);
+    }
+    metadata.command = origin.command;
+    Ok(metadata)
+}
+
+/// Counts the cells of an export, which leaves out the pilots.
+fn exported_cells(table: &RunTable) -> usize {
+    let runs = table.runs().iter();
+    runs.filter(|run| !is_pilot(run.cell.replicate)).count()
+}
+
+fn write(folder: &Path, files: &Files, cells: usize) -> Result<Exported> {
+    write_export(folder, files).or_else(|error| usage_error(error.to_string()))?;
+    Ok(Exported {
+        files: files.keys().cloned().collect(),
+        cells,
+        is_summary: false,
+    })
+}
+
+/// Returns the manifest and the project's licence files.
+fn documents(project: &Project, manifest: &str) -> Result<Files> {
+    let parts = split_files(manifest).into_iter();
+    let mut files: Files = parts.map(|(name, text)| (name, text.into())).collect();
+    for entry in fs::read_dir(&project.root)?.flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with("LICENSE") && entry.path().is_file() {
+            files.insert(name, fs::read(entry.path())?);
+        }
+    }
+    Ok(files)
+}
+
+/// Returns today's date in UTC, as `2026-01-31`.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "an archive needs a publication date, which affects no result"
+)]
+fn today() -> String {
+    DateTime::<Utc>::from(SystemTime::now())
+        .date_naive()
+        .to_string()
+}

@@ -1,0 +1,99 @@
+//! Takes the experiments that have become `on-request` out of the committed reports, without running anything.
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::claims::Measurement;
+use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_report::{Provenance, Report, write_atomically};
+
+use crate::publish::committed::committed_folder;
+use crate::records::evidence::{on_request, stability};
+use crate::records::staleness::memo;
+use crate::records::staleness::recording::rewrite_report;
+use crate::workspace::{ParsedPaper, Project};
+
+/// Removes such experiments from one report and its stability table. The full-size measurements of their claims are
+/// kept under `reports/on-request`. The pages must be rendered afterwards.
+pub(crate) fn take_out(project: &Project, paper: &ParsedPaper, size: Size) -> Result<()> {
+    let slug = paper.slug();
+    let whole = &paper.whole;
+    let folder = committed_folder(project, size, slug);
+    if whole.on_request().next().is_none() || !folder.is_dir() {
+        return Ok(());
+    }
+
+    let mut report = Report::read(&folder)?;
+    let names: Vec<&str> = whole
+        .on_request()
+        .filter(|name| report.cells.iter().any(|row| row.experiment == *name))
+        .collect();
+    let (moved, kept): (Vec<_>, Vec<_>) = report
+        .measurements
+        .iter()
+        .cloned()
+        .partition(|row| has_claim(whole, &row.claim) && !has_claim(&paper.model, &row.claim));
+    if names.is_empty() && moved.is_empty() {
+        return Ok(());
+    }
+
+    if size == Size::Paper && !moved.is_empty() {
+        record(project, slug, moved)?;
+    }
+    stability::narrow(
+        project,
+        paper,
+        size,
+        &whole.requested(&names),
+        &report.measurements,
+        &kept,
+    )?;
+    report.measurements = kept;
+    for spec in names.iter().filter_map(|name| whole.experiment(name)) {
+        remove_experiment(&mut report, spec);
+    }
+
+    if let Ok(mut provenance) = Provenance::read(&folder) {
+        provenance.cells = report.cells.len();
+        let seconds = &mut provenance.experiment_seconds;
+        seconds.retain(|name, _| !whole.is_on_request(name));
+        provenance.write(&folder)?;
+    }
+    rewrite_report(project, &report, &folder)?;
+
+    memo::forget(project, paper);
+    project.forget(slug);
+    Ok(())
+}
+
+fn has_claim(manifest: &Manifest, id: &str) -> bool {
+    manifest.claims.iter().any(|claim| claim.id == id)
+}
+
+/// Removes an experiment's cells, figures and tables.
+fn remove_experiment(report: &mut Report, spec: &ExperimentSpec) {
+    let name = &spec.name;
+    report.cells.retain(|row| row.experiment != *name);
+    for figure in &spec.figures {
+        report.figures.remove(&format!("{name}-{}", figure.id));
+    }
+    for table in &spec.tables {
+        report.tables.remove(&format!("{name}-{}", table.id));
+    }
+    report.tables.remove(&format!("{name}.suspect"));
+    report.tables.remove(&format!("{name}.tuning"));
+    report.tables.remove(&format!("{name}.candidates"));
+}
+
+/// Adds measurements to the recorded ones, replacing those of the same claims.
+fn record(project: &Project, slug: &str, rows: Vec<Measurement>) -> Result<()> {
+    let folder = on_request::folder(&project.root, slug);
+    let mut report = Report::default();
+    if folder.is_dir() {
+        report.measurements = Report::read_measurements(&folder)?;
+    }
+    let is_replaced = |old: &Measurement| rows.iter().any(|new| new.claim == old.claim);
+    report.measurements.retain(|old| !is_replaced(old));
+    report.measurements.extend(rows);
+    write_atomically(&folder.join("claims.csv"), &report.files()["claims.csv"])?;
+    Ok(())
+}

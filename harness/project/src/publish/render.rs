@@ -1,0 +1,111 @@
+//! Renders pages and figures from the committed CSV files.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_engine::par_map;
+
+use crate::error::usage_error;
+use crate::publish::committed::{
+    committed_folder, committed_origin, committed_results, other_seeds, write_committed,
+    write_or_check,
+};
+use crate::publish::full_size::with_full_size;
+use crate::publish::overview::overview;
+use crate::publish::performance::performance_page;
+use crate::publish::{on_request, stability};
+use crate::workspace::layout::COMMITTED;
+use crate::workspace::{ParsedPaper, Project};
+
+impl Project {
+    /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that
+    /// changed, relative to the root. With `check`, nothing is written.
+    pub fn render(
+        &self,
+        slugs: &[String],
+        size: Option<Size>,
+        check: bool,
+    ) -> Result<Vec<PathBuf>> {
+        let _files = self.enter_file_scope();
+        let sizes = match size {
+            None => COMMITTED.to_vec(),
+            Some(size) if COMMITTED.contains(&size) => vec![size],
+            Some(size) => {
+                return usage_error(format!(
+                    "--size {size}: only quick and full reports are committed"
+                ));
+            }
+        };
+        self.require_own("report")?;
+
+        if !check {
+            for paper in &self.parsed(slugs)? {
+                for size in &sizes {
+                    on_request::take_out(self, paper, *size)?;
+                }
+            }
+        }
+
+        let mut changed = Vec::new();
+        for files in par_map(self.parsed(slugs)?, |paper| {
+            render_paper(self, &paper, &sizes, check)
+        }) {
+            changed.extend(files?);
+        }
+        changed.extend(overview(self, check)?);
+        // These pages list every paper too.
+        if !self.has_uncompiled_report() {
+            changed.extend(performance_page(self, check)?);
+            changed.extend(stability::pages(self, check)?);
+        }
+
+        let relative = |path: &PathBuf| path.strip_prefix(&self.root).unwrap_or(path).to_owned();
+        Ok(changed.iter().map(relative).collect())
+    }
+}
+
+/// Renders a paper's existing reports of these sizes, and returns the files that differ.
+fn render_paper(
+    project: &Project,
+    paper: &ParsedPaper,
+    sizes: &[Size],
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let mut changed = Vec::new();
+    for &size in sizes {
+        if committed_folder(project, size, paper.slug()).is_dir() {
+            changed.extend(render_report(project, paper, size, check)?);
+        }
+    }
+    Ok(changed)
+}
+
+/// Renders one committed report and returns the files that differ.
+pub(crate) fn render_report(
+    project: &Project,
+    paper: &ParsedPaper,
+    size: Size,
+    check: bool,
+) -> Result<Vec<PathBuf>> {
+    let slug = paper.slug();
+    let folder = &committed_folder(project, size, slug);
+    let model = with_full_size(project, &paper.model, size);
+    let results = committed_results(project, &model, size)?;
+    let results = results.typed(&model);
+
+    if !check {
+        let synced = write_committed(project, &results, folder, folder)?;
+        let names = synced.written.into_iter().chain(synced.removed);
+        return Ok(names.map(|name| folder.join(name)).collect());
+    }
+
+    let mut files = results.report.files();
+    let origin = committed_origin(project, folder, slug, size);
+    let seeds = other_seeds(project, &results)?;
+    let source_files = project.source_files(&model);
+    let results = results.with_source_files(&source_files);
+    files.extend(results.render(&origin, seeds.as_deref())?);
+    let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
+    write_or_check(files, check)
+}

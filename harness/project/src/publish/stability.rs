@@ -1,0 +1,33 @@
+//! Writes the pages that list the claims under other root seeds.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_report::{SeedsByPaper, stability_page_with_seeds};
+
+use super::committed::{judged_seeds, write_or_check};
+use crate::records::evidence::stability::{folder, stability_entry};
+use crate::workspace::Project;
+
+/// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
+pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
+    let papers = project.parsed(&[])?;
+    let mut files = Vec::new();
+    for size in Size::ALL {
+        let mut entries = Vec::new();
+        let mut seeds = SeedsByPaper::new();
+        for paper in &papers {
+            let judged = judged_seeds(project, &paper.model, size)?;
+            seeds.extend(judged.map(|judged| (paper.slug().to_owned(), judged)));
+            entries.extend(stability_entry(project, paper, size)?);
+        }
+
+        if entries.is_empty() {
+            continue;
+        }
+        let path = folder(project, size).join("README.md");
+        files.push((path, stability_page_with_seeds(size, &entries, &seeds)?));
+    }
+    write_or_check(files, check)
+}

@@ -1,0 +1,6 @@
+//! What a report records about its origin, and whether the report and its evidence still hold.
+
+pub(crate) mod evidence;
+pub(crate) mod privacy;
+pub(crate) mod staleness;
+pub(crate) mod verify;

@@ -1,0 +1,175 @@
+//! Warns before a command shows stored results that a new run may not give.
+
+use std::path::Path;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_engine::Work;
+use harness_report::{CellRow, Provenance, Report, is_same_file};
+
+use super::change::Change;
+use super::compare::changes;
+use super::record::Record;
+use super::{Stamp, cached_runs, messages, report_changes};
+use crate::optional::own_data;
+use crate::publish::committed::committed_folder;
+use crate::publish::inputs::{Inputs, with_digest};
+use crate::publish::latest;
+use crate::run::request::RunRequest;
+use crate::run::request::selection::select;
+use crate::run::variant::{self, named};
+use crate::workspace::Project;
+use crate::workspace::layout::COMMITTED;
+
+impl Project {
+    /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
+    /// would run their smoke cells, which takes longer than the commands that call this.
+    #[doc(hidden)]
+    pub fn warn_if_stale(&self, slugs: &[String]) {
+        let _files = self.enter_file_scope();
+        for paper in self.parsed(slugs).unwrap_or_default() {
+            if !slugs.is_empty() || paper.model.worker.is_some() {
+                for size in COMMITTED {
+                    warn_of_report(self, paper.slug(), size);
+                }
+            }
+        }
+    }
+
+    /// Warns if the page of [`Self::site_page`] shows a stale report or an outdated variant.
+    #[doc(hidden)]
+    pub fn warn_if_earlier(&self, target: Option<&str>) {
+        let _files = self.enter_file_scope();
+        let opened = latest::page(self, target).map(|(folder, _)| folder);
+
+        for slug in self.papers().iter().map(|paper| paper.slug) {
+            let is_shown = match &opened {
+                Some(folder) => COMMITTED
+                    .iter()
+                    .any(|size| is_same_file(folder, &committed_folder(self, *size, slug))),
+                None => target.is_none_or(|target| target.split('/').next() == Some(slug)),
+            };
+            // The page of one size links to the other.
+            if is_shown {
+                for size in COMMITTED {
+                    warn_of_report(self, slug, size);
+                }
+            }
+        }
+
+        let variant = match (&opened, target) {
+            (Some(folder), _) => named::of_report(self, folder),
+            (None, Some(name)) => named::find(self, name, Size::Quick).ok().flatten(),
+            (None, None) => None,
+        };
+        if let Some(variant) = variant {
+            warn_of_opened_variant(self, &variant.request, opened.as_deref());
+        }
+    }
+}
+
+/// Warns if a paper's own report is stale, or was run with other variables. `check` names a damaged one.
+pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
+    let changes = project
+        .parsed_one(slug)
+        .and_then(|paper| report_changes(project, &paper, size, Stamp::Optional));
+    let mut changes = changes.unwrap_or_default();
+    changes.retain(|change| !matches!(change, Change::Unknown(_)));
+
+    let message = messages::stale(project, slug, size, &changes)
+        .or_else(|| messages::doubts(project, slug, &[size], &changes));
+    if let Some(message) = message {
+        project.warn(&message);
+    }
+}
+
+/// Warns about the report in `opened`, or else about each report of a variant.
+fn warn_of_opened_variant(project: &Project, request: &RunRequest, opened: Option<&Path>) {
+    let Ok(selection) = select(project, request) else {
+        return;
+    };
+    for selected in &selection.papers {
+        let slug = selected.paper.slug;
+        let folder = opened.map_or_else(
+            || named::reports(project, request).join(slug),
+            Path::to_owned,
+        );
+        if folder.ends_with(slug)
+            && let Ok(report) = Report::read(&folder)
+        {
+            let work = selected.work(selection.root_seed);
+            warn_of_variant(project, request, work, &folder, &report.cells);
+        }
+    }
+}
+
+/// Warns if the variant with this folder and these rows is outdated. It stays readable even if its cells can no longer
+/// be planned.
+pub(crate) fn warn_of_variant(
+    project: &Project,
+    request: &RunRequest,
+    work: Work<'_>,
+    folder: &Path,
+    rows: &[CellRow],
+) {
+    let slug = work.paper.slug;
+    let changes = variant_changes(project, request, work, folder, rows).unwrap_or_default();
+    if changes.is_empty() {
+        return;
+    }
+
+    let name = request
+        .name
+        .as_ref()
+        .map_or_else(|| "this".to_owned(), |name| format!("`{name}`"));
+    // A recorded request names the cache's copies of the user's files, but the provenance has the typed command.
+    let command = match Provenance::read(&named::tables_folder(project, request).join(slug)) {
+        Ok(provenance) => provenance.command,
+        Err(_) => variant::command(project, slug, request),
+    };
+    project.warn(&format!(
+        "{name} is an earlier run, and may be outdated: {}; `{command}` renews it",
+        messages::describe(&changes)
+    ));
+}
+
+fn variant_changes(
+    project: &Project,
+    request: &RunRequest,
+    work: Work<'_>,
+    folder: &Path,
+    rows: &[CellRow],
+) -> Result<Vec<Change>> {
+    let slug = work.paper.slug;
+    let recorded = Inputs::of_variant(folder).unwrap_or_default();
+    let current = Inputs {
+        code: project.source_digest(slug),
+        files: recorded
+            .files
+            .keys()
+            .cloned()
+            .filter_map(with_digest)
+            .collect(),
+        manifest: work.paper.manifest.to_owned(),
+        ..Inputs::default()
+    };
+
+    let [before, now] =
+        [&recorded, &current].map(|inputs| Record::of_variant(inputs, slug, request.size));
+    let mut changes = changes(&before, &now);
+    changes.retain(|change| match change {
+        Change::Setup(name) | Change::Measurement(name) => {
+            rows.iter().any(|row| row.experiment == *name)
+        }
+        other => other.makes_stale(),
+    });
+    if changes.iter().any(|change| *change != Change::Sources) {
+        return Ok(changes);
+    }
+
+    // If the cache has all cells, it shows whether other sources matter.
+    let store = project.store();
+    let datasets = own_data::converted(project, &store, request, |_| ())?;
+    let engine = project.engine(&store, datasets)?;
+    Ok(cached_runs::of_cells(project, engine, work, &recorded, rows)?.unwrap_or(changes))
+}

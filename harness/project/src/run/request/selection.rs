@@ -1,0 +1,455 @@
+//! Selects the cells of a request.
+
+use std::collections::BTreeSet;
+use std::mem::take;
+
+use anyhow::Result;
+use harness_core::manifest::{Manifest, Model, leave_untested};
+use harness_core::seeds::ROOT_SEED;
+use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
+use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
+
+use crate::error::{UsageError, usage_error};
+use crate::optional::own_data::{self, DataArgument};
+use crate::records::evidence::confirmation;
+use crate::run::request::RunRequest;
+use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
+use crate::run::request::claim::RequestedClaim;
+use crate::run::request::restriction::{prune_references, restrict};
+use crate::run::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
+use crate::workspace::{LoadedPaper, Project};
+
+/// The maximum number of cells in one request.
+const MAX_CELLS: u64 = 5_000_000;
+
+/// The looks (interim analyses) that `until_decided` gives an experiment that declares none.
+const DEFAULT_LOOKS: u32 = 4;
+
+/// A paper with the cells to be run.
+#[derive(Clone, Debug)]
+pub struct Selected {
+    /// The paper's code.
+    pub paper: Paper,
+    /// The manifest, restricted to what is selected.
+    pub manifest: Manifest,
+    /// The selected cells.
+    pub cells: Vec<Cell>,
+    /// Whether the axes, cases, experiments or claims differ from the paper's own.
+    pub is_changed: bool,
+}
+
+/// The cells that a request selects.
+#[derive(Clone, Debug)]
+pub struct Selection {
+    /// The papers that have selected cells.
+    pub papers: Vec<Selected>,
+    /// The root seed.
+    pub root_seed: u64,
+    /// Whether these are exactly the papers' own cells.
+    pub is_whole: bool,
+}
+
+impl Selected {
+    /// Returns the selected cells as work for an engine.
+    pub(crate) fn work(&self, root_seed: u64) -> Work<'_> {
+        Work {
+            paper: &self.paper,
+            manifest: &self.manifest,
+            cells: self.cells.clone(),
+            root_seed,
+        }
+    }
+
+    /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
+    /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
+    pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
+        let model = Model::new(&self.manifest);
+        let findings = model.judge(
+            request.size,
+            &model.measure(self.paper.checks, request.size, runs),
+        );
+        let has_next = claims::next_look(&mut self.manifest, &findings);
+        self.cells = cells(&self.manifest, request);
+        has_next
+    }
+
+    /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
+    /// the latter.
+    pub(crate) fn add_confirmations(
+        &mut self,
+        project: &Project,
+        request: &RunRequest,
+        runs: &RunTable,
+    ) -> usize {
+        let model = project.model_of(&self.manifest);
+        if !model.runs_script() {
+            return 0;
+        }
+
+        let rows = model.measure(self.paper.checks, request.size, runs);
+        let further = claims::confirmations(&self.manifest, request.size, &rows);
+        self.cells = cells(&self.manifest, request);
+        self.cells.extend(further.iter().cloned());
+        further.len()
+    }
+
+    /// Selects the cells of every look that could be run.
+    pub(crate) fn all_looks(&mut self, request: &RunRequest) {
+        self.manifest.set_looks(u32::MAX);
+        self.cells = cells(&self.manifest, request);
+    }
+}
+
+impl Selection {
+    /// Selects again the cells of the papers that have none.
+    pub(crate) fn refill_cells(&mut self, request: &RunRequest) {
+        for paper in self
+            .papers
+            .iter_mut()
+            .filter(|paper| paper.cells.is_empty())
+        {
+            paper.cells = cells(&paper.manifest, request);
+        }
+    }
+
+    /// Moves out each paper's cells, for a plan.
+    pub fn take_cells(&mut self) -> Vec<Vec<Cell>> {
+        let papers = self.papers.iter_mut();
+        papers.map(|paper| take(&mut paper.cells)).collect()
+    }
+}
+
+/// Loads the papers, applies the request's changes and filters the cells.
+pub fn select(project: &Project, request: &RunRequest) -> Result<Selection> {
+    select_among(project, request, project.load_requested(request)?)
+}
+
+/// Like [`select`], given the request's papers.
+pub(crate) fn select_among(
+    project: &Project,
+    request: &RunRequest,
+    mut papers: Vec<LoadedPaper>,
+) -> Result<Selection> {
+    if let Some(entries) = &request.entries {
+        for race in &mut papers {
+            entries.enter(race, request.size, &request.data)?;
+        }
+    }
+
+    let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
+    let data = own_data::arguments(project, request)?;
+    let changes = ManifestChange::from_request(request, &data)?;
+    let is_changed = request.with.is_some() || !changes.is_empty();
+    let claim = RequestedClaim::new(request, &papers);
+    let has_other_seeds =
+        request.replicates.is_some() || root_seed != ROOT_SEED || request.until_decided;
+    if is_changed || has_other_seeds {
+        papers = change_papers(project, &papers, request, &changes, &data)?;
+    }
+    check_cell_count(&papers, request.size)?;
+
+    let larger_size = first_size(&papers, request).filter(|first| *first > request.size);
+    let filtered = par_map(papers, |paper| {
+        filter(paper, request, claim.as_ref(), is_changed)
+    });
+    let mut selected: Vec<Selected> = filtered.into_iter().collect::<Result<_>>()?;
+    selected.retain(|paper| !paper.cells.is_empty());
+    check_all_found(&selected, request, larger_size)?;
+
+    if request.until_decided {
+        root_seed = declare_looks(project, &mut selected, root_seed);
+    }
+    Ok(Selection {
+        papers: selected,
+        root_seed,
+        is_whole: !request.is_variant(),
+    })
+}
+
+/// Refuses a grid that is too large to list.
+fn check_cell_count(papers: &[LoadedPaper], size: Size) -> Result<()> {
+    let total = papers
+        .iter()
+        .map(|paper| grid::count(&paper.manifest, size))
+        .fold(0, u64::saturating_add);
+    if total > MAX_CELLS {
+        return usage_error(format!(
+            "{total} cells at size {} are too many; at most {MAX_CELLS} are planned at once",
+            size.word()
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if nothing is selected, or if a requested cell is not. The message suggests `larger_size`.
+fn check_all_found(
+    selected: &[Selected],
+    request: &RunRequest,
+    larger_size: Option<Size>,
+) -> Result<()> {
+    let mut prefixes = request.cell.iter().flat_map(|cells| cells.split(','));
+    let missing_cell = prefixes.find(|digits| {
+        !selected
+            .iter()
+            .flat_map(|paper| &paper.cells)
+            .any(|cell| starts_with(cell, digits))
+    });
+    if !selected.is_empty() && missing_cell.is_none() {
+        return Ok(());
+    }
+
+    let requested = missing_cell
+        .or(request.claim.as_deref())
+        .or(request.experiment.as_deref());
+    let problem = match requested {
+        Some(name) if request.is_sweep() => format!("with these changes, `{name}` has no cells"),
+        Some(name) => format!("`{name}` is in none of the selected papers"),
+        None => "the selected experiments have no cells".to_owned(),
+    };
+    let remedy = larger_size.map(|size| format!("; add --size {}", size.word()));
+    usage_error(format!(
+        "{problem} at size {}{}",
+        request.size.word(),
+        remedy.unwrap_or_default()
+    ))
+}
+
+/// Gives looks to the experiments that declare none. Returns the root seed of the sequential run.
+fn declare_looks(project: &Project, papers: &mut [Selected], root_seed: u64) -> u64 {
+    let mut needs_new_streams = false;
+    for paper in papers {
+        // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
+        // confirmations do.
+        let is_study = project.model_of(&paper.manifest).study().is_some();
+        let has_new_looks = paper.manifest.declare_looks(DEFAULT_LOOKS);
+        needs_new_streams |= has_new_looks && !is_study;
+    }
+
+    // The ordinary run has already used the whole error rate on its streams.
+    if needs_new_streams {
+        fresh_seed(root_seed)
+    } else {
+        root_seed
+    }
+}
+
+/// Returns the smallest size at which a requested experiment has cells.
+fn first_size(papers: &[LoadedPaper], request: &RunRequest) -> Option<Size> {
+    let only = request.experiment.as_ref();
+    let specs = papers.iter().flat_map(|paper| &paper.manifest.experiments);
+    let specs = specs.filter(|spec| only.is_none_or(|only| spec.name == *only));
+    let mut sizes = Size::ALL.into_iter();
+    sizes.find(|size| specs.clone().any(|spec| spec.waits_for(*size).is_none()))
+}
+
+/// Pairs each selected paper with its `cells`.
+pub fn work(selection: &Selection, cells: Vec<Vec<Cell>>) -> impl Iterator<Item = Work<'_>> {
+    let papers = selection.papers.iter().zip(cells);
+    papers.map(|(selected, cells)| Work {
+        paper: &selected.paper,
+        manifest: &selected.manifest,
+        cells,
+        root_seed: selection.root_seed,
+    })
+}
+
+/// Checks that the selected workers still give their cached results, and warns the observer if not. Call it before
+/// [`planned`]. See [`Engine::recheck_workers`].
+pub fn recheck_workers(
+    project: &Project,
+    engine: &mut Engine,
+    selection: &Selection,
+    request: &RunRequest,
+) -> Result<()> {
+    if request.allow_mixed || request.trust_cache {
+        return Ok(());
+    }
+
+    let _files = project.enter_file_scope();
+    let papers = selection.papers.iter();
+    // Only workers' cells are copied, since a selection may have millions.
+    let cells = papers.map(|paper| match paper.manifest.worker {
+        Some(_) => paper.cells.clone(),
+        None => Vec::new(),
+    });
+    for warning in engine.recheck_workers(work(selection, cells.collect()))? {
+        project.warn(&warning);
+    }
+    Ok(())
+}
+
+/// Plans a selection. With `allow_mixed`, results of other builds count as cached, with a warning.
+pub fn planned<'a>(
+    project: &Project,
+    engine: &Engine,
+    selection: &'a Selection,
+    cells: Vec<Vec<Cell>>,
+    request: &RunRequest,
+) -> Result<Plan<'a>> {
+    let _files = project.enter_file_scope();
+    let mut plan = engine
+        .plan(work(selection, cells))
+        .map_err(|error| with_accepted_values(selection, request, error))?;
+    project.supply_recorded(engine, &mut plan);
+
+    if request.allow_mixed {
+        for (origin, count) in engine.adopt(&mut plan) {
+            project.warn(&format!("{count} results of {origin}"));
+        }
+    }
+
+    for (origin, count) in engine.on_other_processors(&mut plan, request.trust_cache) {
+        let results = format!("{count} results with native arithmetic come from {origin}");
+        project.warn(&if request.trust_cache {
+            format!("{results}, so their last digits may differ from this processor's")
+        } else {
+            format!("{results}, so their cells run again; pass --allow-mixed to use them")
+        });
+    }
+    Ok(plan)
+}
+
+/// Adds to an error about an axis the nearest values that it accepts, and `file:PATH` if it accepts files. Adds the
+/// limits of related axes to an error about a file.
+fn with_accepted_values(
+    selection: &Selection,
+    request: &RunRequest,
+    error: EngineError,
+) -> anyhow::Error {
+    let text = error.to_string();
+    if let EngineError::Plan(PlanError::Axes { cell, problem }) = &error
+        && let Some(axis) = &problem.axis
+        && let Some(selected) = selection
+            .papers
+            .iter()
+            .find(|selected| cell.paper == selected.paper.slug)
+        && let Some(spec) = selected.manifest.experiment(&cell.experiment)
+        && let Some(runner) = selected.paper.runner(&spec.runs)
+    {
+        let takes_files = accepts_files(runner, spec, &cell.axes, axis) && !text.contains("file:");
+        let files = if takes_files { ", or `file:PATH`" } else { "" };
+        let limits = suggest_remedies(runner, spec, request, &cell.axes, problem)
+            + &limits_beside_file(runner, spec, &cell.axes, &problem.to_string());
+        return UsageError(text + files + &limits).into();
+    }
+    error.into()
+}
+
+/// Returns the manifests with all changes applied, without the papers that no change touches.
+fn change_papers(
+    project: &Project,
+    papers: &[LoadedPaper],
+    request: &RunRequest,
+    changes: &[ManifestChange],
+    data: &[DataArgument],
+) -> Result<Vec<LoadedPaper>> {
+    let mut used = vec![false; changes.len()];
+    let mut changed_papers = Vec::new();
+    for original in papers {
+        let Some(mut manifest) = apply_changes(project, original, request, changes, &mut used)?
+        else {
+            continue;
+        };
+
+        if let Some(replicates) = request.replicates {
+            // The requested count is that of the first look.
+            manifest.set_looks(1);
+            let only = request.experiment.as_ref();
+            let specs = manifest.experiments.iter_mut();
+            for spec in specs.filter(|spec| only.is_none_or(|only| spec.name == *only)) {
+                spec.replicates.set(request.size, replicates);
+            }
+        }
+
+        if request.own_command().is_none() {
+            mark_as_variant(project, &original.manifest, &mut manifest, request, data);
+        }
+        changed_papers.push(LoadedPaper {
+            paper: original.paper,
+            manifest,
+        });
+    }
+
+    if let Some(index) = used.iter().position(|is_used| !is_used) {
+        return usage_error(changes[index].explain_unused(project, papers, request.size));
+    }
+    Ok(changed_papers)
+}
+
+/// Restricts a paper to the requested experiment, claim and cells.
+fn filter(
+    loaded: LoadedPaper,
+    request: &RunRequest,
+    claim: Option<&RequestedClaim<'_>>,
+    is_changed: bool,
+) -> Result<Selected> {
+    let LoadedPaper {
+        paper,
+        mut manifest,
+    } = loaded;
+    let size = request.size;
+    if request.is_variant() {
+        confirmation::detach(&mut manifest);
+        manifest.edit(|_, annotations| annotations.held_out = None);
+    }
+
+    // Applying changes has already restricted the manifest to the experiment.
+    if !is_changed && let Some(name) = &request.experiment {
+        check_experiment(&manifest, request)?;
+        restrict(&mut manifest, |experiment| experiment == name);
+        leave_untested(&mut manifest, size);
+    }
+    if let Some(claim) = claim {
+        claim.restrict(&mut manifest)?;
+    }
+
+    let mut cells = cells(&manifest, request);
+    if let Some(digits) = &request.cell {
+        // Few ids begin with a wanted byte, and only those are formatted.
+        let mut may_match = [false; 256];
+        for prefix in digits.split(',') {
+            match prefix.get(..2).map(|pair| u8::from_str_radix(pair, 16)) {
+                Some(Ok(byte)) => may_match[usize::from(byte)] = true,
+                _ => may_match = [true; 256],
+            }
+        }
+        cells.retain(|cell| {
+            let id = cell.id();
+            may_match[usize::from(id.0[0])] && {
+                let id = id.to_string();
+                digits.split(',').any(|prefix| id.starts_with(prefix))
+            }
+        });
+    }
+
+    if is_changed || request.experiment.is_some() || request.claim.is_some() {
+        prune_references(&mut manifest);
+    }
+    Ok(Selected {
+        paper,
+        manifest,
+        cells,
+        is_changed,
+    })
+}
+
+/// Returns whether a cell's id starts with these digits.
+fn starts_with(cell: &Cell, digits: &str) -> bool {
+    cell.id().to_string().starts_with(digits)
+}
+
+/// Returns all cells of a restricted manifest or, if a claim was requested, only those that it reads.
+fn cells(manifest: &Manifest, request: &RunRequest) -> Vec<Cell> {
+    if request.claim.is_none() {
+        return grid::cells(manifest, request.size);
+    }
+    let claims = manifest.claims.iter();
+    let read = claims.flat_map(|claim| grid::claim_cells(manifest, claim, request.size));
+    read.collect::<BTreeSet<Cell>>().into_iter().collect()
+}
+
+/// Derives the root seed of a sequential run from that of the ordinary run.
+fn fresh_seed(seed: u64) -> u64 {
+    let digest = blake3::derive_key("until decided v1", &seed.to_le_bytes());
+    u64::from_le_bytes(std::array::from_fn(|index| digest[index]))
+}

@@ -1,0 +1,142 @@
+//! Lists what a variant has changed, for the top of its page.
+
+use std::collections::BTreeSet;
+use std::slice::from_ref;
+
+use anyhow::Result;
+use harness_core::Value;
+use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::seeds::ROOT_SEED;
+use harness_report::{Variant, code};
+
+use super::sweep::sweep;
+use crate::optional::own_data::{Descriptions, reads_any};
+use crate::run::request::RunRequest;
+use crate::run::request::selection::Selected;
+use crate::text::count;
+use crate::workspace::Project;
+
+/// The number of experiments that the page shows, unless they were swept.
+const MAX_EXPERIMENTS: usize = 2;
+
+/// Returns the request's changes for the page of a paper; `None` if it has none, or keeps the page of a race or study.
+pub(crate) fn describe(
+    project: &Project,
+    selected: &Selected,
+    request: &RunRequest,
+    files: &Descriptions,
+) -> Result<Option<Variant>> {
+    let Selected {
+        paper, manifest, ..
+    } = selected;
+    if request.own_command().is_some() || !project.model_of(manifest).is_paper() {
+        return Ok(None);
+    }
+
+    let mut variant = Variant::default();
+    let original = project.load_whole(paper.slug)?.manifest;
+    variant.changes = changes(&original, request);
+    if variant.changes.is_empty() && files.is_empty() && request.experiment.is_none() {
+        return Ok(None);
+    }
+
+    for (name, file) in files {
+        let mut specs = manifest.experiments.iter();
+        let is_read = specs.any(|spec| reads_any(paper, spec, request.size, from_ref(name)));
+        if is_read && !variant.files.contains(file) {
+            variant.files.push(file.clone());
+        }
+    }
+    if !variant.files.is_empty() {
+        let replaced: Vec<String> = files.keys().cloned().collect();
+        for spec in &manifest.experiments {
+            if !reads_any(paper, spec, request.size, &replaced) {
+                variant.on_other_data.insert(spec.name.clone());
+            }
+        }
+    }
+
+    let mut shown: Vec<&ExperimentSpec> = manifest
+        .experiments
+        .iter()
+        .filter(|spec| {
+            spec.waits_for(request.size).is_none() && !variant.on_other_data.contains(&spec.name)
+        })
+        .collect();
+    sort_by_prominence(&mut shown, &original);
+    if !request.is_sweep() {
+        shown.truncate(MAX_EXPERIMENTS);
+    }
+    variant.sweeps = shown
+        .into_iter()
+        .map(|spec| sweep(&original, spec, request))
+        .collect();
+    Ok(Some(variant))
+}
+
+/// Puts the experiments of the paper's front page first, and those without a figure last.
+fn sort_by_prominence(specs: &mut [&ExperimentSpec], original: &Manifest) {
+    let further_figures = original.annotations().explanation.figures;
+    let on_page: Vec<_> = original.paper.lead.iter().chain(&further_figures).collect();
+    specs.sort_by_key(|spec| {
+        let rank = on_page.iter().position(|(name, _)| *name == spec.name);
+        (rank.unwrap_or(usize::MAX), spec.figures.is_empty())
+    });
+}
+
+/// Lists a request's changes, apart from its data.
+fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
+    let mut changes: Vec<String> = Vec::new();
+    for text in &request.set {
+        let before = reference_values(original, request, text);
+        let before = before.map(|values| format!(" instead of {}", code(&values)));
+        changes.push(code(text) + &before.unwrap_or_default());
+    }
+    for case in &request.case {
+        changes.push(format!("the added case {}", code(case)));
+    }
+    if let Some(with) = &request.with {
+        changes.push(format!(
+            "the experiments and claims of {}",
+            code(&with.path.display().to_string())
+        ));
+    }
+
+    changes.extend(request.replicates.map(|n| count(n as usize, "replicate")));
+    let seed = request.seed.filter(|seed| *seed != ROOT_SEED);
+    changes.extend(seed.map(|seed| format!("root seed {seed}")));
+    if request.until_decided {
+        changes.push("more replicates for inconclusive claims".to_owned());
+    }
+    changes
+}
+
+/// Returns the paper's own values of the axis that `--set` names, if all selected experiments have the same.
+fn reference_values(original: &Manifest, request: &RunRequest, set: &str) -> Option<String> {
+    let name = set.split_once('=')?.0;
+    let (only, axis) = match name.split_once('.') {
+        Some((experiment, axis)) => (Some(experiment), axis),
+        None => (request.experiment.as_deref(), name),
+    };
+    // The experiment for a user's table has values of its own.
+    if only.is_none() && !request.data.is_empty() {
+        return None;
+    }
+
+    let mut distinct: BTreeSet<Vec<Value>> = original
+        .experiments
+        .iter()
+        .filter(|spec| match only {
+            Some(only) => spec.name == only,
+            None => !original.is_on_request(&spec.name),
+        })
+        .map(|spec| spec.axis_values(axis, request.size))
+        .filter(|values| !values.is_empty())
+        .collect();
+    if distinct.len() > 1 {
+        return None;
+    }
+
+    let values: Vec<String> = distinct.pop_first()?.iter().map(Value::to_string).collect();
+    Some(values.join(","))
+}

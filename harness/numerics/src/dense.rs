@@ -106,25 +106,6 @@ impl LeastSquares {
         solution
     }
 
-    /// Solves G x = `values` for the Gram matrix Gᵢⱼ = columnᵢ · columnⱼ.
-    pub fn solve_gram(&self, values: &[f64]) -> Vec<f64> {
-        let mut solution = values.to_vec();
-        let count = self.columns();
-        for index in 0..count {
-            let column = &self.triangle[index];
-            let known = kernels::dot(&column[..index], &solution[..index]);
-            solution[index] = (solution[index] - known) / column[index];
-        }
-
-        for index in (0..count).rev() {
-            let solved = solution[index] / self.triangle[index][index];
-            solution[index] = solved;
-            let (above, _) = solution.split_at_mut(index);
-            kernels::axpy(-solved, &self.triangle[index][..index], above);
-        }
-        solution
-    }
-
     fn reflect(&self, image: &mut [f64]) {
         for normal in self.normals.chunks_exact(self.rows) {
             let projection = kernels::dot(normal, image);

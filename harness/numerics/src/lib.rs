@@ -7,7 +7,6 @@
 //! both precisions through [`real`]. Only [`fused`] uses fused multiply-add.
 //! [`spectrum`] is for set-up only: it calls a linear-algebra library and rounds the results.
 
-mod compat;
 pub mod dense;
 pub mod elementary;
 pub mod fused;

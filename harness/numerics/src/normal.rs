@@ -15,9 +15,6 @@ use crate::elementary;
 use crate::kernels::vectorised_call;
 use crate::random::uniform;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::{fill_paired, paired};
-
 /// Draws two standard normal samples by Marsaglia's polar method. Each trial consumes two 64-bit
 /// words and succeeds with probability π/4.
 pub(crate) fn pair(rng: &mut impl Rng) -> [f64; 2] {

@@ -7,9 +7,6 @@ use rand::Rng;
 
 use crate::normal::pair;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::below;
-
 /// Draws uniformly from [0, 1), using the upper 53 bits of one 64-bit word.
 #[inline]
 pub fn unit(rng: &mut impl Rng) -> f64 {

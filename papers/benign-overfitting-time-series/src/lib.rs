@@ -3,7 +3,6 @@
 
 mod axes;
 mod baselines;
-mod compat;
 pub mod dyadic;
 mod experiments;
 pub mod interpolation;

@@ -12,8 +12,6 @@ use std::array;
 
 use harness_numerics::kernels::{axpy, dot, vectorised_call};
 
-#[expect(deprecated, reason = "released name")]
-pub use crate::compat::solve;
 use crate::symmetric::{Band, Symmetric};
 
 /// The number of columns in a panel.

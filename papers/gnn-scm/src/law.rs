@@ -8,9 +8,6 @@ use rand::Rng;
 
 use crate::graph::{Query, Shape};
 
-#[expect(deprecated, reason = "released name")]
-pub use crate::compat::Law;
-
 /// An enumeration of the nodes' joint states. The first node is the most significant bit.
 ///
 /// A node's *table* holds P(node = 1), indexed by the state of its parents (the first parent is the

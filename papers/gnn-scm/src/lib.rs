@@ -2,7 +2,6 @@
 #![doc = include_str!("../README.md")]
 
 pub mod autoencoder;
-mod compat;
 mod experiments;
 pub mod graph;
 pub mod law;

@@ -5,11 +5,11 @@ use std::cell::LazyCell;
 use faer::Mat;
 use harness_testkit::one::repeatable;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use lpi_gd::field::Field;
-use lpi_gd::interpolation::Grid;
-use lpi_gd::logistic::{Label, Logistic};
+use lpi_gd::fast::interpolation::Grid;
 use lpi_gd::method::plain::grid_weights;
-use lpi_gd::points::Points;
+use lpi_gd::problems::field::Field;
+use lpi_gd::problems::logistic::{Label, Logistic};
+use lpi_gd::problems::points::Points;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

@@ -11,10 +11,10 @@ use harness_testkit::one::repeatable;
 use harness_tools::criterion::{
     BenchmarkId, Criterion, Throughput, criterion_group, criterion_main,
 };
-use mspd::gossip::Gossip;
+use mspd::fast::fused::PrimalDual;
+use mspd::fast::gossip::Gossip;
 use mspd::method::plain::{Schedule, minimise};
-use mspd::methods::PrimalDual;
-use mspd::network::{Family, Graph, Network};
+use mspd::problems::network::{Family, Graph, Network};
 use mspd::problems::{LocalFunctions, Median};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;

@@ -8,7 +8,6 @@
 
 use harness_numerics::kernels::{matrix_vector, norm, transposed_vector};
 
-pub use crate::compat::Memory;
 use crate::network::Network;
 use crate::passes::{Layer, backward};
 

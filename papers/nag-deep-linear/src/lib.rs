@@ -1,7 +1,6 @@
 //! Nesterov's accelerated gradient method on deep linear networks.
 #![doc = include_str!("../README.md")]
 
-mod compat;
 pub mod descent;
 mod digits;
 mod experiments;

@@ -14,10 +14,10 @@ use harness_tools::criterion::{
 use kit_optimisers::{Adam, Betas};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use resnet_scaling::data::Samples;
+use resnet_scaling::fast::network::{Activation, Delta, Network, Relu, Tanh};
+use resnet_scaling::fast::passes::{BATCH, Method, Passes, forward};
 use resnet_scaling::method::plain::ResNet;
-use resnet_scaling::network::{Activation, Delta, Network, Relu, Tanh};
-use resnet_scaling::passes::{BATCH, Method, Passes, forward};
+use resnet_scaling::problems::data::Samples;
 
 fn batch<T: harness_numerics::real::Real, const D: usize>() -> [[[T; BATCH]; D]; 2] {
     let samples = Samples::<D>::synthetic(BATCH, &mut ChaCha8Rng::seed_from_u64(1));

@@ -2,15 +2,13 @@
 //! the exponents of your own networks, see [`method`].
 #![doc = include_str!("../README.md")]
 
-mod compat;
-mod experiments;
+pub mod experiments;
 mod extremes;
-mod fast;
+pub mod fast;
 pub mod method;
-mod problems;
+pub mod problems;
 mod supplementary;
 
-pub use compat::{data, network, noise, passes, scalar, smooth, study, system, training};
 use harness_cell::{Paper, Runner};
 
 use crate::experiments::study::Study;

@@ -7,11 +7,13 @@ use harness_testkit::one::repeatable;
 use harness_tools::criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use sgd_max_margin::data::{Change, Instance, SETS, planted};
-use sgd_max_margin::descent::{Descent, Order, Sampler, epoch};
-use sgd_max_margin::losses::Loss;
+use sgd_max_margin::fast::descent::Descent;
+use sgd_max_margin::fast::epoch::epoch;
 use sgd_max_margin::method::plain::train;
-use sgd_max_margin::plane::Plane;
+use sgd_max_margin::problems::data::{Change, Instance, SETS, planted};
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::{Order, Sampler};
+use sgd_max_margin::supplementary::plane::Plane;
 
 fn sets(d: usize, rows: usize) -> Vec<Instance> {
     let rng = &mut ChaCha8Rng::seed_from_u64(1);

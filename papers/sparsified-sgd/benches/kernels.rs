@@ -12,14 +12,16 @@ use harness_tools::criterion::{
 use kit_tables::Labelled;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use sparsified_sgd::cluster::{Cluster, Gradients, cut, partition_randomly};
-use sparsified_sgd::compressors::Method;
-use sparsified_sgd::documents::text_like;
-use sparsified_sgd::logistic::SparseLogistic;
+use sparsified_sgd::fast::cluster::Cluster;
+use sparsified_sgd::fast::compressors::Method;
+use sparsified_sgd::fast::fused_classifier::FusedClassifier;
+use sparsified_sgd::fast::selection::Selector;
 use sparsified_sgd::method::plain::train;
-use sparsified_sgd::networks::FusedClassifier;
-use sparsified_sgd::regression::Regression;
-use sparsified_sgd::selection::Selector;
+use sparsified_sgd::problems::documents::text_like;
+use sparsified_sgd::problems::gradients::Gradients;
+use sparsified_sgd::problems::logistic::SparseLogistic;
+use sparsified_sgd::problems::partition::{cut, partition_randomly};
+use sparsified_sgd::problems::regression::Regression;
 
 fn stream(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)

@@ -3,18 +3,13 @@
 //!
 //! To use the method in your own training loop, see [`method`].
 
-mod compat;
-mod experiments;
+pub mod experiments;
 mod extremes;
-mod fast;
+pub mod fast;
 pub mod method;
-mod problems;
-mod supplementary;
+pub mod problems;
+pub mod supplementary;
 
-pub use compat::{
-    cluster, compressors, documents, exact, logistic, networks, nonconvex, preliminary, regression,
-    selection, watch,
-};
 use harness_cell::{Paper, Runner};
 
 use crate::experiments::exact::Exact;

@@ -7,7 +7,7 @@ use harness_numerics::kernels::axpy;
 use harness_numerics::normal::normal_vector;
 use harness_testkit::near;
 use kit_race::seeded;
-use sparsified_sgd::compressors::{Compressor as _, Message, Quantised};
+use sparsified_sgd::fast::compressors::{Compressor as _, Message, Quantised};
 
 /// Sends gradients through a codec, and returns each message's length with the decoded vector.
 fn transmit(

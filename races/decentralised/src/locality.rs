@@ -143,8 +143,8 @@ impl Oracle for Replay<'_> {
 #[cfg(test)]
 mod tests {
     use kit_race::{Attempt, Baseline as _, Seeds, Settings, seeded};
-    use mspd::network::Graph;
     use mspd::problems::Median;
+    use mspd::problems::network::Graph;
 
     use super::*;
     use crate::baselines::Algorithm;

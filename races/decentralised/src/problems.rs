@@ -1,8 +1,8 @@
 //! The race's problems: local functions from `mspd`, a graph and a delay.
 
 use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Setup, Shared};
-use mspd::hinge::{Hinge, Split, Table};
-use mspd::network::{Family, Graph, Network};
+use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::network::{Family, Graph, Network};
 use mspd::problems::{LocalFunctions, Median};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};

@@ -3,9 +3,6 @@
 use harness_numerics::products::{View, add_product};
 use harness_numerics::real::Real;
 
-#[expect(deprecated, reason = "released name")]
-pub use crate::compat::add_input_slopes;
-
 /// A batch with more rows than this is taken in blocks of [`BLOCK_ROWS`].
 const MAX_UNSPLIT_ROWS: usize = 256;
 const BLOCK_ROWS: usize = 64;

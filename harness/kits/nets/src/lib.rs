@@ -29,7 +29,6 @@
 
 mod activation;
 pub mod affine;
-mod compat;
 mod curvature;
 mod elementwise;
 mod initialisation;
@@ -40,8 +39,6 @@ mod passes;
 mod workspace;
 
 pub use activation::Activation;
-#[expect(deprecated, reason = "released name")]
-pub use compat::Places;
 pub use curvature::Tangents;
 pub use loss::Targets;
 pub use network::{Layer, Network, ParameterRanges};

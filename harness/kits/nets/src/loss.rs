@@ -2,9 +2,6 @@
 
 use harness_numerics::real::Real;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::{count_right, largest};
-
 /// The targets of a batch, one per example. The variant determines the loss.
 #[derive(Clone, Copy, Debug)]
 pub enum Targets<'a, T> {

@@ -22,14 +22,11 @@
 mod adagrad;
 mod adam;
 mod average;
-mod compat;
 mod descent;
 mod step_sizes;
 
 pub use adagrad::AdaGradNorm;
 pub use adam::{Adam, Betas};
 pub use average::Average;
-#[expect(deprecated, reason = "released name")]
-pub use compat::Memories;
 pub use descent::{HeavyBall, Momentum, Nesterov, descend};
 pub use step_sizes::StepSizes;

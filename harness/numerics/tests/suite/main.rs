@@ -1,6 +1,5 @@
 //! Tests of the numerics against independent references.
 
-mod compat;
 mod dense;
 mod elementary;
 mod fused;

@@ -139,7 +139,7 @@ pub(crate) fn arithmetic(project: &Project, paper: &ParsedPaper) -> Option<Strin
     }
 
     let sources = project.manifest_file(slug).with_file_name("src");
-    let mut references = vec![sources.join("method"), sources.join("compat.rs")];
+    let mut references = vec![sources.join("method")];
     if paper.model.is_on_request("demo") {
         references.push(sources.join("experiments/demo.rs"));
     }

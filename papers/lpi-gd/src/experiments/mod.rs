@@ -7,7 +7,7 @@ pub(crate) mod idea;
 pub(crate) mod instance;
 mod optimiser;
 pub(crate) mod plain_weights;
-pub(crate) mod pursuit;
+pub mod pursuit;
 pub(crate) mod race;
 pub(crate) mod setting;
 pub(crate) mod weights;

@@ -2,9 +2,9 @@
 
 pub(crate) mod catalyst;
 pub(crate) mod cosine;
-pub(crate) mod interpolation;
+pub mod interpolation;
 pub(crate) mod library;
-pub(crate) mod optimisers;
+pub mod optimisers;
 pub(crate) mod quadrature;
-pub(crate) mod stochastic;
+pub mod stochastic;
 pub(crate) mod sweep;

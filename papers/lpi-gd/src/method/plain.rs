@@ -138,6 +138,3 @@ pub(crate) fn stack(rows: &[Vec<f64>]) -> Mat<f64> {
     let columns = rows.first().map_or(0, Vec::len);
     Mat::from_fn(rows.len(), columns, |i, j| rows[i][j])
 }
-
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{descend, interpolate, weights};

@@ -2,11 +2,11 @@
 
 pub(crate) mod axes;
 pub(crate) mod data;
-pub(crate) mod field;
-pub(crate) mod logistic;
-pub(crate) mod points;
+pub mod field;
+pub mod logistic;
+pub mod points;
 pub(crate) mod table;
-pub(crate) mod tasks;
+pub mod tasks;
 
 use self::points::Points;
 

@@ -2,4 +2,4 @@
 
 pub(crate) mod bounds;
 pub(crate) mod quadratic;
-pub(crate) mod quadratic_loss;
+pub mod quadratic_loss;

@@ -3,8 +3,8 @@
 use harness_cell::Outcome;
 use harness_testkit::one::{point, refuses_nonsense, run};
 use lpi_gd::PAPER;
-use lpi_gd::interpolation::{Grid, GridError};
-use lpi_gd::points::Points;
+use lpi_gd::fast::interpolation::{Grid, GridError};
+use lpi_gd::problems::points::Points;
 
 #[test]
 fn axes_take_no_nonsense() {

@@ -3,11 +3,12 @@
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::newton::Smooth as _;
 use harness_numerics::random::{standard_normal, uniform_below, unit};
-use lpi_gd::field::Field;
-use lpi_gd::interpolation::Grid;
-use lpi_gd::logistic::{Label, Logistic, Mean, Rows};
-use lpi_gd::points::Points;
-use lpi_gd::stochastic::{Sgd, Svrg, Terms};
+use lpi_gd::fast::interpolation::Grid;
+use lpi_gd::fast::stochastic::svrg::Svrg;
+use lpi_gd::fast::stochastic::{Sgd, Terms};
+use lpi_gd::problems::field::Field;
+use lpi_gd::problems::logistic::{Label, Logistic, Mean, Rows};
+use lpi_gd::problems::points::Points;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

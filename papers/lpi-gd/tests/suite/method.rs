@@ -1,11 +1,11 @@
 //! The library interface agrees with the experiments' descent on an interpolated loss.
 
-use lpi_gd::field::Field;
-use lpi_gd::interpolation::Grid;
-use lpi_gd::logistic::{Label, Logistic};
+use lpi_gd::fast::interpolation::Grid;
+use lpi_gd::fast::optimisers::Method;
 use lpi_gd::method::{LpiGd, Rule};
-use lpi_gd::methods::Method;
-use lpi_gd::points::{MARGIN, Points};
+use lpi_gd::problems::field::Field;
+use lpi_gd::problems::logistic::{Label, Logistic};
+use lpi_gd::problems::points::{MARGIN, Points};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

@@ -3,14 +3,14 @@
 use std::f64::consts::{LN_2, TAU};
 
 use harness_numerics::random::uniform_below;
-use lpi_gd::field::Field;
-use lpi_gd::grids::Smoothed;
-use lpi_gd::interpolation::Grid;
-use lpi_gd::logistic::{Label, Logistic, Mean};
-use lpi_gd::methods::{Method, Rule};
-use lpi_gd::points::Points;
-use lpi_gd::quadratic::{Quadratic, amplification, curvatures};
-use lpi_gd::tasks::Tasks;
+use lpi_gd::fast::interpolation::Grid;
+use lpi_gd::fast::optimisers::{Method, Rule};
+use lpi_gd::problems::Smoothed;
+use lpi_gd::problems::field::Field;
+use lpi_gd::problems::logistic::{Label, Logistic, Mean};
+use lpi_gd::problems::points::Points;
+use lpi_gd::problems::tasks::Tasks;
+use lpi_gd::supplementary::quadratic_loss::{Quadratic, amplification, curvatures};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

@@ -1,17 +1,13 @@
 //! The optimised weights and optimisers against the plain method.
 
-#![expect(
-    deprecated,
-    reason = "the slice forms call the matrix forms, so this tests both"
-)]
-
 use std::num::NonZeroU64;
 
+use faer::{Col, Mat, RowRef};
 use lpi_gd::PAPER;
-use lpi_gd::interpolation::Grid;
+use lpi_gd::fast::interpolation::Grid;
 use lpi_gd::method::accelerations::{catalyst, similar_triangles};
 use lpi_gd::method::{Catalyst, LpiGd, Rule, plain};
-use lpi_gd::points::{MARGIN, Points};
+use lpi_gd::problems::points::{MARGIN, Points};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
@@ -22,6 +18,14 @@ fn samples(dimension: usize) -> Vec<Vec<f64>> {
     let points = Points::draw(&mut ChaCha8Rng::seed_from_u64(0), 10, dimension, 0);
     let corners = [MARGIN, 1.0 - MARGIN].map(|x| vec![x; dimension]);
     points.iter().map(<[f64]>::to_vec).chain(corners).collect()
+}
+
+fn matrix(rows: &[Vec<f64>]) -> Mat<f64> {
+    Mat::from_fn(rows.len(), rows[0].len(), |i, j| rows[i][j])
+}
+
+fn to_vec(x: &Col<f64>) -> Vec<f64> {
+    x.iter().copied().collect()
 }
 
 /// The gradient of a loss that is strongly convex and not quadratic.
@@ -53,15 +57,14 @@ fn the_weights_agree_in_every_dimension_and_degree() {
     for (dimension, per_axis, degree) in lines.chain([(2, 12, 3), (2, 9, 5), (3, 7, 2), (4, 4, 1)])
     {
         let samples = samples(dimension);
-        let (nodes, weights): (Vec<_>, Vec<_>) = plain::weights(&samples, per_axis, degree)
-            .into_iter()
-            .unzip();
+        let (nodes, weights) = plain::grid_weights(&matrix(&samples), per_axis, degree);
         let grid = Grid::new(per_axis, dimension, degree).expect("a valid grid");
         let points = Points::new(dimension, samples.concat()).expect("in the cube");
-        assert!(grid.nodes().iter().eq(nodes.iter().map(Vec::as_slice)));
+        let rows = nodes.row_iter().flat_map(RowRef::iter);
+        assert!(grid.nodes().iter().flatten().eq(rows));
         near(
             &grid.mean_weights(&points, &points.equal_weights()),
-            &weights,
+            &to_vec(&weights),
             1e-9,
         );
     }
@@ -71,17 +74,21 @@ fn the_weights_agree_in_every_dimension_and_degree() {
 fn every_optimiser_agrees() {
     let samples = samples(2);
     let (weights, lpi) = (
-        plain::weights(&samples, 9, 2),
+        plain::grid_weights(&matrix(&samples), 9, 2),
         LpiGd::new(&samples.concat(), 2, 9, 2),
     );
     let lpi = lpi.expect("a valid grid");
-    let g = |z: &[f64]| plain::interpolate(&weights, gradient, z);
+    let at_node =
+        |y: RowRef<'_, f64>, z: &Col<f64>| Col::from_iter(gradient(&[y[0], y[1]], &to_vec(z)));
+    let interpolated = |z: &Col<f64>| plain::interpolated_gradient(&weights, at_node, z);
+    let g = |z: &[f64]| to_vec(&interpolated(&z.iter().copied().collect()));
+    let descend = |beta, steps| to_vec(&plain::minimise(interpolated, 2, 2.45, beta, steps));
     // σ = 49, so β = 6/8 and the theoretical κ is 2.35.
     let constants = [2.45, 0.05];
     for steps in [0, 1, 7, 30] {
         for (rule, expected) in [
-            (Rule::Gd, plain::descend(g, 2, 2.45, 0.0, steps)),
-            (Rule::Agd, plain::descend(g, 2, 2.45, 0.75, steps)),
+            (Rule::Gd, descend(0.0, steps)),
+            (Rule::Agd, descend(0.75, steps)),
             (Rule::Stm, similar_triangles(g, 2, constants, steps)),
         ] {
             near(

@@ -1,6 +1,6 @@
 //! The interpolation weights against NumPy 2.4.6. No authors' code is known.
 
-use lpi_gd::interpolation::Grid;
+use lpi_gd::fast::interpolation::Grid;
 
 use crate::close;
 

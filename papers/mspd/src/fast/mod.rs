@@ -2,14 +2,14 @@
 
 pub(crate) mod descent;
 pub(crate) mod exact_diffusion;
-pub(crate) mod fused;
-pub(crate) mod gossip;
+pub mod fused;
+pub mod gossip;
 pub(crate) mod heavy_ball;
 pub(crate) mod hinge_screen;
-pub(crate) mod iterates;
+pub mod iterates;
 pub(crate) mod mixing;
 pub(crate) mod primal_dual;
-pub(crate) mod smoothing;
+pub mod smoothing;
 pub(crate) mod tiled_row;
 
 /// A count that is within this distance of an integer is rounded to that integer, whether up or down.

@@ -8,22 +8,20 @@
     reason = "must be inlined into loops that are compiled for wider vectors"
 )]
 
-pub(crate) mod errors;
-pub(crate) mod hard_path;
-pub(crate) mod hinge;
-pub(crate) mod hinge_minimum;
+pub mod errors;
+pub mod hard_path;
+pub mod hinge;
+pub mod hinge_minimum;
 mod median;
-pub(crate) mod network;
+pub mod network;
 pub(crate) mod oracle;
 mod tilted;
-pub(crate) mod worst_case;
+pub mod worst_case;
 
 use harness_numerics::kernels::inlined::axpy;
 
 pub use self::median::Median;
 pub use self::tilted::{Shape, Tilted};
-#[expect(deprecated, reason = "released name")]
-pub use crate::compat::Hinge;
 use crate::fast::iterates::blend;
 
 /// The nodes' local functions, with their known minimum.

@@ -1,6 +1,5 @@
 //! Tests against closed forms and published numbers, of invalid grid points, and of statistics on synthetic runs.
 
-mod compat;
 mod demo;
 mod measurements;
 mod method;

@@ -1,11 +1,11 @@
 //! The library interface: guarantees, budgets, locality and agreement with the experiments' forms.
 
-use mspd::gossip::Gossip;
-use mspd::hard_path::HardPath;
+use mspd::fast::fused::{Descent, PrimalDual, decreasing};
+use mspd::fast::gossip::Gossip;
 use mspd::method::{
     Graph, GraphError, Iterates, Mixing, Mspd, Oracle, Simulation, SubgradientDescent,
 };
-use mspd::methods::{Descent, PrimalDual, decreasing};
+use mspd::problems::hard_path::HardPath;
 use mspd::problems::{LocalFunctions, Median};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;

@@ -1,13 +1,13 @@
 //! Closed forms, and numbers that independent implementations agree on.
 
 use harness_cell::Dataset;
-use mspd::gossip::Gossip;
-use mspd::hard_path::HardPath;
-use mspd::hinge::{Hinge, Split, Table};
-use mspd::methods::{Descent, PrimalDual, bound, decreasing};
-use mspd::network::{Family, Graph, Network};
+use mspd::fast::fused::{Descent, PrimalDual, bound, decreasing};
+use mspd::fast::gossip::Gossip;
+use mspd::fast::smoothing::RandomisedSmoothing;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::network::{Family, Graph, Network};
 use mspd::problems::{LocalFunctions, Median, Shape, Tilted};
-use mspd::smoothing::RandomisedSmoothing;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

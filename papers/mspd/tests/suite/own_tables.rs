@@ -4,9 +4,9 @@ use harness_cell::Dataset;
 use harness_numerics::random::standard_normal;
 use harness_testkit::conformance::dataset;
 use harness_testkit::near;
-use mspd::hinge::{Hinge, Split, Table};
-use mspd::hinge_minimum::minimum;
 use mspd::problems::LocalFunctions;
+use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::hinge_minimum::minimum;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

@@ -1,24 +1,20 @@
 //! Every optimised form against the plain methods.
 
-#![expect(
-    deprecated,
-    reason = "the slice forms call the matrix forms, so this tests both"
-)]
-
+use faer::Mat;
 use harness_numerics::normal::fill_inverted;
 use harness_testkit::conformance::dataset;
 use harness_testkit::near;
 use mspd::PAPER;
-use mspd::gossip::Gossip;
-use mspd::hard_path::HardPath;
-use mspd::hinge::{Hinge, Split, Table};
+use mspd::fast::fused::PrimalDual;
+use mspd::fast::gossip::Gossip;
+use mspd::fast::smoothing::RandomisedSmoothing;
 use mspd::method::drs::randomised_smoothing;
 use mspd::method::plain::{self, Schedule};
 use mspd::method::{Mixing, Mspd, SubgradientDescent};
-use mspd::methods::PrimalDual;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::worst_case::WorstCase;
 use mspd::problems::{LocalFunctions, Tilted};
-use mspd::smoothing::RandomisedSmoothing;
-use mspd::worst_case::WorstCase;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
@@ -32,15 +28,30 @@ fn subgradient(problem: &impl LocalFunctions) -> impl Fn(usize, &[f64]) -> Vec<f
     }
 }
 
-/// Returns the rows of a symmetric gossip matrix, divided by `divisor`.
-fn rows(gossip: &Gossip, nodes: usize, divisor: f64) -> Vec<Vec<f64>> {
-    let row = |node: usize| {
+/// Returns the function that maps each node's row to its subgradient there.
+fn subgradients(problem: &impl LocalFunctions) -> impl Fn(&Mat<f64>) -> Mat<f64> {
+    |x| {
+        let of = |i| subgradient(problem)(i, &x.row(i).iter().copied().collect::<Vec<f64>>());
+        let rows: Vec<Vec<f64>> = (0..x.nrows()).map(of).collect();
+        Mat::from_fn(x.nrows(), x.ncols(), |i, j| rows[i][j])
+    }
+}
+
+/// Returns a symmetric gossip matrix, divided by `divisor`.
+fn matrix(gossip: &Gossip, nodes: usize, divisor: f64) -> Mat<f64> {
+    Mat::from_fn(nodes, nodes, |i, j| {
         let (mut unit, mut row) = (vec![0.0; nodes], vec![0.0; nodes]);
-        unit[node] = 1.0 / divisor;
+        unit[i] = 1.0 / divisor;
         gossip.apply(&unit, &mut row);
-        row
-    };
-    (0..nodes).map(row).collect()
+        row[j]
+    })
+}
+
+/// Returns the solution of the plain method.
+fn plain_solution(w: &Mat<f64>, problem: &impl LocalFunctions, schedule: Schedule) -> Vec<f64> {
+    let (d, radius) = (problem.dimension(), problem.radius());
+    let solution = plain::minimise(w, subgradients(problem), d, radius, schedule);
+    solution.iter().copied().collect()
 }
 
 /// Asserts that the library's and the experiments' MSPD agree with the plain one, under both kinds
@@ -54,16 +65,10 @@ fn assert_mspd_agrees(problem: &impl LocalFunctions) {
         let (outer, inner) = (12, 7);
         let eta = radius / problem.local_lipschitz() * gossip.root_gap;
         let (w, schedule) = (
-            rows(&gossip, graph.nodes, gossip.largest),
+            matrix(&gossip, graph.nodes, gossip.largest),
             Schedule { eta, outer, inner },
         );
-        let expected = plain::mspd(
-            &w,
-            subgradient(problem),
-            problem.dimension(),
-            radius,
-            schedule,
-        );
+        let expected = plain_solution(&w, problem, schedule);
         assert!(expected.iter().any(|x| x.abs() > 1e-3));
 
         let library = Mspd::new(mixing, outer, inner).run(&mut simulate(&graph, problem));
@@ -121,14 +126,8 @@ fn the_journal_schedule_agrees_and_reaches_its_accuracy() {
         (library.outer, library.inner),
         (schedule.outer, schedule.inner)
     );
-    let w = rows(&Gossip::plain(&graph), 6, graph.largest);
-    let x = plain::mspd(
-        &w,
-        subgradient(&problem),
-        problem.dimension(),
-        radius,
-        schedule,
-    );
+    let w = matrix(&Gossip::plain(&graph), 6, graph.largest);
+    let x = plain_solution(&w, &problem, schedule);
     assert!(problem.average(&x) - problem.optimum() <= accuracy);
 }
 
@@ -152,12 +151,12 @@ fn randomised_smoothing_agrees() {
 #[test]
 fn subgradient_descent_agrees_with_its_formula() {
     let (graph, problem) = (path(8), medians(8));
-    let q = rows(&Gossip::plain(&graph).averaging(), 8, 1.0);
+    let q = matrix(&Gossip::plain(&graph).averaging(), 8, 1.0);
     let mut x = vec![vec![0.0; 4]; 8];
     for _ in 0..20 {
         let step = |i: usize| {
             let g = subgradient(&problem)(i, &x[i]);
-            let mixed = |j: usize| (0..8).map(|k| q[i][k] * x[k][j]).sum::<f64>();
+            let mixed = |j: usize| (0..8).map(|k| q[(i, k)] * x[k][j]).sum::<f64>();
             let row = [0, 1, 2, 3].map(|j| mixed(j) - 0.9 / problem.local_lipschitz() * g[j]);
             let norm = row.iter().map(|x| x * x).sum::<f64>().sqrt();
             row.map(|x| x / norm.max(1.0)).to_vec()
@@ -174,12 +173,8 @@ fn a_decaying_step_size_agrees() {
     let problem = medians(6);
     let (graph, radius) = (path(problem.nodes()), problem.radius());
     let (n, d, gossip) = (graph.nodes, problem.dimension(), Gossip::plain(&graph));
-    let w = rows(&gossip, n, gossip.largest);
-    let w = faer::Mat::from_fn(n, n, |i, j| w[i][j]);
-    let g = |x: &faer::Mat<f64>| {
-        let of = |i| subgradient(&problem)(i, &x.row(i).iter().copied().collect::<Vec<_>>());
-        faer::Mat::from_fn(n, d, |i, j| of(i)[j])
-    };
+    let w = matrix(&gossip, n, gossip.largest);
+    let g = subgradients(&problem);
     let (eta, outer, inner) = (radius / problem.local_lipschitz() * gossip.root_gap, 12, 7);
     let records = plain::iterates(&w, g, d, radius, Schedule { eta, outer, inner }, 1.5);
     let expected: Vec<f64> = records[11]

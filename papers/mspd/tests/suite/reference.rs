@@ -3,10 +3,10 @@
 //! No authors' code is known. The minimum comes from `scipy` 1.17.1. The trajectories come from our own
 //! NumPy transcription of the printed pseudocode, which shares no code with this crate.
 
+use mspd::fast::smoothing::RandomisedSmoothing;
 use mspd::method::{Graph, Mspd, Simulation};
+use mspd::problems::worst_case::WorstCase;
 use mspd::problems::{LocalFunctions, Shape, Tilted};
-use mspd::smoothing::RandomisedSmoothing;
-use mspd::worst_case::WorstCase;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 

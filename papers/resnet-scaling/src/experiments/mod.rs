@@ -1,7 +1,7 @@
 //! The experiments behind the paper's page.
 
 pub(crate) mod demo;
-pub(crate) mod depths;
+pub mod depths;
 pub(crate) mod exponents;
 pub(crate) mod mnist;
 pub(crate) mod ode_limits;

@@ -1,8 +1,8 @@
 //! The optimised forms of the method, which the experiments run.
 
-pub(crate) mod diagnostics;
+pub mod diagnostics;
 mod dispatch;
 pub(crate) mod library;
-pub(crate) mod network;
-pub(crate) mod passes;
-pub(crate) mod training;
+pub mod network;
+pub mod passes;
+pub mod training;

@@ -1,8 +1,8 @@
 //! The training data, and constructed weights with their limit equations.
 
-pub(crate) mod data;
+pub mod data;
 pub(crate) mod embedding;
-pub(crate) mod noise;
-pub(crate) mod scalar;
-pub(crate) mod smooth;
-pub(crate) mod system;
+pub mod noise;
+pub mod scalar;
+pub mod smooth;
+pub mod system;

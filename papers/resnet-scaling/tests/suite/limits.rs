@@ -1,11 +1,11 @@
 //! Closed forms of the limits, and how fast networks approach them.
 
 use harness_numerics::normal::fill_inverted;
-use resnet_scaling::network::{Activation, Identity, Softplus, Tanh};
-use resnet_scaling::noise::{coarsened, covariance, fractional_noise, noisy_output};
-use resnet_scaling::scalar::{Equation, Paths, squared_errors};
-use resnet_scaling::smooth::{Coefficients, largest_distance, squared_distance};
-use resnet_scaling::system;
+use resnet_scaling::fast::network::{Activation, Identity, Softplus, Tanh};
+use resnet_scaling::problems::noise::{coarsened, covariance, fractional_noise, noisy_output};
+use resnet_scaling::problems::scalar::{Equation, Paths, squared_errors};
+use resnet_scaling::problems::smooth::{Coefficients, largest_distance, squared_distance};
+use resnet_scaling::problems::system;
 
 use super::{near, seeded_rng};
 

@@ -15,13 +15,14 @@ use kit_optimisers::{Adam, Betas};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use resnet_scaling::PAPER;
-use resnet_scaling::data::{Samples, convolution, target};
-use resnet_scaling::network::{
+use resnet_scaling::experiments::depths::depths;
+use resnet_scaling::fast::diagnostics::Diagnostics;
+use resnet_scaling::fast::network::{
     Activation, Delta, Identity, Network, Relu, Smoothing, Softplus, Tanh,
 };
-use resnet_scaling::passes::{BATCH, Method, Panel, Passes};
-use resnet_scaling::study::depths;
-use resnet_scaling::training::{Diagnostics, Steps, Stop, train};
+use resnet_scaling::fast::passes::{BATCH, Method, Panel, Passes};
+use resnet_scaling::fast::training::{Steps, Stop, train};
+use resnet_scaling::problems::data::{Samples, convolution, target};
 
 fn seeded_rng(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)

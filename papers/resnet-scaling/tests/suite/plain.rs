@@ -1,42 +1,48 @@
 //! The optimised forms against `method::plain`.
 
-#![expect(
-    deprecated,
-    reason = "the slice forms call the matrix forms, so this tests both"
-)]
-
-use faer::Mat;
+use faer::{Mat, RowRef};
 use harness_numerics::normal::Paired;
 use harness_numerics::random::uniform;
 use harness_testkit::near;
 use harness_testkit::one::run;
 use kit_optimisers::{Adam, Betas};
 use resnet_scaling::PAPER;
-use resnet_scaling::data::Samples;
+use resnet_scaling::fast::network::{Delta, Network, Tanh};
+use resnet_scaling::fast::passes::{BATCH, Method, Passes, output};
+use resnet_scaling::fast::training::{Steps, Stop, train};
 use resnet_scaling::method::{Exponents, Summary, plain};
-use resnet_scaling::network::{Delta, Network, Tanh};
-use resnet_scaling::passes::{BATCH, Method, Passes, output};
-use resnet_scaling::training::{Steps, Stop, train};
+use resnet_scaling::problems::data::Samples;
 
 use super::seeded_rng;
 
 const D: usize = 10;
 
 /// Returns one batch in both forms, so that shuffling has no effect.
-fn samples() -> (Samples<D>, Vec<plain::Sample>) {
+fn samples() -> (Samples<D>, plain::Batch) {
     let samples = Samples::synthetic(BATCH, &mut seeded_rng(1));
-    let widen = |pair: &[[f32; D]; 2]| pair.map(|row| row.map(f64::from).to_vec());
-    let batch = samples.0.iter().map(widen).collect();
+    let batch = [0, 1].map(|part| Mat::from_fn(BATCH, D, |i, j| f64::from(samples.0[i][part][j])));
     (samples, batch)
 }
 
-fn to_plain(network: &Network<f64, D>) -> plain::Network {
-    let blocks = || (0..network.depth()).map(|layer| network.block(layer));
-    plain::Network {
-        delta: network.scales[0],
-        a: blocks().map(|block| block[..D * D].to_vec()).collect(),
-        b: blocks().map(|block| block[D * D..][..D].to_vec()).collect(),
+fn to_plain(network: &Network<f64, D>) -> plain::ResNet {
+    let mut plain = plain::ResNet::new(network.depth(), D, || 0.0);
+    plain.delta = network.scales[0];
+    for layer in 0..network.depth() {
+        let block = network.block(layer);
+        plain.a[layer] = Mat::from_fn(D, D, |i, j| block[i * D + j]);
+        plain.b[layer] = block[D * D..][..D].iter().copied().collect();
     }
+    plain
+}
+
+fn row_major(matrix: &Mat<f64>) -> Vec<f64> {
+    matrix.row_iter().flat_map(RowRef::iter).copied().collect()
+}
+
+/// Returns the entries of all weight matrices and biases.
+fn parameters(network: &plain::ResNet) -> Vec<f64> {
+    let biases = network.b.iter().flat_map(|b| b.iter().copied());
+    network.a.iter().flat_map(row_major).chain(biases).collect()
 }
 
 #[test]
@@ -60,11 +66,8 @@ fn the_synthetic_task_agrees() {
     let rng = &mut seeded_rng(1);
     let x: Vec<f64> = (0..BATCH * D).map(|_| uniform(rng, -1.0, 1.0)).collect();
     let expected = plain::synthetic_batch(&Mat::from_fn(BATCH, D, |i, j| x[i * D + j]));
-    for (row, sample) in samples().1.iter().enumerate() {
-        for (found, expected) in sample.iter().zip(&expected) {
-            let expected: Vec<f64> = expected.row(row).iter().copied().collect();
-            near(found, &expected, 1e-7);
-        }
+    for (found, expected) in samples().1.iter().zip(&expected) {
+        near(&row_major(found), &row_major(expected), 1e-7);
     }
 }
 
@@ -74,12 +77,7 @@ fn the_initialisation_agrees() {
     let (mut normal, rng) = (Paired::default(), &mut seeded_rng(2));
     let expected = plain::ResNet::new(7, D, || normal.draw(rng));
     near(&[found.delta], &[expected.delta], 0.0);
-    for layer in 0..7 {
-        let a = (0..D * D).map(|index| expected.a[layer][(index / D, index % D)]);
-        near(&found.a[layer], &a.collect::<Vec<f64>>(), 1e-18);
-        let b = expected.b[layer].iter().copied();
-        near(&found.b[layer], &b.collect::<Vec<f64>>(), 1e-18);
-    }
+    near(&parameters(&found), &parameters(&expected), 1e-18);
 }
 
 /// The depth spans two groups of fused updates, and δ takes both signs.
@@ -105,10 +103,10 @@ fn the_passes_agree() {
         }
         let found = to_plain(&fast);
         near(&[found.delta], &[expected.delta], 1e-9);
-        near(&found.a.concat(), &expected.a.concat(), 1e-9);
-        near(&found.b.concat(), &expected.b.concat(), 1e-9);
+        near(&parameters(&found), &parameters(&expected), 1e-9);
         let outputs = output::<Tanh, D>(&fast, &panels[0]).map(|lanes| lanes[7]);
-        near(&outputs, &expected.forward(&batch[7][0])[35], 1e-9);
+        let expected = row_major(&expected.forward(&batch[0])[35]);
+        near(&outputs, &expected[7 * D..][..D], 1e-9);
     }
 }
 
@@ -125,10 +123,10 @@ fn training_and_the_exponents_agree() {
         let (passes, rng) = (&mut Passes::new(depth), &mut seeded_rng(4));
         assert!(train::<Tanh, D, 16>(passes, &mut network, &samples, plan, rng).converged);
         let trained = to_plain(&network.widened());
-        summaries.push(Summary::new(trained.delta, trained.a));
+        summaries.push(Summary::new(trained.delta, trained.a.iter().map(row_major)));
     }
     let fit = Exponents::fit(&summaries).expect("three depths");
-    let expected = plain::exponents(untrained, &[batch], EPOCHS as usize);
+    let expected = plain::scaling_exponents(untrained, &[batch], EPOCHS as usize);
     near(&[fit.alpha, fit.beta_of_sum, fit.beta], &expected, 1e-3);
 }
 

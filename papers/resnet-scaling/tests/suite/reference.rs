@@ -4,9 +4,9 @@
 use harness_testkit::near;
 use kit_optimisers::{Adam, Betas};
 use libm::{cos, sin};
-use resnet_scaling::data::target;
-use resnet_scaling::network::{Activation, Delta, Network, Relu, Tanh};
-use resnet_scaling::passes::{Method, Panel, Passes};
+use resnet_scaling::fast::network::{Activation, Delta, Network, Relu, Tanh};
+use resnet_scaling::fast::passes::{Method, Panel, Passes};
+use resnet_scaling::problems::data::target;
 
 /// Returns the loss before each of five Adam steps, and the final weight norms.
 ///

@@ -1,8 +1,8 @@
 //! Test vectors for the Python package's `reproduce.methods`, whose tests read the snapshots.
 
 use harness_tools::insta::assert_snapshot;
+use resnet_scaling::fast::network::{Delta, Network};
 use resnet_scaling::method::{Exponents, Summary};
-use resnet_scaling::network::{Delta, Network};
 
 use super::seeded_rng;
 

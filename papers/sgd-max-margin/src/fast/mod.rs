@@ -1,7 +1,7 @@
 //! Optimised forms of the method and its baselines, which the experiments and the library call.
 
-pub(crate) mod descent;
-pub(crate) mod epoch;
+pub mod descent;
+pub mod epoch;
 pub(crate) mod library;
 mod lookahead;
 mod speculation;

@@ -1,10 +1,11 @@
 use harness_numerics::random::uniform;
-use sgd_max_margin::data::SETS;
-use sgd_max_margin::descent::{Descent, Order, Sampler};
-use sgd_max_margin::losses::Loss;
-use sgd_max_margin::network::{Network, UNITS, images};
-use sgd_max_margin::plane::Plane;
-use sgd_max_margin::single::Inequality;
+use sgd_max_margin::fast::descent::Descent;
+use sgd_max_margin::problems::data::SETS;
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::{Order, Sampler};
+use sgd_max_margin::supplementary::inequalities::Inequality;
+use sgd_max_margin::supplementary::plane::Plane;
+use sgd_max_margin::supplementary::relu_network::{Network, UNITS, images};
 
 use crate::{LOSSES, close, fixed, seeded_rng, vectors_close};
 

@@ -2,13 +2,13 @@ use harness_numerics::kernels::{dot, norm};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use kit_tables::View;
 use kit_tables::views::IRIS_SETOSA;
-use sgd_max_margin::data::{Change, Instance, asymmetric, planted};
-use sgd_max_margin::descent::Order;
-use sgd_max_margin::flow::Flow;
-use sgd_max_margin::losses::Loss;
-use sgd_max_margin::plane::{angle, polynomial_limit};
-use sgd_max_margin::separator::{NoSeparator, Rows, nonnegative_least_squares, separate};
-use sgd_max_margin::theory::{distance, limit};
+use sgd_max_margin::problems::data::{Change, Instance, asymmetric, planted};
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::Order;
+use sgd_max_margin::problems::separator::{NoSeparator, Rows, nonnegative_least_squares, separate};
+use sgd_max_margin::problems::theory::{distance, limit};
+use sgd_max_margin::supplementary::directions::{angle, polynomial_limit};
+use sgd_max_margin::supplementary::flow::Flow;
 
 use crate::{close, fixed, seeded_rng, vectors_close};
 

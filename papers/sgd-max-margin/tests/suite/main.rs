@@ -16,9 +16,9 @@ use harness_testkit::one::{continues, point, refuses_nonsense, run};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sgd_max_margin::PAPER;
-use sgd_max_margin::data::{Change, Instance};
-use sgd_max_margin::losses::Loss;
-use sgd_max_margin::separator::Rows;
+use sgd_max_margin::problems::data::{Change, Instance};
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::separator::Rows;
 
 const LOSSES: [Loss; 8] = [
     Loss::Logistic,
@@ -43,7 +43,7 @@ fn close(a: f64, b: f64, relative: f64) -> bool {
 /// Whether two vectors agree, relative to the length of the second.
 fn vectors_close(a: &[f64], b: &[f64], relative: f64) -> bool {
     let length = b.iter().map(|b| b * b).sum::<f64>().sqrt();
-    a.len() == b.len() && sgd_max_margin::theory::distance(a, b) <= relative * length
+    a.len() == b.len() && sgd_max_margin::problems::theory::distance(a, b) <= relative * length
 }
 
 /// A fixed case of the asymmetric data: σ = 8.0809256697, w̃ and paths are known.

@@ -1,30 +1,25 @@
 //! Every optimised form of SGD against the plain method.
 
-#![expect(
-    deprecated,
-    reason = "the slice forms call the matrix forms, so this tests both"
-)]
-
+use faer::{Col, Mat, RowRef};
 use harness_numerics::random::{uniform, uniform_below};
 use sgd_max_margin::PAPER;
-use sgd_max_margin::data::{Change, Instance, SETS, asymmetric, planted};
-use sgd_max_margin::descent::{Descent, Order, Sampler, divided_step, epoch};
-use sgd_max_margin::method::plain::{self, Sample};
-use sgd_max_margin::method::{Dataset, Loss, Sgd};
-use sgd_max_margin::plane::Plane;
-use sgd_max_margin::separator::Rows;
-use sgd_max_margin::theory::StepUnit;
+use sgd_max_margin::fast::descent::Descent;
+use sgd_max_margin::fast::epoch::{divided_step, epoch};
+use sgd_max_margin::method::{Dataset, Loss, Sgd, plain};
+use sgd_max_margin::problems::data::{Change, Instance, SETS, asymmetric, planted};
+use sgd_max_margin::problems::sampler::{Order, Sampler};
+use sgd_max_margin::problems::separator::Rows;
+use sgd_max_margin::problems::theory::StepUnit;
+use sgd_max_margin::supplementary::plane::Plane;
 
 use crate::{LOSSES, close, fixed, seeded_rng, vectors_close};
 
 /// Returns the rows y·x as samples with alternating labels.
-fn samples(rows: &Rows) -> Vec<Sample> {
-    let sample = |(row, y): (&[f64], f64)| {
-        let x = row.iter().map(|entry| y * entry).collect();
-        Sample { x, y }
-    };
-    let labels = [1.0, -1.0].into_iter().cycle();
-    rows.each().zip(labels).map(sample).collect()
+fn samples(rows: &Rows) -> (Mat<f64>, Col<f64>) {
+    let rows: Vec<&[f64]> = rows.each().collect();
+    let y = Col::from_fn(rows.len(), |i| [1.0, -1.0][i % 2]);
+    let x = Mat::from_fn(rows.len(), rows[0].len(), |i, j| y[i] * rows[i][j]);
+    (x, y)
 }
 
 fn indices(order: &[u32]) -> Vec<usize> {
@@ -34,7 +29,9 @@ fn indices(order: &[u32]) -> Vec<usize> {
 /// Runs the plain epoch with the arguments of the optimised one, whose step size is η/B.
 fn plain_epoch(rows: &Rows, loss: Loss, step: f64, batch: usize, order: &[u32], w: &mut [f64]) {
     let (eta, derivative) = (step * batch as f64, |margin| -loss.pull(margin));
-    plain::epoch(&samples(rows), derivative, eta, batch, &indices(order), w);
+    let ((x, y), start) = (samples(rows), w.iter().copied().collect());
+    let end = plain::train_epoch(&x, &y, derivative, eta, batch, &indices(order), start);
+    w.iter_mut().zip(end.iter()).for_each(|(w, end)| *w = *end);
 }
 
 #[test]
@@ -50,17 +47,18 @@ fn the_plain_method_quotes_every_line_of_the_pseudocode() {
 #[test]
 fn the_library_agrees_for_every_batch_size() {
     let set = fixed();
-    let samples = samples(&set.rows);
-    let inputs: Vec<f64> = samples.iter().flat_map(|sample| sample.x.clone()).collect();
-    let labels: Vec<bool> = samples.iter().map(|sample| sample.y > 0.0).collect();
+    let (x, y) = samples(&set.rows);
+    let inputs: Vec<f64> = x.row_iter().flat_map(RowRef::iter).copied().collect();
+    let labels: Vec<bool> = y.iter().map(|y| *y > 0.0).collect();
     let data = Dataset::new(&inputs, &labels).expect("one row per label");
-    for batch in 1..=samples.len() {
+    for batch in 1..=labels.len() {
         let mut sgd = Sgd::default();
         sgd.batch = batch;
         let step = StepUnit::Practical.step(&set, sgd.loss, Order::Reshuffled, batch);
         let mut sampler = Sampler::new(Order::Reshuffled, 8, batch, seeded_rng(sgd.seed));
         let draw_epoch = || indices(sampler.next_epoch());
-        let expected = plain::sgd(&samples, step * batch as f64, batch, 100, draw_epoch);
+        let expected = plain::train(&x, &y, step * batch as f64, batch, 100, draw_epoch);
+        let expected: Vec<f64> = expected.iter().copied().collect();
         assert!(
             vectors_close(&sgd.fit(&data, 100), &expected, 1e-12),
             "{batch}"

@@ -1,10 +1,10 @@
 //! Outside reference values: the background paper's Figure 1, PyTorch, scikit-learn and `scipy`.
 
-use sgd_max_margin::data::{Change, Instance, SETS};
-use sgd_max_margin::descent::epoch;
-use sgd_max_margin::losses::Loss;
-use sgd_max_margin::plane::Plane;
-use sgd_max_margin::separator::{Rows, separate};
+use sgd_max_margin::fast::epoch::epoch;
+use sgd_max_margin::problems::data::{Change, Instance, SETS};
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::separator::{Rows, separate};
+use sgd_max_margin::supplementary::plane::Plane;
 
 use crate::{close, seeded_rng, vectors_close};
 

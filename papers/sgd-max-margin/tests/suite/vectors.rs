@@ -1,11 +1,12 @@
 //! Test vectors for the Python package's `reproduce.methods`, whose tests read the snapshot.
 
 use harness_tools::insta::assert_snapshot;
-use sgd_max_margin::data::{Change, Instance};
-use sgd_max_margin::descent::{Order, Sampler, epoch};
+use sgd_max_margin::fast::epoch::epoch;
 use sgd_max_margin::method::{Dataset, Loss, Sgd};
-use sgd_max_margin::separator::Rows;
-use sgd_max_margin::theory::{StepUnit, limit};
+use sgd_max_margin::problems::data::{Change, Instance};
+use sgd_max_margin::problems::sampler::{Order, Sampler};
+use sgd_max_margin::problems::separator::Rows;
+use sgd_max_margin::problems::theory::{StepUnit, limit};
 
 use super::{seeded_rng, vectors_close};
 

@@ -11,7 +11,7 @@ pub(crate) mod nonconvex;
 pub(crate) mod spectrum;
 pub(crate) mod table;
 pub(crate) mod text;
-pub(crate) mod watch;
+pub mod watch;
 
 /// The code that takes the steps of a run.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -100,6 +100,3 @@ pub fn top_k_signs(a: &Col<f64>, k: usize) -> Col<f64> {
     let mean = kept.iter().map(|x| x.abs()).sum::<f64>() / k.min(a.nrows()) as f64;
     kept.map(|&x| if x.abs() > 0.0 { mean.copysign(x) } else { 0.0 })
 }
-
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::plain::{top_k, top_k_sgd};

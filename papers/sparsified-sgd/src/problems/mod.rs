@@ -1,16 +1,16 @@
 //! The objectives and their data.
 
-pub(crate) mod classifier;
+pub mod classifier;
 pub(crate) mod convnet;
-pub(crate) mod documents;
-pub(crate) mod gradients;
+pub mod documents;
+pub mod gradients;
 pub(crate) mod local_steps;
-pub(crate) mod logistic;
-pub(crate) mod nonconvex;
-pub(crate) mod partition;
-pub(crate) mod quadratics;
+pub mod logistic;
+pub mod nonconvex;
+pub mod partition;
+pub mod quadratics;
 pub(crate) mod rcv1;
-pub(crate) mod regression;
+pub mod regression;
 
 use harness_numerics::random::standard_normal;
 use rand_chacha::ChaCha8Rng;

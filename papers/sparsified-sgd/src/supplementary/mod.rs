@@ -2,4 +2,4 @@
 
 pub(crate) mod counterexample;
 pub(crate) mod gradient_bound;
-pub(crate) mod preliminary;
+pub mod preliminary;

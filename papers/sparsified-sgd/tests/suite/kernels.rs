@@ -5,13 +5,13 @@ use harness_numerics::random::select_front;
 use harness_testkit::proptest::prelude::*;
 use kit_tables::Labelled;
 use rand::Rng;
-use sparsified_sgd::cluster::{Clipped, Gradients};
-use sparsified_sgd::compressors::{Compressor, Message, Method, TopK};
-use sparsified_sgd::documents::text_like;
-use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::networks::NetworkModel;
-use sparsified_sgd::nonconvex::Nonconvex;
-use sparsified_sgd::selection::Selector;
+use sparsified_sgd::fast::compressors::{Compressor, Message, Method, TopK};
+use sparsified_sgd::fast::selection::Selector;
+use sparsified_sgd::problems::classifier::NetworkModel;
+use sparsified_sgd::problems::documents::text_like;
+use sparsified_sgd::problems::gradients::{Clipped, Gradients};
+use sparsified_sgd::problems::logistic::SparseLogistic;
+use sparsified_sgd::problems::nonconvex::Nonconvex;
 
 use super::{assert_close, normals, stream};
 

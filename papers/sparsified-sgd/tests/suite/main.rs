@@ -14,7 +14,7 @@ use harness_testkit::one::{point, refuses_nonsense, run};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::PAPER;
-use sparsified_sgd::documents::{classes, news, read, text_like};
+use sparsified_sgd::problems::documents::{classes, news, read, text_like};
 
 fn stream(seed: u64) -> ChaCha8Rng {
     ChaCha8Rng::seed_from_u64(seed)

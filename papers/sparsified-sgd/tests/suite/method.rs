@@ -1,9 +1,10 @@
 //! `ErrorFeedback`: conservation of the gradient sum, and agreement with the experiments' cluster.
 
 use harness_numerics::kernels::axpy;
-use sparsified_sgd::cluster::{Cluster, Gradients};
-use sparsified_sgd::compressors::Method;
+use sparsified_sgd::fast::cluster::Cluster;
+use sparsified_sgd::fast::compressors::Method;
 use sparsified_sgd::method::{ErrorFeedback, Quantised, TopK};
+use sparsified_sgd::problems::gradients::Gradients;
 
 use super::{assert_close, normals, stream};
 

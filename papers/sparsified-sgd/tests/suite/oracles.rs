@@ -6,14 +6,14 @@ use harness_testkit::near;
 use harness_testkit::one::run;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::PAPER;
-use sparsified_sgd::cluster::{
-    Cluster, Draws, Gradients, Streams, partition_by_label, partition_randomly,
-};
-use sparsified_sgd::compressors::Method;
-use sparsified_sgd::documents::text_like;
-use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::preliminary::{Arm, LeastSquares, Preliminary};
-use sparsified_sgd::regression::Regression;
+use sparsified_sgd::fast::cluster::{Cluster, Draws, Streams};
+use sparsified_sgd::fast::compressors::Method;
+use sparsified_sgd::problems::documents::text_like;
+use sparsified_sgd::problems::gradients::Gradients;
+use sparsified_sgd::problems::logistic::SparseLogistic;
+use sparsified_sgd::problems::partition::{partition_by_label, partition_randomly};
+use sparsified_sgd::problems::regression::Regression;
+use sparsified_sgd::supplementary::preliminary::{Arm, LeastSquares, Preliminary};
 
 use super::kernels::by_sorting;
 use super::{assert_close, normals, stream};

@@ -1,20 +1,17 @@
 //! The optimised forms against `method::plain`.
 
-#![expect(
-    deprecated,
-    reason = "the slice forms call the matrix forms, so this tests both"
-)]
-
 use faer::{Col, Mat};
 use harness_testkit::near;
 use sparsified_sgd::PAPER;
-use sparsified_sgd::cluster::{Cluster, Gradients, cut};
-use sparsified_sgd::compressors::Method;
-use sparsified_sgd::documents::text_like;
-use sparsified_sgd::logistic::SparseLogistic;
-use sparsified_sgd::method::plain::{top_k, top_k_sgd, top_k_signs, train, train_with};
+use sparsified_sgd::fast::cluster::Cluster;
+use sparsified_sgd::fast::compressors::Method;
+use sparsified_sgd::method::plain::{keep_top_k, top_k_signs, train, train_with};
 use sparsified_sgd::method::{ErrorFeedback, TopK, TopKSigns};
-use sparsified_sgd::regression::Regression;
+use sparsified_sgd::problems::documents::text_like;
+use sparsified_sgd::problems::gradients::Gradients;
+use sparsified_sgd::problems::logistic::SparseLogistic;
+use sparsified_sgd::problems::partition::cut;
+use sparsified_sgd::problems::regression::Regression;
 
 use super::{normals, stream};
 
@@ -37,16 +34,20 @@ fn gradient(mut problem: &Regression, node: usize, point: &[f64]) -> Vec<f64> {
     gradient
 }
 
+fn to_vec(x: &Col<f64>) -> Vec<f64> {
+    x.iter().copied().collect()
+}
+
 fn plain(problem: &Regression, kept: usize) -> Vec<f64> {
-    let gradient = |node, point: &[f64]| gradient(problem, node, point);
-    top_k_sgd(
-        vec![0.0; DIMENSION],
+    let g = |node, v: &Col<f64>| Col::from_iter(gradient(problem, node, &to_vec(v)));
+    to_vec(&train(
+        Col::zeros(DIMENSION),
         NODES,
         kept,
         STEPS,
         step_size,
-        gradient,
-    )
+        g,
+    ))
 }
 
 #[test]
@@ -68,10 +69,11 @@ fn every_line_of_the_pseudocode_is_quoted() {
 #[test]
 fn two_steps_by_hand() {
     // The nodes send (3, 0) and (0, −2), and then (0, 4) and (0, −2).
-    let gradient = |node: usize, _: &[f64]| [vec![3.0, 2.0], vec![0.5, -2.0]][node].clone();
-    let end = top_k_sgd(vec![0.0; 2], 2, 1, 2, |_| 1.0, gradient);
-    near(&end, &[-1.5, 0.0], 0.0);
-    near(&top_k(&[1.0, -2.0, 2.0], 1), &[0.0, -2.0, 0.0], 0.0);
+    let g = |node: usize, _: &Col<f64>| Col::from_iter([[3.0, 2.0], [0.5, -2.0]][node]);
+    let end = train(Col::zeros(2), 2, 1, 2, |_| 1.0, g);
+    near(&to_vec(&end), &[-1.5, 0.0], 0.0);
+    let kept = keep_top_k(&Col::from_iter([1.0, -2.0, 2.0]), 1);
+    near(&to_vec(&kept), &[0.0, -2.0, 0.0], 0.0);
 }
 
 #[test]
@@ -167,7 +169,11 @@ fn selection_agrees() {
             vec![0.0; length],
         );
         worker.compress(1.0, &values).add_to(1.0, &mut sent);
-        near(&sent, &top_k(&values, kept), 0.0);
+        near(
+            &sent,
+            &to_vec(&keep_top_k(&Col::from_iter(values), kept)),
+            0.0,
+        );
     }
 }
 
@@ -187,7 +193,6 @@ fn top_k_signs_agree_and_keep_the_rounding_error() {
             .compress(0.1 * step_size(step), &gradient)
             .add_to(-1.0, &mut v);
     }
-    let to_vec = |v: &Col<f64>| v.iter().copied().collect::<Vec<f64>>();
     let g = |node, v: &Col<f64>| gradient(&problem, node, &to_vec(v)).into_iter().collect();
     let alpha = |step| 0.1 * step_size(step);
     let expected = train_with(

@@ -6,7 +6,7 @@ use harness_numerics::kernels::{axpy, dot};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use sparsified_sgd::method::{ErrorFeedback, TopK};
-use sparsified_sgd::preliminary::{Arm, LeastSquares, Preliminary};
+use sparsified_sgd::supplementary::preliminary::{Arm, LeastSquares, Preliminary};
 
 use crate::assert_close;
 

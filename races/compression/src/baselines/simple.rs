@@ -3,7 +3,7 @@
 use harness_numerics::kernels::norm;
 use kit_race::{Settings, seeded};
 use rand_chacha::ChaCha8Rng;
-use sparsified_sgd::compressors::Message;
+use sparsified_sgd::fast::compressors::Message;
 use sparsified_sgd::method::{Compressor, ErrorFeedback, OneBit, Quantised};
 
 use super::grid::largest_magnitude;

@@ -2,7 +2,7 @@
 //! compression (Sattler et al. 2019).
 
 use harness_numerics::kernels::axpy;
-use sparsified_sgd::selection::Selector;
+use sparsified_sgd::fast::selection::Selector;
 
 use super::grid;
 use crate::bits::{BitReader, BitWriter};

@@ -1,7 +1,7 @@
 //! The stochastic baselines SGD and SVRG, with tuned step sizes.
 
 pub(crate) mod sampling;
-pub(crate) mod svrg;
+pub mod svrg;
 
 use std::hint::black_box;
 

@@ -1,9 +1,10 @@
 //! The tuning and the oracle calls of SGD and SVRG.
 
 use harness_numerics::random::uniform_below;
-use lpi_gd::field::Field;
-use lpi_gd::logistic::{Label, Logistic, Rows};
-use lpi_gd::stochastic::{Sgd, Svrg, Terms};
+use lpi_gd::fast::stochastic::svrg::Svrg;
+use lpi_gd::fast::stochastic::{Sgd, Terms};
+use lpi_gd::problems::field::Field;
+use lpi_gd::problems::logistic::{Label, Logistic, Rows};
 
 use super::objective::add;
 use super::problems::Problem;

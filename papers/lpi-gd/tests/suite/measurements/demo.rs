@@ -2,8 +2,8 @@
 
 use harness_numerics::dense::solve_positive_definite;
 use harness_numerics::spectrum::symmetric_eigenvalues;
+use lpi_gd::fast::optimisers::{Method, Rule};
 use lpi_gd::method::accelerations::catalyst;
-use lpi_gd::methods::{Method, Rule};
 
 use super::objective::{add, dot};
 use super::problems::{SAMPLES, draw_points};

@@ -2,8 +2,8 @@
 
 use harness_numerics::random::uniform_below;
 use harness_testkit::Metrics;
+use lpi_gd::fast::optimisers::{Method, Rule};
 use lpi_gd::method::accelerations::catalyst;
-use lpi_gd::methods::{Method, Rule};
 
 use super::problems::Problem;
 use super::replacements::{Weighted, coreset, equally_weighted, nodes, nodes_with_mean_labels};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lpi_gd::interpolation::Grid;
+use lpi_gd::fast::interpolation::Grid;
 
 use super::objective::add;
 

@@ -2,9 +2,9 @@
 
 use harness_testkit::conformance::dataset;
 use harness_testkit::near;
-use mspd::gossip::Gossip;
-use mspd::hinge::{Hinge, Split, Table};
+use mspd::fast::gossip::Gossip;
 use mspd::problems::LocalFunctions;
+use mspd::problems::hinge::{Hinge, Split, Table};
 
 use super::naive::{PathGossip, Trajectory, root_gap};
 use super::{assert_scalars, cells, maximum, minimum, run, run_with, stream, tables};

@@ -6,10 +6,10 @@ use harness_cell::Outcome;
 use harness_numerics::random::{standard_normal, unit};
 use harness_testkit::conformance::dataset;
 use libm::{exp2, log2, pow};
-use mspd::hard_path::HardPath;
-use mspd::hinge::{Hinge, Split, Table};
 use mspd::method::{Mixing, Mspd, Simulation};
 use mspd::problems::LocalFunctions;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::hinge::{Hinge, Split, Table};
 
 use super::naive::{PathGossip, Trajectory};
 use super::{assert_scalars, cells, maximum, run, run_with, stream, tables};

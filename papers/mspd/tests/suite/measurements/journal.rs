@@ -3,11 +3,11 @@
 //! Rounding decides the ties of these functions, so MSPD's iterates come from the form that the
 //! experiment runs. `plain.rs` tests the two forms against each other.
 
-use mspd::gossip::Gossip;
-use mspd::hard_path::HardPath;
-use mspd::methods::PrimalDual;
+use mspd::fast::fused::PrimalDual;
+use mspd::fast::gossip::Gossip;
 use mspd::problems::LocalFunctions;
-use mspd::worst_case::WorstCase;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::worst_case::WorstCase;
 
 use super::naive::{Trajectory, root_gap};
 use super::plain_run::rounds_on_path;

@@ -6,7 +6,7 @@ use std::iter::zip;
 use harness_numerics::kernels::norm;
 use harness_testkit::near;
 use libm::{acos, acosh, cos, cosh, tan};
-use mspd::gossip::Gossip;
+use mspd::fast::gossip::Gossip;
 use mspd::problems::LocalFunctions;
 
 use super::{maximum, minimum};

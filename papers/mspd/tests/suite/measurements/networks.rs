@@ -1,9 +1,9 @@
 //! The graphs, their gossip matrices, and the time that a simulation counts.
 
 use harness_testkit::near;
-use mspd::gossip::Gossip;
+use mspd::fast::gossip::Gossip;
 use mspd::method::{Mixing, Mspd};
-use mspd::network::{Family, Graph, Network};
+use mspd::problems::network::{Family, Graph, Network};
 
 use super::naive::PathGossip;
 use super::problems::point;

@@ -4,9 +4,9 @@ use harness_numerics::kernels::{dot, norm};
 use harness_numerics::normal::fill_inverted;
 use harness_numerics::random::{uniform, unit};
 use harness_testkit::near;
-use mspd::hard_path::HardPath;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::worst_case::WorstCase;
 use mspd::problems::{LocalFunctions, Median, Shape, Tilted};
-use mspd::worst_case::WorstCase;
 
 use super::{maximum, stream};
 

@@ -4,11 +4,11 @@
 //! experiment runs. `plain.rs` tests the two forms against each other.
 
 use harness_testkit::near;
-use mspd::gossip::Gossip;
-use mspd::hard_path::HardPath;
-use mspd::methods::{Descent, PrimalDual, decreasing};
-use mspd::network::{Graph, Network};
+use mspd::fast::fused::{Descent, PrimalDual, decreasing};
+use mspd::fast::gossip::Gossip;
 use mspd::problems::LocalFunctions;
+use mspd::problems::hard_path::HardPath;
+use mspd::problems::network::{Graph, Network};
 
 use super::naive::Trajectory;
 use super::plain_run::rounds_on_path;

@@ -4,8 +4,8 @@ use harness_cell::{Dataset, Outcome};
 use harness_numerics::kernels::{dot, norm};
 use harness_numerics::random::standard_normal;
 use harness_testkit::near;
-use mspd::hinge::{Hinge, Split, Table};
-use mspd::hinge_minimum::minimum;
+use mspd::problems::hinge::{Hinge, Split, Table};
+use mspd::problems::hinge_minimum::minimum;
 
 use super::problems::{assert_functions, point};
 use super::{assert_scalars, cells, run_with, stream};

@@ -1,6 +1,6 @@
 //! A trained network as a list of layers, and the definitions of its metrics.
 
-use resnet_scaling::network::{Delta, Network};
+use resnet_scaling::fast::network::{Delta, Network};
 
 use super::formulas::{
     Sigma, activate, add, distance, dot, maximum, mean, norm, root_mean_square, scale,

@@ -3,8 +3,8 @@
 use harness_numerics::random::shuffle;
 use kit_optimisers::{Adam, Betas};
 use rand_chacha::ChaCha8Rng;
-use resnet_scaling::network::{Delta, Identity, Network, Relu, Softplus, Tanh};
-use resnet_scaling::passes::{Method, Passes};
+use resnet_scaling::fast::network::{Delta, Identity, Network, Relu, Softplus, Tanh};
+use resnet_scaling::fast::passes::{Method, Passes};
 
 use super::cell::TestCell;
 use super::formulas::{activation, mean};

@@ -3,7 +3,7 @@
 use harness_testkit::near;
 use libm::{pow, tanh};
 use rand::Rng;
-use resnet_scaling::noise;
+use resnet_scaling::problems::noise;
 
 use super::cell::TestCell;
 use super::formulas::{

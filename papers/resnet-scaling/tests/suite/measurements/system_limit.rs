@@ -184,7 +184,8 @@ fn each_kind_of_noise_is_compared_with_the_named_equation() {
 
 #[test]
 fn a_solution_that_is_not_a_number_has_an_infinite_error() {
-    let coefficients = resnet_scaling::system::Coefficients::draw(&mut crate::seeded_rng(1));
+    let coefficients =
+        resnet_scaling::problems::system::Coefficients::draw(&mut crate::seeded_rng(1));
     let mut noise = [[[0.1; 8]; 8]; 4];
     noise[2][0][5] = f64::NAN;
     let errors = coefficients.squared_errors(&coefficients.simulate(&noise, true, 4), 4);

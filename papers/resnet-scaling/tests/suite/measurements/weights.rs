@@ -2,8 +2,8 @@
 
 use harness_numerics::normal::normal_vector;
 use harness_testkit::near;
+use resnet_scaling::fast::network::{Delta, Network};
 use resnet_scaling::method::Summary;
-use resnet_scaling::network::{Delta, Network};
 
 use super::cell::TestCell;
 use super::naive_data::synthetic;

@@ -6,7 +6,7 @@ use harness_numerics::kernels::{dot, norm};
 use harness_numerics::spectrum::symmetric_eigenvalues;
 use harness_testkit::near;
 use libm::log;
-use sgd_max_margin::data::Instance;
+use sgd_max_margin::problems::data::Instance;
 
 use super::datasets;
 use super::naive::{add, distance};

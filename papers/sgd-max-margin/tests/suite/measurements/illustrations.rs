@@ -2,8 +2,8 @@
 
 use harness_numerics::random::standard_normal;
 use harness_testkit::near;
-use sgd_max_margin::descent::{Order, Sampler};
-use sgd_max_margin::losses::Loss;
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::{Order, Sampler};
 
 use super::naive::{epoch, relative_margin, total_loss};
 use super::real_data::instance;

@@ -12,7 +12,7 @@ use harness_cell::Dataset;
 use harness_testkit::{Cells, Metrics};
 use rand_chacha::ChaCha8Rng;
 use sgd_max_margin::PAPER;
-use sgd_max_margin::data::{Instance, Sets};
+use sgd_max_margin::problems::data::{Instance, Sets};
 
 /// Runs a cell such as `"picture data=pair shown=weights"`.
 fn run(cell: &str, checkpoints: &[u64], data: Option<&Dataset>) -> Metrics {

@@ -4,9 +4,9 @@ use std::iter::zip;
 
 use harness_numerics::dense::solve_square;
 use harness_numerics::kernels::{dot, norm};
-use sgd_max_margin::data::Instance;
-use sgd_max_margin::descent::Order;
-use sgd_max_margin::losses::Loss;
+use sgd_max_margin::problems::data::Instance;
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::Order;
 
 /// Returns x + a·y.
 pub(super) fn add(x: &[f64], a: f64, y: &[f64]) -> Vec<f64> {

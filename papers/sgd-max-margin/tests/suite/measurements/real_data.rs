@@ -5,10 +5,10 @@ use harness_numerics::kernels::{dot, norm};
 use harness_testkit::conformance::dataset;
 use harness_testkit::synthetic::parse_axes;
 use serde::Deserialize;
-use sgd_max_margin::data::{Change, Instance};
-use sgd_max_margin::descent::{Order, Sampler};
-use sgd_max_margin::losses::Loss;
-use sgd_max_margin::separator::Rows;
+use sgd_max_margin::problems::data::{Change, Instance};
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::{Order, Sampler};
+use sgd_max_margin::problems::separator::Rows;
 
 use super::naive::{add, epoch, practical_step, relative_margin, step_limit, total_loss};
 use super::{assert_recorded, run, stream};

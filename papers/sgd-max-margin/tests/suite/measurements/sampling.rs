@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sgd_max_margin::descent::{Order, Sampler};
+use sgd_max_margin::problems::sampler::{Order, Sampler};
 
 use super::stream;
 

@@ -6,9 +6,9 @@ use harness_numerics::random::standard_normal;
 use harness_testkit::synthetic::parse_axes;
 use libm::log;
 use serde::Deserialize;
-use sgd_max_margin::data::Instance;
-use sgd_max_margin::descent::{Order, Sampler};
-use sgd_max_margin::losses::Loss;
+use sgd_max_margin::problems::data::Instance;
+use sgd_max_margin::problems::losses::Loss;
+use sgd_max_margin::problems::sampler::{Order, Sampler};
 
 use super::naive::{
     add, direction_gap, distance, epoch, practical_step, predicted_weights, relative_margin,

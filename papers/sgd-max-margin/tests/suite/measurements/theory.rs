@@ -4,8 +4,8 @@ use std::f64::consts::PI;
 
 use harness_testkit::near;
 use libm::{erfc, exp, log};
-use sgd_max_margin::losses::Loss;
 use sgd_max_margin::method::Dataset;
+use sgd_max_margin::problems::losses::Loss;
 
 use super::real_data::instance;
 

@@ -2,7 +2,7 @@
 
 use std::f64::consts::PI;
 
-use sparsified_sgd::networks::FusedClassifier;
+use sparsified_sgd::fast::fused_classifier::FusedClassifier;
 
 use super::naive_sgd::{Sgd, random_shards, shards};
 use super::networks::{

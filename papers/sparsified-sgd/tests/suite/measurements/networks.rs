@@ -9,8 +9,8 @@ use std::f64::consts::PI;
 use harness_testkit::{Cells, Metrics};
 use kit_tables::Labelled;
 use libm::log;
-use sparsified_sgd::cluster::Gradients;
-use sparsified_sgd::networks::FusedClassifier;
+use sparsified_sgd::fast::fused_classifier::FusedClassifier;
+use sparsified_sgd::problems::gradients::Gradients;
 
 use super::naive_sgd::{Sgd, random_shards};
 use super::residuals::Trace;

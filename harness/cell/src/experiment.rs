@@ -1,12 +1,11 @@
 //! The [`Experiment`] trait, which papers implement, and its type-erased [`Runner`].
 
+use std::any::type_name;
 use std::fmt;
 
 use serde::de::DeserializeOwned;
 
 use crate::axes::{Axes, AxisError, AxisProblem};
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::Ended;
 use crate::dataset::DatasetError;
 use crate::fill::{AxesDeserializer, Extra, fields_of};
 use crate::ranges::AtLeastOne;
@@ -52,6 +51,19 @@ pub enum CellError {
     /// The manifest does not match the code, or an invariant was violated.
     #[error("{0}")]
     Bug(String),
+    /// A user's program raised a numerical exception, which a race counts as divergence.
+    #[error("{0}")]
+    Numerical(String),
+    /// A user's program failed: a script, a worker or a race entry.
+    #[error("{cause}")]
+    Program {
+        /// The failure in the harness's own words, which a report may show.
+        cause: String,
+        /// The end of the program's output. It may hold secrets, so it belongs in no report.
+        output: String,
+        /// The shell command that repeats the run, if there is one.
+        command: Option<String>,
+    },
 }
 
 impl From<DatasetError> for CellError {
@@ -68,6 +80,8 @@ const MAX_SHARED: usize = 4;
 pub struct Runner {
     /// The name that an `[[experiment]]` refers to with `runs`, or else with its own name.
     pub name: &'static str,
+    /// Returns the full name of the experiment's type, from which reports find its source file.
+    pub type_name: fn() -> &'static str,
     /// Validates a grid point. The second argument is the schedule axis.
     pub validate: fn(&Axes, Option<&str>) -> Result<(), AxisError>,
     /// Returns the datasets that a grid point reads.
@@ -83,6 +97,7 @@ impl Runner {
     pub const fn of<E: Experiment>(name: &'static str) -> Self {
         Self {
             name,
+            type_name: type_name::<E>,
             validate: |axes, schedule| {
                 axes.fill_beside::<E>(schedule)?.validate()?;
                 check_last_step(axes, schedule)
@@ -125,6 +140,7 @@ impl Runner {
 
         Self {
             name,
+            type_name: type_name::<E>,
             validate: |axes, schedule| {
                 axes.fill_part::<S>()?.validate()?;
                 fill::<S, E>(axes, schedule)?.validate()?;

@@ -8,7 +8,6 @@
 pub mod axes;
 pub mod cell;
 mod choices;
-mod compat;
 pub mod dataset;
 pub mod experiment;
 mod fill;
@@ -27,8 +26,6 @@ pub mod value;
 pub use axes::{Axes, AxisError};
 pub use cell::{Cell, CellId, Name};
 pub use choices::Choices;
-#[expect(deprecated, reason = "released names")]
-pub use compat::{Ended, Running};
 pub use dataset::Dataset;
 pub use experiment::{CellError, CellResult, Experiment, Runner};
 pub use follow::End;

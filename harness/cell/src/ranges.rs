@@ -7,9 +7,6 @@ use serde::de::{self, Deserialize, Deserializer};
 
 use crate::value::Value;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::{OpenShare, Share, Whole};
-
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident, $expected:literal, $test:expr) => {
         $(#[$doc])*

@@ -8,8 +8,6 @@ use rand_chacha::ChaCha8Rng;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-#[expect(deprecated, reason = "released names")]
-pub use crate::compat::{Running, Surroundings};
 use crate::dataset::Dataset;
 use crate::experiment::CellError;
 use crate::record::Records;

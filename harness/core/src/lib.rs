@@ -31,16 +31,12 @@ pub use axes::{Axes, AxisError};
 pub use cell::{Cell, CellId, Name};
 pub use dataset::Dataset;
 pub use diagnostics::{Diagnostic, Diagnostics};
-#[expect(deprecated, reason = "released names")]
-pub use experiment::Ended;
 pub use experiment::{CellError, CellResult, Experiment, Runner};
 pub use paper::{Check, Paper};
 pub use record::Outcome;
 pub use recorder::Recorder;
 pub use run::{Run, RunTable};
 pub use running::CellContext;
-#[expect(deprecated, reason = "released names")]
-pub use running::Running;
 pub use size::Size;
 pub use value::Value;
 

@@ -117,12 +117,13 @@ fn call(
     .unwrap_or_else(|panic| Err(CellError::Bug(panic)));
 
     let message = match result {
-        Ok(Outcome::Failed { message }) | Err(CellError::Bug(message)) => message,
+        Ok(Outcome::Failed { message }) => message,
         Ok(outcome) => return Some((outcome, context.finish())),
         Err(CellError::Interrupted) if stop.load(Ordering::Relaxed) => return None,
         Err(CellError::Interrupted) => {
             "the cell reported an interruption, but the run was not interrupted".to_owned()
         }
+        Err(error) => error.to_string(),
     };
     Some((Outcome::Failed { message }, Records::default()))
 }

@@ -194,10 +194,9 @@ impl<'a> Point<'a> {
             (self.runner().run)(&self.axes, &context)
         }));
         match result.map_err(|_| "panics".to_owned())? {
-            Ok(Outcome::Failed { message }) | Err(CellError::Bug(message)) => {
-                Err(format!("fails: {message}"))
-            }
+            Ok(Outcome::Failed { message }) => Err(format!("fails: {message}")),
             Err(CellError::Interrupted) => Err("claims that it was interrupted".to_owned()),
+            Err(error) => Err(format!("fails: {error}")),
             Ok(outcome) => {
                 let records = context.finish();
                 Ok(Run {

@@ -7,7 +7,6 @@ use harness_numerics::random::unit;
 use rand::{Rng, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use crate::entry::is_numerical_error;
 use crate::names::{self, Scalar};
 use crate::narrowing;
 use crate::scoring::{ScoredRun, record_runs};
@@ -352,7 +351,7 @@ impl Contest<'_> {
 fn final_error(result: Result<f64, Stop>, numerical_errors: &mut usize) -> Result<f64, CellError> {
     match result {
         Ok(error) if error.is_finite() => return Ok(error),
-        Err(Stop::Failed(error)) if is_numerical_error(&error) => *numerical_errors += 1,
+        Err(Stop::Failed(CellError::Numerical(_))) => *numerical_errors += 1,
         Err(Stop::Failed(error)) => return Err(error),
         _ => {}
     }

@@ -44,6 +44,7 @@ use crate::store::Store;
 /// The placeholder runner of an external paper. It accepts any axes, because only the worker can validate them.
 pub(crate) static EXTERNAL_RUNNER: Runner = Runner {
     name: "",
+    type_name: || "",
     validate: |_, _| Ok(()),
     datasets: |_, _| Vec::new(),
     run: |_, _| Err(CellError::Bug("its program runs its cells".to_owned())),

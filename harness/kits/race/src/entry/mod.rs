@@ -31,7 +31,6 @@ pub use self::launch::Launch;
 pub use self::probe::Probe;
 pub use self::process::CheckStop;
 use self::process::Process;
-pub(crate) use self::process::is_numerical_error;
 pub use self::protocol::Protocol;
 pub use self::serve::{Connection, serve};
 pub use self::session::{Role, RunHeader, Session};

@@ -62,17 +62,8 @@ const MODULES: &[(&str, &str)] = &[
     ("runs", include_str!("../../runtime/_race/runs.py")),
 ];
 
-/// Starts the message of a numerical exception, because [`CellError`] has no variant for it. No other
-/// message can contain a control code.
-pub(super) const NUMERICAL: char = '\0';
-
 /// Returns an error if the race is being interrupted.
 pub type CheckStop<'a> = &'a dyn Fn() -> Result<(), CellError>;
-
-/// Returns whether a run ended in a numerical exception, which counts as divergence.
-pub(crate) fn is_numerical_error(error: &CellError) -> bool {
-    matches!(error, CellError::Bug(text) if text.starts_with(NUMERICAL))
-}
 
 /// Returns the race's end of a new connection, and the entry's.
 fn socket_pair(write_timeout: Duration) -> io::Result<(UnixStream, OwnedFd)> {
@@ -172,10 +163,7 @@ impl Process {
         if let Err(error) = self.wait(timeout, check_stop)? {
             return Err(CellError::Bug(self.diagnose(launch, timeout, &error)));
         }
-        match self.reported_error() {
-            Some(text) => Err(CellError::Bug(text)),
-            None => Ok(()),
-        }
+        self.reported_error().map_or(Ok(()), Err)
     }
 
     /// Explains a failed read or write.
@@ -224,22 +212,22 @@ impl Process {
 
     fn final_error(&mut self) -> Option<String> {
         self.wait(GRACE, &|| Ok(())).ok()?.ok()?;
-        self.reported_error()
-            .map(|text| text.replace(NUMERICAL, ""))
+        self.reported_error().map(|error| error.to_string())
     }
 
-    /// Returns the text of the current frame if it is an error, without terminal control codes.
-    fn reported_error(&self) -> Option<String> {
+    /// Returns the error that the current frame reports, if any, without terminal control codes.
+    fn reported_error(&self) -> Option<CellError> {
         let frame = self.channel.frame();
         if frame.kind != Kind::Error {
             return None;
         }
 
         let is_control = |c: char| c.is_control() && c != '\n';
-        let mut text = String::from_utf8_lossy(frame.payload).replace(is_control, " ");
-        if frame.argument > 0.0 {
-            text.insert(0, NUMERICAL);
-        }
-        Some(text)
+        let text = String::from_utf8_lossy(frame.payload).replace(is_control, " ");
+        Some(if frame.argument > 0.0 {
+            CellError::Numerical(text)
+        } else {
+            CellError::Bug(text)
+        })
     }
 }

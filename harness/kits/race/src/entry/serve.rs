@@ -152,7 +152,7 @@ fn serve_once(
         // Wait for the race to end the run, so that its last frame does not meet a closed socket.
         Ok(()) => return connection.channel.receive(),
         Err(Stop::Failed(CellError::Interrupted)) => return Ok(()),
-        Err(Stop::Failed(CellError::Bug(message))) => message,
+        Err(Stop::Failed(error)) => error.to_string(),
         Err(stop) => {
             format!("the method returned `Stop::{stop:?}` itself; return the last iterate instead")
         }

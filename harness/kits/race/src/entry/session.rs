@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::frame::{Frame, Kind};
 use super::probe::ProbedSession;
-use super::process::{CheckStop, NUMERICAL, Process};
+use super::process::{CheckStop, Process};
 use super::{Entry, Protocol, lock};
 
 const CHANGED: &str =
@@ -168,8 +168,8 @@ impl Entry {
 
     fn record_failure(&self, error: CellError) -> CellError {
         match error {
-            CellError::Bug(text) => CellError::Bug(self.failure.get_or_init(|| text).clone()),
             CellError::Interrupted => error,
+            _ => CellError::Bug(self.failure.get_or_init(|| error.to_string()).clone()),
         }
     }
 
@@ -215,13 +215,11 @@ impl Session<'_> {
         let launch = &self.entry.launch;
         let timeout = std::mem::replace(&mut self.timeout, launch.timeout);
         match process.receive(launch, timeout, self.check_stop) {
-            Err(CellError::Bug(text)) if text.starts_with(NUMERICAL) => {
-                self.entry
-                    .numerical_error
-                    .get_or_init(|| text[1..].to_owned());
+            Err(CellError::Numerical(text)) => {
+                self.entry.numerical_error.get_or_init(|| text.clone());
                 // Only the run has ended, so the process is stopped and reused as usual.
                 self.process = Some(process);
-                return Err(CellError::Bug(text));
+                return Err(CellError::Numerical(text));
             }
             received => received.map_err(|error| self.entry.record_failure(error))?,
         }

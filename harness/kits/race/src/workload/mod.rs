@@ -11,7 +11,7 @@ use harness_cell::{CellContext, CellError, CellResult, Outcome};
 use self::run::{Checkpoint, Validation};
 pub use self::run::{RunResult, RunSpec};
 use crate::contest::{Contest, Seeds, SharedTuning, Tuning, record_tuning, seeded};
-use crate::entry::{Entry, is_numerical_error};
+use crate::entry::Entry;
 use crate::names;
 use crate::scoring::score;
 use crate::tuning::Settings;
@@ -166,7 +166,7 @@ impl<'a> WorkloadContest<'a> {
 
         let settings = Settings::new(self.contest.parameters, values.to_vec());
         let mut result = match train(&settings, spec) {
-            Err(error) if is_numerical_error(&error) => RunResult {
+            Err(CellError::Numerical(_)) => RunResult {
                 has_numerical_error: true,
                 ..RunResult::default()
             },

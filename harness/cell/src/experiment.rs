@@ -54,16 +54,6 @@ pub enum CellError {
     /// A user's program raised a numerical exception, which a race counts as divergence.
     #[error("{0}")]
     Numerical(String),
-    /// A user's program failed: a script, a worker or a race entry.
-    #[error("{cause}")]
-    Program {
-        /// The failure in the harness's own words, which a report may show.
-        cause: String,
-        /// The end of the program's output. It may hold secrets, so it belongs in no report.
-        output: String,
-        /// The shell command that repeats the run, if there is one.
-        command: Option<String>,
-    },
 }
 
 impl From<DatasetError> for CellError {

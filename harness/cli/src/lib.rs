@@ -41,9 +41,9 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::FromArgMatches as _;
 pub use harness_core::Paper;
-pub use harness_engine::{BuildFacts, PaperFacts};
 pub use harness_project::Release;
 use harness_project::{Config, ErrorKind, error_text};
+pub use harness_scheduler::{BuildFacts, PaperFacts};
 
 use args::{Arguments, Command};
 use exit::Status;

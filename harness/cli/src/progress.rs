@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use harness_core::manifest::Study;
 use harness_core::{Cell, Outcome};
-use harness_engine::{Estimate, Finished, Progress};
 use harness_project::text::{approximate_time, count};
 use harness_project::{Batch, Monitor, Observer, Purpose};
+use harness_scheduler::{Estimate, Finished, Progress};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
 use crate::interrupt::{self, StopGuard};

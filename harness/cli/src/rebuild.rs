@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
 use anyhow::{Context as _, Result, bail};
-use harness_engine::{BuildFacts, PaperFacts};
 use harness_project::Project;
+use harness_scheduler::{BuildFacts, PaperFacts};
 
 use crate::output;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use harness_engine::{Engine, Merged, Store};
 use harness_project::selection::{select, work};
 use harness_project::{Project, RunOutcome, RunRequest, own_data, usage_error};
+use harness_scheduler::{Engine, Merged, Store};
 
 use super::shards::{SubmittedPlan, id_prefix};
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 use std::{env, io};
 
 use anyhow::{Context as _, Result};
-use harness_engine::{Job, Plan};
 use harness_project::selection::{planned, recheck_workers, select, work};
 use harness_project::{Project, RunRequest, own_data, usage_error, variant};
+use harness_scheduler::{Job, Plan};
 
 use super::jobs::JobSettings;
 use super::options::take_option;

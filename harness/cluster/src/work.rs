@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use anyhow::Result;
-use harness_engine::Summary;
 use harness_project::execution::{execute, threads};
 use harness_project::race::load_entries;
 use harness_project::selection::{select, work};
 use harness_project::{Project, Purpose, own_data, usage_error};
+use harness_scheduler::Summary;
 
 use super::shards::{Shard, SubmittedPlan, id_prefix};
 

@@ -31,8 +31,8 @@ impl Note {
     fn subject(&self) -> &str {
         let folder = self.path.split("/benches/").next().unwrap_or_default();
         match folder.rsplit('/').next() {
-            // The engine's benchmarks cover the entire harness.
-            Some("engine") | None => "harness",
+            // The scheduler's benchmarks cover the entire harness.
+            Some("scheduler") | None => "harness",
             Some(name) => name,
         }
     }

@@ -3,8 +3,8 @@
 use std::fmt;
 
 use anyhow::Result;
-use harness_engine::{EngineError, StoreError};
 use harness_performance::PerformanceError;
+use harness_scheduler::{EngineError, StoreError};
 
 /// The cause of an error, as far as a caller can act on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,6 @@
 //! The crate's entry point, [`Engine`].
 
 use std::collections::BTreeMap;
-use std::marker::PhantomData;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -18,10 +17,8 @@ use crate::store::{Merged, Store};
 use crate::worker::Program;
 
 /// The planner and executor of cells, over a run store, a dataset directory and the build facts.
-///
-/// `P` is the type that [`Self::with_programs`] takes: `harness-engine` has one that also opens studies.
 #[derive(Debug)]
-pub struct Engine<P = ()> {
+pub struct Engine {
     store: Store,
     /// Whether results are written to a temporary store until the end of a run.
     uses_temporary_store: bool,
@@ -31,10 +28,9 @@ pub struct Engine<P = ()> {
     processor: String,
     programs: Vec<Arc<Program>>,
     recorded: Vec<Recorded>,
-    program_type: PhantomData<fn(P)>,
 }
 
-impl<P> Engine<P> {
+impl Engine {
     /// Opens a run store and a dataset directory. Nothing is created and no dataset is loaded yet.
     ///
     /// With [`BuildFacts::UNSTATED`], the store's directory is not used, because its results cannot
@@ -61,20 +57,13 @@ impl<P> Engine<P> {
             processor: String::new(),
             programs: Vec::new(),
             recorded: Vec::new(),
-            program_type: PhantomData,
         })
     }
 
     /// Adds papers whose cells are run by external worker programs.
     #[must_use]
-    pub fn with_programs(mut self, programs: &[Arc<P>]) -> Self
-    where
-        P: AsRef<Arc<Program>>,
-    {
-        self.programs = programs
-            .iter()
-            .map(|program| Arc::clone(P::as_ref(program)))
-            .collect();
+    pub fn with_programs(mut self, programs: &[Arc<Program>]) -> Self {
+        self.programs = programs.to_vec();
         self.add_worker_facts();
         self
     }

@@ -1,6 +1,4 @@
 //! The sources of a study's results: an unchanged script, or a table (`docs/studies.md`).
-//!
-//! Use it through `harness-engine`; its own interface is not stable.
 
 mod columns;
 mod counters;
@@ -31,7 +29,6 @@ pub use self::proposal::Proposal;
 pub use self::run_folder::{count_outputs, remove_outputs};
 use self::script::Script;
 use self::table::Table;
-#[doc(hidden)]
 pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use harness_engine::Recorded;
+use harness_scheduler::Recorded;
 
 use crate::world::{World, copy_folder, json, repository};
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use harness_core::run::{Curve, Run};
 use harness_core::{Outcome, RunTable};
-use harness_engine::Execution;
 use harness_project::usage_error;
 use harness_report::json_number;
+use harness_scheduler::Execution;
 use serde_json::{Value, json};
 
 use crate::exit::Status;

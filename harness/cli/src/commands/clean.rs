@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use harness_cluster::clean_shards;
-use harness_engine::Cleaned;
+use harness_scheduler::Cleaned;
 use serde_json::json;
 
 use crate::exit::Status;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use harness_cluster::{Merger, Submission, SubmitRequest, run_shard};
-use harness_engine::Merged;
+use harness_scheduler::Merged;
 use serde_json::json;
 
 use super::run::run_request;

@@ -5,8 +5,8 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Dataset;
 use harness_core::dataset::DatasetError;
-use harness_engine::{Clients, Datasets, FetchError, Meta};
 use harness_project::{unknown, usage_error};
+use harness_scheduler::{Clients, Datasets, FetchError, Meta};
 use serde_json::{Value, json};
 
 use crate::args::DataCommand;

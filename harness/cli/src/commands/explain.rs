@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_engine::Reason;
 use harness_project::{Miss, RunRequest};
+use harness_scheduler::Reason;
 use serde_json::{Value, json};
 
 use crate::exit::Status;

@@ -1,8 +1,8 @@
 //! `reproduce run`: runs cells and prints the verdicts.
 
 use anyhow::Result;
-use harness_engine::LastRun;
 use harness_project::RunRequest;
+use harness_scheduler::LastRun;
 
 use super::cell::print_cells;
 use super::plan::print_plan;

@@ -6,11 +6,11 @@ use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::seeds::{ROOT_SEED, Streams};
 use harness_core::{Axes, Cell, Size, Value, grid};
-use harness_engine::Work;
 use harness_project::axes::allowed_on;
 use harness_project::execution::stored;
 use harness_project::text::count;
 use harness_project::{LoadedPaper, Project, experiment, usage_error};
+use harness_scheduler::Work;
 use serde_json::json;
 
 use crate::call;

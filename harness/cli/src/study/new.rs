@@ -5,9 +5,9 @@ use std::path::{Path, absolute};
 use anyhow::Result;
 use harness_core::diagnostics;
 use harness_core::manifest::{self, Study};
-use harness_engine::Proposal;
 use harness_project::text::quoted;
 use harness_project::usage_error;
+use harness_study::Proposal;
 use serde_json::json;
 
 use crate::args::NewArguments;

@@ -212,7 +212,7 @@ impl Checked {
 
 /// Checks each dataset that is present.
 fn dataset_problems(project: &Project) -> Vec<String> {
-    let datasets = harness_engine::Datasets::new(project.datasets());
+    let datasets = harness_scheduler::Datasets::new(project.datasets());
     let problem = |name: String| match datasets
         .check_size(&name)
         .and_then(|()| datasets.load(&name))

@@ -9,7 +9,8 @@ use anyhow::{Context as _, Result};
 use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, user_file};
-use harness_engine::{Cleaned, Engine, Identity, Key, Store, Work, count_outputs, folder_size};
+use harness_scheduler::{Cleaned, Engine, Identity, Key, Store, Work, folder_size};
+use harness_study::count_outputs;
 
 use crate::error::{error_text, usage_error};
 use crate::optional::own_data;
@@ -114,7 +115,7 @@ impl Project {
 fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Result<()> {
     if only_stale {
         for program in project.papers.programs() {
-            if let Some(source) = (**program).as_ref().source() {
+            if let Some(source) = program.source() {
                 source
                     .remove_outdated(store)
                     .context("cannot remove the earlier runs of a script")?;
@@ -122,7 +123,7 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
         }
     } else {
         remove_variant_records(store)?;
-        harness_engine::remove_outputs(store).context("cannot remove the output of scripts")?;
+        harness_study::remove_outputs(store).context("cannot remove the output of scripts")?;
         crate::optional::race::entries::journal::remove_all(store);
     }
 

@@ -6,8 +6,8 @@ use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::claims::{self, Measurement, Verdict};
 use harness_core::manifest::Manifest;
-use harness_engine::Work;
 use harness_report::{Stability, write_atomically};
+use harness_scheduler::Work;
 
 use super::stability::execution::run_cells;
 use super::stability::operation::render_again;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use harness_core::{Outcome, Size};
-use harness_engine::Estimate;
 use harness_report::{PROVENANCE_FILE, Report};
+use harness_scheduler::Estimate;
 
 use crate::error::ErrorKind;
 use crate::maintenance::stability::operation::render_again;

@@ -10,8 +10,8 @@ use harness_core::claims::{self, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_engine::{Engine, Estimate, Execution, Work};
 use harness_report::{Report, Stability, Tally};
+use harness_scheduler::{Engine, Estimate, Execution, Work};
 
 use crate::error::usage_error;
 use crate::publish::committed::{committed_folder, judged_seeds, measurements, stability_table};

@@ -9,11 +9,11 @@ use harness_core::claims::{self, Measurement};
 use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
-use harness_engine::Work;
 use harness_report::{
     Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, TypedResults,
     write_atomically,
 };
+use harness_scheduler::Work;
 
 use crate::records::evidence::digest::is_current;
 use crate::workspace::layout::COMMITTED;

@@ -10,11 +10,11 @@ use chrono::{DateTime, Utc};
 use harness_core::manifest::split_files;
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
-use harness_engine::Work;
 use harness_report::{
     CellRow, Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as,
     write_export,
 };
+use harness_scheduler::Work;
 
 use crate::error::usage_error;
 use crate::publish::committed::{

@@ -7,8 +7,8 @@ use std::time::Duration;
 use harness_core::Size;
 use harness_core::claims::Holds;
 use harness_core::manifest::{Manifest, Model};
-use harness_engine::Datasets;
 use harness_report::{Context, Provenance, Report, Results};
+use harness_scheduler::Datasets;
 
 use crate::publish::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_core::manifest::{Quantity, Sentence};
-use harness_engine::par_map;
 use harness_report::{
     IndexEntry, OtherReports, Overview, PaperList, Provenance, SeedsByPaper, parquet_as_csv,
     splice, write_atomically,
 };
+use harness_scheduler::par_map;
 
 use crate::publish::committed::{
     committed_claims, committed_folder, committed_results, context, other_seeds, write_or_check,

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_engine::par_map;
+use harness_scheduler::par_map;
 
 use crate::error::usage_error;
 use crate::publish::committed::{

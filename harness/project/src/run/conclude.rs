@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{RunTable, Size, claims};
-use harness_engine::{Execution, join, par_map};
 use harness_report::{Provenance, Report, ReportError, SweepTable};
+use harness_scheduler::{Execution, join, par_map};
 
 use super::destination::Destination;
 use super::inputs::record_inputs;

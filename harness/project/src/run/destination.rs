@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::manifest::Model;
-use harness_engine::Plan;
 use harness_report::{Provenance, Report, Variant, check_place, is_same_file, lock_folder};
+use harness_scheduler::Plan;
 
 use crate::error::usage_error;
 use crate::publish::inputs::Inputs;

@@ -1,7 +1,7 @@
 //! Explains why the cells of a request are not cached.
 
 use anyhow::Result;
-use harness_engine::Explanation;
+use harness_scheduler::Explanation;
 
 use crate::optional::own_data;
 use crate::run::request::RunRequest;

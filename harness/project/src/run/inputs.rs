@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::RunTable;
-use harness_engine::Work;
 use harness_report::is_same_file;
+use harness_scheduler::Work;
 
 use super::destination::Destination;
 use crate::optional::own_data;

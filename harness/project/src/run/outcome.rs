@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use harness_core::claims::{Claim, Conclusion, Part, Verdict};
 use harness_core::manifest::{Manifest, Model};
 use harness_core::{Cell, Paper, RunTable, Size, grid};
-use harness_engine::{Engine, Estimate, LastRun, Plan, Summary};
 use harness_report::{
     JudgedClaim, Report, Results, StatementRow, SweepTable, cells_frame, values_frame,
     with_real_axes,
 };
+use harness_scheduler::{Engine, Estimate, LastRun, Plan, Summary};
 use polars::prelude::DataFrame;
 
 use crate::publish::changes::Changes;

@@ -6,10 +6,10 @@ use anyhow::Result;
 use harness_core::diagnostics::listed;
 use harness_core::manifest::Model;
 use harness_core::{RunTable, Size};
-use harness_engine::{Execution, join};
 use harness_report::{
     Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, code, write_runs_parquet,
 };
+use harness_scheduler::{Execution, join};
 
 use super::destination::Destination;
 use super::outcome::Reference;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use harness_core::Paper;
-use harness_engine::BuildFacts;
+use harness_scheduler::BuildFacts;
 
 use crate::workspace::observer::{Observer, Silent};
 

@@ -7,7 +7,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf, absolute};
 
 use anyhow::{Context as _, Result};
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 
 use crate::workspace::config::Config;
 use crate::workspace::papers::Papers;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use harness_engine::{BuildFacts, Engine, Recorded, StoreError};
+use harness_scheduler::{BuildFacts, Engine, Recorded, StoreError};
 
 use super::layout::{COMMITTED, recorded_file};
 use super::processor::processor;

@@ -6,7 +6,7 @@ use std::sync::{Arc, PoisonError};
 use anyhow::Result;
 use harness_core::Paper;
 use harness_core::manifest::{self, Manifest, Model};
-use harness_engine::{Datasets, par_map};
+use harness_scheduler::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;

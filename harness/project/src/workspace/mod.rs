@@ -132,7 +132,7 @@ impl Project {
             root: root.to_owned(),
             datasets: datasets::folder(root, &papers, &config)?,
             papers,
-            opened: harness_engine::source::now(),
+            opened: harness_scheduler::source::now(),
             config,
             installed,
             loaded: Mutex::default(),

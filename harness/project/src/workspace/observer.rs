@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use harness_engine::{Plan, Progress};
+use harness_scheduler::{Plan, Progress};
 
 /// Receives the messages and the progress of a [`Project`](crate::Project).
 ///

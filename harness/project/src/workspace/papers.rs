@@ -8,8 +8,8 @@ use std::sync::{Arc, OnceLock};
 use anyhow::Result;
 use harness_core::manifest::{Worker, declares_race, extends, join_files, study, worker};
 use harness_core::{Paper, user_file};
-use harness_engine::source::Sources;
-use harness_engine::{Program, Store};
+use harness_scheduler::source::Sources;
+use harness_scheduler::{Program, Store};
 
 use crate::error::usage_error;
 use crate::workspace::layout::{COLLECTIONS, COMMITTED};
@@ -126,7 +126,7 @@ impl Papers {
         found.unwrap_or_else(|| self.root.join("papers").join(slug))
     }
 
-    /// Returns the external workers.
+    /// Returns the external workers, and the scripts and tables of studies.
     pub(crate) fn programs(&self) -> &[Arc<Program>] {
         self.programs.get_or_init(|| {
             let program = |(slug, worker): &(&'static str, Worker)| {
@@ -134,13 +134,13 @@ impl Papers {
                 let filter = move |path: &Path| is_output(&root, path);
                 let folder = self.folder(slug);
                 let paper = self.all.iter().find(|paper| paper.slug == *slug);
-                Arc::new(Program::with_study(
-                    slug,
-                    folder,
-                    worker.clone(),
-                    paper.and_then(|paper| study(paper.manifest)),
-                    filter,
-                ))
+                Arc::new(match paper.and_then(|paper| study(paper.manifest)) {
+                    Some(study) => {
+                        let source = harness_study::open(slug, &folder, worker, study, &filter);
+                        Program::with_source(slug, folder, worker.clone(), source)
+                    }
+                    None => Program::new(slug, folder, worker.clone(), filter),
+                })
             };
             self.workers.iter().map(program).collect()
         })

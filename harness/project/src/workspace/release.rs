@@ -10,7 +10,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use harness_engine::folder_size;
+use harness_scheduler::folder_size;
 
 use crate::error::usage_error;
 use crate::workspace::config::Config;

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use harness_engine::dead_link;
+use harness_scheduler::dead_link;
 
 /// The size of the file that tests for free space.
 const PROBE: usize = 1 << 16;

@@ -3,8 +3,8 @@
 use std::fs;
 
 use harness_core::seeds::ROOT_SEED;
-use harness_engine::Work;
 use harness_project::Size;
+use harness_scheduler::Work;
 
 use super::{config, open};
 

@@ -4,13 +4,11 @@ use harness_core::Size;
 use harness_core::manifest::{Manifest, Spacing};
 use harness_core::seeds::Scope;
 use harness_core::size::PerSize;
-use harness_scheduler::{BuildFacts, Component, PaperFacts, Reason, Work};
+use harness_scheduler::{BuildFacts, Component, Engine, PaperFacts, Reason, Work};
 use harness_testkit::tempfile::{TempDir, tempdir};
 use harness_tools::insta::assert_snapshot;
 
-use crate::support::{
-    Engine, FACTS, TOY, TOY_FACTS, engine, engine_built_from, manifest, plan, run, walk,
-};
+use crate::support::{FACTS, TOY, TOY_FACTS, engine, engine_built_from, manifest, plan, run, walk};
 
 const OTHER: PaperFacts = PaperFacts {
     slug: "other",

@@ -16,13 +16,10 @@ use harness_core::{
     Cell, CellContext, CellError, CellResult, Experiment, Outcome, Paper, RunTable, Size, Value,
 };
 use harness_scheduler::{
-    BuildFacts, Execution, Finished, Options, PaperFacts, Plan, Progress, Summary, Work,
+    BuildFacts, Engine, Execution, Finished, Options, PaperFacts, Plan, Progress, Summary, Work,
 };
 use rand::{Rng, RngExt};
 use serde::{Deserialize, Serialize};
-
-/// An engine that takes the scheduler's own programs.
-pub(crate) type Engine = harness_scheduler::Engine<Box<std::sync::Arc<harness_scheduler::Program>>>;
 
 /// A random walk of `steps` steps, with increments from the stream `noise` multiplied by `scale`.
 #[derive(Deserialize)]

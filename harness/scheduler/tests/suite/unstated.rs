@@ -2,11 +2,11 @@
 
 use harness_core::experiment::Runner;
 use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, RunTable, Size};
-use harness_scheduler::{BuildFacts, EngineError, Options, PaperFacts, PlanError, Work};
+use harness_scheduler::{BuildFacts, Engine, EngineError, Options, PaperFacts, PlanError, Work};
 use harness_testkit::tempfile::tempdir;
 use serde::Deserialize;
 
-use crate::support::{Engine, FACTS, SEED, engine, engine_built_from, manifest, run, walk};
+use crate::support::{FACTS, SEED, engine, engine_built_from, manifest, run, walk};
 
 /// A different algorithm registered under the toy paper's name.
 #[derive(Deserialize)]

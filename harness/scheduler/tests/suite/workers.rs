@@ -11,11 +11,11 @@ use std::time::Duration;
 use harness_core::manifest::{ExperimentSpec, Manifest, Worker};
 use harness_core::size::PerSize;
 use harness_core::{Outcome, Run, RunTable, Size, Value};
-use harness_scheduler::{BuildFacts, EngineError, Execution, Options, Program, Work};
+use harness_scheduler::{BuildFacts, Engine, EngineError, Execution, Options, Program, Work};
 use harness_testkit::tempfile::tempdir;
 
 // These facts include a compiled-in paper of the same name, which must be ignored.
-use crate::support::{Engine, FACTS, SEED, TOY, manifest, misbehave, threads, walk, work};
+use crate::support::{FACTS, SEED, TOY, manifest, misbehave, threads, walk, work};
 
 /// A worker whose behaviour depends on the axis `kind`. `$end` is the metric `end`.
 const SCRIPT: &str = r#"
@@ -70,7 +70,7 @@ fn engine(folder: &Path, manifest: &Manifest) -> Engine {
     let engine = Engine::open(folder.join("runs"), folder.join("datasets"), FACTS);
     engine
         .expect("it opens")
-        .with_programs(&[Arc::new(Box::new(Arc::new(program)))])
+        .with_programs(&[Arc::new(program)])
 }
 
 fn execute(engine: &Engine, manifest: &Manifest, stop: &AtomicBool) -> Execution {
@@ -237,7 +237,7 @@ fn worker_keys_cover_sources_and_versions_but_not_the_compiler() {
     };
     let worker = manifest.worker.clone().expect("it has one");
     let program = Program::new("toy", folder.path(), worker, |_| false);
-    let program = Arc::new(Box::new(Arc::new(program)));
+    let program = Arc::new(program);
     let another = Engine::open(folder.path().join("runs"), "", other);
     let another = another.expect("it opens").with_programs(&[program]);
     let key = |engine: &Engine| engine.plan([work(&manifest)]).expect("it fits").jobs()[0].key;

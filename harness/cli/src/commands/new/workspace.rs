@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::manifest;
-use harness_engine::Datasets;
 use harness_project::{Config, FRONT_PAGE, Installation, usage_error};
+use harness_scheduler::Datasets;
 
 use super::files::{ATTRIBUTES, Changes, read};
 

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf, absolute};
 
 use anyhow::{Context as _, Result, bail};
 use harness_core::manifest::HeldOutProblem;
-use harness_engine::Datasets;
 use harness_report::write_atomically;
+use harness_scheduler::Datasets;
 
 use crate::maintenance::stability::STORE;
 use crate::optional::own_data::{self, link};

@@ -11,8 +11,8 @@ use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::manifest::{HeldOutProblem, Manifest, held_out_manifests};
-use harness_engine::Datasets;
 use harness_report::held_out::{Entry, Summary};
+use harness_scheduler::Datasets;
 
 pub use self::plan::HeldOutPlan;
 use super::stability::StabilityRequest;

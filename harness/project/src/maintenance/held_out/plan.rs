@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
-use harness_engine::Work;
 use harness_report::held_out::{LOOKS, at_look};
+use harness_scheduler::Work;
 
 use super::{Pending, SIZE, data, prepare_all};
 use crate::maintenance::stability::{STORE, StabilityRequest};

@@ -8,10 +8,10 @@ use anyhow::{Result, bail};
 use harness_core::claims::{self, Verdict};
 use harness_core::manifest::{HeldOutDigests, HeldOutRun, Manifest, Model, join_files};
 use harness_core::seeds::ROOT_SEED;
-use harness_engine::{Datasets, Work};
 use harness_report::held_out::{
     Judged, RunLabels, SAME_SETTING, Summary, append_look, setting, take_looks,
 };
+use harness_scheduler::{Datasets, Work};
 
 use super::{Pending, Prepared, SIZE, data, publish};
 use crate::maintenance::stability::execution::run_cells;
@@ -103,7 +103,6 @@ fn unlisted_files(project: &Project, slug: &str, is_unobserved: bool) -> BTreeSe
     let Some(program) = project.papers.program(slug) else {
         return BTreeSet::new();
     };
-    let program = (**program).as_ref();
     let mut names = program.recent_unlisted_names();
     if is_unobserved {
         names.extend(program.unlisted_names(&project.root.join(STORE)));

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::RunTable;
-use harness_engine::{Job, Work};
+use harness_scheduler::{Job, Work};
 
 use super::STORE;
 use crate::run::execution::{execute, missing_data, threads};

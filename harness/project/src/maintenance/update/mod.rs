@@ -10,8 +10,8 @@ use anyhow::{Result, bail};
 use harness_core::manifest::Model;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
-use harness_engine::{Engine, Plan, Work};
 use harness_report::{Context, Report, Results};
+use harness_scheduler::{Engine, Plan, Work};
 
 use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};

@@ -25,8 +25,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 use harness_core::user_file::excerpt;
-use harness_engine::{Datasets, Format, Meta};
 use harness_report::write_atomically;
+use harness_scheduler::{Datasets, Format, Meta};
 use kit_files::memory::check_memory;
 
 use self::copy::{Csv, StagedCsv};

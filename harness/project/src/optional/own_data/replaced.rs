@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use harness_core::Dataset;
 use harness_core::dataset::DatasetError;
-use harness_engine::{Datasets, Meta};
+use harness_scheduler::{Datasets, Meta};
 
 use super::{MIN_FEATURES, MIN_ROWS, holds_features};
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::manifest::Model;
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 
 /// The axis by which the experiment of `[own-data]` limits its sample.
 const AXIS: &str = "rows";

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest, Model};
 use harness_core::{Paper, Size, grid};
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 
 use super::{DataArgument, holds_features};
 use crate::error::usage_error;

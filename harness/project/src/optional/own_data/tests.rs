@@ -3,7 +3,7 @@
 use std::fs;
 
 use harness_core::Dataset;
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 use harness_testkit::tempfile::tempdir;
 
 use super::given::{DataArgument, Options};

@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::Cell;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
-use harness_engine::{BuildFacts, Engine, Options, Work};
+use harness_scheduler::{BuildFacts, Engine, Options, Work};
 use kit_race::Entry;
 use kit_race::entry::Probe;
 use kit_race::problem::inspect;

@@ -5,9 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use harness_core::RunTable;
-use harness_engine::Work;
-use harness_engine::source::{Source, Task};
 use harness_report::ReportError;
+use harness_scheduler::Work;
+use harness_scheduler::source::{Source, Task};
 
 use crate::run::request::RunRequest;
 use crate::run::request::selection::Selected;
@@ -127,5 +127,5 @@ fn map_tasks<T>(
 }
 
 fn source<'a>(project: &'a Project, slug: &str) -> Option<&'a dyn Source> {
-    (**project.papers.program(slug)?).as_ref().source()
+    project.papers.program(slug)?.source()
 }

@@ -60,5 +60,5 @@ fn code_of(root: &Path, subject: &str) -> String {
     folders
         .into_iter()
         .find(|folder| root.join(folder).is_dir())
-        .unwrap_or_else(|| "harness/engine/src/".to_owned())
+        .unwrap_or_else(|| "harness/scheduler/src/".to_owned())
 }

@@ -97,10 +97,10 @@ pub(super) fn page(project: &Project) -> Result<Report> {
     Ok(render_folder(&input, &folder, &project.core_slugs())?)
 }
 
-/// Reads the benchmark notes of the engine and of each paper.
+/// Reads the benchmark notes of the scheduler and of each paper.
 fn notes(project: &Project) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
-    let mut folders = vec!["harness/engine".to_owned()];
+    let mut folders = vec!["harness/scheduler".to_owned()];
     folders.extend(
         project
             .papers()

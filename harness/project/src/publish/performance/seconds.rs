@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::seeds::ROOT_SEED;
-use harness_engine::{Job, Work};
 use harness_performance::seconds::{self, ExperimentSeconds, SECONDS_FILE};
 use harness_report::{Sweep, write_atomically};
+use harness_scheduler::{Job, Work};
 
 use super::page::{performance_page, point};
 use crate::error::usage_error;

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_engine::par_map;
 use harness_report::{IndexEntry, numbers};
+use harness_scheduler::par_map;
 use harness_site::Pictures;
 
 use self::stamp::{Inputs, SHARED, section, source};

@@ -14,8 +14,8 @@ use harness_core::manifest::{
 };
 use harness_core::model::Target;
 use harness_core::{Axes, Paper, Size, Value};
-use harness_engine::Datasets;
 use harness_report::held_out::read_runs;
+use harness_scheduler::Datasets;
 
 use super::held_out_files::{HeldOutFiles, file_digests};
 use crate::text::{quoted, split};

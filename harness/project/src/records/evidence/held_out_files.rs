@@ -10,7 +10,7 @@ use std::path::{Path, absolute};
 
 use harness_core::manifest::{HeldOutProblem, HeldOutRun, Model};
 use harness_core::{Cell, Paper};
-use harness_engine::is_code;
+use harness_study::is_code;
 use kit_files::axis::path_of;
 use walkdir::WalkDir;
 

@@ -3,8 +3,8 @@
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, grid};
-use harness_engine::{Engine, Identity, Plan, Recorded, Work};
 use harness_report::{Provenance, write_atomically};
+use harness_scheduler::{Engine, Identity, Plan, Recorded, Work};
 
 use crate::publish::committed::committed_folder;
 use crate::records::staleness::change::Change;

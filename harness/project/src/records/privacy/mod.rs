@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use harness_core::manifest::Model;
-use harness_engine::is_code;
+use harness_study::is_code;
 
 use crate::workspace::{Project, git};
 

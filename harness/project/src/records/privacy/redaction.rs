@@ -8,8 +8,8 @@ use std::path::Path;
 use harness_core::Outcome;
 use harness_core::claims::Measured;
 use harness_core::manifest::{Model, Study};
-use harness_engine::is_code;
 use harness_report::Report;
+use harness_study::is_code;
 
 use super::{Privacy, PrivateNames, is_committable};
 use crate::workspace::Project;

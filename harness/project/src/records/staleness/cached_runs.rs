@@ -8,8 +8,9 @@ use anyhow::Result;
 use harness_core::claims::Finding;
 use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
-use harness_engine::{Component, Engine, Plan, Reason, Work, is_code};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
+use harness_scheduler::{Component, Engine, Plan, Reason, Work};
+use harness_study::is_code;
 
 use super::change::Unknown::{AbsentFile, Folder, PrivateFiles};
 use super::change::{Change, is_stale};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_engine::is_code;
 use harness_report::code;
+use harness_study::is_code;
 
 use super::change::{Change, Unknown};
 use super::definition::Definition;

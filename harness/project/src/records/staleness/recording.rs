@@ -5,8 +5,9 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::{RunTable, Size};
-use harness_engine::{Work, is_code};
 use harness_report::{Files, Report};
+use harness_scheduler::Work;
+use harness_study::is_code;
 
 use super::definition::{Definition, command_digest};
 use super::files::ProgramFiles;
@@ -127,7 +128,7 @@ fn read_by_worker(
     files: &ProgramFiles<'_>,
     earlier: &RecordFile,
 ) -> Option<BTreeSet<String>> {
-    let program = (**project.papers.program(slug)?).as_ref();
+    let program = project.papers.program(slug)?;
     let private = LocalRecord::read(project, folder)
         .unwrap_or_default()
         .private;

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_engine::Work;
 use harness_report::{CellRow, Provenance, Report, is_same_file};
+use harness_scheduler::Work;
 
 use super::change::Change;
 use super::compare::changes;

@@ -11,9 +11,9 @@ use harness_core::manifest::Model;
 use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
-use harness_engine::Execution;
 use harness_formats::outcomes;
 use harness_report::{Context, Report, Results};
+use harness_scheduler::Execution;
 use walkdir::WalkDir;
 
 use crate::publish::committed::{committed_folder, context, with_line_feeds, write_committed};

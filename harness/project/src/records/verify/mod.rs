@@ -7,7 +7,7 @@ mod stamp;
 
 use anyhow::Result;
 use harness_core::{RunTable, Size};
-use harness_engine::{Execution, Work};
+use harness_scheduler::{Execution, Work};
 
 use crate::error::usage_error;
 use crate::publish::changes::uncommitted;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
-use harness_engine::{Identity, Recorded, Work};
 use harness_report::{PROVENANCE_FILE, Provenance};
+use harness_scheduler::{Identity, Recorded, Work};
 
 use crate::publish::committed::committed_folder;
 use crate::records::evidence::recorded;

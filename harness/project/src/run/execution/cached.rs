@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use harness_core::diagnostics::listed;
-use harness_engine::{Engine, Job, Plan, Work};
+use harness_scheduler::{Engine, Job, Plan, Work};
 
 use crate::workspace::Project;
 

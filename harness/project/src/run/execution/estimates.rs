@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::Manifest;
 use harness_core::{Cell, Name, Size, Value, grid};
-use harness_engine::Plan;
 use harness_performance::seconds::{self, ExperimentSeconds};
 use harness_report::Provenance;
+use harness_scheduler::Plan;
 
 use crate::run::request::RunRequest;
 use crate::run::request::selection::Selection;

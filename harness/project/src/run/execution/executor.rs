@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::{Cell, Outcome, RunTable};
-use harness_engine::{Engine, Execution, Finished, Options, Progress};
+use harness_scheduler::{Engine, Execution, Finished, Options, Progress};
 
 use crate::error::{Interrupted, usage_error};
 use crate::workspace::Project;

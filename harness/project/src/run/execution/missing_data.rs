@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_engine::{Datasets, Engine, Job, Meta, Plan};
+use harness_scheduler::{Datasets, Engine, Job, Meta, Plan};
 
 use crate::text::count;
 use crate::workspace::Project;

@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 
 use anyhow::Result;
 use harness_core::RunTable;
-use harness_engine::{Engine, Job, Plan, Work};
+use harness_scheduler::{Engine, Job, Plan, Work};
 
 use self::cached::Cached;
 pub use self::executor::Executed;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use harness_core::manifest::{Extends, Manifest, Model, check_extended, extends, study};
 use harness_core::{Paper, Size, grid, user_file};
-use harness_engine::Datasets;
+use harness_scheduler::Datasets;
 
 use crate::error::usage_error;
 use crate::workspace::Project;

@@ -7,7 +7,7 @@ use anyhow::Result;
 use harness_core::manifest::{Manifest, Model, leave_untested};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
-use harness_engine::{Engine, EngineError, Plan, PlanError, Work, par_map};
+use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::error::{UsageError, usage_error};
 use crate::optional::own_data::{self, DataArgument};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Result;
 use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Model, leave_untested};
 use harness_core::{Cell, Dataset, Paper, grid};
-use harness_engine::{DataChecks, Engine};
+use harness_scheduler::{DataChecks, Engine};
 
 use crate::run::request::RunRequest;
 use crate::run::request::restriction::restrict;

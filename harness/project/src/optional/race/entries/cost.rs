@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use harness_core::manifest::Model;
 use harness_core::{Cell, Value};
-use harness_engine::Plan;
+use harness_scheduler::Plan;
 use kit_race::names::RECIPE;
 
 use super::entrants::Entrants;

@@ -5,8 +5,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once, mpsc};
 
-use harness_engine::{Plan, Progress};
 use harness_report::{ReportError, write_atomically};
+use harness_scheduler::{Plan, Progress};
 use kit_race::entry::Journal;
 use kit_race::{Entry, names};
 use serde::Deserialize;

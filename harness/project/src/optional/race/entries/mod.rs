@@ -10,7 +10,7 @@ mod prose;
 mod scores;
 
 use harness_core::{Cell, RunTable, Value};
-use harness_engine::Progress;
+use harness_scheduler::Progress;
 use kit_race::Entry;
 
 pub use self::entrants::{Entrant, Entrants};

@@ -11,8 +11,8 @@ use anyhow::{Context as _, Result};
 use harness_core::manifest::{ExperimentSpec, Manifest, Model, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
-use harness_engine::{Datasets, Work};
 use harness_report::{Report, write_atomically};
+use harness_scheduler::{Datasets, Work};
 use serde::{Deserialize, Serialize};
 
 use crate::records::verify::native::Samples;

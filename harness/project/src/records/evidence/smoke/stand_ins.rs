@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use harness_core::manifest::Manifest;
-use harness_engine::{Datasets, Format};
+use harness_scheduler::{Datasets, Format};
 
 /// Odd, so that no batch size or node count divides it.
 const IDX_IMAGES: usize = 1401;

@@ -12,7 +12,7 @@ use harness_core::manifest::{ExperimentSpec, Manifest, PaperInfo, Schedule, Spac
 use harness_core::seeds::Scope;
 use harness_core::size::PerSize;
 use harness_core::{CellContext, CellResult, Experiment, Outcome, Paper, Size};
-use harness_engine::{BuildFacts, Engine, Options, PaperFacts, Work};
+use harness_scheduler::{BuildFacts, Engine, Options, PaperFacts, Work};
 use harness_testkit::tempfile::{TempDir, tempdir};
 use harness_tools::criterion::{BatchSize, Criterion, Throughput, criterion_group};
 use serde::Deserialize;

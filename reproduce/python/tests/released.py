@@ -1,5 +1,6 @@
 """Checks on the working folders and caches of earlier releases, which are in `reproduce/tests/released`."""
 
+import atexit
 import csv
 import functools
 import json
@@ -8,12 +9,24 @@ import re
 import shlex
 import shutil
 import subprocess
+import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-RELEASED = Path(__file__).parents[2] / "tests/released"
 PROGRAM = os.environ.get("REPRODUCE_PROGRAM", "reproduce")
+
+
+def unpack_disks():
+    """Returns a temporary folder with one folder for each released revision."""
+    folder = Path(tempfile.mkdtemp())
+    atexit.register(shutil.rmtree, folder)
+    for archive in (Path(__file__).parents[2] / "tests/released").glob("*.tar.gz"):
+        subprocess.run(["tar", "-xzf", archive, "-C", folder], check=True)
+    return folder
+
+
+RELEASED = unpack_disks()
 
 
 @functools.lru_cache(maxsize=None)

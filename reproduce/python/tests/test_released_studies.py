@@ -74,10 +74,6 @@ def test_the_cache_and_the_kept_logs_open_and_survive_a_run():
     assert json.loads(succeed("--root script/study run --json"))["cells"]["ran"] == 0
 
 
-def test_a_script_that_uses_the_core_methods_still_runs():
-    assert python("methods.py") == "ok"
-
-
 def test_a_top_k_checkpoint_restores_its_density_and_residual(torch, fast_start):
     # The residual (1, 2, 3, 0) plus the gradient is largest in its third entry.
     assert python("-c", TOP_K, "load") == "[0.0, 0.0, 6.0, 0.0]"

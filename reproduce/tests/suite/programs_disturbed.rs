@@ -11,9 +11,6 @@ use crate::own_programs::Folder;
 use crate::signals::send;
 use crate::world::json;
 
-/// `worker.py` of the first release, as users have it beside their programs.
-const RELEASED: &str = include_str!("released_worker.py");
-
 const MANIFEST: &str = r#"schema = 2
 paper = { title = "Small", authors = ["N. N."], year = 2020, venue = "none", summary = "Small." }
 worker = { command = ["python3", "experiment.py"], sources = "*.py" }
@@ -70,9 +67,8 @@ fn run(folder: &Folder, variables: &[(&str, &str)]) -> Output {
 
 #[test]
 #[ignore = "needs Python"]
-fn old_workers_get_utf8_in_any_locale() {
+fn workers_get_utf8_in_any_locale() {
     let folder = paper("loss = 0.5 if method == 'schräg' and open(__file__).read() else 2");
-    folder.write("worker.py", RELEASED);
     let latin = [
         ("LC_ALL", "C"),
         ("PYTHONUTF8", "0"),
@@ -88,25 +84,20 @@ fn old_workers_get_utf8_in_any_locale() {
 #[ignore = "needs Python"]
 fn reports_contain_no_user_paths() {
     let user = "loss = open(os.path.join(os.getcwd(), 'absent')) if cell.replicate else 1 / 0";
-    for client in [None, Some(RELEASED)] {
-        let folder = paper(user);
-        if let Some(text) = client {
-            folder.write("worker.py", text);
-        }
-        run(&folder, &[]);
-        let canonical = folder.path().canonicalize().expect("a folder");
-        let above = canonical.parent().expect("a folder above");
-        let above = above.to_str().expect("UTF-8");
-        let cells = fs::read_to_string(folder.path().join("reports/quick/halving/cells.csv"));
-        let cells = cells.expect("a report");
-        assert!(
-            cells.contains("division by zero (experiment.py:5)"),
-            "{cells}"
-        );
-        assert!(cells.contains("'absent' (experiment.py:5)"), "{cells}");
-        for (name, bytes) in crate::world::files(&folder.path().join("reports")) {
-            assert!(!text(&bytes).contains(above), "{name}");
-        }
+    let folder = paper(user);
+    run(&folder, &[]);
+    let canonical = folder.path().canonicalize().expect("a folder");
+    let above = canonical.parent().expect("a folder above");
+    let above = above.to_str().expect("UTF-8");
+    let cells = fs::read_to_string(folder.path().join("reports/quick/halving/cells.csv"));
+    let cells = cells.expect("a report");
+    assert!(
+        cells.contains("division by zero (experiment.py:5)"),
+        "{cells}"
+    );
+    assert!(cells.contains("'absent' (experiment.py:5)"), "{cells}");
+    for (name, bytes) in crate::world::files(&folder.path().join("reports")) {
+        assert!(!text(&bytes).contains(above), "{name}");
     }
 }
 

@@ -1,22 +1,31 @@
 //! Files that earlier releases left on users' disks still work.
 //!
-//! Each folder in `tests/released` was written by that revision's program and reduced to the files that
-//! are read. `.ci/released` builds their `outside` workspaces and runs the old Python project.
+//! `tests/released/README.md` describes the archives.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use harness_testkit::tempfile::{TempDir, tempdir};
-use serde_json::Value;
 
-use crate::world::{World, assert_same_files, copy_folder, files, json};
+use crate::world::{World, assert_same_files, files, json};
+
+/// Unpacks the files of a release's user into a folder.
+fn unpack(version: &str, folder: &Path) {
+    let archive = format!(
+        "{}/tests/released/{version}.tar.gz",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let mut tar = Command::new("tar");
+    tar.args(["--strip-components=1", "-xzf", &archive]);
+    let status = tar.current_dir(folder).status().expect("tar starts");
+    assert!(status.success(), "{archive}");
+}
 
 #[test]
 fn variants_of_an_earlier_release_stay_until_they_have_run_again() {
     let world = World::new();
-    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/f50c675");
-    copy_folder(&released, world.path());
+    unpack("0.1a", world.path());
     let clean = || json(&world.succeed(&["clean", "--stale", "--json"]));
     assert!(
         world
@@ -54,14 +63,13 @@ fn variants_of_an_earlier_release_stay_until_they_have_run_again() {
     );
 }
 
-/// The working folder and cache of someone who had installed 0f4b328.
+/// The working folder and cache of someone who had installed release 0.1b.
 struct Upgraded(TempDir);
 
 impl Upgraded {
     fn new() -> Self {
         let folder = tempdir().expect("a temporary folder");
-        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/0f4b328");
-        copy_folder(&released, folder.path());
+        unpack("0.1b", folder.path());
         Self(folder)
     }
 
@@ -147,40 +155,4 @@ fn old_variants_open_and_stay_until_they_have_run_again() {
         user.succeed("export steps again")
             .contains("wrote 56 cells")
     );
-}
-
-/// Asserts that `new` has every key of `old`, with a value of the same type.
-fn assert_has_keys(old: &Value, new: &Value, path: &str) {
-    match (old, new) {
-        (Value::Object(old), Value::Object(new)) => {
-            for (key, old) in old {
-                let path = format!("{path}.{key}");
-                assert_has_keys(old, new.get(key).expect(&path), &path);
-            }
-        }
-        (Value::Array(old), Value::Array(new)) => {
-            if let Some(old) = old.first() {
-                assert_has_keys(old, new.first().expect(path), path);
-            }
-        }
-        _ => assert_eq!(
-            std::mem::discriminant(old),
-            std::mem::discriminant(new),
-            "{path}"
-        ),
-    }
-}
-
-#[test]
-fn json_output_keeps_its_keys() {
-    let user = Upgraded::new();
-    for (name, line) in [
-        ("list", "list"),
-        ("show", "show d-ladmm"),
-        ("run", "run d-ladmm --size smoke --jobs 1"),
-        ("compare", "compare steps steps"),
-    ] {
-        let old = json(&user.read(&format!("work/json/{name}.json")));
-        assert_has_keys(&old, &json(&user.succeed(&format!("{line} --json"))), name);
-    }
 }

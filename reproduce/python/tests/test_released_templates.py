@@ -1,0 +1,98 @@
+"""The named runs, templates, examples and `--json` output of release 0.13.0."""
+
+import json
+import shlex
+import sys
+from pathlib import Path
+
+import pytest
+from released import assert_has_keys, assert_stored_runs_work, enter_copy, load, rows, succeed
+
+pytestmark = pytest.mark.usefixtures("fast_start")
+
+# Today's manifests lack the experiment of the first run, a method of the second, and an axis of the third.
+ORPHANS = ["all-tuned", "journal", "mine"]
+PROJECTS = {"halving": "halving", "imported": "imported", "script": "script", "study": "examples/study"}
+
+
+@pytest.fixture(autouse=True)
+def disk(empty_folder, tmp_path, monkeypatch):
+    return enter_copy("7228191b7", tmp_path, monkeypatch)
+
+
+def smoke():
+    return f"--size smoke --python {shlex.quote(sys.executable)}"
+
+
+def assert_keeps_json(stored, line):
+    old, new = load(Path(f"json/{stored}.json")), json.loads(succeed(f"{line} --json"))
+    assert_has_keys(old, new, stored)
+    return old, new
+
+
+def test_stored_runs_open_compare_and_export_without_running_and_survive_cleaning(disk):
+    assert_stored_runs_work(disk, [*ORPHANS, "densities", "lion", "signs", "gossip"])
+
+
+@pytest.mark.parametrize("name", ORPHANS)
+def test_a_run_of_deleted_settings_exports_the_same_numbers(name):
+    succeed(f"export {name} now --format csv")
+    for table in ["cells.csv", "values.csv"]:
+        old, new = rows(f"exported-{name}/{table}"), rows(f"now/{table}")
+        assert old and old == [{column: row[column] for column in old[0]} for row in new]
+
+
+def test_the_latex_leaderboard_has_the_stored_scores():
+    succeed("export lion tex --format latex")
+    table = Path("tex/tables/leaderboard.tex").read_text(encoding="utf-8").replace("~", " ")
+    for row in load(Path("json/race.json"))["leaderboard"]:
+        assert f"& {row['score']:.2f} " in table
+
+
+@pytest.mark.parametrize("name", PROJECTS)
+def test_a_project_keeps_its_verdicts(name):
+    old, new = assert_keeps_json(f"run-{name}", f"--root {PROJECTS[name]} run")
+    [before], [after] = ([claim["verdict"] for claim in run["papers"][0]["claims"]] for run in (old, new))
+    assert after == before
+    succeed(f"--root {PROJECTS[name]} check")
+
+
+@pytest.mark.parametrize(("stored", "entry"), [("", "lion"), ("-compression", "signs"), ("-decentralised", "gossip")])
+def test_the_template_of_an_entry_keeps_its_scores(stored, entry):
+    old, new = assert_keeps_json(f"race{stored}", f"race {entry}.py {smoke()}")
+    before, after = ({row["method"]: row["score"] for row in run["leaderboard"]} for run in (old, new))
+    assert after == pytest.approx(before)
+
+
+def test_the_template_for_networks_is_accepted():
+    assert "to run" in succeed(f"race layers.py {smoke()} --plan")
+
+
+def test_the_example_entry_runs_on_the_example_problem():
+    line = f"race examples/races/lion.py --problem examples/races/regression.py {smoke()} --json"
+    assert "lion" in [row["method"] for row in json.loads(succeed(line))["leaderboard"]]
+
+
+@pytest.mark.parametrize(
+    ("stored", "line"),
+    [
+        ("list", "list"),
+        ("show", "show d-ladmm"),
+        ("show-experiment", "show mspd/demo"),
+        ("search", "search error feedback"),
+        ("races", "race"),
+        ("data", "data list"),
+        ("status", "status"),
+        ("sweep", "sparsified-sgd/demo --set density=0.002,0.01,0.1 --size smoke"),
+        ("compare", "compare densities densities"),
+        ("export", "export densities --format csv now"),
+        ("check", "--root halving check"),
+        ("verify", "--root halving verify"),
+        ("explain", "--root halving explain"),
+        ("stability", "--root halving stability --seeds 2"),
+        ("plan", "--root halving run --plan"),
+        ("clean", "--root halving clean --stale"),
+    ],
+)
+def test_json_output_keeps_its_keys(stored, line):
+    assert_keeps_json(stored, line)

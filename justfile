@@ -66,25 +66,10 @@ refresh *PAPERS:
 lint:
     @bash .ci/run lint
 
-# Install the program for use in any folder
-[private]
-install:
-    cargo install --locked --path reproduce
-
 # Run the Python tests, with pytest's options
 [private]
 test-python *ARGS:
     @bash .ci/python clone "$@"
-
-# Run everything that CI runs
-[private]
-ci:
-    bash .ci/run
-
-# Compare public interfaces with the last release
-[private]
-interfaces *ARGS:
-    @bash .ci/interfaces "$@"
 
 # Run random fault tests: [TEXTS [ROUNDS [SEED]]]
 [private]

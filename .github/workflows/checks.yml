@@ -22,7 +22,6 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: cargo install --locked cargo-semver-checks@0.51.0
       - run: bash .ci/release ${{ inputs.options }}
         env:
           CI: "true"

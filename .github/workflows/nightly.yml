@@ -98,15 +98,6 @@ jobs:
             texlive-latex-base texlive-latex-recommended texlive-pictures python3-numpy
       - run: bash .ci/latex
 
-  # Projects that earlier releases generated; each Rust workspace is a build of its own.
-  released:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v6
-      - run: rustup toolchain install
-      - run: bash .ci/released
-
   # The tests and race examples under the newest PyTorch; `.ci/run` uses a pinned one.
   pytorch:
     runs-on: ubuntu-24.04

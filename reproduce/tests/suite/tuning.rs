@@ -287,3 +287,55 @@ fn other_seeds_tune_again_and_another_metric_voids_their_tables() {
         &["reports/stability/quick", "confirm"],
     );
 }
+
+#[test]
+#[ignore = "needs Python"]
+fn a_named_run_outlasts_its_experiment_its_axes_and_their_values() {
+    let folder = valleys();
+    folder.write("more.toml", "[[claim]]\nid = \"C1\"\nsays = \"It wins.\"\n");
+    let run = "run halving/runs --set shift=1,2 --with more.toml --name";
+    for name in ["first", "second --out elsewhere"] {
+        let line = format!("{run} {name}");
+        folder.succeed(&line.split(' ').collect::<Vec<_>>());
+    }
+    let export = |name: &str, format: &str| {
+        let target = folder.path().join("export");
+        drop(fs::remove_dir_all(&target));
+        folder.succeed(&["export", name, "export", "--format", format]);
+        files(&target)
+    };
+    let formats = ["csv", "junit", "latex"];
+    let before = formats.map(|format| export("first", format));
+
+    folder.write("experiment.py", &format!("{EXPERIMENT}# Other keys.\n"));
+    for edited in [
+        MANIFEST.replace("runs", "walks"),
+        MANIFEST.replace("shift = 1, ", ""),
+        MANIFEST.replace("0.25, ", ""),
+    ] {
+        folder.write("paper.toml", &edited);
+        for (format, before) in formats.iter().zip(&before) {
+            assert_same_files(&export("first", format), before);
+        }
+        assert_same_files(&export("second", "csv"), &before[0]);
+        let opened = folder
+            .command(&["open", "first"])
+            .env("BROWSER", "cat")
+            .output();
+        let page = opened.expect("the binary starts").stdout;
+        assert_says(&String::from_utf8_lossy(&page), &["Variant first of"]);
+        let compared = folder.succeed(&["compare", "first", "second"]);
+        assert_says(&compared, &["shift", "first", "second"]);
+    }
+
+    // Early releases recorded no manifest.
+    folder.write("paper.toml", &MANIFEST.replace("runs", "walks"));
+    let copy = "scratch/quick/variant-first/halving/measured-with.toml";
+    fs::remove_file(folder.path().join(copy)).expect("a recorded manifest");
+    let bare = export("first", "csv");
+    for file in ["values.csv", "claims.csv"] {
+        assert!(bare[file] == before[0][file], "{file}");
+    }
+    let refusal = printed(&folder, "export first latex --format latex");
+    assert_says(&refusal, &["no verdicts", "allowed: parquet, csv, json"]);
+}

@@ -11,8 +11,7 @@ use harness_core::manifest::split_files;
 use harness_core::tuning::is_pilot;
 use harness_core::{Cell, RunTable, Size};
 use harness_report::{
-    CellRow, Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as,
-    write_export,
+    Context, ExportFormat, Files, Format, Origin, Results, RoCrate, export_as, write_export,
 };
 use harness_scheduler::Work;
 
@@ -21,14 +20,14 @@ use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
 use crate::publish::full_size::with_full_size;
-use crate::publish::latest;
 use crate::records::evidence::smoke::has_result;
-use crate::records::staleness::warnings::{warn_of_report, warn_of_variant};
+use crate::records::staleness::warnings::warn_of_report;
 use crate::run::execution::cached::Cached;
 use crate::run::execution::stored;
 use crate::run::request::RunRequest;
-use crate::run::request::selection::{Selected, select};
-use crate::run::variant::{self, VariantRecord, named};
+use crate::run::request::selection::Selected;
+use crate::run::variant::stored::{Definition, StoredRun};
+use crate::run::variant::{self, named};
 use crate::workspace::provenance::commit_date;
 use crate::workspace::{ParsedPaper, Project};
 
@@ -83,7 +82,8 @@ impl Project {
 fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
     let ExportRequest { paper, size, .. } = request;
     if let Some(record) = named::find(project, paper, *size)? {
-        return export_variant(project, request, Some(&record), &record.request);
+        let stored = StoredRun::named(project, &record, paper)?;
+        return export_variant(project, request, &record.request, stored);
     }
 
     if !project.has_paper(paper)
@@ -95,13 +95,10 @@ fn export(project: &Project, request: &ExportRequest) -> Result<Exported> {
         ));
     }
 
-    if paper.contains('/') {
-        return export_variant(
-            project,
-            request,
-            None,
-            &RunRequest::new(paper, *size).resolved()?,
-        );
+    if let Some((slug, _)) = paper.split_once('/') {
+        let run = RunRequest::new(paper, *size).resolved()?;
+        let stored = StoredRun::cached(project, &run, slug)?;
+        return export_variant(project, request, &run, stored);
     }
     export_paper(project, request)
 }
@@ -198,81 +195,50 @@ fn export_committed(
     }))
 }
 
-/// Returns the paper that `target` selects. It is `NAME` or `NAME/PAPER` for a named run, and otherwise
-/// `PAPER/EXPERIMENT`.
-fn choose_paper<'a>(papers: &'a [Selected], target: &str, is_named: bool) -> Result<&'a Selected> {
-    let (first, second) = target.split_once('/').unwrap_or((target, ""));
-    let slug = if is_named { second } else { first };
-    let matching: Vec<&Selected> = papers
-        .iter()
-        .filter(|selected| slug.is_empty() || slug == selected.paper.slug)
-        .collect();
-    if let [selected] = matching[..] {
-        return Ok(selected);
-    }
-
-    let allowed: Vec<String> = papers
-        .iter()
-        .map(|selected| format!("{first}/{}", selected.paper.slug))
-        .collect();
-    usage_error(format!(
-        "`{target}` does not select exactly one paper of that run; allowed: {}",
-        allowed.join(", ")
-    ))
-}
-
-/// Exports the cached results of a variant.
+/// Exports the results of a variant.
 fn export_variant(
     project: &Project,
     request: &ExportRequest,
-    record: Option<&VariantRecord>,
     run: &RunRequest,
+    stored: StoredRun,
 ) -> Result<Exported> {
     let target = &request.paper;
-    let selection = select(project, run)?;
-    let is_named = record.is_some();
-    let selected = choose_paper(&selection.papers, target, is_named)?;
-    if request.format == Format::RoCrate.into() && selected.manifest.race().is_none() {
+    let StoredRun {
+        selected,
+        root_seed,
+        runs: table,
+        definition,
+    } = stored;
+    let Selected {
+        paper, manifest, ..
+    } = &selected;
+    if request.format == Format::RoCrate.into() && manifest.race().is_none() {
         return usage_error(format!(
             "`{target}` is a variant, and ro-crate is only for a paper's own run or a race; allowed: parquet, csv, json, junit, latex"
         ));
     }
 
-    let mut selected = selected.clone();
-    let table = named::results(project, record, run, &mut selected, selection.root_seed)?;
-    if let Some(name) = &run.name {
-        let slug = selected.paper.slug;
-        let out_folder = match record {
-            Some(record) if record.has_out => latest::named(project, &format!("{name}/{slug}")),
-            _ => None,
-        };
-        let folder = out_folder.unwrap_or_else(|| named::reports(project, run).join(slug));
-        let rows: Vec<CellRow> = table.runs().iter().map(CellRow::of).collect();
-        warn_of_variant(
-            project,
-            run,
-            selected.work(selection.root_seed),
-            &folder,
-            &rows,
-        );
-    }
-
-    let Selected {
-        paper,
-        manifest,
-        is_changed,
-        ..
-    } = &selected;
     let context = Context {
-        is_changed_grid: *is_changed,
+        is_changed_grid: selected.is_changed,
         ..Context::default()
     };
     let model = project.model_of(manifest);
-    let results = Results::measure(&model, paper.checks, run.size, &table, &context);
+    let needs_claims = [ExportFormat::Latex, Format::Junit.into()].contains(&request.format);
+    let results = match definition {
+        Definition::Current => Results::measure(&model, paper.checks, run.size, &table, &context),
+        Definition::Lost(_) if needs_claims => {
+            return usage_error(format!(
+                "this format needs the manifest of `{target}`; allowed: parquet, csv, json"
+            ));
+        }
+        Definition::Recorded(report) | Definition::Lost(report) => {
+            Results::judge(&model, run.size, report, &context)
+        }
+    };
 
     let origin = Origin {
         command: variant::command(project, paper.slug, run),
-        root_seed: selection.root_seed,
+        root_seed,
         also: None,
         method: methodology_link(project, Path::new("")),
     };

@@ -254,7 +254,7 @@ impl Project {
     }
 
     /// Returns the text with the static lifetime that [`Paper`] requires.
-    fn intern(&self, text: String) -> &'static str {
+    pub(crate) fn intern(&self, text: String) -> &'static str {
         let mut texts = self.texts.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = texts.iter().find(|known| **known == text) {
             return known;

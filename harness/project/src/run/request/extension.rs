@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{Extends, Manifest, Model, check_extended, extends, study};
+use harness_core::manifest::{
+    Extends, Manifest, Model, check_extended, extends, parse_extended, study,
+};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
@@ -57,6 +59,13 @@ impl Extension {
             .with_table(Model::new(&manifest), paper, Some((&path, &self.text)))
             .map(Manifest::from)
             .or_else(usage_error)
+    }
+
+    /// Like [`Self::apply_to`], without checking the result against the paper's code.
+    pub(crate) fn apply_to_recorded(&self, paper: &Paper) -> Result<Manifest> {
+        let path = self.path.display().to_string();
+        parse_extended(paper, (&path, &self.text))
+            .or_else(|problems| usage_error(problems.to_string()))
     }
 
     /// Returns the experiments that the file changes, directly or through a claim. Empty means all.

@@ -69,6 +69,8 @@ pub struct RunRequest {
     pub out: Option<PathBuf>,
     /// Counts a verdict that differs from the committed one as a failure, even in a variant.
     pub fail_on_change: bool,
+    /// Whether it is applied to the manifest that an earlier run recorded, which today's code need not accept.
+    pub(crate) is_replay: bool,
 }
 
 /// A complete manifest that was built in memory.

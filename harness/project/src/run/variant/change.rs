@@ -348,7 +348,11 @@ impl<'a> ManifestEditor<'a> {
     ) -> Result<Self> {
         let mut base = match &request.with {
             Some(with) => {
-                let whole = with.apply_to(project, &original.paper)?;
+                let whole = if request.is_replay {
+                    with.apply_to_recorded(&original.paper)?
+                } else {
+                    with.apply_to(project, &original.paper)?
+                };
                 whole.requested(&request.named_experiments(&whole))
             }
             None => original.manifest.clone(),
@@ -451,7 +455,9 @@ impl<'a> ManifestEditor<'a> {
             is_touched && request.experiment.as_ref().is_none_or(|only| only == name)
         });
         leave_untested(&mut manifest, size);
-        drop_controls(&mut manifest, &self.original.paper, size);
+        if !request.is_replay {
+            drop_controls(&mut manifest, &self.original.paper, size);
+        }
         manifest
     }
 

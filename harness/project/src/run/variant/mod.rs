@@ -3,7 +3,8 @@
 //! `change` applies `--set`, `--case`, `--data` and `--with` to a manifest, and `refusal` leaves out the experiments that
 //! cannot use the user's table. `description` removes the paper's own findings, and `page` lists the changes. `sweep`
 //! chooses the table and the figure of the results, and `unknown` answers a wrong axis. `record`
-//! names a variant and records it in the store, and `named` finds it again. `edited` names its uncommitted edits.
+//! names a variant and records it in the store, `named` finds it again, and `stored` loads its results.
+//! `edited` names its uncommitted edits.
 //! The rules for claims on a changed grid are in `harness_core::manifest`.
 
 mod cases;
@@ -14,6 +15,7 @@ pub(crate) mod named;
 pub(crate) mod page;
 mod record;
 pub(crate) mod refusal;
+pub(crate) mod stored;
 mod sweep;
 mod unknown;
 

@@ -5,24 +5,21 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::{Cell, RunTable, Size};
-use harness_report::{CellRow, Provenance, Report, is_same_file, read_runs};
+use harness_core::{Cell, Size};
+use harness_report::{CellRow, Report, is_same_file};
 
-use super::record::{PREFIX, VariantRecord, command, folder_name, folders, recorded};
+use super::record::{VariantRecord, folder_name, folders, recorded};
 use crate::error::usage_error;
-use crate::optional::own_data;
 use crate::publish::latest;
-use crate::run::execution::stored_in;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{Selected, select};
 use crate::workspace::Project;
 
 /// Separates a variant's name from the digest of its owner. No name contains it.
-const SEPARATOR: char = '@';
+pub(super) const SEPARATOR: char = '@';
 
 /// Returns the folder in the store for the Parquet tables of a run's papers.
 pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf {
@@ -127,131 +124,34 @@ pub(crate) fn of_report(project: &Project, folder: &Path) -> Option<VariantRecor
     .ok()?
 }
 
-/// Returns the results of one paper of a run, without running anything. If the run was sequential,
-/// `selected` is advanced to its last look.
-pub(crate) fn results(
-    project: &Project,
-    record: Option<&VariantRecord>,
-    request: &RunRequest,
-    selected: &mut Selected,
-    root_seed: u64,
-) -> Result<RunTable> {
-    let slug = selected.paper.slug;
-    let rows = match record {
-        Some(record) if !record.has_out => report_cells(project, request, slug),
-        _ => None,
-    };
-
-    // The tables outlast an edit, which changes the keys of the cached cells.
-    if let Some(rows) = &rows
-        && let Some(table) = from_tables(project, request, slug, rows)
-    {
-        let mut has_next = request.until_decided;
-        while has_next {
-            let look = selected.cells.iter().filter_map(|cell| table.get(cell));
-            let look = RunTable::new(look.cloned().collect());
-            has_next = look.runs().len() < table.runs().len() && selected.next_look(request, &look);
-        }
-        return Ok(table);
-    }
-
-    let table = from_store(project, request, selected, root_seed)?;
-    let is_foreign = record.is_some_and(|record| !record.is_owned_by(project));
-    if rows.is_some_and(|rows| !table.runs().iter().map(CellRow::of).eq(rows)) {
-        let report = reports(project, request).join(slug);
-        let problem = format!("the results of {} are no longer cached", report.display());
-        if is_foreign {
-            return usage_error(format!(
-                "{problem}; run the command that its README.md shows"
-            ));
-        }
-        project.warn(&format!(
-            "{problem}; an export has the current results, which differ from that earlier report"
-        ));
-    }
-    Ok(table)
-}
-
 /// Returns the parent of a variant's reports in this folder.
 pub(crate) fn reports(project: &Project, request: &RunRequest) -> PathBuf {
     let name = folder_name(request).unwrap_or_default();
     project.scratch(request.size).join(name)
 }
 
-fn report_cells(project: &Project, request: &RunRequest, slug: &str) -> Option<Vec<CellRow>> {
-    let report = Report::read(&reports(project, request).join(slug));
-    report.ok().map(|report| report.cells)
-}
-
 /// Returns whether a request selects the cells that the reports of its name list.
 fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
-    let Ok(selection) = select(project, request) else {
-        return false;
-    };
-
-    selection.papers.iter().all(|selected| {
-        let slug = selected.paper.slug;
-        let rows = report_cells(project, request, slug).unwrap_or_default();
-        let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
-        // A sequential run selects only its first look, and a study only its grid.
-        let may_list_more =
-            request.until_decided || project.model_of(&selected.manifest).study().is_some();
-        (may_list_more || listed.len() == selected.cells.len())
-            && selected.cells.iter().all(|cell| listed.contains(cell))
+    select(project, request).is_ok_and(|selection| {
+        selection.papers.iter().all(|selected| {
+            let report = Report::read(&reports(project, request).join(selected.paper.slug));
+            report.is_ok_and(|report| has_reported_cells(project, request, selected, &report.cells))
+        })
     })
 }
 
-/// Reads the tables of this name that hold the reported results, whichever folder wrote them.
-fn from_tables(
+/// Returns whether a paper's selected cells are those of a report's rows.
+pub(super) fn has_reported_cells(
     project: &Project,
     request: &RunRequest,
-    slug: &str,
+    selected: &Selected,
     rows: &[CellRow],
-) -> Option<RunTable> {
-    let own = tables_folder(project, request);
-    let name = format!("{PREFIX}{}", request.name.as_ref()?);
-    let entries = fs::read_dir(own.parent()?).ok()?.flatten();
-    let others = entries.filter(|entry| {
-        let folder = entry.file_name();
-        folder.to_string_lossy().split(SEPARATOR).next() == Some(&name)
-    });
-    let others = others.map(|entry| entry.path()).filter(|path| *path != own);
-    let mut folders = std::iter::once(own.clone()).chain(others);
-
-    folders.find_map(|folder| {
-        let table = read_runs(&folder.join(slug), slug, rows)?;
-        let provenance = Provenance::read(&folder.join(slug));
-        if provenance.is_ok_and(|stored| stored.source_digest != project.source_digest(slug)) {
-            project.notice(&format!(
-                "these results come from an earlier version of {slug}; claims are judged as defined today, and an export cites today's version"
-            ));
-        }
-        Some(table)
-    })
-}
-
-/// Reads a run's results from the cache.
-fn from_store(
-    project: &Project,
-    request: &RunRequest,
-    selected: &mut Selected,
-    root_seed: u64,
-) -> Result<RunTable> {
-    let store = project.store();
-    let mut engine = project.engine(&store, own_data::datasets(project, &store, request)?)?;
-    let command = command(project, selected.paper.slug, request);
-
-    // A sequential run is replayed, because only its results say how many looks it took.
-    loop {
-        let table = stored_in(project, &mut engine, &selected.work(root_seed), &command)?;
-        let has_more = if request.until_decided {
-            selected.next_look(request, &table)
-        } else {
-            selected.add_confirmations(project, request, &table) > 0
-                && selected.cells.len() > table.runs().len()
-        };
-        if !has_more {
-            return Ok(table);
-        }
-    }
+) -> bool {
+    let slug = selected.paper.slug;
+    let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
+    // A sequential run selects only its first look, and a study only its grid.
+    let may_list_more =
+        request.until_decided || project.model_of(&selected.manifest).study().is_some();
+    (may_list_more || listed.len() == selected.cells.len())
+        && selected.cells.iter().all(|cell| listed.contains(cell))
 }

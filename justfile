@@ -38,6 +38,7 @@ site:
 
 # Time `core`, `all`, `mspd` or `mspd/outer`
 bench *ARGS:
+    @bash harness/compiled/discard-outdated
     @{{call}} bash harness/performance/bench "$@"
 
 # Compare speed: `main core`, or `A..B mspd`
@@ -74,6 +75,7 @@ test-python *ARGS:
 # Run random fault tests: [TEXTS [ROUNDS [SEED]]]
 [private]
 attack *ARGS:
+    @bash harness/compiled/discard-outdated
     ATTACK_TEXTS="${1:-100000}" ATTACK_ROUNDS="${2:-5}" ATTACK_SEED="${3:-1}" ATTACK_PAGE=1 \
       cargo test --release -p reproduce --test suite -- --ignored --exact attack::attack --nocapture
 
@@ -91,6 +93,7 @@ bench-peers *ARGS:
 # Time kit-layers against PyTorch and JAX
 [private]
 bench-networks *ARGS:
+    @bash harness/compiled/discard-outdated
     python3 reproduce/benchmarks/peers/networks/run.py "$@"
 
 # Measure the speed and error rates of studies
@@ -116,12 +119,14 @@ bench-hook:
 # Time a race, its rerun and one oracle call
 [private]
 bench-races:
+    bash harness/compiled/discard-outdated
     cargo bench -p kit-race --bench entry -- --noplot
     bash reproduce/benchmarks/time-race {{program}}
 
 # Check instruction counts against their limits
 [private]
 instructions *ARGS:
+    @bash harness/compiled/discard-outdated
     bash .ci/instructions "$@"
 
 # Race the published PyTorch optimisers again

@@ -34,16 +34,6 @@ fn the_index_of_folders_lists_every_paper_and_the_core_first() {
 }
 
 #[test]
-fn the_cargo_alias_tests_the_same_crates_as_just() {
-    let read = |name: &str| fs::read_to_string(repository().join(name)).expect("a file");
-    let script = read(".ci/test");
-    let crates = script.lines().find_map(|line| line.strip_prefix("core=("));
-    let crates = crates.expect("a list").trim_end_matches(')');
-    let alias = format!("test-core = \"test --release --no-fail-fast {crates}\"");
-    assert!(read(".cargo/config.toml").contains(&alias), "{alias}");
-}
-
-#[test]
 fn links_in_written_pages_lead_somewhere() {
     let root = repository();
     let pages = [

@@ -17,7 +17,7 @@ const PACKAGES: [&str; 5] = ["faer", "libm", "rand", "rand_chacha", "serde"];
 const INCREMENTAL: &str = " = { incremental = true, codegen-units = 256 }";
 
 /// The justfile, and the scripts that its recipes call.
-const RECIPES: [(&str, &str); 8] = [
+const RECIPES: [(&str, &str); 9] = [
     (
         "justfile",
         include_str!("../../../written/program/justfile"),
@@ -29,6 +29,10 @@ const RECIPES: [(&str, &str); 8] = [
     (
         "scripts/compare.py",
         include_str!("../../../written/scripts/compare.py"),
+    ),
+    (
+        "scripts/discard-outdated",
+        include_str!("../../../written/scripts/discard-outdated"),
     ),
     (
         "scripts/executables.py",

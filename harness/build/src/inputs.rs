@@ -55,7 +55,13 @@ impl Inputs {
     }
 
     /// Writes the file. `start` is the time at which the build started, by the file system's clock.
-    pub(crate) fn write(mut self, path: &Path, start: SystemTime) -> Result<(), BuildError> {
+    pub(crate) fn write(
+        mut self,
+        path: &Path,
+        start: SystemTime,
+        flags: &str,
+    ) -> Result<(), BuildError> {
+        self.lines.push(format!("flags\t{flags}"));
         let changed = |file: &fs::Metadata| {
             UNIX_EPOCH + Duration::new(file.ctime() as u64, file.ctime_nsec() as u32)
         };

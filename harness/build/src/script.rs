@@ -29,7 +29,8 @@ pub fn state_facts() -> Result<(), BuildError> {
     let start = now - build_age().unwrap_or_default();
 
     let (facts, inputs) = facts_and_inputs(Path::new(&variable("CARGO")?), &manifest, &target)?;
-    inputs.write(&inputs_file, start)?;
+    let flags = variable("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
+    inputs.write(&inputs_file, start, &flags)?;
     for path in &facts.watched {
         println!("cargo::rerun-if-changed={}", path.display());
     }

@@ -63,8 +63,9 @@ impl<'a> Check<'a> {
         let mut is_current =
             !package.is_indirect || is_indirect_current(self.inputs, package, unit)?;
 
-        let is_library = is_linked && unit.metadata_file(&package.library).is_file();
-        if is_library && let Some(mut names) = unit.sources(&package.library) {
+        if is_linked && unit.is_library(&package.library) {
+            // Without the list of its sources, nothing shows that the library is current.
+            let mut names = unit.sources(&package.library).unwrap_or_default();
             names.retain(|name| !self.is_generated(unit, name) && !self.is_manifest(package, name));
             let read = |name: &String| Source::read(self.inputs.root.join(name));
             let sources: Vec<Source> = names.iter().map(read).collect();

@@ -100,9 +100,15 @@ pub(crate) fn is_library_current(
         starts.map(|start| start + name.len()).collect()
     };
 
-    let root_file = sources[0].path.as_os_str().as_bytes();
-    let is_root_file = |end: &usize| metadata[..*end].ends_with(root_file);
-    let is_built_here = inputs.remaps_paths() || ends_of(&names[0]).iter().any(is_root_file);
+    let is_built_here = inputs.written_path(&sources[0].path).is_some_and(|path| {
+        let (ends, name) = (ends_of(&names[0]), names[0].as_bytes());
+        let has = |path: &[u8]| ends.iter().any(|end| metadata[..*end].ends_with(path));
+        match path.as_os_str().as_bytes() {
+            // The root was remapped to nothing, and every other checkout leaves a folder before the name.
+            path if path == name && !is_absolute(&names[0]) => !has(&[b"/", name].concat()),
+            path => has(path),
+        }
+    });
     let has_digest = |name: &String, source: &Source| {
         let Some(digest) = source.digest else {
             return false;

@@ -101,9 +101,19 @@ impl Unit {
         Some(files.split(' ').map(|it| it.replace('\0', " ")).collect())
     }
 
-    /// Returns the file in which the compiler describes a library.
+    /// Returns whether the unit is a library that a program can link, and not a macro or a build script.
+    pub(crate) fn is_library(&self, library: &str) -> bool {
+        self.output(library, "rlib").is_file()
+    }
+
+    /// Returns the file in which the compiler describes a library. The archive holds a copy of that description.
     pub(crate) fn metadata_file(&self, library: &str) -> PathBuf {
-        let name = format!("lib{library}-{}.rmeta", self.hash);
+        let separate = Some(self.output(library, "rmeta")).filter(|file| file.is_file());
+        separate.unwrap_or_else(|| self.output(library, "rlib"))
+    }
+
+    fn output(&self, library: &str, extension: &str) -> PathBuf {
+        let name = format!("lib{library}-{}.{extension}", self.hash);
         self.outputs.join(name)
     }
 

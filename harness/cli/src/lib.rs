@@ -118,6 +118,7 @@ fn run(mut config: Config, prepare: Prepare) -> ExitCode {
         Err(error) => return ExitCode::from(output::usage(&args::suggest_size(error))),
     };
 
+    let unchecked = unchecked.filter(|_| rebuild::needs_current_code(arguments.command.as_ref()));
     let session = Session::new(arguments.common, config, unchecked);
     let code = match run_command(
         &session,

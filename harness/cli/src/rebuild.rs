@@ -5,12 +5,13 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::{env, fs, process};
+use std::{env, fs, io, process};
 
 use anyhow::{Context as _, Result, bail};
 use harness_project::Project;
 use harness_scheduler::{BuildFacts, PaperFacts};
 
+use crate::args::Command;
 use crate::output;
 
 /// The variable that lists the programs built again for this command. `reproduce/build-program` then skips no build.
@@ -18,7 +19,8 @@ const REBUILDS: &str = "REPRODUCE_REBUILDS";
 /// One build renews the keys, and the next the crates that it finds outdated. A third allows for a save meanwhile.
 const MAX_REBUILDS: usize = 3;
 
-/// Returns the facts' papers and one more entry, which carries the record because [`BuildFacts`] cannot gain a field.
+/// Returns the facts' papers and one more entry, which carries the record. Users write [`BuildFacts`] as a literal, so it
+/// has no field for that.
 #[doc(hidden)]
 pub const fn with_record<const N: usize>(
     facts: &BuildFacts,
@@ -87,7 +89,7 @@ impl Record {
             return Ok(Some(self));
         };
 
-        let changes = self.changes(&root);
+        let changes = self.changes(&root)?;
         let reason = match (self.refusal, changes.files.first()) {
             (Some(reason), _) => reason.to_owned(),
             (None, Some(file)) => format!("{file} differs from the text that was compiled"),
@@ -112,17 +114,30 @@ impl Record {
         Err(builder.args(env::args_os().skip(1)).exec()).context(failure)
     }
 
-    /// Returns a warning if a project has the program's sources, but in another version.
-    pub(crate) fn warning(&self, project: &Project) -> Option<String> {
+    /// Fails if a project has the program's sources, but in another version.
+    pub(crate) fn require_current(&self, project: &Project) -> Result<()> {
         let root = project.root();
-        if !root.join(self.program?).join("Cargo.toml").is_file() {
-            return None;
+        if self.has_sources_in(root)
+            && let Some(file) = self.changes(root)?.files.first()
+        {
+            bail!(
+                "this program is outdated: {file} differs from the text that was compiled; start it as \
+                 `cargo reproduce`, which builds the text on disk"
+            );
         }
-        let file = self.changes(root).files.into_iter().next()?;
-        Some(format!(
-            "warning: {file} differs from the text that this program was compiled from, and the results are those of the \
-             compiled code; `cargo reproduce` runs the text on disk"
-        ))
+        Ok(())
+    }
+
+    /// Returns whether a folder has the program's package and most of its sources. A user's own workspace has a package
+    /// of the same name, but not those sources.
+    fn has_sources_in(&self, root: &Path) -> bool {
+        let has_package = |program: &Path| root.join(program).join("Cargo.toml").is_file();
+        let names = self
+            .units
+            .lines()
+            .filter_map(|line| line.split('\t').nth(2));
+        let present = names.clone().filter(|name| root.join(name).exists());
+        self.program.is_some_and(has_package) && 2 * present.count() > names.count()
     }
 
     /// Returns the workspace's root and the command that builds and starts the program, if that one has started it.
@@ -157,7 +172,7 @@ impl Record {
         Some((root.to_owned(), cargo))
     }
 
-    fn changes(&self, root: &Path) -> Changes {
+    fn changes(&self, root: &Path) -> Result<Changes> {
         let (mut changes, mut fingerprint) = (Changes::default(), "");
         for line in self.units.lines() {
             let Some((identity, rest)) = line.split_once('\t') else {
@@ -167,7 +182,8 @@ impl Record {
                 fingerprint = rest;
                 continue;
             };
-            if !has_text(&root.join(name), identity, digest) {
+            let is_same = has_text(&root.join(name), identity, digest);
+            if !is_same.with_context(|| format!("cannot read the program's source file {name}"))? {
                 changes.files.push(name);
                 changes.fingerprints.push(fingerprint);
             }
@@ -177,16 +193,38 @@ impl Record {
         if !changes.files.is_empty() {
             changes.fingerprints.push(fingerprint);
         }
-        changes
+        Ok(changes)
     }
 }
 
 /// Returns whether a file has the recorded text. It is read only if its inode or the time of its last change differs.
-fn has_text(path: &Path, identity: &str, digest: &str) -> bool {
+fn has_text(path: &Path, identity: &str, digest: &str) -> io::Result<bool> {
     let describe = |it: fs::Metadata| format!("{} {} {}", it.ino(), it.ctime(), it.ctime_nsec());
-    fs::metadata(path).is_ok_and(|file| describe(file) == identity)
-        || fs::read(path).map_or(String::new(), |text| format!("{:x}", md5::compute(text)))
-            == digest
+    if fs::metadata(path).is_ok_and(|file| describe(file) == identity) {
+        return Ok(true);
+    }
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(digest.is_empty()),
+        text => Ok(format!("{:x}", md5::compute(text?)) == digest),
+    }
+}
+
+/// Returns whether a command computes or checks results, which an outdated program must not do. A cluster's jobs keep
+/// the code of their submission.
+pub(crate) const fn needs_current_code(command: Option<&Command>) -> bool {
+    matches!(
+        command,
+        None | Some(
+            Command::Run(_)
+                | Command::Race(_)
+                | Command::Check(_)
+                | Command::Report { .. }
+                | Command::Verify(_)
+                | Command::Update(_)
+                | Command::Stability(_)
+                | Command::Submit(_)
+        )
+    )
 }
 
 /// Returns whether the parent process already had Cargo's variables for this package.

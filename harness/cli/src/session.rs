@@ -21,7 +21,7 @@ pub(crate) struct Session {
     pub(crate) config: Config,
     root: Option<PathBuf>,
     project: OnceCell<Project>,
-    /// The program's sources, unless they have been compared with the disk.
+    /// The program's sources, if they must still be compared with the project's.
     unchecked: Option<Record>,
 }
 
@@ -63,8 +63,8 @@ impl Session {
             None => Project::discover(self.config.clone())?,
         };
         // This comes first, because its advice must not be adapted to name the outdated program.
-        if let Some(warning) = self.unchecked.as_ref().and_then(|it| it.warning(&project)) {
-            output::error_line(&warning);
+        if let Some(record) = &self.unchecked {
+            record.require_current(&project)?;
         }
         if !self.json
             && let Some(typed) = call::typed()

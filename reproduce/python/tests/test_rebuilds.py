@@ -292,16 +292,15 @@ def test_a_feature_that_is_enabled_before_the_keys_are_computed_takes_effect(che
     edit(checkouts, "dependency", 1)
 
 
-def test_a_program_that_is_started_directly_says_that_it_is_outdated(checkouts):
+def test_a_program_that_is_started_directly_refuses_if_it_is_outdated(checkouts):
     checkout = checkouts[0]
     program = [checkout.shared / "target/release/reproduce"]
     compiled, _ = checkout.run(CALLS["cargo"])
     assert "differs" not in checkout.run(program)[1]
 
     copy_with_times(checkouts, "module", 7)
-    constants, messages = checkout.run(program, "empty")
-    assert constants == compiled
-    assert "warning: papers/toy/src/parts/module.rs differs" in messages and "`cargo reproduce`" in messages
+    refused = checkout.call(*program, "run", "toy", "--store", "unused", check=False)
+    assert refused.returncode == 1 and "papers/toy/src/parts/module.rs differs" in refused.stderr
 
     # Cargo now renews the keys, but keeps the paper's old code.
     move(checkouts, "module", 8)

@@ -29,6 +29,7 @@ mod launching;
 mod manual;
 mod manual_files;
 mod on_request;
+mod outdated;
 mod own_data;
 mod own_pages;
 mod own_programs;

@@ -10,9 +10,7 @@
 //! None of this affects a paper's report.
 
 pub mod change;
-#[doc(hidden)]
 pub mod chart;
-mod compat;
 pub mod error;
 pub mod estimates;
 mod files;

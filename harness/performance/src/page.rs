@@ -53,7 +53,6 @@ pub struct Report {
     /// The name and text of each page.
     pub files: Vec<(&'static str, String)>,
     /// The charts that the pages show.
-    #[doc(hidden)]
     pub charts: Vec<Chart>,
     /// Pairs of a paper or crate and an origin of its measurements.
     pub origins: BTreeSet<(String, Origin)>,

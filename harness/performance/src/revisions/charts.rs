@@ -8,8 +8,8 @@ use crate::chart::{Chart, ChartPoint};
 /// The number of commit hashes that fit below a chart.
 const MAX_HASHES: usize = 7;
 
-/// A label for the newest revision that is short enough to leave space for the release before it.
-const LAST: &str = "last";
+/// The label of an unreleased newest revision. It is short, to leave space for the release before it.
+const UNRELEASED: &str = "dev";
 
 impl PaperHistory<'_> {
     /// Returns the mean time of the selected benchmarks at each revision that comparisons link to the revision `end`.
@@ -86,7 +86,7 @@ impl PaperHistory<'_> {
             revisions[baseline]
         );
         if revisions.len() > MAX_HASHES && !self.revisions[newest].is_release() {
-            LAST.clone_into(&mut revisions[newest]);
+            UNRELEASED.clone_into(&mut revisions[newest]);
         }
 
         Chart {
@@ -165,12 +165,19 @@ pub(crate) fn overview(papers: &Histories<'_>, core: &[&str]) -> Option<Chart> {
             .filter_map(|(_, history)| history.position(&row.revision))
             .count()
     })?;
+    let mut newest = timed
+        .iter()
+        .filter_map(|(_, history)| history.revisions.last());
+    let unreleased = newest.any(|row| !row.is_release()).then_some(UNRELEASED);
     let lines = timed.into_iter().filter_map(|(paper, history)| {
         let points = history.line_over_releases(&axis, reference)?;
         Some(((*paper).to_owned(), points))
     });
 
-    let labels = axis.iter().map(|row| row.version.as_str()).chain([LAST]);
+    let labels = axis
+        .iter()
+        .map(|row| row.version.as_str())
+        .chain(unreleased);
     Some(Chart {
         stem: "releases".to_owned(),
         title: "Benchmark times of the core papers by release".to_owned(),

@@ -235,7 +235,7 @@ alone/a,2026-01-30,dddddddddd,1,1,1,1,0,Other,,aaaaaaaaaa,1,1,1
             .any(|(name, page)| *name == "regressions.md" && page.contains(range))
     );
     let overview = charts.last().expect("a chart");
-    assert_eq!(overview.revisions, ["0.1", "last"]);
+    assert_eq!(overview.revisions, ["0.1", "dev"]);
     let lengths: Vec<_> = overview.lines.iter().map(|(_, line)| line.len()).collect();
     assert_eq!(lengths, [2, 2]);
 }
@@ -268,7 +268,7 @@ old/a,2026-01-31,bbbb,1,6,Toy,0.9.0
         let page = &files[0].1;
         assert!(page.contains("`0.9.0` (old) and `0.10.0` (new)."), "{page}");
         let overview = charts.last().expect("a chart");
-        assert_eq!(overview.revisions, ["0.9.0", "0.10.0", "last"]);
+        assert_eq!(overview.revisions, ["0.9.0", "0.10.0"]);
     }
 }
 

@@ -172,8 +172,9 @@ fn history_view(manifest: &Model<'_>, claim: &Claim, size: Size) -> Value {
         (Some(verdict), Some(measured)) if size == Size::Paper => {
             // Another test may have decided the second run.
             let criterion = second_numbers.get(&criterion_key(id));
+            let sign = text::symbol(claim.kind, *verdict);
             let verdict = text::verdict_word(claim.kind, *verdict);
-            Some(context! { verdict, measured, criterion })
+            Some(context! { sign, verdict, measured, criterion })
         }
         _ => None,
     };

@@ -76,7 +76,7 @@ pub use page::{
 pub use page::{deciding_test, describe_bound, join_phrases, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, TypedResults};
-pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, paper_terms, search};
+pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
 pub use stability::{
     Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page,

@@ -32,7 +32,7 @@ pub struct SearchHit<'a> {
     pub claims: Vec<&'a Claim>,
 }
 
-/// Returns the papers that match every word of a query, best first.
+/// Returns the papers that match every word of a query, best first. `assets/site.js` of the site mirrors this.
 ///
 /// A match in title, authors or keywords ranks above one in the answers, and that above one in claims alone.
 pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>> {
@@ -46,7 +46,7 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
             .filter(|claim| query.matches(&claim_terms(manifest, claim)))
             .collect();
         let rank = (
-            query.matches(&terms(&names(model))),
+            query.matches(&name_terms(manifest)),
             query.matches(&model_terms(model)),
             claims.len(),
         );
@@ -57,6 +57,11 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
 
     ranked.sort_by_key(|(rank, _)| Reverse(*rank));
     ranked.into_iter().map(|(_, hit)| hit).collect()
+}
+
+/// Returns the indexed words that name a paper, each preceded by a space.
+pub fn name_terms(manifest: &Manifest) -> String {
+    terms(&names(&Model::new(manifest)))
 }
 
 /// Returns the indexed words of a paper, each preceded by a space.

@@ -3,8 +3,7 @@
 
 // ---- The papers and the list of all claims
 
-const FIRST = 25; // the number of claims that a search shows initially
-const PREVIEW = 5; // the same without a search
+const FIRST = 25; // the number of claims that the list shows initially
 
 /** Returns a test of indexed terms for a query; mirrors `Query` in harness/report/src/search.rs. */
 function matcher(query, replacements) {
@@ -14,12 +13,62 @@ function matcher(query, replacements) {
   return terms => stems.every(stem => [" ", ""].some(hyphen => terms.includes(` ${stem.replaceAll("-", hyphen)}`)));
 }
 
-function listClaims(form) {
-  const rows = [...document.querySelectorAll("#list > li")];
-  const cards = [...document.querySelectorAll("#cards li")];
+/** Calls `show` with a form's values and the test of its query, now and after each change. The URL keeps the values. */
+function watch(form, show) {
   const replacements = form.dataset.replacements.split(" ").map(rule => rule.split("="));
-  const [count, more] = ["count", "more"].map(id => document.getElementById(id));
-  let limit = FIRST;
+  const update = () => {
+    const asked = Object.fromEntries(new FormData(form));
+    show(asked, matcher(asked.text, replacements));
+    const query = new URLSearchParams(Object.entries(asked).filter(([, value]) => value));
+    history.replaceState(null, "", `${location.pathname}?${query}${location.hash}`);
+  };
+
+  for (const [name, value] of new URLSearchParams(location.search)) {
+    const field = form.elements.namedItem(name);
+    if (field?.type === "checkbox") field.checked = true;
+    else if (field) field.value = value;
+  }
+  form.addEventListener("input", update);
+  form.addEventListener("reset", () => setTimeout(update));
+  form.addEventListener("submit", event => event.preventDefault());
+  form.hidden = false;
+  update();
+}
+
+/** Searches the start page's papers, and ranks them like `search` in harness/report/src/search.rs. */
+function searchPapers(form) {
+  const cards = [...document.querySelectorAll(".topic li")];
+  const results = document.querySelector(".found");
+  const [count, link] = form.querySelector(".count").children;
+
+  watch(form, ({ text }, matches) => {
+    const ranked = cards.map(card => ({
+      card,
+      isNamed: matches(card.dataset.names),
+      isSummarised: matches(card.dataset.terms),
+      claims: card.dataset.claims.split("|").filter(terms => terms && matches(terms)).length,
+    }));
+    ranked.sort((a, b) => b.isNamed - a.isNamed || b.isSummarised - a.isSummarised || b.claims - a.claims);
+    const found = ranked.filter(paper => paper.isSummarised || paper.claims);
+    const claims = found.reduce((sum, paper) => sum + paper.claims, 0);
+
+    const isSearch = text.trim() !== "";
+    document.body.classList.toggle("searched", isSearch);
+    results.hidden = !isSearch;
+    results.firstChild.replaceChildren(...(isSearch ? found : []).map(paper => paper.card.cloneNode(true)));
+    count.textContent = `${found.length} of ${cards.length} papers.`;
+    link.hidden = claims === 0;
+    link.textContent = `List ${claims} ${isSearch ? "matching " : ""}${claims === 1 ? "claim" : "claims"}`;
+    link.search = new URLSearchParams(isSearch ? { text } : {});
+  });
+  // Showing the form has moved the page.
+  document.getElementById(location.hash.slice(1))?.scrollIntoView();
+}
+
+function filterClaims(form, list) {
+  const rows = [...list.children];
+  const more = document.querySelector(".more");
+  let found;
 
   const fits = (row, asked, matches) => {
     const verdicts = [...row.querySelectorAll("[data-verdict]")].map(verdict => verdict.dataset);
@@ -32,48 +81,26 @@ function listClaims(form) {
         && (!asked.verdict || own.verdict === asked.verdict)
         && (!asked.fragile || "fragile" in own));
   };
-  const show = () => {
-    const asked = Object.fromEntries(new FormData(form));
-    const matches = matcher(asked.text, replacements);
+  const showFirst = limit => {
+    const shown = new Set(found.slice(0, limit));
+    for (const row of rows) row.hidden = !shown.has(row);
+    more.hidden = shown.size === found.length;
+  };
+
+  more.addEventListener("click", () => showFirst(Infinity));
+  watch(form, (asked, matches) => {
     // The sort is stable, so failed claims stay first within a paper or a kind.
     const sortKey = row => asked.order ? row.dataset[asked.order] : "";
     const sorted = [...rows].sort((a, b) => (sortKey(a) > sortKey(b)) - (sortKey(a) < sortKey(b)));
-    document.getElementById("list").append(...sorted);
-    const found = sorted.filter(row => fits(row, asked, matches));
-    const isPreview = limit === FIRST && !Object.values(asked).some(Boolean);
-    const shown = new Set(found.slice(0, isPreview ? PREVIEW : limit));
-    for (const row of rows) row.hidden = !shown.has(row);
-    for (const verdict of document.querySelectorAll("#list [data-verdict]")) {
+    list.append(...sorted);
+    found = sorted.filter(row => fits(row, asked, matches));
+    showFirst(FIRST);
+    for (const verdict of list.querySelectorAll("[data-verdict]")) {
       verdict.hidden = Boolean(asked.size) && verdict.dataset.size !== asked.size;
     }
-    // A paper is shown if one of its claims matches or, without filters, if its own terms do.
-    const papers = new Set(found.map(row => row.dataset.paper));
-    const others = Object.entries(asked).some(([name, value]) => value && name !== "text" && name !== "order");
-    for (const card of cards) card.hidden = !papers.has(card.dataset.paper) && (others || !matches(card.dataset.terms));
-    for (const topic of document.querySelectorAll("#cards section")) topic.hidden = !topic.querySelector("li:not([hidden])");
-    const left = cards.filter(card => !card.hidden).length;
-    document.body.classList.toggle("searched", found.length < rows.length);
-    count.textContent = `${found.length} of ${rows.length} claims, ${left} of ${cards.length} papers.`;
-    more.hidden = shown.size === found.length;
+    form.querySelector(".count").textContent = `${found.length} of ${rows.length} claims.`;
     more.textContent = `Show all ${found.length}`;
-    // Keep the query and filters in the URL.
-    const query = new URLSearchParams(Object.entries(asked).filter(([, value]) => value));
-    history.replaceState(null, "", `${location.pathname}?${query}${location.hash}`);
-  };
-
-  for (const [name, value] of new URLSearchParams(location.search)) {
-    const field = form.elements.namedItem(name);
-    if (field?.type === "checkbox") field.checked = true;
-    else if (field) field.value = value;
-    if (field && name !== "text") form.querySelector("details").open = true;
-  }
-  form.addEventListener("input", () => { limit = FIRST; show(); });
-  form.addEventListener("submit", event => event.preventDefault());
-  form.addEventListener("reset", () => setTimeout(show));
-  more.addEventListener("click", () => { limit = Infinity; show(); });
-  form.hidden = false;
-  show();
-  if (location.hash) document.querySelector(location.hash)?.scrollIntoView();
+  });
 }
 
 // ---- Interactive charts
@@ -94,15 +121,6 @@ const MARKERS = [
 const marker = look => MARKERS[(look + Math.floor(look / 8)) % 8];
 const short = value => String(Number(value.toPrecision(4))).replace("-", "−");
 const escaped = text => text.replace(/[&<>"]/g, sign => `&#${sign.charCodeAt(0)};`);
-
-/** Loads a script that sets `picture`. Unlike `fetch`, this also works on `file:` URLs. */
-const load = address => new Promise((done, failed) => {
-  const script = document.createElement("script");
-  script.src = address;
-  script.onload = () => { script.remove(); done(window.picture); };
-  script.onerror = () => failed(new Error(`cannot load ${address}`));
-  document.head.append(script);
-});
 
 /** Returns round tick values between two axis limits. */
 function ticks([low, high], log) {
@@ -174,7 +192,7 @@ function draw(layers, chosen, width) {
     parts.push(`<path class="grid" d="M${left} ${y(value).toFixed(1)}H${right}"/><text x="${left - 6}" y="${(y(value) + 5).toFixed(1)}" text-anchor="end">${short(value)}</text>`);
   }
   parts.push(`<text x="${left}" y="14">${escaped(y_label)}</text><text x="${(left + right) / 2}" y="${height - 6}" text-anchor="middle">${escaped(x_label)}</text>`);
-  parts.push(`<clipPath id="frame${++drawings}"><path d="M${left} ${top - 5}H${right + 5}V${bottom + 5}H${left}Z"/></clipPath><g clip-path="url(#frame${drawings})">`);
+  parts.push(`<clipPath id="chartFrame${++drawings}"><path d="M${left} ${top - 5}H${right + 5}V${bottom + 5}H${left}Z"/></clipPath><g clip-path="url(#chartFrame${drawings})">`);
   for (const curve of curves) {
     const line = curve.points.map(([x, y]) => coordinates(x, y)).join("L");
     const colour = curve.look === null ? "" : ` c${curve.look % 8}`;
@@ -204,9 +222,25 @@ function draw(layers, chosen, width) {
   return { svg, dots };
 }
 
-async function explore(details) {
-  const own = await load(details.dataset.picture);
-  const layers = [{ plot: own, size: details.dataset.picture.includes("/quick/") ? "quick" : "full" }];
+/** Returns the text of a chart with a legend below it. Each entry has a `name` and a `sample` of 16 × 16 pixels. */
+function withLegend(chart, entries) {
+  const copy = chart.cloneNode(true);
+  const [width, top] = [chart.width.baseVal.value, chart.height.baseVal.value + 4];
+  const rows = entries.map(({ name, sample }, index) =>
+    `<g class="legend" transform="translate(8 ${top + 20 * index})">${sample}<text x="22" y="13">${escaped(name)}</text></g>`);
+  copy.insertAdjacentHTML("beforeend", rows.join(""));
+  copy.querySelector(".here").remove();
+  const height = top + 20 * entries.length;
+  copy.setAttribute("height", height);
+  copy.setAttribute("viewBox", `0 0 ${width} ${height}`);
+  return new XMLSerializer().serializeToString(copy);
+}
+
+function explore(details) {
+  // The second plot, if there is one, is the same figure at the other size.
+  const sizes = [...details.querySelectorAll("script")].map(script => ({ plot: JSON.parse(script.text), size: script.dataset.size }));
+  const own = sizes[0].plot;
+  let layers = sizes.slice(0, 1);
   const chosen = { panel: own.panels[0].title, xLog: own.x_log, yLog: own.y_log, without: new Set() };
   const names = [
     ...own.series.filter(series => series.name).map(({ name, look }) => ({ name, sample: `<path class="c${look % 8}" fill="currentColor" transform="translate(8 8)" d="${marker(look)}"/>` })),
@@ -217,7 +251,7 @@ async function explore(details) {
   form.innerHTML = `${own.panels.length > 1 ? `<label>Part <select name="panel">${own.panels.map(({ title }) => `<option value="${escaped(title)}">${escaped(title)}</option>`).join("")}</select></label>` : ""}
     <fieldset aria-label="Shown">${names.map(({ name, sample }, index) => tick(`line${index}`, `<svg width="16" height="16" aria-hidden="true">${sample}</svg> ${escaped(name)}`, true)).join("")}</fieldset>
     <fieldset aria-label="View">${own.x_names ? "" : tick("xLog", "log x", chosen.xLog)}${tick("yLog", "log y", chosen.yLog)}
-    ${details.dataset.also ? tick("also", `beside size ${details.dataset.size} (pale)`, false) : ""}
+    ${sizes[1] ? tick("also", `beside size ${sizes[1].size} (pale)`, false) : ""}
     <button type="button">Save this view (SVG)</button></fieldset>`;
   const chart = document.createElement("div");
   const output = document.createElement("output");
@@ -245,19 +279,20 @@ async function explore(details) {
   }, null)?.dot;
 
   form.addEventListener("submit", event => event.preventDefault());
-  form.addEventListener("input", async () => {
+  form.addEventListener("input", () => {
     const asked = new FormData(form);
     chosen.panel = asked.get("panel") ?? chosen.panel;
     [chosen.xLog, chosen.yLog] = [asked.has("xLog"), asked.has("yLog")];
     chosen.without = new Set(names.filter((_, index) => !asked.has(`line${index}`)).map(({ name }) => name));
-    layers.length = 1;
-    if (asked.has("also")) layers.push({ plot: await load(details.dataset.also), size: details.dataset.size });
+    layers = sizes.slice(0, asked.has("also") ? 2 : 1);
     show();
   });
   form.querySelector("button").addEventListener("click", () => {
+    const legend = names.filter(({ name }) => !chosen.without.has(name));
+    if (layers[1]) legend.push({ name: `pale: size ${layers[1].size}`, sample: "" });
     const link = document.createElement("a");
-    link.href = URL.createObjectURL(new Blob([new XMLSerializer().serializeToString(chart.firstChild)], { type: "image/svg+xml" }));
-    link.download = `${details.dataset.picture.split("/").pop().replace(/\.js$/, "")}-view.svg`;
+    link.href = URL.createObjectURL(new Blob([withLegend(chart.firstChild, legend)], { type: "image/svg+xml" }));
+    link.download = details.querySelector("a[href$='.svg']").href.split("/").pop().replace(/\.svg$/, "-view.svg");
     link.click();
     URL.revokeObjectURL(link.href);
   });
@@ -281,8 +316,10 @@ async function explore(details) {
 
 // ---- Start
 
-const filters = document.getElementById("filters");
-if (filters) listClaims(filters);
+const filters = document.querySelector(".filters");
+const claimList = document.querySelector("ol.claims");
+if (claimList) filterClaims(filters, claimList);
+else if (filters) searchPapers(filters);
 for (const details of document.querySelectorAll("details.numbers")) {
   details.addEventListener("toggle", () => explore(details), { once: true });
 }
@@ -299,5 +336,5 @@ addEventListener("resize", fitFormulas);
 document.addEventListener("keydown", event => {
   if (event.key !== "/" || event.target.closest("input, select, textarea")) return;
   event.preventDefault();
-  document.querySelector(filters ? "#filters [type=search]" : "[type=search]").focus();
+  document.querySelector("[type=search]").focus();
 });

@@ -83,7 +83,7 @@ fn mathml(latex: &str, display_mode: DisplayMode) -> Option<String> {
     let mut mathml = String::new();
     let events = events.ok()?.into_iter().map(Ok::<_, std::fmt::Error>);
     push_mathml(&mut mathml, events, config).ok()?;
-    Some(fix_mathml(&fix_operators(&mathml)))
+    Some(fix_brackets(&fix_mathml(&fix_operators(&mathml))))
 }
 
 /// Repairs `\mathop{\mathrm{arg\,min}}`, whose argument pulldown-latex 0.8 prints as source.
@@ -109,6 +109,23 @@ fn fix_mathml(mathml: &str) -> String {
     limits.into_iter().fold(mathml, |mathml, tag| {
         mathml.replace(&format!("<{tag}>{SPACE}"), &format!("{SPACE}<{tag}>"))
     })
+}
+
+/// Keeps the height of a bracket such as `\Bigr)` that has an exponent. Chromium shrinks it unless an empty
+/// identifier shares its place.
+fn fix_brackets(mathml: &str) -> String {
+    const BRACKET: &str = "<mo symmetric=\"true\"";
+
+    let mut mathml = mathml.to_owned();
+    for tag in ["<msub>", "<msup>", "<msubsup>"] {
+        while let Some(start) = mathml.find(&format!("{tag}{BRACKET}"))
+            && let Some(length) = mathml[start..].find("</mo>")
+        {
+            mathml.insert_str(start + length + "</mo>".len(), "<mi></mi></mrow>");
+            mathml.insert_str(start + tag.len(), "<mrow>");
+        }
+    }
+    mathml
 }
 
 /// Returns a style sheet with the font embedded, because some browsers load no font files for a local page.
@@ -143,6 +160,11 @@ mod tests {
         let html = typeset(r"\operatorname*{arg\,min}_x f");
         assert!(
             html.contains("<munder><mi mathvariant=\"normal\">arg\u{2009}min</mi>"),
+            "{html}"
+        );
+        let html = typeset(r"\Bigl(a\Bigr)^2");
+        assert!(
+            html.contains(")</mo><mi></mi></mrow><mn>2</mn></msup>"),
             "{html}"
         );
         let html = typeset(r"\frac{a<b");

@@ -1,11 +1,11 @@
 //! Renders a repository's pages as a static site with search.
 //!
-//! The Markdown pages are the only source. [`render`] starts at the front page, follows every link and renders each
-//! page as HTML at the same path, so relative links are unchanged. The front page shows the papers as cards. Each
-//! report figure also gets a wide version for large screens and its data, from which a small script draws an
-//! interactive chart. [`write()`] writes the files into a folder.
+//! The Markdown pages are the only source. [`build`] starts at the front page, follows every link and renders each
+//! page as HTML at the same path, so relative links are unchanged. The front page shows the papers as cards, and
+//! one further page lists all claims. Each report figure also gets a wide version for large screens and its data,
+//! from which a small script draws an interactive chart.
 
-mod browser;
+mod claims;
 mod code;
 mod folder;
 mod formula;
@@ -14,6 +14,7 @@ mod html;
 mod links;
 mod markdown;
 mod marks;
+mod papers;
 mod quotes;
 mod tables;
 #[cfg(test)]
@@ -24,19 +25,24 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use harness_report::{Files, IndexEntry, Numbers};
+use harness_report::{Numbers, SEARCH_REPLACEMENTS};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{AutoEscape, Environment};
 use serde::Serialize;
 
-pub use folder::{listed, write, write_part};
+use crate::folder::Folder;
+pub use crate::folder::listed;
+pub use crate::papers::Paper;
 
 /// The data of each figure, keyed by its path in the repository without `.svg`.
 pub type Pictures = BTreeMap<String, Numbers>;
 
 /// The page from which the site starts.
 const FRONT_PAGE: &str = "README.md";
+
+/// The list of all claims, which has no Markdown source.
+const CLAIMS_PAGE: &str = "site-claims.html";
 
 /// The pages in the navigation bar, if the repository has them.
 const NAVIGATION: [(&str, &str); 5] = [
@@ -62,35 +68,33 @@ struct PageView<'a> {
     has_formula: bool,
 }
 
-/// Renders every file that is reachable from `README.md` in `root`, the navigation bar, the races and
-/// `also`.
+/// Writes the site of the repository in `root` into `folder`, and returns the number of files written.
+///
+/// It has every file that is reachable from `README.md`, the navigation bar, the races and `also`. The files of an
+/// earlier site for whose path `is_kept` holds stay as they are, and their links are not followed.
 ///
 /// # Errors
-/// A page that cannot be read.
-pub fn render(
+/// A folder that holds something other than a site; a file that cannot be read or written.
+pub fn build(
     root: &Path,
-    papers: &[IndexEntry<'_>],
-    pictures: &Pictures,
-    also: Option<&str>,
-) -> Result<Files> {
-    render_part(root, papers, pictures, also.as_slice(), &|_| false)
-}
-
-/// Like [`render`], but skips the files for whose path on the site `is_kept` holds, and their links.
-///
-/// # Errors
-/// A page that cannot be read.
-pub fn render_part(
-    root: &Path,
-    papers: &[IndexEntry<'_>],
+    folder: &Path,
+    papers: &[Paper<'_>],
     pictures: &Pictures,
     also: &[&str],
     is_kept: &dyn Fn(&str) -> bool,
-) -> Result<Files> {
+) -> Result<usize> {
     let site = Site::new(root, papers, pictures)?;
-    let mut files = assets(pictures);
+    let mut folder = Folder::open(folder)?;
+    write_assets(&mut folder, pictures)?;
 
     let mut seen = starting_pages(root, also);
+    if !is_kept(CLAIMS_PAGE) {
+        let page = claims::page(&site.templates, papers)?;
+        let links = page.links.iter().cloned();
+        seen.extend(links.filter(|path| root.join(path).is_file()));
+        folder.write(CLAIMS_PAGE, site.frame(CLAIMS_PAGE, page)?.as_bytes())?;
+    }
+
     let mut pending: Vec<String> = seen.iter().cloned().collect();
     while let Some(path) = pending.pop() {
         let site_path = links::html(&path);
@@ -108,39 +112,25 @@ pub fn render_part(
                     pending.push(link.clone());
                 }
             }
-            if page.has_formula() {
-                files
-                    .entry("formula.css".into())
-                    .or_insert_with(formula::style_sheet);
-            }
             bytes = site.frame(&path, page)?.into();
         } else if has_extension(&path, "svg") {
             bytes = links::rewrite_svg_links(&String::from_utf8_lossy(&bytes)).into();
         }
-        files.insert(site_path, bytes);
+        folder.write(&site_path, &bytes)?;
     }
-    Ok(files)
+    folder.finish(is_kept)
 }
 
-/// Returns the style sheet, the script, and the data and wide version of each figure.
-fn assets(pictures: &Pictures) -> Files {
-    let mut files = Files::new();
-    files.insert(
-        "site.css".into(),
-        include_bytes!("../assets/site.css").into(),
-    );
-    files.insert("site.js".into(), include_bytes!("../assets/site.js").into());
-
+/// Writes the style sheets, the script, and the data and wide version of each figure.
+fn write_assets(folder: &mut Folder<'_>, pictures: &Pictures) -> Result<()> {
+    folder.write("site.css", include_bytes!("../assets/site.css"))?;
+    folder.write("site.js", include_bytes!("../assets/site.js"))?;
+    folder.write("formula.css", &formula::style_sheet())?;
     for (path, numbers) in pictures {
-        let script = format!("picture = {};\n", numbers.json);
-        files.insert(format!("{path}.js"), script.into_bytes());
-        files.insert(format!("{path}.csv"), numbers.csv.clone());
-        files.insert(
-            format!("{path}-wide.svg"),
-            numbers.wide.clone().into_bytes(),
-        );
+        folder.write(&format!("{path}.csv"), &numbers.csv)?;
+        folder.write(&links::wide(path), numbers.wide.as_bytes())?;
     }
-    files
+    Ok(())
 }
 
 /// Returns the pages that the site has even if nothing links to them.
@@ -148,20 +138,20 @@ fn starting_pages(root: &Path, also: &[&str]) -> BTreeSet<String> {
     let mut pages: BTreeSet<String> = NAVIGATION
         .iter()
         .map(|(page, _)| *page)
-        .chain([browser::OVERVIEW])
+        .chain([papers::OVERVIEW, papers::CLAIMS_TABLE])
         .filter(|page| root.join(page).is_file())
         .map(str::to_owned)
         .collect();
     pages.insert(FRONT_PAGE.to_owned());
     pages.extend(also.iter().copied().map(str::to_owned));
-    pages.extend(browser::races(root).into_values());
+    pages.extend(papers::races(root).into_values());
     pages
 }
 
 /// The inputs that all pages share.
 struct Site<'a> {
     root: &'a Path,
-    papers: &'a [IndexEntry<'a>],
+    papers: &'a [Paper<'a>],
     pictures: &'a Pictures,
     templates: Environment<'static>,
     /// The path and the label of each link in the navigation bar.
@@ -169,7 +159,7 @@ struct Site<'a> {
 }
 
 impl<'a> Site<'a> {
-    fn new(root: &'a Path, papers: &'a [IndexEntry<'a>], pictures: &'a Pictures) -> Result<Self> {
+    fn new(root: &'a Path, papers: &'a [Paper<'a>], pictures: &'a Pictures) -> Result<Self> {
         let navigation = NAVIGATION
             .iter()
             .filter(|(page, _)| root.join(page).is_file())
@@ -195,12 +185,8 @@ impl<'a> Site<'a> {
         }
 
         let mut page = to_html(&front::arranged(text));
-        let lists = browser::list(&self.templates, self.root, self.papers)?;
-        let (papers, claims) = lists.split_once(front::CLAIMS).unwrap_or_default();
-        page.html = page
-            .html
-            .replacen(front::CLAIMS, claims, 1)
-            .replacen(front::PAPERS, papers, 1);
+        let cards = papers::cards(&self.templates, self.root, self.papers)?;
+        page.html = page.html.replacen(front::PAPERS, &cards, 1);
         Ok(page)
     }
 
@@ -231,6 +217,14 @@ fn templates() -> Result<Environment<'static>> {
     let mut syntax = SyntaxConfig::builder();
     templates.set_syntax(syntax.trim_blocks(true).lstrip_blocks(true).build()?);
     templates.add_template("page.html", include_str!("../templates/page.html.j2"))?;
+    templates.add_template("papers.html", include_str!("../templates/papers.html.j2"))?;
     templates.add_template("claims.html", include_str!("../templates/claims.html.j2"))?;
+
+    // The script normalises a query by these rules, which are written as `from=to` and separated by spaces.
+    let rules = SEARCH_REPLACEMENTS
+        .iter()
+        .map(|(from, to)| format!("{from}={to}"));
+    templates.add_global("replacements", rules.collect::<Vec<_>>().join(" "));
+    templates.add_global("claims_page", CLAIMS_PAGE);
     Ok(templates)
 }

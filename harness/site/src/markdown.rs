@@ -213,7 +213,7 @@ impl Converter<'_> {
         }
     }
 
-    /// Returns GitHub's anchor for a heading.
+    /// Returns GitHub's anchor for a heading. It is in lower case, and the site's own ids never are.
     fn anchor(&mut self, heading: &str) -> String {
         let name: String = heading
             .to_lowercase()
@@ -309,15 +309,27 @@ impl Converter<'_> {
     fn explorer(&self, path: &str) -> String {
         let stem = path.trim_end_matches(".svg");
         let up = links::path_to_root(self.path);
-        let also = match other_size(stem) {
-            Some((size, other)) if self.pictures.contains_key(&other) => {
-                format!(" data-also=\"{up}{other}.js\" data-size=\"{size}\"")
-            }
-            _ => String::new(),
+        let own = if stem.contains("/quick/") {
+            "quick"
+        } else {
+            "full"
         };
+
+        let mut plots = String::new();
+        for (size, stem) in std::iter::once((own, stem.to_owned())).chain(other_size(stem)) {
+            if let Some(numbers) = self.pictures.get(&stem) {
+                // No label may close the element.
+                let json = numbers.json.replace('<', r"\u003c");
+                plots.extend([
+                    r#"<script type="application/json" data-size=""#,
+                    size,
+                    "\">",
+                ]);
+                plots.extend([&json, "</script>\n"]);
+            }
+        }
         format!(
-            "<details class=\"numbers\" data-picture=\"{up}{stem}.js\"{also}>\n\
-             <summary>Explore the numbers</summary>\n\
+            "<details class=\"numbers\">\n<summary>Explore the numbers</summary>\n{plots}\
              <p>Download: <a href=\"{up}{stem}.csv\" download>CSV</a>, \
              <a href=\"{up}{path}\" download>SVG</a></p>\n</details>\n"
         )
@@ -381,7 +393,7 @@ mod tests {
         fs::write(folder.join("linked.svg"), linked).expect("a file");
         fs::write(folder.join("plain.svg"), format!("{SVG}</svg>")).expect("a file");
         let numbers = Numbers {
-            json: "{}".into(),
+            json: r#"{"title":"</script>"}"#.into(),
             csv: Vec::new(),
             wide: "<svg width=\"900\" height=\"90\">".into(),
         };
@@ -406,6 +418,26 @@ mod tests {
         assert_eq!(page.title, "Size paper: 1 %");
         for name in ["size-paper-1-", "twice", "twice-1"] {
             assert!(page.html.contains(&format!(" id=\"{name}\">")), "{name}");
+        }
+    }
+
+    #[test]
+    fn no_heading_can_take_an_id_of_the_site() {
+        let sources = [
+            include_str!("../templates/page.html.j2"),
+            include_str!("../templates/papers.html.j2"),
+            include_str!("../templates/claims.html.j2"),
+            include_str!("../assets/site.js"),
+        ];
+        let ids = sources.iter().flat_map(|text| text.split(" id=\"").skip(1));
+        let ids: Vec<&str> = ids
+            .filter_map(|rest| rest.split(['"', '$']).next())
+            .collect();
+
+        assert!(ids.contains(&"mainContent"));
+        for id in ids {
+            let page = converted(&format!("# {id}")).html;
+            assert!(!page.contains(&format!(" id=\"{id}\"")), "{page}");
         }
     }
 
@@ -441,7 +473,7 @@ mod tests {
             assert!(page.starts_with(image), "{page}");
         }
         let page = converted("![Words](plain.svg)").html;
-        assert!(page.contains("data-picture=\"../a/plain.js\""));
+        assert!(page.contains(r#">{"title":"\u003c/script>"}</script>"#));
         let page = converted("![Words](linked.svg)").html;
         assert!(page.contains("role=\"group\"") && page.contains("<a href=\"b.html\">"));
         let page = converted("[![Words](linked.svg)](README.md)").html;

@@ -201,7 +201,7 @@ pub(crate) fn documents(project: &Project) -> Result<()> {
 }
 
 /// Leaves out the races, which have a leaderboard and no verdict.
-fn listed(papers: &[ParsedPaper]) -> impl Iterator<Item = &ParsedPaper> {
+pub(crate) fn listed(papers: &[ParsedPaper]) -> impl Iterator<Item = &ParsedPaper> {
     papers.iter().filter(|paper| !paper.model.has_leaderboard())
 }
 
@@ -210,12 +210,16 @@ pub(crate) fn entries<'a>(
     project: &Project,
     papers: &'a [ParsedPaper],
 ) -> Result<Vec<IndexEntry<'a>>> {
-    let entries = par_map(listed(papers), |paper| entry(project, paper));
+    let entries = par_map(listed(papers), |paper| entry(project, paper, &|_| false));
     entries.into_iter().collect()
 }
 
-/// Evaluates the committed measurements of a paper.
-fn entry<'a>(project: &Project, paper: &'a ParsedPaper) -> Result<IndexEntry<'a>> {
+/// Evaluates the committed measurements of a paper. The results include the figures at the sizes that `is_drawn`.
+pub(crate) fn entry<'a>(
+    project: &Project,
+    paper: &'a ParsedPaper,
+    is_drawn: &dyn Fn(Size) -> bool,
+) -> Result<IndexEntry<'a>> {
     // The numbers that represent a paper may come from its tables, which take longer to read.
     let annotations = paper.model.annotations();
     let explanation = &annotations.explanation;
@@ -237,7 +241,7 @@ fn entry<'a>(project: &Project, paper: &'a ParsedPaper) -> Result<IndexEntry<'a>
             let is_warned = is_tuned && (size == Size::Paper || !full_size.is_dir());
             let is_counted =
                 size == Size::Paper && (annotations.featured.is_some() || has_published);
-            let claims = if quotes_table || is_counted || is_warned {
+            let claims = if is_drawn(size) || quotes_table || is_counted || is_warned {
                 committed_results(project, &paper.model, size)?
             } else {
                 let context = context(project, &paper.model, size)?;

@@ -8,20 +8,20 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_report::{IndexEntry, numbers};
+use harness_report::numbers;
 use harness_scheduler::par_map;
-use harness_site::Pictures;
+use harness_site::{Paper, Pictures};
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
-use crate::publish::committed::{committed_folder, committed_results};
+use crate::publish::committed::committed_folder;
 use crate::publish::latest;
-use crate::publish::overview::{documents, entries};
+use crate::publish::overview::{documents, entry, listed as listed_papers};
 use crate::publish::performance;
 use crate::run::variant;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
-use crate::workspace::{Project, experiment};
+use crate::workspace::{ParsedPaper, Project, experiment};
 
 impl Project {
     /// Builds the website in a folder and returns the number of files.
@@ -114,46 +114,57 @@ fn build(
     } else {
         project.parsed(&[])?
     };
-    let entries = entries(project, &papers)?;
-
-    let front = fs::read_to_string(project.root.join("README.md")).unwrap_or_default();
-    let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
-    let drawn = entries.iter().filter(|entry| {
-        let slug = &entry.manifest.paper.slug;
-        !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"))
-    });
-    let mut pictures = Pictures::new();
-    for paper in par_map(drawn, |entry| pictures_of(project, entry)) {
-        pictures.extend(paper?);
-    }
-    if !kept.contains("index.html") {
-        pictures.extend(performance::pictures(project)?);
-    }
-
     let installed = project.installed.as_ref();
     let merged = installed
         .map(|installed| installed.merged_tree(project.observer()))
         .transpose()?;
     let root = merged.as_ref().map_or(&project.root, |(_, root)| root);
+
+    let front = fs::read_to_string(root.join("README.md")).unwrap_or_default();
+    let kept_sections: BTreeSet<String> = kept.iter().map(|name| section(name)).collect();
+    let loaded = par_map(listed_papers(&papers), |paper| {
+        let slug = paper.slug();
+        let is_built =
+            !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"));
+        load(project, root, paper, is_built)
+    });
+
+    let mut summaries = Vec::new();
+    let mut pictures = Pictures::new();
+    for paper in loaded {
+        let (summary, own_pictures) = paper?;
+        summaries.push(summary);
+        pictures.extend(own_pictures);
+    }
+    if !kept.contains("index.html") {
+        pictures.extend(performance::pictures(project)?);
+    }
+
     let also = also.iter().map(String::as_str);
     let also: Vec<&str> = also.filter(|path| root.join(path).is_file()).collect();
     let is_kept = |name: &str| kept.contains(name);
-    let files = harness_site::render_part(root, &entries, &pictures, &also, &is_kept)?;
-    harness_site::write_part(folder, &files, &is_kept)?;
-    Ok(files.len())
+    harness_site::build(root, folder, &summaries, &pictures, &also, &is_kept)
 }
 
-/// Returns the data of a paper's figures, by their path in the repository.
-fn pictures_of(project: &Project, entry: &IndexEntry<'_>) -> Result<Pictures> {
-    let slug = &entry.manifest.paper.slug;
-    let model = &project.model_of(entry.manifest);
+/// Reads a paper's reports, and returns only what the site needs of them: its summary and, if its pages are built,
+/// the data of its figures by their path in the repository.
+fn load<'a>(
+    project: &Project,
+    root: &Path,
+    paper: &'a ParsedPaper,
+    is_built: bool,
+) -> Result<(Paper<'a>, Pictures)> {
+    let report = |size: Size| format!("reports/{size}/{}", paper.slug());
+    // Git does not hold the pages of every quick report.
+    let is_drawn = |size| is_built && root.join(report(size)).join("README.md").is_file();
+    let entry = entry(project, paper, &is_drawn)?;
+
     let mut pictures = Pictures::new();
-    for size in entry.results.keys() {
-        let numbers = numbers(&committed_results(project, model, *size)?)?;
-        let with_path = |(name, numbers)| (format!("reports/{size}/{slug}/{name}"), numbers);
-        pictures.extend(numbers.into_iter().map(with_path));
+    for (&size, results) in entry.results.iter().filter(|(size, _)| is_drawn(**size)) {
+        let with_path = |(name, numbers)| (format!("{}/{name}", report(size)), numbers);
+        pictures.extend(numbers(results)?.into_iter().map(with_path));
     }
-    Ok(pictures)
+    Ok((Paper::new(root, &entry), pictures))
 }
 
 /// Returns the relative path of a report's absolute folder, if that is under `reports` or `scratch`.

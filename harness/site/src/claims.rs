@@ -1,0 +1,221 @@
+//! The page that lists all claims, with the data that its search and filters use.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use harness_core::Size;
+use harness_core::claims::{Basis, Claim, Kind, Verdict};
+use harness_core::manifest::Manifest;
+use harness_report::{
+    IndexEntry, JudgedClaim, OtherSeeds, claim_terms, kind_word, seen as describe_measurement,
+    statement, symbol, verdict_word,
+};
+use minijinja::Environment;
+use minijinja::value::Serde;
+use serde::Serialize;
+
+use crate::markdown::{self, Page};
+use crate::{Paper, marks};
+
+const WORST_FIRST: [Verdict; 4] = [
+    Verdict::NotReproduced,
+    Verdict::Inconclusive,
+    Verdict::Untested,
+    Verdict::Reproduced,
+];
+
+/// The template data of the list and its filters.
+#[derive(Serialize)]
+struct ListView<'a> {
+    rows: Vec<&'a ClaimRow<'a>>,
+    sizes: Vec<FilterOption>,
+    slugs: BTreeSet<&'a str>,
+    verdicts: [&'static str; 4],
+    kinds: [FilterOption; 4],
+    bases: Vec<FilterOption>,
+}
+
+/// A claim with its verdict at each size.
+#[derive(Debug, Serialize)]
+pub(crate) struct ClaimRow<'a> {
+    paper: &'a str,
+    title: &'a str,
+    id: &'a str,
+    /// The folder of the paper's largest report.
+    report: String,
+    says: String,
+    /// Its words in the search index.
+    terms: String,
+    is_revised: bool,
+    is_withdrawn: bool,
+    /// The claim that superseded it.
+    successor: Option<&'a str>,
+    kind: &'static str,
+    kind_word: &'static str,
+    basis: Vec<&'static str>,
+    verdicts: Vec<SizeVerdict>,
+    /// Whether the sizes disagree.
+    differs: bool,
+    /// Whether it is withdrawn or superseded, its worst verdict and its kind, for sorting.
+    #[serde(skip)]
+    rank: (bool, Option<usize>, Kind),
+}
+
+/// A verdict at one size.
+#[derive(Debug, Serialize)]
+struct SizeVerdict {
+    size: &'static str,
+    size_word: &'static str,
+    verdict: &'static str,
+    /// The verdict in a word that fits the kind of claim, and its sign as HTML.
+    word: &'static str,
+    mark: String,
+    /// The verdict of the second run in such a word, if it differs.
+    second: Option<&'static str>,
+    /// How many other seeds give another verdict at this size, if more than 1 of 20 do.
+    flips: Option<String>,
+    /// The deciding measurement, as HTML; empty if the claim was reproduced.
+    seen: String,
+}
+
+#[derive(Serialize)]
+struct FilterOption {
+    value: &'static str,
+    word: &'static str,
+}
+
+/// Renders the list of claims. The page links to each claim in its paper's largest report.
+pub(crate) fn page(templates: &Environment<'_>, papers: &[Paper<'_>]) -> Result<Page> {
+    let mut rows: Vec<&ClaimRow<'_>> = papers.iter().flat_map(|paper| &paper.claims).collect();
+    rows.sort_by_key(|row| row.rank);
+    let links = rows
+        .iter()
+        .map(|row| format!("{}/claims/{}.md", row.report, row.id))
+        .collect();
+
+    let kinds = Kind::ALL.map(|kind| FilterOption {
+        value: kind.name(),
+        word: kind_word(kind),
+    });
+    let view = ListView {
+        sizes: size_options(&rows),
+        slugs: rows.iter().map(|row| row.paper).collect(),
+        verdicts: WORST_FIRST.map(Verdict::name),
+        kinds,
+        bases: basis_options(&rows),
+        rows,
+    };
+    Ok(Page {
+        title: "All claims".to_owned(),
+        html: templates.get_template("claims.html")?.render(Serde(view))?,
+        links,
+    })
+}
+
+/// Lists the sizes at which some claim has a verdict.
+fn size_options(rows: &[&ClaimRow<'_>]) -> Vec<FilterOption> {
+    let verdicts = || rows.iter().flat_map(|row| &row.verdicts);
+    Size::ALL
+        .into_iter()
+        .filter(|size| verdicts().any(|verdict| verdict.size == size.name()))
+        .map(|size| FilterOption {
+            value: size.name(),
+            word: size.word(),
+        })
+        .collect()
+}
+
+/// Lists the sources on which some claim rests.
+fn basis_options(rows: &[&ClaimRow<'_>]) -> Vec<FilterOption> {
+    Basis::ALL
+        .into_iter()
+        .filter(|basis| rows.iter().any(|row| row.basis.contains(&basis.name())))
+        .map(|basis| FilterOption {
+            value: basis.name(),
+            word: basis_word(basis),
+        })
+        .collect()
+}
+
+impl<'a> ClaimRow<'a> {
+    /// Returns `None` if the paper has no report.
+    pub(crate) fn new(paper: &IndexEntry<'a>, claim: &'a Claim) -> Option<Self> {
+        let manifest = paper.manifest;
+        let (largest, _) = paper.results.last_key_value()?;
+        let verdicts: Vec<SizeVerdict> = paper
+            .results
+            .iter()
+            .map(|(size, results)| {
+                SizeVerdict::new(manifest, claim, *size, results.finding(&claim.id))
+            })
+            .collect();
+        let worst = WORST_FIRST
+            .iter()
+            .position(|verdict| verdicts.iter().any(|entry| entry.verdict == verdict.name()));
+
+        let annotations = manifest.annotations();
+        let is_withdrawn = annotations.withdrawn.contains_key(&claim.id);
+        let successor = annotations.superseded.get(&claim.id);
+        let successor = manifest
+            .claims
+            .iter()
+            .find(|other| Some(&other.id) == successor);
+
+        Some(Self {
+            rank: (is_withdrawn || successor.is_some(), worst, claim.kind),
+            report: format!("reports/{largest}/{}", manifest.paper.slug),
+            is_withdrawn,
+            successor: successor.map(|other| &*other.id),
+            paper: &manifest.paper.slug,
+            title: &manifest.paper.title,
+            id: &claim.id,
+            says: markdown::line(&statement(manifest, claim)),
+            terms: claim_terms(manifest, claim),
+            is_revised: annotations.is_revised(&claim.id),
+            kind: claim.kind.name(),
+            kind_word: kind_word(claim.kind),
+            basis: claim.basis.iter().map(|basis| basis.name()).collect(),
+            differs: verdicts
+                .iter()
+                .any(|entry| entry.verdict != verdicts[0].verdict),
+            verdicts,
+        })
+    }
+}
+
+impl SizeVerdict {
+    fn new(manifest: &Manifest, claim: &Claim, size: Size, finding: Option<&JudgedClaim>) -> Self {
+        let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
+        let seeds = finding
+            .and_then(|finding| finding.under_other_seeds)
+            .filter(|seeds| seeds.size == size && seeds.is_fragile());
+        let second = manifest.annotations().second_run.get(&claim.id).copied();
+        let second = second.filter(|second| size == Size::Paper && *second != verdict);
+        Self {
+            second: second.map(|second| verdict_word(claim.kind, second)),
+            size: size.name(),
+            size_word: size.word(),
+            verdict: verdict.name(),
+            word: verdict_word(claim.kind, verdict),
+            mark: marks::icon(symbol(claim.kind, verdict)),
+            flips: seeds.map(|OtherSeeds { flips, seeds, .. }| format!("{flips} of {seeds}")),
+            seen: match finding {
+                Some(finding) if verdict != Verdict::Reproduced => {
+                    markdown::line(&describe_measurement(manifest, claim, finding))
+                }
+                _ => String::new(),
+            },
+        }
+    }
+}
+
+const fn basis_word(basis: Basis) -> &'static str {
+    match basis {
+        Basis::FullText => "the full text",
+        Basis::Abstract => "the abstract",
+        Basis::AuthorsCode => "the authors’ code",
+        Basis::ThirdPartyCode => "third-party code",
+        Basis::Derived => "our derivation",
+        Basis::Recalled => "a language model’s memory of the paper",
+    }
+}

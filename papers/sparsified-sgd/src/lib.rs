@@ -48,8 +48,6 @@ pub static PAPER: Paper = Paper {
         include_str!("../manifest/supplementary/findings.toml"),
         "\n#:file manifest/supplementary/self-tests.toml\n",
         include_str!("../manifest/supplementary/self-tests.toml"),
-        "\n#:file manifest/supplementary/superseded.toml\n",
-        include_str!("../manifest/supplementary/superseded.toml"),
     ),
     experiments: &[
         Runner::of::<demo::Demo>("demo"),

@@ -271,24 +271,6 @@ fn the_minimum_of_mspd_is_the_unconstrained_one() {
 }
 
 #[test]
-fn the_released_methods_of_mspd_run_on_a_table() {
-    let world = World::new();
-    write_csv(&world, "mine.csv", &rows(1, 60, 2, 0.25));
-    let methods = "method=journal,searched-journal,step-first-descent,refined-descent";
-    let settings = ["--set", methods, "--set", "with-settings=true"];
-    let options = [&["--data", "mine.csv"], &settings[..]].concat();
-    let (printed, _) = run(&world, "mspd/your-table", &options);
-    for method in methods["method=".len()..].split(',') {
-        let row = printed.split_once(&format!(" {method} 100 best "));
-        let error = row.and_then(|(_, rest)| rest.split(' ').next()?.parse::<f64>().ok());
-        assert!(
-            error.is_some_and(|error| error < 0.1),
-            "{method}: {printed}"
-        );
-    }
-}
-
-#[test]
 fn no_claim_gives_a_second_answer_to_the_question_of_mspd() {
     let world = World::new();
     write_csv(&world, "mine.csv", &rows(1, 60, 2, 0.25));

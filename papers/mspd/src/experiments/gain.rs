@@ -17,22 +17,22 @@ use crate::problems::network::Graph;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct Gain {
-    pub(super) method: Method,
-    pub(super) options: Options,
-    pub(super) trials: Trials,
-    pub(super) delay: Within<0, 1_000_000>,
-    pub(super) descent_steps: BoundedInt<1, 100_000>,
+    method: Method,
+    options: Options,
+    trials: Trials,
+    delay: Within<0, 1_000_000>,
+    descent_steps: BoundedInt<1, 100_000>,
     /// Whether to search only with plain gossip. Otherwise the grid chooses the gossip for all later trials.
     #[serde(default)]
-    pub(super) plain_gossip: bool,
+    plain_gossip: bool,
 }
 
 /// The number of tuning trials. It must cover the grid of 18 points for each of three gossip matrices.
-pub(super) type Trials = BoundedInt<54, 100_000>;
+type Trials = BoundedInt<54, 100_000>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Method {
+enum Method {
     PrimalDual,
     SubgradientDescent,
     /// Descent with a correction for the differences between the nodes' functions.
@@ -43,7 +43,7 @@ pub(super) enum Method {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Options {
+enum Options {
     /// The gossip, the step size and the number of local steps. The two kinds of descent also need a decaying step.
     Standard,
     /// For all methods, also the decay, the momentum and a factor on the gossip.

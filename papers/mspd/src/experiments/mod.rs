@@ -9,4 +9,3 @@ pub(crate) mod smoothing;
 pub(crate) mod trial;
 mod tuned_descent;
 pub(crate) mod worst_case_rates;
-pub(crate) mod your_table;

@@ -7,7 +7,7 @@ use harness_cell::{CellContext, CellError, CellResult, Experiment, Outcome, Shar
 use kit_optimisers::StepSizes;
 use serde::Deserialize;
 
-use crate::experiments::trial::{Budget, Trial};
+use crate::experiments::trial::Budget;
 use crate::fast::fused::{Descent, PrimalDual, decreasing, simulation};
 use crate::fast::gossip::Gossip;
 use crate::fast::primal_dual::equal_counts;
@@ -23,16 +23,13 @@ pub(crate) struct EqualTime<S> {
     method: Method,
     delay: Within<0, 1_000_000>,
     descent_steps: BoundedInt<1, 100_000>,
-    /// Whether every method records the scalars of a search, so that they can share a table.
-    #[serde(default)]
-    with_settings: bool,
     #[serde(skip)]
     on: PhantomData<S>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Method {
+enum Method {
     /// T = M, as large as the budget allows.
     Mspd,
     /// The best of M = T, 1, 4 and 16, and of six factors on η.
@@ -68,18 +65,13 @@ impl<P: LocalFunctions, S: Shared<Made = (Graph, P)>> Experiment for EqualTime<S
     fn run(&self, cell: &CellContext<'_>) -> CellResult {
         let (graph, problem) = &*cell.shared::<S>()?;
         let budget = Budget::new(problem, *self.descent_steps, *self.delay, cell);
-        self.method.measure(graph, &budget, self.with_settings)
+        self.method.measure(graph, &budget)
     }
 }
 
 impl Method {
     /// Runs the method, and records its error.
-    pub(crate) fn measure<P: LocalFunctions>(
-        self,
-        graph: &Graph,
-        budget: &Budget<'_, '_, P>,
-        with_settings: bool,
-    ) -> CellResult {
+    fn measure<P: LocalFunctions>(self, graph: &Graph, budget: &Budget<'_, '_, P>) -> CellResult {
         let Budget { problem, cell, .. } = *budget;
         let gossip = Gossip::chebyshev(graph);
         let averaging = || gossip.clone().averaging();
@@ -108,9 +100,6 @@ impl Method {
             Self::RefinedDescent => return budget.search_refined(graph)?.record(problem, cell),
         };
 
-        if with_settings {
-            return Trial::with_error(error).record(problem, cell);
-        }
         if error.is_infinite() {
             return Ok(Outcome::OutOfBudget { step: 0 });
         }

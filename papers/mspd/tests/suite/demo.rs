@@ -13,7 +13,6 @@ fn last(metric: &str, axes: &[(&str, &str)]) -> f64 {
 fn mspd_is_more_accurate_than_descent_on_a_path() {
     let error = |method| last("error", &[("method", method), ("time", "5000")]);
     assert!(error("mspd") < 0.5 * error("descent"));
-    assert_eq!(error("journal").to_bits(), error("mspd").to_bits());
 }
 
 #[test]

@@ -31,6 +31,7 @@ const RELAXATION: f64 = 0.975;
 
 impl Trial {
     /// Creates the result of a method that chose nothing by this search.
+    #[cfg(test)]
     pub(super) const fn with_error(error: f64) -> Self {
         Self {
             error,

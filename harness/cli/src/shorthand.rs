@@ -88,7 +88,7 @@ fn stray(
     papers: usize,
     is_stray: impl Fn(&String) -> bool,
 ) -> Option<String> {
-    const LISTS: [&str; 3] = ["--set", "--case", "--cell"];
+    const LISTS: [&str; 4] = ["--set", "--case", "--cell", "--tune"];
     if commands().any(|command| command == word) {
         return Some(format!(
             "unexpected `{word}`; the command comes first, and its options follow it"

@@ -45,6 +45,10 @@ impl Problem {
         }
     }
 
+    pub(crate) const fn span(&self) -> Span {
+        self.span
+    }
+
     /// Marks this key as possibly misspelt, which suppresses other problems about the table as a whole, such as the
     /// missing key.
     pub(crate) fn misspelt_in(mut self, table: Span) -> Self {

@@ -84,7 +84,7 @@ pub use stability::{
 };
 pub use study::StudySummary;
 pub use suspect::{SuspectRuns, find_suspects, suspect_runs};
-pub use sweep::{Sweep, SweepTable};
+pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};
 #[doc(hidden)]
 pub use tuning::{tuned_values, tuning_warnings};

@@ -4,6 +4,7 @@
 
 mod frame;
 mod table;
+mod tuned;
 
 use std::collections::BTreeMap;
 
@@ -18,6 +19,7 @@ use harness_formats::summaries::{Band, Summary, TableRow, TableRows};
 
 pub(crate) use self::frame::frame;
 pub use self::table::SweepTable;
+pub use self::tuned::TunedAxes;
 use crate::results::Report;
 
 const SUFFIX: &str = ".sweep";
@@ -29,8 +31,10 @@ const LEVEL: f64 = 0.95;
 pub struct Sweep {
     /// The experiment's name.
     pub experiment: String,
-    /// The axes that the user has set, in the order requested.
+    /// The axes of which the user wants to see every value, in the order requested.
     pub axes: Vec<String>,
+    /// The axes that show only their best value.
+    pub tuned: Option<TunedAxes>,
     /// The metrics to show. The stored table also has all others.
     pub metrics: Vec<String>,
     /// The grid points of the paper's own run.
@@ -54,7 +58,7 @@ impl Sweep {
 
     /// Adds the table to a report. Its rows follow the order in which the values were requested or declared.
     ///
-    /// A tuned axis shows only its chosen values, unless the user has set it.
+    /// A tuned axis shows only its chosen values, unless it is among [`Self::axes`].
     pub fn collect(
         &self,
         manifest: &Manifest,
@@ -125,7 +129,8 @@ impl Sweep {
 
     /// Returns the table that [`Self::collect`] has added to a report.
     pub fn table(&self, report: &Report) -> Option<SweepTable> {
-        let mut table = SweepTable::new(&self.experiment, &[("", report)], self.metrics.clone())?;
+        let (metrics, tuned) = (self.metrics.clone(), self.tuned.clone());
+        let mut table = SweepTable::new(&self.experiment, &[("", report)], metrics, tuned)?;
         table.mark_defaults(&self.own);
         Some(table)
     }

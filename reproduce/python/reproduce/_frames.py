@@ -34,6 +34,8 @@ def open_frame(rows: Sequence[Mapping[str, Any]], /, **columns: type) -> pl.Data
 def sweep_table(rows: Sequence[Mapping[str, Any]], cells: pl.DataFrame) -> pl.DataFrame:
     """Returns the table of a sweep, with a column for each axis. Those that are floats in `cells` are so here."""
     last = {"metric": str, "median": float, "low": float, "high": float, "replicates": int, "diverged": int}
+    if any("tuned_on" in row for row in rows):
+        last |= {"tuned_on": str, "at_edge": bool}
     table = open_frame(rows, experiment=str, **last)
     names = _axis_names(table.columns, {*table.columns})
     table = table.cast({name: pl.Float64 for name in names if cells.schema.get(name) == pl.Float64})

@@ -8,7 +8,7 @@ import os
 import tempfile
 import warnings
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -86,6 +86,8 @@ def run(
     *,
     size: str = "quick",
     set: Mapping[str, object] | None = None,
+    tune: str | Sequence[str] | None = None,
+    tune_on: str | None = None,
     data: Mapping[str, StrPath] | None = None,
     claim: str | None = None,
     replicates: int | None = None,
@@ -102,6 +104,8 @@ def run(
         target: The paper, or one experiment of it.
         size: `smoke`, `quick`, `full` or `large`.
         set: Other values of axes, each a single value or a list: `{"percent": [0.1, 1]}`.
+        tune: The axis, or the axes, on which each method and setting gets its best value. Separate runs choose it.
+        tune_on: The metric by which tuning chooses; by default the experiment's `tune-on`, or its only metric.
         data: Your own files in place of datasets: `{"breast-cancer": "mine.csv"}`.
         claim: Run only the cells that this claim reads.
         replicates: The number of replicates of every cell.
@@ -116,7 +120,8 @@ def run(
         InputError: An argument or a file was refused.
         RunError: A cell failed.
     """
-    changes = set_options(set)
+    tuned = [tune] if isinstance(tune, str) else tune or []
+    changes = set_options(set) + [f"--tune={axis}" for axis in tuned] + options(tune_on=tune_on)
     changes += data_options(data) + options(claim=claim, replicates=replicates, seed=seed, with_=with_)
     if name is None and (changes or "/" in target):
         identity = json.dumps([os.getcwd(), target, size, changes]).encode()

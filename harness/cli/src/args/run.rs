@@ -35,6 +35,14 @@ pub(crate) struct RunArguments {
     /// Override the values of an axis in every experiment that has it; write `\,` for a literal comma
     #[arg(long, value_name = "[EXPERIMENT.]AXIS=V1,V2")]
     pub(crate) set: Vec<String>,
+    /// Give each method and setting its best value of AXIS, among those of --set or of the manifest
+    ///
+    /// Separate runs choose the value, as for `tune` in `paper.toml`.
+    #[arg(long, value_name = "AXIS", value_delimiter = ',')]
+    pub(crate) tune: Vec<String>,
+    /// The metric by which tuning chooses [default: the experiment's `tune-on`, or its only metric]
+    #[arg(long, value_name = "METRIC")]
+    pub(crate) tune_on: Option<String>,
     /// Add a parameter combination to an experiment with explicit combinations (`cases` in `paper.toml`)
     #[arg(long, value_name = "AXIS=V,AXIS=V")]
     pub(crate) case: Vec<String>,
@@ -81,6 +89,8 @@ impl From<RunArguments> for RunRequest {
         request.seed = arguments.seed;
         request.jobs = arguments.jobs;
         request.set = arguments.set;
+        request.tune = arguments.tune;
+        request.tune_on = arguments.tune_on;
         request.case = arguments.case;
         request.data = arguments.data;
         request.with = arguments.with;

@@ -92,6 +92,7 @@ fn check_files(session: &Session, paths: &[String]) -> Result<()> {
             paper,
             experiments,
             claims,
+            ..
         } = checked.extends;
         files.push(json!({
             "file": path, "paper": paper, "experiments": experiments, "claims": claims,

@@ -57,6 +57,7 @@ pub(super) fn figure(table: &Table<'_>, experiment: &ExperimentSpec) -> Figure {
         x_limits: limits(table, "x-limits", x_log),
         y_limits: limits(table, "y-limits", y_log),
         caption: table.text("caption"),
+        ..Figure::default()
     }
 }
 

@@ -8,6 +8,29 @@ use crate::model::{ExperimentSpec, Manifest};
 use crate::size::{PerSize, Size};
 use crate::value::Value;
 
+/// The values that one `--set` gives an axis.
+#[derive(Clone, Debug)]
+pub struct AxisValues {
+    /// The experiment to change; `None` for all that have the axis.
+    pub experiment: Option<String>,
+    /// The axis.
+    pub axis: String,
+    /// Its values.
+    pub values: Vec<Value>,
+}
+
+impl AxisValues {
+    /// Gives an experiment these values at every size, if they are meant for it.
+    pub(super) fn apply(&self, spec: &mut ExperimentSpec) {
+        let only = self.experiment.as_ref();
+        if only.is_none_or(|only| *only == spec.name) && spec.axis_names().contains(&&*self.axis) {
+            spec.cases = cases_without(&spec.cases, &self.axis);
+            let values = PerSize::same(self.values.clone());
+            spec.axes.insert(self.axis.clone(), values);
+        }
+    }
+}
+
 /// Replaces the values of an axis at one size. An axis of the explicit cases becomes a grid axis, so every case
 /// takes every value at all sizes. The same applies to an axis that only controls set.
 ///
@@ -159,7 +182,7 @@ fn experiment_mut<'a>(
         .ok_or_else(|| unknown("experiment", name, "", &names))
 }
 
-fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {
+pub(super) fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {
     let hint = nearest(given, allowed.iter().map(String::as_str))
         .map_or(String::new(), |name| format!("; did you mean `{name}`?"));
     format!(

@@ -1,9 +1,12 @@
-//! Reads an experiment's `tune` and `tune-on`.
+//! Reads an experiment's `tune` and `tune-on`, and applies `--tune` and `--tune-on`.
 
+use super::domains;
 use super::metrics::Directions;
-use super::reader::{Node, Table, forbid};
+use super::overrides::unknown;
+use super::reader::Table;
 use crate::diagnostics::{Problem, list};
-use crate::model::{ExperimentSpec, TuningSpec};
+use crate::model::{ExperimentSpec, Manifest, TuningDefaults, TuningSpec};
+use crate::paper::Paper;
 use crate::size::Size;
 
 /// The maximum number of pilots. More would rarely change a choice between values that differ enough to matter.
@@ -28,89 +31,134 @@ const MAXIMISED: [&str; 12] = [
 /// Reads the keys of an experiment whose grid and metrics are valid, before looks multiply its replicates.
 pub(super) fn read(
     table: &Table<'_>,
-    spec: &ExperimentSpec,
+    spec: &mut ExperimentSpec,
     directions: &Directions,
     targets: &[String],
 ) -> Option<TuningSpec> {
-    let Some(node) = table.get("tune").filter(|node| !node.items().is_empty()) else {
-        forbid(
-            table.node,
-            &["tune-on"],
-            "needs `tune`, which names the axis to tune",
-        );
-        return None;
+    let tune = table.get("tune").filter(|node| !node.items().is_empty());
+    spec.tuning_defaults = TuningDefaults {
+        metric: default_metric(table, spec, tune.is_some(), targets),
+        directions: directions.clone(),
+        pilots: Size::ALL.map(|size| MAX_PILOTS.min(*spec.replicates.at(size))),
     };
 
-    let mut axes = node.distinct_strings(|item| item.child("name").name());
+    let node = tune?;
+    let axes = node.distinct_strings(|item| item.child("name").name());
     for (index, axis) in axes.iter().enumerate() {
-        check_axis(spec, axis, node.nth(index), table.node.has("tune"));
+        if !spec.axis_names().contains(&axis.as_str()) {
+            node.nth(index).unknown("axis", axis, spec.axis_names());
+        }
     }
-    axes.sort();
 
-    let metric = metric(table, spec, node, targets)?;
-    let direction = directions.get(&metric).copied();
-    if direction.is_none()
-        && metric
-            .split(['-', '_'])
-            .any(|word| MAXIMISED.contains(&word))
-    {
+    let Some(metric) = &spec.tuning_defaults.metric else {
+        if table.get("tune-on").is_none() {
+            let message = "`tune` needs `tune-on`, the metric that decides";
+            let note = format!("allowed: {}", list(&metric_names(spec)));
+            node.push(Problem::new(node.span, message).note(note));
+        }
+        return None;
+    };
+    if let Some(remedy) = missing_direction(spec, metric) {
         let location = table.get("tune-on").unwrap_or(node);
         let message =
             format!("`tune` needs to know whether a higher or a lower `{metric}` is better");
-        let says = &spec.descriptions[&metric];
-        let note = format!(
-            "declare the metric as `{metric} = {{ says = {says:?}, better = \"higher\" }}`, or with \"lower\""
-        );
-        location.push(Problem::new(location.span, message).note(note));
+        location.push(Problem::new(location.span, message).note(remedy));
+    }
+    Some(tuning(spec, axes, metric))
+}
+
+/// Adds axes to an experiment's `tune`, and replaces its `tune-on` if a `metric` is given.
+///
+/// # Errors
+/// An unknown metric, one whose direction is in doubt, or none where the experiment has no default.
+pub fn tune_axes(
+    manifest: &mut Manifest,
+    paper: &Paper,
+    size: Size,
+    spec: &ExperimentSpec,
+    axes: &[String],
+    metric: Option<&str>,
+) -> Result<(), String> {
+    let (name, known) = (&spec.name, metric_names(spec));
+    let Some(metric) = metric.or(spec.tuning_defaults.metric.as_deref()) else {
+        return Err(format!(
+            "experiment `{name}` has several metrics, so add `--tune-on METRIC`; allowed: {}",
+            list(&known)
+        ));
+    };
+    if !spec.descriptions.contains_key(metric) {
+        let context = format!(" of experiment `{name}`");
+        return Err(unknown("metric", metric, &context, &known));
+    }
+    if let Some(remedy) = missing_direction(spec, metric) {
+        return Err(format!(
+            "it is unknown whether a higher or a lower `{metric}` is better; in the manifest or with `--with`, {remedy}"
+        ));
     }
 
-    Some(TuningSpec {
+    let mut all = manifest.tuning(name).map_or_else(Vec::new, |own| own.axes);
+    all.extend_from_slice(axes);
+    let mut tuning = tuning(spec, all, metric);
+    manifest.edit(|manifest, annotations| {
+        manifest.forget_own_grid(annotations);
+        tuning.tolerance = annotations.native_arithmetic;
+        for axis in axes {
+            domains::code::probe_tuned(spec, size, axis, paper, annotations);
+        }
+    });
+    manifest.set_tuning(name, &tuning);
+    Ok(())
+}
+
+fn tuning(spec: &ExperimentSpec, mut axes: Vec<String>, metric: &str) -> TuningSpec {
+    axes.sort();
+    axes.dedup();
+    let defaults = &spec.tuning_defaults;
+    TuningSpec {
         axes,
-        metric,
-        larger_is_better: direction == Some(true),
-        pilots: Size::ALL.map(|size| MAX_PILOTS.min(*spec.replicates.at(size))),
+        metric: metric.to_owned(),
+        larger_is_better: defaults.directions.get(metric) == Some(&true),
+        pilots: defaults.pilots,
         tolerance: None,
+    }
+}
+
+/// Returns the remedy if a metric sounds as if it were maximised, and does not declare its direction.
+fn missing_direction(spec: &ExperimentSpec, metric: &str) -> Option<String> {
+    let mut words = metric.split(['-', '_']);
+    let is_declared = spec.tuning_defaults.directions.contains_key(metric);
+    let says = &spec.descriptions[metric];
+    (!is_declared && words.any(|word| MAXIMISED.contains(&word))).then(|| {
+        format!(
+            "declare the metric as `{metric} = {{ says = {says:?}, better = \"higher\" }}`, or with \"lower\""
+        )
     })
 }
 
-/// Checks that an axis offers a choice. An experiment that only inherits `tune` may fix it.
-fn check_axis(spec: &ExperimentSpec, axis: &str, location: Node<'_>, is_own: bool) {
-    let varies = |axis: &str| {
-        Size::ALL
-            .iter()
-            .any(|size| spec.axis_values(axis, *size).len() > 1)
-    };
-    if !spec.axis_names().contains(&axis) {
-        location.unknown("axis", axis, spec.axis_names());
-    } else if is_own && !varies(axis) {
-        let message = format!("axis `{axis}` has a single value, so there is nothing to tune");
-        let note = "give it several values, name another axis, or write `tune = []`";
-        location.push(Problem::new(location.span, message).note(note));
-    }
-}
-
 /// Reads `tune-on`, which an experiment with one metric, apart from `targets`, may omit.
-fn metric(
+fn default_metric(
     table: &Table<'_>,
     spec: &ExperimentSpec,
-    tune: Node<'_>,
+    is_tuned: bool,
     targets: &[String],
 ) -> Option<String> {
-    let known: Vec<&str> = spec.descriptions.keys().map(String::as_str).collect();
     let Some(node) = table.get("tune-on") else {
         let mut recorded = spec.descriptions.keys().filter(|it| !targets.contains(it));
-        if let (Some(only), None) = (recorded.next(), recorded.next()) {
-            return Some(only.clone());
-        }
-        let problem = Problem::new(tune.span, "`tune` needs `tune-on`, the metric that decides");
-        tune.push(problem.note(format!("allowed: {}", list(&known))));
-        return None;
+        let first = recorded.next();
+        return first.filter(|_| recorded.next().is_none()).cloned();
     };
 
     let name = node.name()?;
-    if !known.contains(&name) {
-        node.unknown("metric", name, known);
-        return None;
+    if spec.descriptions.contains_key(name) {
+        return Some(name.to_owned());
     }
-    Some(name.to_owned())
+    // An experiment without `tune` may inherit the key along with other metrics.
+    if is_tuned || table.node.has("tune-on") {
+        node.unknown("metric", name, spec.descriptions.keys().map(String::as_str));
+    }
+    None
+}
+
+fn metric_names(spec: &ExperimentSpec) -> Vec<String> {
+    spec.descriptions.keys().cloned().collect()
 }

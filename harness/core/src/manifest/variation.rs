@@ -16,6 +16,11 @@ use crate::value::Value;
 /// Prevents pooling of cells that the paper's own grid keeps separate. If an axis had one value and now has
 /// several, it is added to each test's `each` and to each figure's series or panels, unless it is tuned.
 pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
+    let specs = changed.experiments.iter();
+    let tunings: BTreeMap<_, _> = specs
+        .filter_map(|spec| Some((spec.name.clone(), changed.tuning(&spec.name)?)))
+        .collect();
+
     for claim in &mut changed.claims {
         for test in &mut claim.tests {
             let before = original.experiment(&test.experiment);
@@ -23,7 +28,7 @@ pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
             let (Some(before), Some(after)) = (before, after) else {
                 continue;
             };
-            let tuning = original.tuning(&test.experiment);
+            let tuning = tunings.get(&test.experiment);
             let tuned =
                 tuning.map_or_else(Vec::new, |tuning| tuning.free_in_test(test, &Axes::new()));
             if claim.untested.is_none() {
@@ -39,11 +44,9 @@ pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
         };
         let before = grid::points(original_spec, size);
         let after = grid::points(spec, size);
-        let tuning = original.tuning(&spec.name);
+        let tuning = tunings.get(&spec.name);
         for figure in &mut spec.figures {
-            let tuned = tuning
-                .as_ref()
-                .map_or_else(Vec::new, |tuning| tuning.free_in_figure(figure));
+            let tuned = tuning.map_or_else(Vec::new, |tuning| tuning.free_in_figure(figure));
             separate_in_figure(figure, &before, &after, &tuned);
         }
     }

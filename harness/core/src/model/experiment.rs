@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::figure::{Figure, TableSpec};
+use super::tuning::TuningDefaults;
 use crate::axes::Axes;
 use crate::record::Records;
 use crate::seeds::Scope;
@@ -79,6 +80,8 @@ pub struct ExperimentSpec {
     pub figures: Vec<Figure>,
     /// The tables of its report section.
     pub tables: Vec<TableSpec>,
+    /// The settings with which `tune` and `--tune` choose.
+    pub tuning_defaults: TuningDefaults,
 }
 
 impl ExperimentSpec {

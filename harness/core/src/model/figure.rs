@@ -40,6 +40,10 @@ pub struct Figure {
     pub y_limits: Option<(f64, f64)>,
     /// The paragraph under the figure; may be empty.
     pub caption: String,
+    /// Whether it stands beside a sweep's table, whose spelling of values it follows.
+    pub is_sweep: bool,
+    /// The axes of `series` that a sweep draws as further panels.
+    pub further_panels: Vec<String>,
 }
 
 impl Figure {

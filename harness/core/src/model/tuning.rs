@@ -1,5 +1,7 @@
 //! An experiment's `tune` and `tune-on`.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -29,6 +31,17 @@ impl Domain {
         let known = &mut self.limits[usize::from(upwards)];
         *known = known.or(limit.map(f64::to_bits));
     }
+}
+
+/// What an experiment declares for tuning, whether or not it has `tune`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TuningDefaults {
+    /// The metric of `tune-on`, or else the only one.
+    pub(crate) metric: Option<String>,
+    /// Whether higher values are better, for each metric that says so.
+    pub(crate) directions: BTreeMap<String, bool>,
+    /// The number of pilot replicates at each size.
+    pub(crate) pilots: [u32; 4],
 }
 
 /// The axes on which an experiment gives each setting its best value.

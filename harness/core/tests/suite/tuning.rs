@@ -263,7 +263,6 @@ fn a_mistake_gets_one_error() {
             "unknown metric `los`",
         ),
         ("tune-on = \"loss\"", "", "needs `tune-on`"),
-        ("tune = \"lr\"", "", "needs `tune`"),
         ("loss", "accuracy", "better = \"higher\""),
         (", series = \"method\"", "", "axes left free: `method`"),
         ("[[claim]]", one_line, "has `tune` already"),

@@ -13,6 +13,7 @@ use super::simplify::{
     cut_outliers, divide_by_prediction, merge_equal_overlays, merge_equal_panels,
 };
 use super::style::{Styles, twin};
+use super::sweep;
 use crate::number::natural_order;
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
@@ -29,6 +30,7 @@ impl Plot {
         rows: &[FigureRow],
         styles: &Styles,
     ) -> Self {
+        let rows = &*sweep::with_further_panels(figure, rows);
         let (x_log, y_log) = log_axes(manifest, experiment, figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
@@ -55,7 +57,9 @@ impl Plot {
                 .collect();
             panel.curves.extend(lines);
         }
-        merge_equal_panels(&mut panels);
+        if figure.further_panels.is_empty() {
+            merge_equal_panels(&mut panels);
+        }
 
         let x_name = match &figure.x {
             FigureX::Step => "step",
@@ -91,6 +95,7 @@ impl Plot {
                 .chain(figure.lines.iter().map(|line| line.label.clone()))
                 .collect(),
             panels,
+            row_length: sweep::row_length(figure, rows),
             ..Self::default()
         };
 
@@ -102,6 +107,11 @@ impl Plot {
         }
         let method_style = |axes: &Axes| styles.of(&label_in(manifest, &experiment.name, axes));
         pair_series(&mut plot, figure, method_style);
+        if figure.is_sweep {
+            for series in &mut plot.series {
+                series.name = sweep::curve_name(manifest, figure, &series.axes);
+            }
+        }
         if !is_of_target {
             cut_outliers(&mut plot);
         }
@@ -128,9 +138,9 @@ fn is_drawn_in(line: &ReferenceLine, title: &str, titles: &[String]) -> bool {
 }
 
 /// Returns the axes of the method and the option, if each of several methods has the same two options. Predictions
-/// and bounds are dashed, so a figure that has any cannot use dashes for an option.
+/// and bounds are dashed, so only a sweep's figure uses dashes for an option beside them.
 fn paired_axes<'a>(figure: &'a Figure, series: &[Axes]) -> Option<[&'a str; 2]> {
-    let [method, option] = figure.series.as_slice() else {
+    let [method, option] = sweep::curve_axes(figure)[..] else {
         return None;
     };
     let count = |axis: &str| {
@@ -140,7 +150,7 @@ fn paired_axes<'a>(figure: &'a Figure, series: &[Axes]) -> Option<[&'a str; 2]> 
     let methods = count(method);
     let is_paired = methods > 1 && count(option) == 2 && series.len() == 2 * methods;
     let has_dashes = !figure.overlays.is_empty() || !figure.lines.is_empty();
-    (is_paired && !has_dashes).then_some([method.as_str(), option.as_str()])
+    (is_paired && (figure.is_sweep || !has_dashes)).then_some([method, option])
 }
 
 /// Gives both options of a method its colour, and dashes the second.
@@ -219,6 +229,7 @@ pub(crate) fn series_names(
     figure: &Figure,
     rows: &[FigureRow],
 ) -> BTreeSet<String> {
+    let rows = sweep::with_further_panels(figure, rows);
     let texts: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
     let decoded = texts.iter().map(|text| decode(text).unwrap_or_default());
     let series: Vec<Axes> = decoded.collect();
@@ -243,6 +254,12 @@ fn label_or(label: &str, experiment: &ExperimentSpec, name: &str) -> String {
 /// Returns a panel with a title such as `data = iris`, which is empty in a figure without panels.
 fn panel(manifest: &Manifest, figure: &Figure, text: &str, curves: Vec<Curve>) -> Panel {
     let (title, value) = match (&figure.panels, decode_value(text)) {
+        _ if !figure.further_panels.is_empty() => {
+            (sweep::panel_title(manifest, figure, text), String::new())
+        }
+        (Some(axis), Ok(value @ Value::Text(_))) if figure.is_sweep => {
+            (sweep::label(manifest, axis, &value), value.to_string())
+        }
         (Some(axis), Ok(value)) => (
             value_label(manifest, axis, &value),
             value_text(manifest, axis, &value),
@@ -268,7 +285,7 @@ pub(crate) fn axes_label(manifest: &Manifest, axes: &Axes) -> String {
 }
 
 /// Like [`axes_label`], but prefers the display names of one experiment.
-fn label_in(manifest: &Manifest, experiment: &str, axes: &Axes) -> String {
+pub(crate) fn label_in(manifest: &Manifest, experiment: &str, axes: &Axes) -> String {
     let parts: Vec<String> = axes
         .iter()
         .map(|(name, value)| match value {
@@ -296,7 +313,7 @@ fn value_text(manifest: &Manifest, axis: &str, value: &Value) -> String {
 }
 
 /// Returns a word's display name, by default the word without its hyphens.
-fn display_name(manifest: &Manifest, word: &str) -> String {
+pub(super) fn display_name(manifest: &Manifest, word: &str) -> String {
     match manifest.names.get(word) {
         Some(given) => given.clone(),
         None if word.starts_with("file:") || word.starts_with('-') => word.to_owned(),

@@ -36,9 +36,10 @@ pub(crate) fn scene(plot: &Plot, layout: &Layout, distance: f64) -> Scene {
     for (panel, frame) in plot.panels.iter().zip(&layout.panels) {
         draw_axes(&mut scene, frame);
         draw_curves(&mut scene, plot, panel, frame, distance);
-        if !panel.title.is_empty() {
+        for (index, words) in panel.title.lines().rev().enumerate() {
             let middle = frame.area.x + frame.area.width / 2.0;
-            let mut title = Text::new(middle, frame.area.y - 7.0, "middle", &panel.title);
+            let baseline = frame.area.y - 7.0 - LINE_HEIGHT * index as f64;
+            let mut title = Text::new(middle, baseline, "middle", words);
             title.bold = true;
             scene.text(title);
         }

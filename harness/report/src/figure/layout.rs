@@ -141,8 +141,8 @@ impl Layout {
             None => 16.0,
         };
         let columns = axes.fit_columns(width, right_margin);
-        let is_titled = plot.panels.iter().any(|panel| !panel.title.is_empty());
-        let title_height = if is_titled { LINE_HEIGHT } else { 0.0 };
+        let title_lines = plot.panels.iter().map(|panel| panel.title.lines().count());
+        let title_height = LINE_HEIGHT * title_lines.max().unwrap_or(0) as f64;
         let row_height = title_height + grid.height + TICK_LABEL_HEIGHT + 6.0;
 
         let mut panels = Vec::new();
@@ -342,7 +342,13 @@ impl PanelGrid {
             (true, true) | (false, false) => 2,
             (false, true) => 1,
         };
-        let columns = count.clamp(1, max_columns);
+        let row_length = plot
+            .row_length
+            .filter(|length| (2..=max_columns).contains(length));
+        let columns = match row_length {
+            Some(length) => count.min(max_columns / length * length),
+            None => count.clamp(1, max_columns),
+        };
         Self {
             count,
             columns,

@@ -23,13 +23,14 @@ mod simplify;
 mod spacing;
 mod study;
 mod style;
+mod sweep;
 mod values;
 
 use minijinja::Environment;
 
 use harness_formats::error::ReportError;
 
-pub(crate) use arrange::{axes_label, series_names, value_label};
+pub(crate) use arrange::{axes_label, label_in, series_names, value_label};
 pub(crate) use bars::{Bar, BarChart, Role};
 pub(crate) use forest::{forest, worst_parts};
 pub use history::history_chart;

@@ -8,7 +8,7 @@ use harness_core::tuning::is_pilot;
 use harness_formats::summaries::{Summary, TableRow};
 use serde_json::{Value, json};
 
-use super::{LEVEL, SUFFIX, Sweep, extend_distinct};
+use super::{LEVEL, SUFFIX, Sweep, TunedAxes, extend_distinct};
 use crate::json::json_number;
 use crate::number::{alike, decimal_place_for, join_interval, magnitude, scientific, significant};
 use crate::results::Report;
@@ -27,6 +27,7 @@ pub struct SweepTable {
     /// The axes that vary: those with the same values in every report, and the others.
     axes: [Vec<String>; 2],
     rows: Vec<Row>,
+    tuned: Option<TunedAxes>,
 }
 
 #[derive(Clone, Debug)]
@@ -49,16 +50,17 @@ impl SweepTable {
         names.dedup();
         names
             .into_iter()
-            .filter_map(|name| Self::new(name, &sides, compared_metrics(name, &sides)))
+            .filter_map(|name| Self::new(name, &sides, compared_metrics(name, &sides), None))
             .collect()
     }
 
-    /// Joins the reports' rows for one experiment and keeps the axes that vary. Returns `None` if
+    /// Joins the reports' rows for one experiment and keeps the axes that vary or are `tuned`. Returns `None` if
     /// there is no report, or if one has none of the `metrics`.
     pub(super) fn new(
         experiment: &str,
         sides: &[(&str, &Report)],
         metrics: Vec<String>,
+        tuned: Option<TunedAxes>,
     ) -> Option<Self> {
         let stem = format!("{experiment}{SUFFIX}");
         let mut axes = Vec::new();
@@ -83,7 +85,11 @@ impl SweepTable {
         }
 
         let first = rows.first()?.axes.clone();
-        axes.retain(|axis| rows.iter().any(|row| row.axes.get(axis) != first.get(axis)));
+        axes.retain(|axis| {
+            let mut tuned_axes = tuned.iter().flat_map(TunedAxes::axes);
+            tuned_axes.any(|name| name == axis)
+                || rows.iter().any(|row| row.axes.get(axis) != first.get(axis))
+        });
         let (shared, differing): (Vec<_>, Vec<_>) = axes
             .into_iter()
             .partition(|axis| has_same_values_on_each_side(&rows, axis));
@@ -100,6 +106,7 @@ impl SweepTable {
             metrics,
             axes: [shared, differing],
             rows,
+            tuned,
         })
     }
 
@@ -121,8 +128,20 @@ impl SweepTable {
         first.map_or_else(Axes::new, |row| row.axes.without(&self.axes.concat()))
     }
 
+    /// Returns whether the rows show the values that tuning chose.
+    pub const fn is_tuned(&self) -> bool {
+        self.tuned.is_some()
+    }
+
+    /// Returns whether tuning chose a value at the edge of its grid for a row.
+    fn is_at_edge(&self, row: &Row) -> bool {
+        let tuned = self.tuned.as_ref();
+        tuned.is_some_and(|it| it.axes().any(|axis| it.is_at_edge(&row.axes, axis)))
+    }
+
     fn has_marks(&self) -> bool {
-        self.has_own_setting() && !self.rows.iter().all(|row| row.is_default)
+        // A tuned row has the default value only by chance.
+        !self.is_tuned() && self.has_own_setting() && !self.rows.iter().all(|row| row.is_default)
     }
 
     /// Returns the header and the rows as plain text, with a column for each of these metrics.
@@ -153,11 +172,11 @@ impl SweepTable {
     }
 
     fn axis_column(&self, axis: &str) -> Vec<String> {
-        self.column(axis, |row| {
-            row.axes
-                .get(axis)
-                .map(ToString::to_string)
-                .unwrap_or_default()
+        self.column(axis, |row| match (row.axes.get(axis), &self.tuned) {
+            (Some(value), Some(tuned)) if tuned.is_at_edge(&row.axes, axis) => {
+                format!("{value} (edge)")
+            }
+            (value, _) => value.map(ToString::to_string).unwrap_or_default(),
         })
     }
 
@@ -217,6 +236,12 @@ impl SweepTable {
         if self.has_marks() {
             text.push_str(" An asterisk marks the default setting.");
         }
+        if let Some(tuned) = &self.tuned {
+            text.extend([" ", &tuned.describe()]);
+        }
+        if self.rows.iter().any(|row| self.is_at_edge(row)) {
+            text.push_str(" A value at the edge of the grid may have a better one beyond it.");
+        }
         text
     }
 
@@ -233,6 +258,11 @@ impl SweepTable {
                 "low": json_number(y.low), "high": json_number(y.high),
                 "replicates": row.outcomes.len(), "diverged": row.count("diverged"),
             });
+            if let Some(tuned) = &self.tuned {
+                object["tuned"] = json!(Vec::from_iter(tuned.axes()).join(","));
+                object["tuned_on"] = json!(tuned.metric);
+                object["at_edge"] = json!(self.is_at_edge(row));
+            }
             if !row.side.is_empty() {
                 object["run"] = json!(row.side);
             }

@@ -29,7 +29,7 @@ pub(super) fn manifest(ground: &Ground, dice: &mut Dice) -> Result<(), String> {
         let table = format!("paper.slug = \"{SLUG}\"\n[[{}", dice.one_of(&tables));
         let text = dice.damaged_text(&table);
         let mine = ("mine.toml", text.as_str());
-        (check_extended(paper, "paper.toml", mine, &[]), text)
+        (check_extended(paper, "paper.toml", mine, &[], &[]), text)
     };
     match checked {
         Ok(manifest) => {

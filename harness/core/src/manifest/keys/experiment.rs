@@ -81,7 +81,8 @@ pub(in crate::manifest) static EXPERIMENT: Form = Form {
         optional("tune", OneOrMore(&Either(&[Name, Table(&TUNED_AXIS)])), "Axes on which each combination of the other \
              axes gets its [best value](methodology.md#tuning). A test, figure, table or sweep sees only that value, \
              unless it names the axis. `[]` cancels an inherited `tune`.", "\"step-size\""),
-        optional("tune-on", Name, "The metric whose final value `tune` minimises, or maximises if its `better` is `higher`.",
+        optional("tune-on", Name, "The metric whose final value `tune` and `--tune` minimise, or maximise if its \
+             `better` is `higher`.",
             "\"loss\"").or("the only metric"),
         optional("control-axes", OneOrMore(&Name), "Axes outside the grid that only controls set. Each needs \
              `#[serde(default)]` in the code.", "\"oracle\""),

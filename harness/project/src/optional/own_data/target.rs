@@ -34,7 +34,7 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
     let mut targets = BTreeSet::new();
     for mut selected in project.load_requested(request)? {
         if let Some(with) = &request.with {
-            let whole = with.apply_to(project, &selected.paper)?;
+            let whole = with.apply_to(project, &selected.paper, request)?;
             selected.manifest = whole.requested(&request.named_experiments(&whole));
         }
 

@@ -9,6 +9,7 @@ use harness_core::manifest::{
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
+use super::RunRequest;
 use crate::error::usage_error;
 use crate::workspace::Project;
 
@@ -42,8 +43,13 @@ impl Extension {
         Ok(self.extends.paper.clone())
     }
 
-    /// Returns the paper's manifest with this file applied.
-    pub(crate) fn apply_to(&self, project: &Project, paper: &Paper) -> Result<Manifest> {
+    /// Returns the paper's manifest with this file applied. The file may rely on the values that the request sets.
+    pub(crate) fn apply_to(
+        &self,
+        project: &Project,
+        paper: &Paper,
+        request: &RunRequest,
+    ) -> Result<Manifest> {
         let own = project.manifest_name(paper.slug);
         let path = self.path.display().to_string();
         if study(&self.text).is_some() {
@@ -52,20 +58,19 @@ impl Extension {
             ));
         }
 
+        let set = &request.axis_values();
+        if request.is_replay {
+            return parse_extended(paper, (&path, &self.text), set)
+                .or_else(|problems| usage_error(problems.to_string()));
+        }
+
         let datasets = Datasets::new(project.datasets()).names();
-        let manifest = check_extended(paper, &own, (&path, &self.text), &datasets);
+        let manifest = check_extended(paper, &own, (&path, &self.text), set, &datasets);
         let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;
         project
             .with_table(Model::new(&manifest), paper, Some((&path, &self.text)))
             .map(Manifest::from)
             .or_else(usage_error)
-    }
-
-    /// Like [`Self::apply_to`], without checking the result against the paper's code.
-    pub(crate) fn apply_to_recorded(&self, paper: &Paper) -> Result<Manifest> {
-        let path = self.path.display().to_string();
-        parse_extended(paper, (&path, &self.text))
-            .or_else(|problems| usage_error(problems.to_string()))
     }
 
     /// Returns the experiments that the file changes, directly or through a claim. Empty means all.
@@ -98,7 +103,7 @@ impl Project {
         let read = Extension::read(path);
         let extension = read.or_else(|error| usage_error(format!("{path}: {error}")))?;
         let loaded = self.load_one(&extension.paper()?)?;
-        let manifest = extension.apply_to(self, &loaded.paper)?;
+        let manifest = extension.apply_to(self, &loaded.paper, &RunRequest::default())?;
         Ok(CheckedExtension {
             cells: grid::cells(&manifest, Size::Quick).len(),
             extends: extension.extends,

@@ -11,9 +11,9 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::Size;
-use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::manifest::{AxisValues, ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
+use harness_core::{Size, Value};
 
 use self::extension::Extension;
 use crate::error::usage_error;
@@ -48,6 +48,10 @@ pub struct RunRequest {
     pub set: Vec<String>,
     /// Additional cases, each `AXIS=V,AXIS=V`.
     pub case: Vec<String>,
+    /// The axes on which each combination of the other axes gets its best value, besides those of the manifest.
+    pub tune: Vec<String>,
+    /// Overrides the metric by which tuning chooses.
+    pub tune_on: Option<String>,
     /// Replacements for datasets, each `[NAME=]FILE[,OPTION=VALUE]…`.
     pub data: Vec<String>,
     /// A file that extends the manifest.
@@ -135,10 +139,27 @@ impl RunRequest {
         !self.flags().is_empty()
     }
 
-    /// Returns whether the request changes the values of an axis.
+    /// Returns whether the request changes or tunes the values of an axis.
     #[doc(hidden)]
     pub const fn is_sweep(&self) -> bool {
-        !self.set.is_empty() || !self.case.is_empty()
+        !self.set.is_empty() || !self.case.is_empty() || self.has_tuning()
+    }
+
+    pub(crate) const fn has_tuning(&self) -> bool {
+        !self.tune.is_empty() || self.tune_on.is_some()
+    }
+
+    /// Returns whether `--tune` or the file of `--with` tunes an axis.
+    pub(crate) fn tunes(&self, axis: &str) -> bool {
+        let in_file = self.with.iter().flat_map(|with| &with.extends.tuned);
+        self.tune.iter().chain(in_file).any(|name| name == axis)
+    }
+
+    /// Returns the [swept axes](Self::swept_axes) of which every value is shown. The others supply values to tune.
+    pub(crate) fn shown_axes(&self, spec: &ExperimentSpec) -> Vec<String> {
+        let mut axes = self.swept_axes(spec);
+        axes.retain(|axis| !self.tunes(axis));
+        axes
     }
 
     /// Returns whether the request judges all claims on the papers' own grids and data, perhaps with other seeds.
@@ -162,6 +183,23 @@ impl RunRequest {
             }
         }
         axes
+    }
+
+    /// Returns the values of each well-formed `--set`.
+    fn axis_values(&self) -> Vec<AxisValues> {
+        let parse = |text: &String| {
+            let (name, values) = text.split_once('=')?;
+            let (experiment, axis) = match name.split_once('.') {
+                Some((experiment, axis)) => (Some(experiment.to_owned()), axis),
+                None => (self.experiment.clone(), name),
+            };
+            Some(AxisValues {
+                experiment,
+                axis: axis.to_owned(),
+                values: split(values).iter().map(|it| Value::parse(it)).collect(),
+            })
+        };
+        self.set.iter().filter_map(parse).collect()
     }
 
     /// Returns the experiments that the request names, directly or through a claim.
@@ -219,11 +257,13 @@ impl RunRequest {
             ("--set", &self.set),
             ("--case", &self.case),
             ("--data", &self.data),
+            ("--tune", &self.tune),
         ] {
             for text in texts {
                 add(flag, Some(text.clone()));
             }
         }
+        add("--tune-on", self.tune_on.clone());
 
         let with = self.with.as_ref();
         add("--with", with.map(|with| with.path.display().to_string()));
@@ -292,6 +332,8 @@ impl RunRequest {
             "--set" => self.set.push(value),
             "--case" => self.case.push(value),
             "--data" => self.data.push(value),
+            "--tune" => self.tune.push(value),
+            "--tune-on" => self.tune_on = Some(value),
             "--with" => self.with = Some(Extension::read(&value)?),
             "--generated" => {
                 self.generated = Some(GeneratedManifest {

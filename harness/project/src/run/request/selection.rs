@@ -139,7 +139,10 @@ pub(crate) fn select_among(
     let mut root_seed = request.seed.unwrap_or(ROOT_SEED);
     let data = own_data::arguments(project, request)?;
     let changes = ManifestChange::from_request(request, &data)?;
-    let is_changed = request.with.is_some() || !changes.is_empty();
+    if request.has_tuning() && papers.len() > 1 {
+        return usage_error("--tune and --tune-on need a single paper or experiment");
+    }
+    let is_changed = request.with.is_some() || request.has_tuning() || !changes.is_empty();
     let claim = RequestedClaim::new(request, &papers);
     let has_other_seeds =
         request.replicates.is_some() || root_seed != ROOT_SEED || request.until_decided;

@@ -12,6 +12,7 @@ use harness_report::{Variant, code};
 use super::sweep::sweep;
 use crate::optional::own_data::{Descriptions, reads_any};
 use crate::run::request::RunRequest;
+use crate::run::request::extension::Extension;
 use crate::run::request::selection::Selected;
 use crate::text::count;
 use crate::workspace::Project;
@@ -38,6 +39,10 @@ pub(crate) fn describe(
     variant.changes = changes(&original, request);
     if variant.changes.is_empty() && files.is_empty() && request.experiment.is_none() {
         return Ok(None);
+    }
+
+    if let Some(with) = &request.with {
+        announce_changed_claims(project, with, &original, manifest);
     }
 
     for (name, file) in files {
@@ -69,9 +74,28 @@ pub(crate) fn describe(
     }
     variant.sweeps = shown
         .into_iter()
-        .map(|spec| sweep(&original, spec, request))
+        .map(|spec| sweep(&original, manifest, spec, request))
         .collect();
     Ok(Some(variant))
+}
+
+/// Names the paper's claims that a file changes, because they keep whatever it does not override.
+fn announce_changed_claims(
+    project: &Project,
+    with: &Extension,
+    original: &Manifest,
+    manifest: &Manifest,
+) {
+    for claim in &manifest.claims {
+        let is_papers = original.claims.iter().any(|other| other.id == claim.id);
+        if is_papers && with.extends.claims.contains(&claim.id) {
+            project.notice(&format!(
+                "{} changes the paper's claim {}, which keeps its controls and other keys unless that file sets them",
+                with.path.display(),
+                claim.id
+            ));
+        }
+    }
 }
 
 /// Puts the experiments of the paper's front page first, and those without a figure last.
@@ -95,6 +119,10 @@ fn changes(original: &Manifest, request: &RunRequest) -> Vec<String> {
     for case in &request.case {
         changes.push(format!("the added case {}", code(case)));
     }
+    let tuned = request.tune.iter();
+    changes.extend(tuned.map(|axis| format!("tuning of {}", code(axis))));
+    let metric = request.tune_on.iter();
+    changes.extend(metric.map(|metric| format!("tuning on {}", code(metric))));
     if let Some(with) = &request.with {
         changes.push(format!(
             "the experiments and claims of {}",

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use harness_core::claims::{Claim, Finding, Verdict};
-use harness_core::manifest::{ExperimentSpec, Figure, Model};
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
 use harness_core::run::{Outcome, RunTable};
 use harness_formats::error::ReportError;
 use minijinja::{Value, context};
@@ -21,7 +21,7 @@ use super::plots::{styled_plots, styles};
 use super::text::{statement_of, symbol, verdict_word};
 use super::words::measured_under_name;
 use super::{FRONT_PAGE, Origin, render_plots};
-use crate::figure::{self, Plot, Styles, WIDE};
+use crate::figure::{self, Plot, Styles, WIDE, label_in};
 use crate::own_data::comparison::Comparison;
 use crate::results::{Results, TypedResults, file_stem};
 use crate::sweep::{Sweep, SweepTable};
@@ -120,7 +120,11 @@ impl Variant {
             variant: self,
             reference,
             comparison: Comparison::new(&model, results.size, runs),
-            plots: styled_plots(&model, &results.report, known.unwrap_or_default()),
+            plots: styled_plots(
+                &model,
+                &results.report,
+                self.with_default_methods(&model, known.unwrap_or_default()),
+            ),
         };
 
         // The title may name the user's files.
@@ -148,6 +152,18 @@ impl Variant {
             .into_iter()
             .map(|(question, answer)| format!("{question} {}. {}", answer.verdict, answer.text));
         Ok(answers.collect())
+    }
+
+    /// Gives the methods of the experiments' own grids their styles first, so that a new method takes none of theirs.
+    fn with_default_methods(&self, manifest: &Manifest, known: Styles) -> Styles {
+        let methods = |sweep: &Sweep| {
+            let methods = sweep.own.iter().map(|point| point.only(["method"]));
+            methods
+                .filter(|method| !method.is_empty())
+                .map(|method| label_in(manifest, &sweep.experiment, &method))
+                .collect()
+        };
+        known.extended(&self.sweeps.iter().map(methods).collect::<Vec<_>>())
     }
 }
 

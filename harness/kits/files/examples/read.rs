@@ -25,7 +25,8 @@ fn main() -> Result<(), String> {
         println!("{:?}", count(&documents));
         remarks
     } else {
-        let text = decode(user_file::read(path)?, &options)?;
+        let bytes = user_file::read(path)?;
+        let text = decode(&bytes, &options)?;
         match kind.as_str() {
             "network" => {
                 let network = Network::read(&text.text)?;
@@ -49,7 +50,7 @@ fn main() -> Result<(), String> {
 }
 
 #[expect(clippy::print_stdout, reason = "that is what it is for")]
-fn table(table: &Table<'_>) -> Result<Vec<String>, String> {
+fn table(table: &Table) -> Result<Vec<String>, String> {
     let class = table.class_column(None)?;
     for column in 0..table.columns.len() {
         if column != class {

@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use harness_cell::user_file::excerpt;
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::missing::{is_missing, word_marker};
 use crate::names::shown_name;
-use crate::number::{are_row_numbers, is_missing, number, parse_error, word_marker};
+use crate::number::{CURRENCIES, are_row_numbers, number, parse_error};
 
 /// The values of a column with more distinct ones than this are not stored.
 const MAX_LEVELS: usize = 10_000;
@@ -45,6 +46,12 @@ pub struct Column {
     pub(crate) is_boolean: bool,
     /// Whether the file or the user declares its values to be categories, even if they are numbers.
     pub(crate) is_nominal: bool,
+    /// Whether the user declares it to be a feature, with `keep`.
+    pub(crate) is_feature: bool,
+    /// Whether it is kept although it may only identify the rows.
+    pub(crate) may_identify: bool,
+    /// The currency signs of its numbers, each with its first line.
+    pub(crate) currencies: BTreeMap<char, usize>,
 }
 
 /// The cells of a column that hold one marker of a missing value.
@@ -133,6 +140,11 @@ impl Column {
             let is_fraction_mark = |byte| matches!(byte, b'.' | b',' | b'e' | b'E');
             self.are_decimals = self.are_decimals && cell.bytes().any(is_fraction_mark);
             self.is_padded |= matches!(cell.as_bytes(), [b'0', b'0'..=b'9', ..]);
+            if !cell.is_ascii() || cell.contains('$') {
+                for sign in cell.chars().filter(|c| CURRENCIES.contains(c)) {
+                    self.currencies.entry(sign).or_insert(line);
+                }
+            }
             self.numeric += 1;
             self.push_number(value);
         } else if is_missing(cell) {
@@ -332,14 +344,6 @@ impl Column {
             return None;
         }
         self.values()
-    }
-
-    /// Returns the cells if all are numbers.
-    pub fn into_numbers(self) -> Option<Vec<f64>> {
-        if self.missing > 0 {
-            return None;
-        }
-        self.into_values()
     }
 
     /// Returns the cells if none is text, with NaN for missing values.

@@ -2,16 +2,16 @@
 
 use harness_cell::user_file::excerpt;
 
-use crate::number::{is_missing, number};
+use crate::missing::is_missing;
+use crate::number::number;
 use crate::options::{Options, Separator};
 use crate::rows::{Quotes, Row, Rows, mode};
+use crate::separator::detect_separator;
 use crate::text::lines;
 use crate::{arff, formats};
 
 /// A row of words is a header if one of this many rows below it has other cells.
 const HEADER_LOOKAHEAD: usize = 5;
-/// The amount that the wanted names add to a separator's score. The rest of the score is at most as large.
-const NAMES_BONUS: f64 = 2.0;
 
 /// A table's text and its layout.
 #[derive(Debug)]
@@ -304,7 +304,7 @@ pub(crate) fn is_word(cell: &str) -> bool {
     !is_missing(cell) && number(cell).is_none()
 }
 
-fn data_rows(rows: &[Row]) -> impl Iterator<Item = &Row> + Clone {
+pub(crate) fn data_rows(rows: &[Row]) -> impl Iterator<Item = &Row> + Clone {
     rows.iter().filter(|row| !row.is_comment)
 }
 
@@ -318,7 +318,7 @@ fn is_data(row: &Row) -> bool {
     filled.clone().count() > 1 && filled.any(|cell| number(cell).is_some())
 }
 
-fn has_names(row: &Row, wanted: &[&str]) -> bool {
+pub(crate) fn has_names(row: &Row, wanted: &[&str]) -> bool {
     !wanted.is_empty()
         && wanted
             .iter()
@@ -378,73 +378,6 @@ fn parse_counts(row: &Row, width: usize) -> Option<Preamble> {
         rows: rows.parse().ok()?,
         classes: classes.iter().map(|class| (*class).to_owned()).collect(),
     })
-}
-
-/// Returns the separator that gives the most uniform rows, the most numbers and the wanted names.
-pub(crate) fn detect_separator(text: &str, wanted: &[&str]) -> Separator {
-    if is_one_column_of_decimal_commas(&Rows::new(text, Separator::Semicolon).sample()) {
-        return Separator::Semicolon;
-    }
-
-    let mut best = Separator::Comma;
-    let mut best_score = 0.0;
-    let mut has_tabs = false;
-    for separator in Separator::ALL {
-        let sample = Rows::new(text, separator).sample();
-        if sample.is_empty() {
-            // The text is empty or its first row exceeds a limit; reading it reports which.
-            return separator;
-        }
-        let Some(width @ 2..) = mode(data_rows(&sample).map(Row::width)) else {
-            continue;
-        };
-        if separator == Separator::Spaces && has_tabs {
-            continue;
-        }
-        has_tabs |= separator == Separator::Tab;
-
-        let score = separator_score(&sample, width, wanted);
-        if score > best_score {
-            best = separator;
-            best_score = score;
-        }
-    }
-    best
-}
-
-/// Rates how well a separator has split the sample into rows of the most common `width`.
-fn separator_score(sample: &[Row], width: usize, wanted: &[&str]) -> f64 {
-    // Empty cells at the end of a row are missing values.
-    let length = mode(data_rows(sample).map(|row| row.cells.len()));
-    let alike =
-        data_rows(sample).filter(|row| row.width() == width || Some(row.cells.len()) == length);
-    let alike_fraction = alike.clone().count() as f64 / data_rows(sample).count() as f64;
-
-    let cells = alike.flat_map(|row| row.cells.iter().take(width));
-    let numbers = cells.clone().filter(|cell| is_one_number(cell));
-    let number_fraction = numbers.count() as f64 / cells.count() as f64;
-
-    let has_names = sample.iter().any(|row| has_names(row, wanted));
-    let bonus = if has_names { NAMES_BONUS } else { 0.0 };
-    alike_fraction * (1.0 + number_fraction) + bonus
-}
-
-/// Returns whether a cell is a number even if spaces separate the columns, which `2 464` is not.
-fn is_one_number(cell: &str) -> bool {
-    !cell.contains(' ') && number(cell).is_some()
-}
-
-/// Detects `width` above `0,62`: split at commas, this would be two numbers under one name.
-fn is_one_column_of_decimal_commas(sample: &[Row]) -> bool {
-    let mut cells = data_rows(sample).map(|row| match row.cells.len() {
-        1 => &row.cells[0],
-        _ => "",
-    });
-    cells
-        .next()
-        .is_some_and(|name| is_word(name) && !name.contains(','))
-        && cells.clone().all(is_one_number)
-        && cells.any(|cell| cell.contains(','))
 }
 
 /// Returns whether a quote would join lines although every line is a complete row.

@@ -61,6 +61,26 @@ pub enum DecimalSign {
 }
 
 impl DecimalSign {
+    /// Both signs.
+    pub const ALL: [Self; 2] = [Self::Point, Self::Comma];
+
+    /// Returns its character.
+    pub const fn symbol(self) -> char {
+        match self {
+            Self::Point => '.',
+            Self::Comma => ',',
+        }
+    }
+
+    /// Returns the sign that may group thousands if this one is the decimal sign.
+    #[must_use]
+    pub const fn other(self) -> Self {
+        match self {
+            Self::Point => Self::Comma,
+            Self::Comma => Self::Point,
+        }
+    }
+
     /// Returns its name in options and messages.
     pub const fn name(self) -> &'static str {
         match self {
@@ -81,12 +101,16 @@ pub struct Options {
     pub separator: Option<Separator>,
     /// The decimal separator.
     pub decimal: Option<DecimalSign>,
+    /// The sign that groups thousands. Numbers may then also have a currency sign.
+    pub thousands: Option<DecimalSign>,
     /// Whether the first line is a header.
     pub header: Option<bool>,
     /// Whether the first column numbers the rows.
     pub row_numbers: Option<bool>,
     /// Columns to drop, by name or by number from 1.
     pub without: Vec<String>,
+    /// Columns that are features, although they look like identifiers, categories or copies of the labels.
+    pub keep: Vec<String>,
     /// The expected number of rows, if known.
     pub rows: Option<usize>,
 }

@@ -1,6 +1,7 @@
 //! Turns a table into numeric features and class labels. If that needs a decision, every obstacle is
 //! reported at once, with options that resolve them all.
 
+mod copies;
 mod features;
 mod labels;
 mod missing;
@@ -72,7 +73,7 @@ struct Preparer<'a> {
     remarks: Vec<String>,
 }
 
-impl Table<'_> {
+impl Table {
     /// Returns the features and labels. `max_classes` is `None` for data without labels.
     ///
     /// # Errors
@@ -97,7 +98,7 @@ impl Table<'_> {
             (Some(label), Some(max_classes)) => preparer.label_levels(label, max_classes),
             _ => None,
         };
-        let mut used = preparer.usable_features(label, levels.as_ref());
+        let mut used = preparer.usable_features(label);
         let usable_label = if levels.is_some() { label } else { None };
         preparer.drop_missing(&mut used, usable_label);
 
@@ -106,6 +107,7 @@ impl Table<'_> {
             prepared.label_column = preparer.columns[label].shown();
             (prepared.labels, prepared.classes) = kept_levels(levels, &preparer.is_kept);
             preparer.check_classes(&prepared, max_classes);
+            preparer.check_copies(&mut used, label, &prepared);
         }
         preparer.check_categories(&used);
         if !preparer.obstacles.is_empty() {
@@ -133,24 +135,22 @@ impl Table<'_> {
         let with_markers = preparer.with_markers_as_classes(label, max_classes);
 
         let Preparer {
-            obstacles,
-            mut remarks,
-            ..
+            obstacles, remarks, ..
         } = preparer;
         if let Some(column) = with_markers {
             self.columns[label] = column;
         }
-        remarks.extend(self.convert_nominal(label, choices.one_hot));
         self.obstacles = obstacles;
         self.remarks = remarks;
+        self.convert_nominal(label, choices.one_hot);
         Ok(label)
     }
 
-    /// Turns the features that are declared nominal into categories. Without `one_hot`, returns a note instead.
-    fn convert_nominal(&mut self, label: usize, one_hot: bool) -> Option<String> {
+    /// Turns the features that are declared nominal into categories. Without `one_hot`, asks for that instead.
+    fn convert_nominal(&mut self, label: usize, one_hot: bool) {
         let mut names = Vec::new();
         for (index, column) in self.columns.iter_mut().enumerate() {
-            if index == label || !column.is_nominal {
+            if index == label || !column.is_nominal || column.is_feature {
                 continue;
             }
             if one_hot {
@@ -160,16 +160,20 @@ impl Table<'_> {
             }
         }
 
-        let names = list(names);
-        (!names.is_empty()).then(|| {
-            format!("read the nominal {names} as numbers; `categories=one-hot` encodes them")
-        })
+        if !names.is_empty() {
+            let problem = format!(
+                "the numbers in the nominal {} name categories; encode them with `categories=one-hot`, \
+                 or read them as numbers with `keep=COLUMN`",
+                list(names)
+            );
+            self.obstacles.add(problem, ["categories=one-hot"]);
+        }
     }
 }
 
 impl<'a> Preparer<'a> {
     /// Starts with all rows, and takes over the table's obstacles and remarks.
-    fn new(table: &'a mut Table<'_>, choices: &'a Preparation) -> Self {
+    fn new(table: &'a mut Table, choices: &'a Preparation) -> Self {
         let mut name_counts = BTreeMap::new();
         for name in table.columns.iter().flat_map(|column| &column.name) {
             *name_counts.entry(name.to_ascii_lowercase()).or_default() += 1;

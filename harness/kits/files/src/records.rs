@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::layout::{Layout, Preamble, detect_separator, is_word};
+use crate::layout::{Layout, Preamble, is_word};
 use crate::number::number;
 use crate::options::{Options, Separator};
-use crate::rows::{Row, Rows, is_comment};
+use crate::rows::{Row, is_comment};
+use crate::separator::{detect_separator, has_number, header_line, is_rule};
 use crate::text::lines;
 
 /// The number of lines from which the separator is detected. A caller may read thousands of files.
@@ -134,12 +135,12 @@ fn separator(text: &str) -> Separator {
     let likeliest = detect_separator(head, &[]);
 
     // Cells such as `0.9 ± 0.1` or `1,5` split more evenly than a header does, so the header decides.
-    if likeliest != Separator::Spaces && fits_header(head, likeliest) {
+    if likeliest != Separator::Spaces && header_line(head, likeliest).is_some() {
         return likeliest;
     }
     Separator::ALL
         .into_iter()
-        .find(|separator| fits_header(head, *separator))
+        .find(|separator| header_line(head, *separator).is_some())
         .unwrap_or(likeliest)
 }
 
@@ -149,35 +150,6 @@ fn declared_separator(text: &str) -> Option<Separator> {
     Separator::ALL
         .into_iter()
         .find(|separator| separator.byte() == byte)
-}
-
-/// Returns whether a separator gives a header without numbers, above rows of the same length.
-fn fits_header(text: &str, separator: Separator) -> bool {
-    let sample = Rows::new(text, separator).sample();
-    let rows: Vec<&Row> = sample
-        .iter()
-        .filter(|row| !row.is_comment)
-        .skip_while(|row| row.width() < 2)
-        .collect();
-    let [first, below @ ..] = rows.as_slice() else {
-        return false;
-    };
-
-    !has_number(first)
-        && !below.is_empty()
-        && below
-            .iter()
-            .all(|row| row.cells.len() == first.cells.len() || is_rule(row))
-}
-
-fn has_number(row: &Row) -> bool {
-    row.cells.iter().any(|cell| number(cell).is_some())
-}
-
-/// Returns whether a row only draws a line or a code fence, as in Markdown.
-fn is_rule(row: &Row) -> bool {
-    let text = row.cells.as_slice();
-    (text.bytes().all(|byte| b"-:=+ ".contains(&byte)) && text.len() > 2) || text == "```"
 }
 
 /// Returns whether the first cells are all different, as R's row names are.

@@ -66,6 +66,7 @@ pub(crate) fn decide_column(
     let drop = || ColumnDecision::Drop(format!("ignored {shown}, which {what} the rows"));
 
     match options.row_numbers {
+        _ if column.is_feature => return ColumnDecision::Keep,
         Some(true) if number == 1 => return drop(),
         Some(_) => return ColumnDecision::Keep,
         None if is_index_name(name) => return drop(),

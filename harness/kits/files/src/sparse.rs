@@ -4,7 +4,8 @@ use harness_cell::user_file::excerpt;
 
 use crate::limits::count;
 use crate::memory::check_memory;
-use crate::number::from_typeset;
+use crate::number::value;
+use crate::options::DecimalSign;
 use crate::rows::is_comment;
 use crate::table::MOST_CELLS;
 use crate::text::lines;
@@ -99,11 +100,11 @@ fn content(line: &str) -> &str {
 }
 
 fn finite(word: &str) -> Option<f64> {
-    let value = word
-        .parse()
-        .ok()
-        .or_else(|| from_typeset(word)?.parse().ok());
-    value.filter(|value: &f64| value.is_finite())
+    // Without a header or options, nothing tells what the comma in `1,234` means.
+    if word.contains(',') {
+        return None;
+    }
+    value(word, DecimalSign::Point).filter(|value| value.is_finite())
 }
 
 fn entry(word: &str) -> Result<(u32, f64), &'static str> {

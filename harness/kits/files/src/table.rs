@@ -3,7 +3,6 @@
 mod checks;
 
 use std::io::{self, BufWriter, Write};
-use std::marker::PhantomData;
 
 use harness_cell::user_file::excerpt;
 
@@ -12,8 +11,9 @@ use crate::header::is_header;
 use crate::label;
 use crate::layout::{Layout, Preamble, is_word};
 use crate::limits::{check_table, count_lines};
+use crate::missing::no_label;
 use crate::names::{check_spelling, find};
-use crate::number::{DecimalSigns, is_in_range, no_label};
+use crate::number::{DecimalSigns, is_in_range};
 use crate::obstacles::Obstacles;
 use crate::options::{DecimalSign, Options, Separator};
 use crate::row_numbers::{ColumnContext, ColumnDecision, decide_column};
@@ -23,15 +23,7 @@ use crate::sparse::SparseRows;
 /// The maximum number of cells in a table.
 pub const MOST_CELLS: usize = 200_000_000;
 
-/// Formats columns as CSV below a header line. Numbers take their shortest exact form.
-pub fn plain_csv(names: &str, columns: &[Vec<f64>]) -> String {
-    let mut bytes = Vec::new();
-    // Writing to a vector cannot fail, and the bytes are UTF-8.
-    let _ = write_csv(names, columns, &mut bytes);
-    String::from_utf8(bytes).unwrap_or_default()
-}
-
-/// Writes the same text as [`plain_csv`] to a stream.
+/// Writes columns as CSV below a header line. Numbers take their shortest exact form.
 ///
 /// # Errors
 /// Those of the stream.
@@ -50,8 +42,7 @@ pub fn write_csv(names: &str, columns: &[Vec<f64>], out: &mut dyn Write) -> io::
 
 /// The columns of a table, without those that only identify the rows.
 #[derive(Debug, Default)]
-pub struct Table<'a> {
-    text: PhantomData<&'a str>,
+pub struct Table {
     /// Whether messages may suggest options.
     has_options: bool,
     /// The unit of positions in messages: "line" or "row".
@@ -91,12 +82,12 @@ impl ColumnSink<'_> {
     }
 }
 
-impl<'a> Table<'a> {
+impl Table {
     /// Reads a delimited or ARFF text.
     ///
     /// # Errors
     /// A malformed line, or a table that can be read in two ways.
-    pub fn read(text: &'a str, options: &Options) -> Result<Self, String> {
+    pub fn read(text: &str, options: &Options) -> Result<Self, String> {
         let table = Self::read_for_preparation(text, options)?;
         if table.obstacles.is_empty() {
             Ok(table)
@@ -110,19 +101,7 @@ impl<'a> Table<'a> {
     ///
     /// # Errors
     /// A malformed line.
-    pub fn read_for_preparation(text: &'a str, options: &Options) -> Result<Self, String> {
-        Self::read_grouped(text, options, None)
-    }
-
-    /// Like [`Table::read_for_preparation`]. If a sign groups `thousands`, numbers may also have a currency sign.
-    ///
-    /// # Errors
-    /// A malformed line.
-    pub fn read_grouped(
-        text: &'a str,
-        options: &Options,
-        thousands: Option<DecimalSign>,
-    ) -> Result<Self, String> {
+    pub fn read_for_preparation(text: &str, options: &Options) -> Result<Self, String> {
         let mut layout = Layout::detect(text, options, &[])?;
         let lines = count_lines(text.as_bytes());
         check_table(lines.saturating_sub(1), layout.width)?;
@@ -137,7 +116,7 @@ impl<'a> Table<'a> {
         let mut first: Option<Row> = None;
         let mut may_repeat = false;
         let mut repeats = 0;
-        let mut signs = DecimalSigns::new(thousands);
+        let mut signs = DecimalSigns::new(options.thousands);
         let comments = layout.for_each_row(|row| {
             match &first {
                 None if layout.preamble == Preamble::None => {
@@ -159,7 +138,7 @@ impl<'a> Table<'a> {
                 // The repeated lines were data after all.
                 let mut options = options.clone();
                 options.header = Some(false);
-                return Self::read_grouped(text, &options, thousands);
+                return Self::read_for_preparation(text, &options);
             } else {
                 table.push_first_row(&first, &mut signs);
             }
@@ -191,7 +170,7 @@ impl<'a> Table<'a> {
         check_table(rows, names.len())?;
 
         let mut columns = Vec::new();
-        let mut signs = DecimalSigns::default();
+        let mut signs = DecimalSigns::new(options.thousands);
         for index in 0..names.len() {
             let mut column = Column::new(index + 1, rows);
             let mut sink = ColumnSink {
@@ -236,7 +215,7 @@ impl<'a> Table<'a> {
             .map(|(number, numbers)| Column::from_numbers(number, numbers));
         let mut table = Self::new(columns.collect(), "row", options);
         table.columns[width].name = Some("label".to_owned());
-        table.drop_named(options)?;
+        table.apply_named(options)?;
         Ok(table)
     }
 
@@ -317,14 +296,21 @@ impl<'a> Table<'a> {
             self.remarks.push("decimal commas".to_owned());
         }
 
-        self.drop_named(options)?;
+        self.apply_named(options)?;
         self.drop_identifiers(options);
+        self.check_currencies();
         self.check_totals();
         self.columns.iter_mut().for_each(Column::convert_booleans);
         Ok(self)
     }
 
-    fn drop_named(&mut self, options: &Options) -> Result<(), String> {
+    /// Applies the options `keep` and `without`.
+    fn apply_named(&mut self, options: &Options) -> Result<(), String> {
+        for wanted in &options.keep {
+            let index = self.place_of(wanted, "keep")?;
+            self.columns[index].is_feature = true;
+        }
+
         let mut is_dropped = vec![false; self.columns.len() + 1];
         for wanted in &options.without {
             is_dropped[self.place_of(wanted, "without")?] = true;
@@ -347,7 +333,7 @@ impl<'a> Table<'a> {
             .columns
             .iter()
             .any(|column| column.name_or_empty() == "Y");
-        for column in std::mem::take(&mut self.columns) {
+        for mut column in std::mem::take(&mut self.columns) {
             let context = ColumnContext {
                 is_first: self.columns.is_empty(),
                 has_names,
@@ -357,6 +343,7 @@ impl<'a> Table<'a> {
                 ColumnDecision::Keep => self.columns.push(column),
                 ColumnDecision::Warn(remark) => {
                     self.remarks.push(remark);
+                    column.may_identify = true;
                     self.columns.push(column);
                 }
                 ColumnDecision::Drop(remark) => self.remarks.push(remark),

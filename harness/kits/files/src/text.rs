@@ -1,10 +1,10 @@
-//! Decodes a file to text: unpacks gzip and detects the encoding.
+//! Decodes a file to text: unpacks gzip, and converts its encoding to UTF-8.
 
 use std::borrow::Cow;
 use std::io::{self, Read as _};
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 use harness_cell::user_file::{LARGEST, excerpt};
 
@@ -18,8 +18,6 @@ pub(crate) const GZIP: &[u8] = b"\x1f\x8b";
 pub(crate) const GZIP_RATIO: u64 = 1032;
 /// A gzip stream longer than this is measured before memory is allocated for it.
 const MAX_UNMEASURED_BYTES: u64 = 128 << 20;
-/// The number of bytes from which UTF-16 without a byte-order mark is recognised.
-const UTF16_SAMPLE_BYTES: usize = 4096;
 
 /// The text of a file.
 #[derive(Debug, PartialEq, Eq)]
@@ -30,42 +28,76 @@ pub struct Text<'a> {
     pub remark: Option<String>,
 }
 
-/// Decodes UTF-8, UTF-16 or, if no other encoding is likelier, Windows-1252; gzipped or not.
+/// Decodes a file, which may be gzipped.
 ///
 /// # Errors
-/// A binary format, an uncertain encoding, or more than 2 GiB after unpacking.
-pub fn decode<'a>(bytes: impl Into<Cow<'a, [u8]>>, options: &Options) -> Result<Text<'a>, String> {
-    let mut bytes = bytes.into();
-    if bytes.starts_with(GZIP) {
-        bytes = Cow::Owned(gunzip(&bytes)?);
+/// A binary format, bytes that are invalid in the file's encoding, or more than 2 GiB after unpacking.
+pub fn decode<'a>(bytes: &'a [u8], options: &Options) -> Result<Text<'a>, String> {
+    if !bytes.starts_with(GZIP) {
+        return decode_unpacked(bytes, options);
     }
-    if let Some(problem) = formats::binary(&bytes) {
+
+    let unpacked = gunzip(bytes)?;
+    let Text { text, remark } = decode_unpacked(&unpacked, options)?;
+    check_memory("a copy of its text", text.len(), 1)?;
+    let text = Cow::Owned(text.into_owned());
+    Ok(Text { text, remark })
+}
+
+/// Decodes what a program printed. That may include stray bytes, each of which becomes U+FFFD.
+pub fn decode_printed(bytes: &[u8]) -> Cow<'_, str> {
+    encoding_of(bytes).decode(bytes).0
+}
+
+fn decode_unpacked<'a>(bytes: &'a [u8], options: &Options) -> Result<Text<'a>, String> {
+    if let Some(problem) = formats::binary(bytes) {
         return Err(problem.to_owned());
     }
-
-    let (encoding, remark) = match &options.encoding {
-        Some(name) => match Encoding::for_label(name.as_bytes()) {
-            Some(encoding) => (encoding, None),
-            None => return Err(format!("unknown encoding `{}`", excerpt(name))),
-        },
-        None => encoding_of(&bytes, options)?,
+    let encoding = match &options.encoding {
+        Some(name) => Encoding::for_label(name.as_bytes())
+            .ok_or_else(|| format!("unknown encoding `{}`", excerpt(name)))?,
+        None => encoding_of(bytes),
     };
-    let text = if encoding == UTF_8 {
-        utf8(bytes)?
-    } else {
+    if encoding != UTF_8 {
         check_memory("converting it to UTF-8", bytes.len(), 2)?;
-        let mark_length = Encoding::for_bom(&bytes).map_or(0, |(_, length)| length);
-        let (text, _) = encoding.decode_without_bom_handling(&bytes[mark_length..]);
-        Cow::Owned(text.into_owned())
-    };
+    }
 
+    let (text, encoding, is_damaged) = encoding.decode(bytes);
+    let name = encoding.name();
+    let line_of = |offset: usize| lines(&text[..offset]).count();
     if let Some(offset) = text.find('\0') {
-        let line = lines(&text[..offset]).count();
         return Err(format!(
-            "line {line}: a zero byte, so this is not a text file"
+            "line {}: a zero byte, so this is no text, or UTF-16 without a byte-order mark; save it as UTF-8{}",
+            line_of(offset),
+            options.or_option("pass `encoding=utf-16le` or `encoding=utf-16be`")
         ));
     }
+    if is_damaged {
+        return Err(format!(
+            "line {}: not valid {name}; correct the file and save it as UTF-8{}",
+            line_of(text.find(char::REPLACEMENT_CHARACTER).unwrap_or_default()),
+            options.or_option("name its encoding with `encoding=NAME`")
+        ));
+    }
+
+    let is_guessed = options.encoding.is_none() && encoding.output_encoding() != UTF_8;
+    let remark = is_guessed.then(|| format!("read as {name}"));
     Ok(Text { text, remark })
+}
+
+/// Returns the encoding that a byte-order mark names, or else the likeliest.
+fn encoding_of(bytes: &[u8]) -> &'static Encoding {
+    if let Some((encoding, _)) = Encoding::for_bom(bytes) {
+        return encoding;
+    }
+    // Text that is partly UTF-8 is damaged. Another encoding would spell its names in two ways.
+    if bytes.is_ascii() || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) {
+        return UTF_8;
+    }
+
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(bytes, true);
+    detector.guess(None, Utf8Detection::Deny)
 }
 
 /// Returns the lines with their numbers from 1. LF, CRLF and CR all end a line.
@@ -74,29 +106,6 @@ pub fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
         .split('\n')
         .flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'));
     (1..).zip(lines)
-}
-
-/// Validates UTF-8 without copying.
-fn utf8(bytes: Cow<'_, [u8]>) -> Result<Cow<'_, str>, String> {
-    const MARK: char = '\u{feff}';
-    if let Err(error) = std::str::from_utf8(&bytes) {
-        let valid_lines = bytes[..error.valid_up_to()].split(|byte| *byte == b'\n');
-        return Err(format!("line {}: not valid UTF-8", valid_lines.count()));
-    }
-
-    Ok(match bytes {
-        Cow::Borrowed(bytes) => {
-            let text = std::str::from_utf8(bytes).unwrap_or_default();
-            Cow::Borrowed(text.strip_prefix(MARK).unwrap_or(text))
-        }
-        Cow::Owned(bytes) => {
-            let mut text = String::from_utf8(bytes).unwrap_or_default();
-            if text.starts_with(MARK) {
-                text.remove(0);
-            }
-            Cow::Owned(text)
-        }
-    })
 }
 
 pub(crate) fn too_large_unpacked() -> String {
@@ -149,61 +158,6 @@ fn gunzip(bytes: &[u8]) -> Result<Vec<u8>, String> {
     Ok(unpacked)
 }
 
-/// Recognises UTF-16 without a byte-order mark by the zero byte in each ASCII character.
-fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
-    let start = &bytes[..bytes.len().min(UTF16_SAMPLE_BYTES)];
-    let zeros = [0, 1].map(|parity| {
-        start
-            .iter()
-            .skip(parity)
-            .step_by(2)
-            .filter(|byte| **byte == 0)
-            .count()
-    });
-    match zeros {
-        [0, odd] if odd > start.len() / 4 => Some(UTF_16LE),
-        [even, 0] if even > start.len() / 4 => Some(UTF_16BE),
-        _ => None,
-    }
-}
-
-/// Returns the encoding, and a note if it was guessed.
-fn encoding_of(
-    bytes: &[u8],
-    options: &Options,
-) -> Result<(&'static Encoding, Option<String>), String> {
-    if let Some((encoding, _)) = Encoding::for_bom(bytes) {
-        return Ok((encoding, None));
-    }
-    if let Some(encoding) = detect_utf16(bytes) {
-        return Ok((encoding, None));
-    }
-
-    let Err(error) = std::str::from_utf8(bytes) else {
-        return Ok((UTF_8, None));
-    };
-    let (valid, rest) = bytes.split_at(error.valid_up_to());
-    let line = valid.split(|byte| *byte == b'\n').count();
-    if !valid.is_ascii() {
-        return Err(format!(
-            "line {line}: not valid UTF-8, though the lines above are"
-        ));
-    }
-
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    detector.feed(rest, true);
-    let guess = detector.guess(None, Utf8Detection::Deny);
-    if guess == WINDOWS_1252 {
-        let remark = format!("not valid UTF-8 (line {line}), so read as Windows-1252");
-        return Ok((guess, Some(remark)));
-    }
-    let name = guess.name();
-    Err(format!(
-        "line {line}: not valid UTF-8; it may be {name}, so save it as UTF-8{}",
-        options.or_option(&format!("pass `encoding={name}`"))
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use std::io::Write as _;
@@ -241,7 +195,6 @@ mod tests {
         for bytes in [
             content.as_bytes(),
             &["\u{feff}", content].concat().into_bytes(),
-            &little,
             &[&b"\xff\xfe"[..], &little].concat(),
             &[&b"\xfe\xff"[..], &utf16(u16::to_be_bytes)].concat(),
             &latin,
@@ -249,23 +202,34 @@ mod tests {
         ] {
             assert_eq!(text(bytes).as_deref(), Ok(content), "{bytes:?}");
         }
-        let remark = decode(&latin[..], &Options::default())
-            .expect("a text")
-            .remark;
-        assert!(remark.is_some_and(|remark| remark.contains("line 1")));
-        let explicit = decode(&latin[..], &encoding("latin1")).expect("a text");
+        let remark = decode(&latin, &Options::default()).expect("a text").remark;
+        assert!(remark.is_some_and(|remark| remark.contains("windows-1252")));
+        let explicit = decode(&latin, &encoding("latin1")).expect("a text");
         assert_eq!((&*explicit.text, explicit.remark), (content, None));
+
+        assert!(text(&little).is_err_and(|why| why.contains("UTF-16 without a byte-order mark")));
+        assert_eq!(
+            decode(&little, &encoding("utf-16le")).expect("a text").text,
+            content
+        );
+    }
+
+    #[test]
+    fn damaged_text_is_refused_unless_a_program_printed_it() {
+        let lone_surrogate = b"\xff\xfea\0\n\0b\0\0\xd8\n\0";
+        let cut_off = b"\xff\xfea\0\n\0b";
+        for bytes in [&lone_surrogate[..], cut_off] {
+            assert!(text(bytes).is_err_and(|why| why.starts_with("line 2: not valid UTF-16LE")));
+        }
+
+        let mixed = b"\xe9\n\xc3\xa9";
+        assert!(text(mixed).is_err_and(|why| why.starts_with("line 1: not valid UTF-8")));
+        assert_eq!(decode_printed(mixed), "\u{fffd}\né");
+        assert_eq!(decode_printed(b"pr\xe9cision: 1"), "précision: 1");
     }
 
     #[test]
     fn binary_formats_are_named() {
-        let cyrillic = "Лодка вышла на рассвете, люди вышли".chars();
-        let cyrillic: Vec<u8> = cyrillic
-            .map(|c| match c as u32 {
-                ascii @ ..0x80 => ascii as u8,
-                letter => (letter - 0x410 + 0xc0) as u8,
-            })
-            .collect();
         for (bytes, fragment) in [
             (
                 &b"PK\x03\x04 [Content_Types].xml xl/workbook.xml"[..],
@@ -275,8 +239,7 @@ mod tests {
             (b"PAR1", "is a Parquet file"),
             (b"a\nb\0c", "line 2: a zero byte"),
             ("é\n".as_bytes(), ""),
-            (b"\xc3\xa9\n\xe9", "line 2: not valid UTF-8, though"),
-            (&cyrillic, "line 1: not valid UTF-8; it may be windows-1251"),
+            (b"\xc3\xa9\n\xe9", "line 2: not valid UTF-8"),
             (&packed(b"%PDF"), "is a PDF"),
             (b"\x1f\x8b\x08rest", "damaged"),
         ] {
@@ -288,7 +251,7 @@ mod tests {
                 ),
             }
         }
-        assert!(decode(&b"a"[..], &encoding("utf-9")).is_err());
+        assert!(decode(b"a", &encoding("utf-9")).is_err());
     }
 
     #[test]

@@ -9,8 +9,8 @@ use harness_cell::user_file::excerpt;
 use crate::column::word;
 use crate::layout::{Layout, Preamble, Tally};
 use crate::memory::{check_memory, read_file};
+use crate::missing::{is_missing, no_label, word_marker};
 use crate::names::{check_spelling, find};
-use crate::number::{is_missing, no_label, word_marker};
 use crate::options::Options;
 use crate::text::decode;
 use crate::words::{Document, words};
@@ -41,18 +41,19 @@ pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
     check_words_fit(sizes.map(|metadata| metadata.len() as usize).sum())?;
 
     let mut documents = Vec::new();
-    let mut guessed = Vec::new();
+    let mut guessed = None;
     for (name, path) in &files {
         let Some((class, _)) = name.split_once('/') else {
             return Err(format!(
                 "`{name}` is not in a class folder; move it to a path such as `sport/{name}`"
             ));
         };
-        let text = read_file(&path.to_string_lossy())
-            .and_then(|bytes| decode(bytes, options))
-            .map_err(|problem| with_file_name(name, &problem))?;
-        if text.remark.is_some() {
-            guessed.push(name);
+        let named = |problem: String| with_file_name(name, &problem);
+        let bytes = read_file(&path.to_string_lossy()).map_err(named)?;
+        let text = decode(&bytes, options).map_err(named)?;
+        if let Some(remark) = &text.remark {
+            guessed
+                .get_or_insert_with(|| format!("some texts are not UTF-8: `{name}` is {remark}"));
         }
         documents.push(Document {
             place: format!("`{name}`"),
@@ -65,11 +66,7 @@ pub fn in_folder(path: &Path, options: &Options) -> Result<Documents, String> {
     if let Some(first) = skipped.first() {
         remarks.push(format!("ignored system and editor files such as `{first}`"));
     }
-    if let Some(first) = guessed.first() {
-        remarks.push(format!(
-            "texts that are not valid UTF-8, such as `{first}`, were read as Windows-1252"
-        ));
-    }
+    remarks.extend(guessed);
     Ok((documents, remarks))
 }
 
@@ -292,7 +289,7 @@ pub fn read(
     }
 
     let bytes = read_file(path)?;
-    let text = decode(bytes, options)?;
+    let text = decode(&bytes, options)?;
     let (documents, mut remarks) = in_table(&text.text, options, columns)?;
     remarks.extend(text.remark);
     Ok((documents, remarks))

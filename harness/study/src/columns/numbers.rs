@@ -2,7 +2,8 @@
 
 use harness_core::user_file::excerpt;
 use kit_files::Separator;
-use kit_files::number::{is_missing, unsupported_notation};
+use kit_files::missing::is_missing;
+use kit_files::number::unsupported_notation;
 
 use super::{Column, Columns};
 

@@ -1,20 +1,15 @@
 //! Chooses the columns that can be features, and reports the others.
 
-use std::collections::BTreeMap;
-
 use harness_cell::user_file::excerpt;
 
-use super::{Levels, MAX_CATEGORIES, Preparer};
+use super::{MAX_CATEGORIES, Preparer};
 use crate::column::Column;
-use crate::label::has_label_name;
-use crate::number::{ungrouped, unsupported_notation};
+use crate::number::{amount, unsupported_notation};
 use crate::obstacles::list;
 use crate::options::DecimalSign;
 
 /// This many distinct values can be categories even in a short table.
 const FEW_CATEGORIES: usize = 10;
-/// With fewer rows, a column could match the labels by chance.
-const MIN_ROWS_OF_COPY: usize = 30;
 
 /// The indices of the feature columns, grouped by what prevents their use.
 #[derive(Default)]
@@ -28,18 +23,12 @@ struct ColumnGroups {
     misspelt: Vec<usize>,
     /// Text with too many distinct values.
     free_text: Vec<usize>,
-    /// Copies of the labels.
-    copies: Vec<usize>,
 }
 
 impl Preparer<'_> {
     /// Returns the indices of the numeric and categorical feature columns, and reports the others.
-    pub(super) fn usable_features(
-        &mut self,
-        label: Option<usize>,
-        levels: Option<&Levels>,
-    ) -> Vec<usize> {
-        let groups = self.group_columns(label, levels);
+    pub(super) fn usable_features(&mut self, label: Option<usize>) -> Vec<usize> {
+        let groups = self.group_columns(label);
         self.report_mixed(&groups.mixed);
         self.report_notation(&groups.misspelt);
         self.report_unusable("cannot use", &groups.unreadable, |column| {
@@ -50,15 +39,11 @@ impl Preparer<'_> {
             &groups.free_text,
             example,
         );
-        self.report_unusable("the labels are repeated in", &groups.copies, example);
         groups.usable
     }
 
     /// Groups the feature columns. Those with formatted numbers are reported instead.
-    fn group_columns(&mut self, label: Option<usize>, levels: Option<&Levels>) -> ColumnGroups {
-        let is_refused = !self.obstacles.is_empty();
-        let is_copy = |column| levels.is_some_and(|levels| is_copy_of(column, levels));
-
+    fn group_columns(&mut self, label: Option<usize>) -> ColumnGroups {
         let mut groups = ColumnGroups::default();
         for (index, column) in self.columns.iter().enumerate() {
             if Some(index) == label {
@@ -66,21 +51,13 @@ impl Preparer<'_> {
             }
 
             let group = if column.is_numeric() {
-                if is_refused && has_label_name(column) && is_copy(column) {
-                    &mut groups.copies
-                } else {
-                    &mut groups.usable
-                }
+                &mut groups.usable
             } else if column.first_text.is_none() {
                 &mut groups.unreadable
             } else if self.suggest_thousands(column) {
                 continue;
             } else if column.is_mostly_text_or_repeats() && has_few_values(column) {
-                if !self.choices.one_hot && is_copy(column) {
-                    &mut groups.copies
-                } else {
-                    &mut groups.usable
-                }
+                &mut groups.usable
             } else if has_unsupported_notation(column) {
                 &mut groups.misspelt
             } else if column.is_mostly_text_or_repeats() {
@@ -152,7 +129,7 @@ impl Preparer<'_> {
         let (_, words) = column.classes().unwrap_or_default();
         let options: Vec<String> = [DecimalSign::Comma, DecimalSign::Point]
             .into_iter()
-            .filter(|sign| ungrouped(cell, *sign).is_some() && are_numbers(&words, *sign))
+            .filter(|sign| amount(cell, *sign).is_some() && are_numbers(&words, *sign))
             .map(|sign| format!("thousands={}", sign.name()))
             .collect();
         let Some(likeliest) = options.first() else {
@@ -204,7 +181,7 @@ fn has_few_values(column: &Column) -> bool {
 /// Returns whether all words are numbers or missing, if this sign groups thousands.
 fn are_numbers(words: &[String], thousands: DecimalSign) -> bool {
     words.iter().all(|word| {
-        word.is_empty() || word.parse::<f64>().is_ok() || ungrouped(word, thousands).is_some()
+        word.is_empty() || word.parse::<f64>().is_ok() || amount(word, thousands).is_some()
     })
 }
 
@@ -220,19 +197,4 @@ fn example(column: &Column) -> String {
         Some((_, cell)) => format!("`{}`, …", excerpt(cell)),
         None => "numeric".to_owned(),
     }
-}
-
-/// Returns whether a column's values correspond one to one to the labels, in too many rows for chance.
-fn is_copy_of(column: &Column, levels: &Levels) -> bool {
-    let (labels, names) = levels;
-    if labels.len() < MIN_ROWS_OF_COPY || column.distinct(names.len()) != Some(names.len()) {
-        return false;
-    }
-
-    let (codes, _) = column.classes().unwrap_or_default();
-    let mut label_of_code = BTreeMap::new();
-    codes
-        .into_iter()
-        .zip(labels)
-        .all(|(code, label)| *label_of_code.entry(code).or_insert(label) == label)
 }

@@ -7,8 +7,8 @@ use crate::column::{Column, canonical_value};
 use crate::label::{
     FEW_CLASSES, ambiguity, are_labels_first, has_label_hint, has_label_name, is_attribute,
 };
+use crate::missing::word_marker;
 use crate::names::check_spelling;
-use crate::number::word_marker;
 use crate::obstacles::list;
 
 impl Preparer<'_> {
@@ -21,7 +21,8 @@ impl Preparer<'_> {
 
             let is_last_or_open = candidates.len() > 1 || candidates[0] == self.columns.len() - 1;
             if is_last_or_open && are_labels_first(self.columns, max_classes) {
-                self.suggest_first(&mut candidates, max_classes);
+                candidates.retain(|index| *index != 0);
+                candidates.insert(0, 0);
             }
         }
 
@@ -98,24 +99,6 @@ impl Preparer<'_> {
             .collect();
         suitable.sort_by_key(|index| is_attribute(&self.columns[*index]));
         candidates.splice(0..0, suitable);
-    }
-
-    /// Makes the first column the likeliest label. If the table can be read as it is, only adds a note.
-    fn suggest_first(&mut self, candidates: &mut Vec<usize>, max_classes: usize) {
-        let likeliest = &self.columns[candidates[0]];
-        let is_usable = likeliest.has_classes(max_classes)
-            || !likeliest.implied_classes().is_empty()
-            || !self.choices.classes.is_empty();
-        let needs_encoding = !self.choices.one_hot && self.columns[0].is_text();
-        if candidates.len() == 1 && is_usable && !needs_encoding {
-            self.remarks.push(format!(
-                "if the labels are in the first column, pass `{}`",
-                self.option("label", 0)
-            ));
-        } else {
-            candidates.retain(|index| *index != 0);
-            candidates.insert(0, 0);
-        }
     }
 
     /// Returns the label column with markers such as `None` as classes, if the user chose them or

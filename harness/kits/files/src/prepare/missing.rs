@@ -2,7 +2,7 @@
 
 use super::Preparer;
 use crate::column::Column;
-use crate::number::word_marker;
+use crate::missing::word_marker;
 
 impl Preparer<'_> {
     /// Drops the rows with missing values. Unless the user asked for that, reports them, and

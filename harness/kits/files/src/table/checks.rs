@@ -2,6 +2,7 @@
 
 use super::Table;
 use crate::column::Column;
+use crate::obstacles::list;
 use crate::options::{DecimalSign, Options};
 
 /// In a shorter table, the last row could be the total of the others by chance.
@@ -9,7 +10,7 @@ const MIN_ROWS_WITH_TOTAL: usize = 6;
 /// The rounding error of a total, relative to the sum of the magnitudes.
 const TOTAL_TOLERANCE: f64 = 1e-9;
 
-impl Table<'_> {
+impl Table {
     /// Detects decimal commas that were taken for separators, as in `0,05` without a header.
     pub(super) fn check_split_decimals(&mut self, options: &Options) {
         if options.decimal != Some(DecimalSign::Point)
@@ -25,6 +26,19 @@ impl Table<'_> {
                 options.or_option("pass `decimal=point` if they separate columns")
             );
             self.obstacles.add(problem, ["decimal=point"]);
+        }
+    }
+
+    /// Detects a column of amounts in several currencies.
+    pub(super) fn check_currencies(&mut self) {
+        for column in self.columns.iter().filter(|it| it.currencies.len() > 1) {
+            let signs = column.currencies.iter();
+            let signs = signs.map(|(sign, line)| format!("`{sign}` ({} {line})", self.unit));
+            self.obstacles.add_problem(format!(
+                "column {} mixes the currencies {}; convert its amounts to one",
+                column.shown(),
+                list(signs)
+            ));
         }
     }
 

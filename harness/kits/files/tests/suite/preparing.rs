@@ -1,10 +1,10 @@
 //! Tests that a table is converted to features and labels, or rejected with an error that lists every problem
 //! (`Obstacles`) and the options that fix them.
 
-use kit_files::Options;
 use kit_files::obstacles::Obstacles;
 use kit_files::prepare::{Preparation, Prepared};
 use kit_files::table::Table;
+use kit_files::{DecimalSign, Options};
 
 fn prepare(text: &str, given: &[String]) -> Result<Prepared, Obstacles> {
     prepare_classes(text, given, 2)
@@ -17,6 +17,8 @@ fn prepare_classes(text: &str, given: &[String], classes: usize) -> Result<Prepa
         match option.split_once('=').expect("an option") {
             ("label", column) => choices.label = Some(column.to_owned()),
             ("without", column) => options.without.push(column.to_owned()),
+            ("keep", column) => options.keep.push(column.to_owned()),
+            ("thousands", "point") => options.thousands = Some(DecimalSign::Point),
             ("class", class) => choices.classes.push(class.to_owned()),
             ("threshold", value) => choices.threshold = value.parse().ok(),
             ("categories", "one-hot") => choices.one_hot = true,
@@ -70,7 +72,7 @@ fn one_message_names_every_obstacle() {
     }
     assert_eq!(
         options,
-        "label=survived,without=name,without=alive,missing=drop,without=deck,categories=one-hot"
+        "label=survived,without=name,missing=drop,without=deck,without=alive,categories=one-hot"
     );
     let row = |row: usize| {
         prepared
@@ -250,7 +252,7 @@ fn a_constant_last_column_points_to_the_first() {
 }
 
 #[test]
-fn a_usable_last_column_is_kept_with_a_note() {
+fn labels_that_could_be_first_or_last_must_be_chosen() {
     let text = table("", 30, |row| {
         format!(
             "{},{},{},{}",
@@ -260,9 +262,8 @@ fn a_usable_last_column_is_kept_with_a_note() {
             row % 7 / 4
         )
     });
-    let prepared = prepare(&text, &[]).expect("two classes");
-    assert_eq!(prepared.label_column, "4");
-    assert!(prepared.remarks[0].contains("`label=1`"));
+    let refused = prepare(&text, &[]).expect_err("two candidates");
+    assert_eq!(refused.choices(), ["label=1", "label=4"]);
 }
 
 #[test]
@@ -404,5 +405,54 @@ fn other_notations_are_named_and_their_columns_are_kept() {
             format!("line 2, column 1 (x): {expected}")
         );
         assert!(refused.options().is_empty(), "{form}");
+    }
+}
+
+#[test]
+fn a_column_that_gives_the_labels_away_is_refused_unless_it_is_kept() {
+    let leaks: [fn(usize) -> String; 4] = [
+        |row| (row / 6).to_string(),
+        |row| ["True", "False"][row / 6].to_owned(),
+        // One category is one class.
+        |row| if row < 6 { "x" } else { ["y", "z"][row % 2] }.to_owned(),
+        // The table is sorted by class, so its row numbers separate the classes.
+        |row| (row + 1).to_string(),
+    ];
+    for leak in leaks {
+        let text = table("a,leak,label\n", 12, |row| {
+            format!("{}.5,{},{}", row % 5, leak(row), ["low", "high"][row / 6])
+        });
+        let (message, options, prepared) = second_try(&text);
+        assert!(message.contains("`keep=COLUMN`"), "{message}");
+        assert_eq!((&*options, prepared.features.len()), ("without=leak", 1));
+
+        let kept = ["keep=leak", "categories=one-hot"].map(str::to_owned);
+        assert!(prepare(&text, &kept).expect(&text).features.len() > 1);
+    }
+}
+
+#[test]
+fn a_semicolon_table_is_not_split_at_its_decimal_commas() {
+    for texts in 0..4 {
+        let header = format!("depth;load;{}label\n", "colour;".repeat(texts));
+        let text = table(&header, 12, |row| {
+            let colours = ["red;", "blue;", "green;"][row % 3].repeat(texts);
+            format!("{row},25;1.{row:03},5;{colours}{}", ["a", "b"][row % 2])
+        });
+        let (_, options, prepared) = second_try(&text);
+        assert!(options.starts_with("thousands=point"), "{options}");
+        assert_eq!(prepared.features[1][..2], [1000.5, 1001.5]);
+    }
+}
+
+#[test]
+fn amounts_have_one_currency_and_one_decimal_sign() {
+    for (first, problem) in [
+        ("$2.500", "mixes the currencies"),
+        ("0.5", "has a decimal point"),
+    ] {
+        let text = format!("price;a;label\n{first};1;x\n1.250 €;2;y\n");
+        let refused = prepare(&text, &["thousands=point".to_owned()]).expect_err(first);
+        assert!(refused.to_string().contains(problem), "{refused}");
     }
 }

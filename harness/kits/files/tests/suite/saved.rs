@@ -111,9 +111,8 @@ fn saved(rows: &[Row], form: &Form) -> Vec<u8> {
 }
 
 fn is_read_again(rows: &[Row], form: &Form) -> Result<(), TestCaseError> {
-    let text = decode(saved(rows, form), &Options::default())
-        .expect("a text")
-        .text;
+    let bytes = saved(rows, form);
+    let text = decode(&bytes, &Options::default()).expect("a text").text;
     let table = match Table::read(&text, &Options::default()) {
         Ok(table) => table,
         Err(problem) => {

@@ -11,13 +11,14 @@ use crate::error::{unknown, usage_error};
 use crate::text::split;
 use crate::workspace::layout::VARIANTS;
 
-const OPTIONS: [&str; 17] = [
+const OPTIONS: [&str; 18] = [
     "categorical",
     "categories",
     "class",
     "decimal",
     "encoding",
     "header",
+    "keep",
     "label",
     "missing",
     "positive",
@@ -51,8 +52,6 @@ pub(super) struct Options {
     pub(super) text: Option<String>,
     /// Whether each feature is scaled to mean 0 and standard deviation 1.
     pub(super) standardise: bool,
-    /// The sign that groups thousands.
-    pub(super) thousands: Option<DecimalSign>,
     /// The pixel value of white in the file.
     pub(super) white: Option<f64>,
 }
@@ -173,7 +172,7 @@ impl Options {
             || !preparation.classes.is_empty()
     }
 
-    /// Applies one `option=value`. The options `categorical`, `class` and `without` accumulate
+    /// Applies one `option=value`. The options `categorical`, `class`, `keep` and `without` accumulate
     /// their values when they are repeated.
     fn set(&mut self, option: &str, value: &str) -> Result<(), String> {
         let invalid = |allowed: &str| format!("`{option}={value}`: expected {allowed}");
@@ -183,7 +182,7 @@ impl Options {
             _ => Err(invalid("yes or no")),
         };
         let sign = || {
-            [DecimalSign::Point, DecimalSign::Comma]
+            DecimalSign::ALL
                 .into_iter()
                 .find(|sign| sign.name() == value)
                 .ok_or_else(|| invalid("point or comma"))
@@ -204,6 +203,7 @@ impl Options {
             "decimal" => file.decimal = Some(sign()?),
             "encoding" => file.encoding = Some(value.to_owned()),
             "header" => file.header = Some(boolean()?),
+            "keep" => file.keep.push(value.to_owned()),
             "label" => preparation.label = Some(value.to_owned()),
             "missing" => match value {
                 "drop" => preparation.drop_missing = true,
@@ -218,7 +218,7 @@ impl Options {
             }
             "standardise" => self.standardise = boolean()?,
             "text" => self.text = Some(value.to_owned()),
-            "thousands" => self.thousands = Some(sign()?),
+            "thousands" => file.thousands = Some(sign()?),
             "threshold" => {
                 let threshold = value.parse().ok().filter(|value: &f64| value.is_finite());
                 preparation.threshold = Some(threshold.ok_or_else(|| invalid("a number"))?);

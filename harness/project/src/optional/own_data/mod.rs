@@ -6,7 +6,6 @@
 
 mod copy;
 mod given;
-mod label_copies;
 mod numpy;
 mod ratings;
 mod replaced;

@@ -14,7 +14,7 @@ const MAGIC: &[u8] = b"\x93NUMPY";
 const REMEDY: &str = "save the features and labels with `numpy.savez(\"mine.npz\", x=x, label=y)`";
 
 /// Returns a file's arrays side by side, with a row for each first index; `None` for another format.
-pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table<'static>>, String> {
+pub(super) fn table(bytes: &[u8], options: &Options) -> Result<Option<Table>, String> {
     let members = members(bytes)?;
     let mut arrays = Vec::new();
     if bytes.starts_with(MAGIC) {

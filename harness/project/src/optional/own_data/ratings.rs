@@ -7,7 +7,7 @@ const NEEDED: &str =
 const MAX_RATING: f64 = 5.0;
 
 /// Refuses any other layout, which an experiment would read by position.
-pub(super) fn check(table: &Table<'_>) -> Result<(), String> {
+pub(super) fn check(table: &Table) -> Result<(), String> {
     let width = table.columns.len();
     if width != 4 {
         return Err(format!("{NEEDED}; found {width} columns"));

@@ -6,7 +6,7 @@ use harness_core::user_file::excerpt;
 use harness_report::{ParquetTable, ParquetValue};
 use kit_files::limits::check_table_file;
 use kit_files::memory::read_file;
-use kit_files::number::{is_in_range, range_error, ungrouped};
+use kit_files::number::{is_in_range, range_error};
 use kit_files::obstacles::Obstacles;
 use kit_files::prepare::Prepared;
 use kit_files::sparse::{SparseRows, is_sparse};
@@ -16,7 +16,6 @@ use kit_tables::Moments;
 
 use super::copy::Csv;
 use super::given::Options;
-use super::label_copies::Columns;
 use super::replaced::{ReplacedDataset, RowKind, WHITES};
 use super::{MAX_LABELS, PARQUET, numpy, quote_labels, ratings};
 
@@ -109,6 +108,7 @@ fn drop_pandas_index(
             .file
             .without
             .iter()
+            .chain(&options.file.keep)
             .chain(&options.preparation.label);
         if options.file.row_numbers == Some(false)
             || given.any(|given| given.eq_ignore_ascii_case(name) || *given == number)
@@ -150,7 +150,7 @@ impl Table {
             return Self::prepare(table, options, target);
         }
         if !bytes.starts_with(PARQUET) {
-            let text = decode(bytes, &options.file)?;
+            let text = decode(&bytes, &options.file)?;
             let mut table = Self::parse(&text.text, options, target)?;
             table.0.remarks.extend(text.remark);
             return Ok(table);
@@ -164,12 +164,7 @@ impl Table {
         let mut table = table::Table::from_columns(names, rows, &file, |index, sink| {
             parquet.read_column(index, &mut |value| match value {
                 ParquetValue::Number(number) => sink.number(number),
-                ParquetValue::Text(text) => {
-                    match options.thousands.and_then(|sign| ungrouped(text, sign)) {
-                        Some(plain) => sink.text(&plain.replace(',', ".")),
-                        None => sink.text(text),
-                    }
-                }
+                ParquetValue::Text(text) => sink.text(text),
             })
         })?;
         table.remarks.extend(remarks);
@@ -183,7 +178,7 @@ impl Table {
         target: &ReplacedDataset,
     ) -> Result<Self, Obstacles> {
         if !is_sparse(text) {
-            let table = table::Table::read_grouped(text, &options.file, options.thousands)?;
+            let table = table::Table::read_for_preparation(text, &options.file)?;
             return Self::prepare(table, options, target);
         }
         if options.preparation.label.is_some() || options.file.header.is_some() {
@@ -213,7 +208,7 @@ impl Table {
 
     /// Splits a table into features and labels, and standardises the features if requested.
     fn prepare(
-        mut table: table::Table<'_>,
+        mut table: table::Table,
         options: &Options,
         target: &ReplacedDataset,
     ) -> Result<Self, Obstacles> {
@@ -221,11 +216,7 @@ impl Table {
             ratings::check(&table)?;
         }
         let class_names = std::mem::take(&mut table.classes);
-        let has_labels = target.classes().is_some();
-        let columns = has_labels.then(|| Columns::of(&table, &options.preparation));
         let mut prepared = table.prepare(&options.preparation, target.classes())?;
-        let copies = columns.and_then(|columns| columns.note(&prepared));
-        prepared.remarks.extend(copies);
 
         let name = |class: &String| Some(class_names.get(class.parse::<usize>().ok()?)?.as_str());
         let names: Option<Vec<&str>> = prepared.classes.iter().map(name).collect();

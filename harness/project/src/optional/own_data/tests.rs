@@ -80,27 +80,30 @@ fn formats_and_labels_come_to_one_form() {
     assert_eq!(scaled, rows("x1,x2,label\n", "-1,0,0\n1,0,1\n"));
 }
 
-/// Returns the summary of 60 rows with two measurements, the cells that `more` gives for each row, and three species.
-fn summary_with(option: &str, head: &str, more: impl Fn(usize) -> String) -> String {
+/// Reads 60 rows with two measurements, three species, and the column `code`.
+fn with_code(option: &str, code: &dyn Fn(usize) -> String) -> Result<(String, String), String> {
     let species = ["short", "long", "wide"];
-    let rows =
-        (0..60).map(|row| format!("{row}.5,{},{},{}.25", more(row), species[row % 3], row % 7));
-    let text = format!(
-        "x,{head},species,y\n{}",
-        rows.collect::<Vec<_>>().join("\n")
-    );
-    fitted(option, &text).expect("a table").1
+    let row = |row| {
+        format!(
+            "{row}.5,{},{},{}.25\n",
+            code(row),
+            species[row % 3],
+            row % 7
+        )
+    };
+    let rows: String = (0..60).map(row).collect();
+    fitted(option, &format!("x,code,species,y\n{rows}"))
 }
 
 #[test]
-fn a_feature_that_repeats_the_labels_is_named() {
-    let note = "the labels are repeated in the feature column `code` (`without=2` drops it)";
+fn a_feature_that_repeats_the_labels_is_refused() {
     let number = |row: usize| (10 * (row % 3)).to_string();
     let word = |row: usize| ["a", "b", "c"][row % 3].to_owned();
     let is_long = |row: usize| u8::from(row % 3 == 1).to_string();
+    let is_high = |row: usize| u8::from(row >= 30).to_string();
     // The copy differs from the labels only in a row that is dropped.
     let with_gap = |row: usize| if row == 7 { String::new() } else { number(row) };
-    let cases: [(&str, &dyn Fn(usize) -> String); 7] = [
+    let cases: [(&str, &dyn Fn(usize) -> String); 8] = [
         (",label=species", &number),
         (",label=species", &is_long),
         (",label=species,positive=long", &number),
@@ -108,30 +111,15 @@ fn a_feature_that_repeats_the_labels_is_named() {
         (",label=species,standardise=yes", &number),
         (",label=species,missing=drop", &with_gap),
         (",label=species,categories=one-hot", &word),
+        (",label=x,threshold=30,categories=one-hot", &is_high),
     ];
-    for (option, more) in cases {
-        let summary = summary_with(option, "code", more);
-        assert!(summary.contains(note), "{option}: {summary}");
-        let summary = summary_with(&format!("{option},without=2"), "code", more);
-        assert!(!summary.contains("repeated"), "{option}: {summary}");
+    for (option, code) in cases {
+        let refused = with_code(option, code).expect_err(option);
+        assert!(refused.ends_with(",without=code"), "{refused}");
+        for remedy in ["without", "keep"] {
+            with_code(&format!("{option},{remedy}=code"), code).expect(option);
+        }
     }
-
-    let summary = summary_with(",label=code,categories=one-hot", "code", number);
-    assert!(summary.contains("feature column `species`"), "{summary}");
-    let is_high = |row: usize| u8::from(row >= 30).to_string();
-    let summary = summary_with(",label=x,threshold=30,without=species", "code", is_high);
-    assert!(summary.contains(note), "{summary}");
-    let summary = summary_with(",label=species", "a,b", |row| {
-        format!("{},{}", number(row), is_long(row))
-    });
-    assert!(summary.contains("`a`, `b` (`without=2,without=3` drops them)"));
-}
-
-#[test]
-fn a_copy_of_the_labels_is_named_in_a_small_table() {
-    let text = format!("a,copy,kind\n{}", "1,0,no\n2,1,yes\n3,0,no\n".repeat(4));
-    let (_, summary) = fitted(",label=kind", &text).expect("a table");
-    assert!(summary.contains("feature column `copy`"), "{summary}");
 }
 
 #[test]
@@ -139,8 +127,7 @@ fn a_constant_or_merely_useful_feature_does_not_repeat_the_labels() {
     let features: [fn(usize) -> usize; 3] =
         [|_| 1, |row| row % 6, |row| (row % 3).max(row / 59 * 5)];
     for feature in features {
-        let summary = summary_with(",label=species", "a", |row| feature(row).to_string());
-        assert!(!summary.contains("repeated"), "{summary}");
+        with_code(",label=species", &|row| feature(row).to_string()).expect("no copy");
     }
 }
 
@@ -357,8 +344,9 @@ fn the_table_does_not_depend_on_how_a_column_is_written() {
     let expected = read(",categories=one-hot", head, words);
     assert_eq!(read(",categories=one-hot", arff, codes), expected);
     assert_eq!(read(",categorical=b", head, codes), expected);
-    let (_, summary) = fitted("", &rows(arff, codes)).expect("numbers");
-    assert!(summary.contains("read the nominal"), "{summary}");
+    let refused = fitted("", &rows(arff, codes)).expect_err("nominal");
+    assert!(refused.ends_with(",categories=one-hot"), "{refused}");
+    assert_eq!(read(",keep=b", arff, codes), read("", head, codes));
 }
 
 #[test]

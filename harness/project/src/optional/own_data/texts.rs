@@ -50,7 +50,7 @@ fn counts_in_file(path: &str, options: &Options) -> Result<(String, String), Str
         return parse_parquet(&bytes, options);
     }
 
-    let text = decode(bytes, &options.file)?;
+    let text = decode(&bytes, &options.file)?;
     let (counts, mut summary) = parse(&text.text, options)?;
     if let Some(remark) = text.remark {
         // Writing to a string cannot fail, here and below.
@@ -151,7 +151,7 @@ fn count_words(texts: Documents) -> Result<(String, String), String> {
 }
 
 /// Validates word counts: sorted by document and term, and numbered from 0.
-fn validate_counts(table: &Table<'_>) -> Result<(String, String), String> {
+fn validate_counts(table: &Table) -> Result<(String, String), String> {
     let columns = COUNTS.map(|name| {
         let column = table.place_of(name, "without")?;
         table.numbers(column)

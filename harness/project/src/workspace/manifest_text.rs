@@ -1,6 +1,7 @@
 //! Reads the files of a manifest as text.
 
 use std::fs;
+use std::num::NonZero;
 use std::path::{Path, PathBuf};
 
 use harness_core::{manifest, user_file};
@@ -33,19 +34,16 @@ fn manifest_text(path: &Path) -> Result<String, String> {
             _ => problem,
         })?;
     let text = user_file::decoded(&bytes).map(str::to_owned);
-    let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
     text.map_err(|problem| match invalid_excerpt(&bytes) {
-        Some(words) if !is_utf16 => {
-            format!("{problem}: `{words}`; save the file as UTF-8")
-        }
-        _ => problem,
+        Some(words) => format!("{problem}: `{words}`; save the file as UTF-8"),
+        None => problem,
     })
 }
 
-/// Returns the text around the first invalid UTF-8 byte.
+/// Returns the text around the first invalid UTF-8 byte, unless the file starts with that.
 fn invalid_excerpt(bytes: &[u8]) -> Option<String> {
     const CONTEXT: usize = 16;
-    let start = std::str::from_utf8(bytes).err()?.valid_up_to();
+    let start = NonZero::new(std::str::from_utf8(bytes).err()?.valid_up_to())?.get();
     let before = String::from_utf8_lossy(&bytes[..start]);
     let after = String::from_utf8_lossy(&bytes[start..]);
 

@@ -197,9 +197,10 @@ fn external_manifest(folder: &Path, is_crate: bool) -> Option<(String, Worker)> 
         return None;
     }
 
-    let text = String::from_utf8_lossy(&bytes.unwrap_or_default())
-        .trim_start_matches('\u{feff}')
-        .to_owned();
+    let text = match decoded {
+        Some(Ok(text)) => text.to_owned(),
+        _ => String::from_utf8_lossy(bytes.as_deref().unwrap_or_default()).into_owned(),
+    };
     let worker = worker(&text);
     (worker.is_some() || !is_text || !is_crate && is_malformed(&text))
         .then(|| (text, worker.unwrap_or_default()))

@@ -114,13 +114,9 @@ type AxisTexts = Vec<(String, String)>;
 /// storage order.
 type StoredPoints = BTreeMap<AxisTexts, Vec<(u32, KeyParts)>>;
 
-/// Explains every cache miss of a plan. Reads all stored records.
+/// Explains every cache miss of a plan. Reads the stored records of their experiments.
 pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
-    if plan.misses().next().is_none() {
-        return Vec::new();
-    }
-
-    let stored = stored_cells(store);
+    let stored = stored_cells(plan, store);
     let empty = StoredPoints::new();
     let mut nearest_by_point = BTreeMap::new();
     let mut explanations = Vec::new();
@@ -147,14 +143,19 @@ pub(crate) fn explain(plan: &Plan<'_>, store: &Store) -> Vec<Explanation> {
     explanations
 }
 
-fn stored_cells(store: &Store) -> BTreeMap<(String, String), StoredPoints> {
+fn stored_cells(plan: &Plan<'_>, store: &Store) -> BTreeMap<(String, String), StoredPoints> {
     let mut stored: BTreeMap<(String, String), StoredPoints> = BTreeMap::new();
-    store.visit(|_, _, record| {
-        let cell = record.identity;
-        let points = stored.entry((cell.paper, cell.experiment)).or_default();
-        let replicates = points.entry(cell.axes).or_default();
-        replicates.push((cell.replicate, record.parts));
-    });
+    let cells = plan.misses().map(|job| &job.cell);
+    store.visit_experiments(
+        cells,
+        |_| true,
+        |_, _, record| {
+            let cell = record.identity;
+            let points = stored.entry((cell.paper, cell.experiment)).or_default();
+            let replicates = points.entry(cell.axes).or_default();
+            replicates.push((cell.replicate, record.parts));
+        },
+    );
     stored
 }
 

@@ -37,7 +37,7 @@ impl FallbackStore {
         let folder = fallback.directory().display();
         Some(format!(
             "{} finished cells could not be cached and are in `{folder}`; free some space, then import them with `reproduce merge {folder}`",
-            fallback.len()
+            fallback.papers_by_key().len()
         ))
     }
 }

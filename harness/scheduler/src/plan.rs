@@ -4,6 +4,7 @@ mod builder;
 mod data_check;
 mod point;
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -291,14 +292,15 @@ impl<'a> Plan<'a> {
         };
         // Imported runs need no keys of their own, which would take longer than reading them.
         let common_key = point.is_imported().then(|| key_of(u32::MAX));
+        let expected = LazyCell::new(|| index.estimate(point.work));
 
         for cell in replicates {
             let (key, parts) = common_key.unwrap_or_else(|| key_of(cell.replicate));
-            let location = index.locations.get(&key).copied();
+            let location = index.find(&key);
             let estimate = match location {
                 Some(location) => Some(Duration::from_nanos(location.duration_ns)),
                 None if point.lacks_data => Some(Duration::ZERO),
-                None => index.estimate(point.work),
+                None => expected.duration,
             };
             self.jobs.push(Job {
                 cell: cell.clone(),
@@ -308,7 +310,7 @@ impl<'a> Plan<'a> {
                 location,
                 estimate,
                 is_assumed: false,
-                is_timed: location.is_some() || point.lacks_data || index.has_timed(point.work),
+                is_timed: location.is_some() || point.lacks_data || expected.is_timed,
                 is_adopted: false,
                 saved: None,
                 is_imported: common_key.is_some(),

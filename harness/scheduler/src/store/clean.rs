@@ -10,7 +10,7 @@ use super::payload::{Identity, Stored};
 use super::record::{HEADER_LENGTH, Header, ORIGIN, SCHEMA, origin_text};
 use super::scan::{SEGMENT_HEADER, has_segment_header, scan};
 use super::writer::{Writer, get_or_claim};
-use super::{Store, segments};
+use super::{Store, index, segments};
 use crate::error::StoreError;
 use crate::key::Key;
 
@@ -99,6 +99,7 @@ impl Store {
             Some(writer) => size(writer.path())?,
             None => 0,
         };
+        index::remove_files(directory);
         for (path, _) in &old {
             cleaned.bytes += size(path)?;
             std::fs::remove_file(path).map_err(|error| StoreError::write(path, &error))?;

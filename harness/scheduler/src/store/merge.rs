@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
+use harness_core::Cell;
+
 use super::record::{HEADER_LENGTH, ORIGIN, SCHEMA, origin_text};
 use super::scan::{Damage, scan};
 use super::{Identity, Store, segments};
@@ -44,7 +46,7 @@ impl Store {
         }
         self.sync()?;
 
-        let is_finished = |key: &Key| self.index().locations.contains_key(key);
+        let is_finished = |key: &Key| self.index().find(key).is_some();
         merged.snapshots = crate::snapshots::copy(other, &self.directory, is_finished)?;
         Ok(merged)
     }
@@ -72,7 +74,7 @@ impl Store {
             if let Some(component) = facts.and_then(|facts| foreign_component(payload, facts)) {
                 let kind = (origin_name(&origin), component);
                 *merged.foreign.entry(kind).or_default() += 1;
-            } else if self.index().locations.contains_key(&header.key) {
+            } else if self.index().find(&header.key).is_some() {
                 merged.known += 1;
             } else if let Err(error) = self.append_record(&origin, record) {
                 failure = Some(error);
@@ -97,15 +99,20 @@ impl Store {
             .filter(|job| !job.is_hit())
             .map(|job| (job.parts.of_cell(), job))
             .collect();
-        self.visit(|key, location, stored| {
-            if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
-                job.adopt(key, location);
-            }
-        });
+        let cells: Vec<Cell> = missing.values().map(|job| job.cell.clone()).collect();
+        self.visit_experiments(
+            cells.iter(),
+            |_| true,
+            |key, location, stored| {
+                if let Some(job) = missing.get_mut(&stored.parts.of_cell()) {
+                    job.adopt(key, location);
+                }
+            },
+        );
 
         let mut origins = BTreeMap::new();
         for location in missing.values().filter_map(|job| job.location) {
-            let origin = origin_name(&self.index().span_of(location).origin);
+            let origin = origin_name(self.index().origin(location));
             *origins.entry(origin).or_default() += 1;
         }
         origins
@@ -126,31 +133,32 @@ impl Store {
             .map(|job| (job.parts.of_cell(), job))
             .collect();
 
-        // Visiting decodes the whole store, which is wasted if only this processor has written to it.
-        let has_other_writers = self
-            .index()
-            .spans
-            .iter()
-            .any(|span| !span.origin.ends_with(processor));
-        if missing.is_empty() || !has_other_writers {
-            return BTreeMap::new();
-        }
+        let cells: Vec<Cell> = missing.values().map(|job| job.cell.clone()).collect();
+        let has_other_processor = |segment: &u32| {
+            let index = self.index();
+            let mut origins = index.origins(*segment).iter();
+            origins.any(|(_, origin)| !origin.ends_with(processor))
+        };
 
         let mut origins = BTreeMap::new();
-        self.visit(|key, location, stored| {
-            let cell = stored.parts.of_cell();
-            if missing
-                .get(&cell)
-                .is_some_and(|job| job.parts == stored.parts)
-                && let Some(job) = missing.remove(&cell)
-            {
-                let origin = origin_name(&self.index().span_of(location).origin);
-                *origins.entry(origin).or_default() += 1;
-                if adopt {
-                    job.adopt(key, location);
+        self.visit_experiments(
+            cells.iter(),
+            has_other_processor,
+            |key, location, stored| {
+                let cell = stored.parts.of_cell();
+                if missing
+                    .get(&cell)
+                    .is_some_and(|job| job.parts == stored.parts)
+                    && let Some(job) = missing.remove(&cell)
+                {
+                    let origin = origin_name(self.index().origin(location));
+                    *origins.entry(origin).or_default() += 1;
+                    if adopt {
+                        job.adopt(key, location);
+                    }
                 }
-            }
-        });
+            },
+        );
         origins
     }
 }

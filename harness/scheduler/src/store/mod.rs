@@ -1,16 +1,16 @@
 //! The run store: a cache of cell results in append-only segments, one per process.
 //!
-//! It is a directory with `segments/NNNNNN.log` and `snapshots/`. Opening the store indexes all
-//! segments. Nothing is created until the first write.
+//! It is a directory with `segments/NNNNNN.log`, `snapshots/` and, once it is large, `index/`.
+//! Nothing is created until the first write.
 //!
 //! A run can have millions of cells, can be killed at any moment, and may share the store with other
 //! processes on a network file system. One file per cell would be too slow there, and a database
 //! would make all writers wait for one lock. Instead, each process appends only to its own segment.
 //!
 //! A record is never changed in place, and is used only if its checksum is right. A crash or a damaged
-//! range therefore costs only the affected cells, which run again. The index is rebuilt from the
-//! segments, so it cannot be out of date on disk. `record.rs` has the format, and `docs/cache.md` says
-//! what a key covers.
+//! range therefore costs only the affected cells, which run again. The index is derived from the
+//! segments, and can be deleted at any time. `record.rs` has the format, and `docs/cache.md` says what
+//! a key covers.
 
 mod clean;
 mod index;
@@ -21,8 +21,8 @@ mod record;
 mod scan;
 mod writer;
 
-use std::collections::BTreeMap;
-use std::fs::File;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{File, Metadata};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard};
@@ -35,6 +35,7 @@ pub use payload::{Identity, Stored};
 pub(crate) use record::WorkClass;
 pub use scan::Damage;
 
+use harness_core::Cell;
 use tempfile::TempDir;
 
 use crate::error::StoreError;
@@ -95,20 +96,11 @@ impl Store {
     /// [`Store::damages`] and [`Store::unread`].
     pub fn open(directory: impl Into<PathBuf>) -> Result<Self, StoreError> {
         let directory = directory.into();
-        let mut index = Index::default();
-        let mut damages = Vec::new();
-        let mut unread = Vec::new();
-        for path in segments(&directory)? {
-            match index_segment(&path, &mut index) {
-                Ok(ranges) => damages.extend(ranges),
-                Err(error) => unread.push(StoreError::read(&path, &error)),
-            }
-        }
-
+        let (index, unread) = Index::open(&directory)?;
         Ok(Self {
             directory,
+            damages: index.damages().collect(),
             index: RwLock::new(index),
-            damages,
             unread,
             writer: Mutex::new(None),
             origin: String::new(),
@@ -131,14 +123,9 @@ impl Store {
         &self.unread
     }
 
-    /// Returns the number of distinct cached cells.
-    pub fn len(&self) -> usize {
-        self.index().locations.len()
-    }
-
     /// Returns whether the store is empty.
     pub fn is_empty(&self) -> bool {
-        self.len() == 0
+        self.index().segments().next().is_none()
     }
 
     /// Returns the segment that this process writes to, if any.
@@ -195,12 +182,8 @@ impl Store {
         let writer = get_or_claim(&mut writer, &self.directory)?;
         let offset = writer.append(origin, record)?;
 
-        let Some(header) = Header::parse(record) else {
-            return Ok(());
-        };
         let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
-        let span = index.span(writer.path(), origin);
-        index.add(span, offset, &header);
+        index.add(writer.path(), origin, offset, record);
         Ok(())
     }
 
@@ -222,29 +205,67 @@ impl Store {
     /// Returns the paper of every readable result, by its key.
     pub fn papers_by_key(&self) -> BTreeMap<Key, String> {
         let mut papers = BTreeMap::new();
-        self.visit(|key, _, stored| {
-            papers.insert(key, stored.identity.paper);
-        });
+        let segments: Vec<u32> = self.index().segments().collect();
+        self.visit(
+            segments,
+            |_| true,
+            |key, _, stored| {
+                papers.insert(key, stored.identity.paper);
+            },
+        );
         papers
     }
 
-    /// Visits every result in on-disk order. Skips records corrupted since the store was opened,
-    /// which execution reports.
-    pub(crate) fn visit(&self, mut visit: impl FnMut(Key, Location, Stored)) {
-        let index = self.index();
-        let mut locations: Vec<_> = index
-            .locations
-            .iter()
-            .map(|(key, at)| (*at, *key))
+    /// Visits the results of the experiments to which `cells` belong, in the segments that `has_wanted` accepts.
+    pub(crate) fn visit_experiments<'a>(
+        &self,
+        cells: impl Iterator<Item = &'a Cell>,
+        has_wanted: impl Fn(&u32) -> bool,
+        visit: impl FnMut(Key, Location, Stored),
+    ) {
+        let experiments: BTreeSet<(&str, &str)> = cells
+            .map(|cell| (cell.paper.as_str(), cell.experiment.as_str()))
             .collect();
-        drop(index);
-        locations.sort_unstable();
+        let segments = experiments
+            .iter()
+            .flat_map(|names| self.index().segments_of(*names));
+        let segments: BTreeSet<u32> = segments.filter(has_wanted).collect();
+        self.visit(segments, |names| experiments.contains(&names), visit);
+    }
 
-        let mut reader = self.reader();
-        for (location, key) in locations {
-            if let Ok(stored) = reader.read(&key, location) {
-                visit(key, location, stored);
-            }
+    /// Visits the intact results of some segments in on-disk order, once for each key. `is_wanted` gets the names of a
+    /// result's paper and experiment.
+    fn visit(
+        &self,
+        segments: impl IntoIterator<Item = u32>,
+        is_wanted: impl Fn((&str, &str)) -> bool,
+        mut visit: impl FnMut(Key, Location, Stored),
+    ) {
+        let mut seen = BTreeSet::new();
+        for segment in segments {
+            let path = self.index().path(segment).to_owned();
+            let visit_record = |offset, header: &Header, record: &[u8]| {
+                let payload = &record[record::HEADER_LENGTH..];
+                if header.schema == record::SCHEMA
+                    && payload::names(payload).is_some_and(&is_wanted)
+                    && seen.insert(header.key)
+                    && let Some(stored) = Stored::decode(payload)
+                {
+                    let (length, duration_ns) = (record.len() as u32, header.duration_ns);
+                    visit(
+                        header.key,
+                        Location {
+                            segment,
+                            offset,
+                            length,
+                            duration_ns,
+                        },
+                        stored,
+                    );
+                }
+            };
+            // A run reports the segments that it cannot read.
+            drop(File::open(&path).and_then(|file| scan::scan(&path, &file, visit_record)));
         }
     }
 
@@ -262,7 +283,7 @@ impl Store {
 #[derive(Debug)]
 pub(crate) struct Reader<'a> {
     store: &'a Store,
-    /// The span that was read last, with the path and file of its segment.
+    /// The segment that was read last, with its path and file.
     open: Option<(u32, PathBuf, File)>,
     buffer: Vec<u8>,
 }
@@ -274,13 +295,19 @@ impl Reader<'_> {
     /// Fails with the location and cause if the record is no longer valid. The cell must then be
     /// run again.
     pub(crate) fn read(&mut self, key: &Key, location: Location) -> Result<Stored, String> {
+        // Damage need not change a segment's time, so the index files could keep pointing at this record.
+        self.read_record(key, location)
+            .inspect_err(|_| index::remove_files(&self.store.directory))
+    }
+
+    fn read_record(&mut self, key: &Key, location: Location) -> Result<Stored, String> {
         let (_, path, file) = match &mut self.open {
-            Some(open) if open.0 == location.span => open,
+            Some(open) if open.0 == location.segment => open,
             slot => {
-                let path = self.store.index().span_of(location).segment.clone();
+                let path = self.store.index().path(location.segment).to_owned();
                 let file =
                     File::open(&path).map_err(|error| format!("`{}`: {error}", path.display()))?;
-                slot.insert((location.span, path, file))
+                slot.insert((location.segment, path, file))
             }
         };
 
@@ -295,32 +322,31 @@ impl Reader<'_> {
 
         let right_key = Header::parse(&self.buffer).is_some_and(|header| header.key == *key);
         if !right_key || !record::is_intact(&self.buffer) {
-            return Err(describe("has been damaged since the cache was opened"));
+            return Err(describe("is damaged"));
         }
         Stored::decode(&self.buffer[record::HEADER_LENGTH..])
             .ok_or_else(|| describe("is not laid out as this version expects"))
     }
 }
 
-/// Adds a segment's results to the index, and returns its corrupt ranges.
-fn index_segment(path: &Path, index: &mut Index) -> io::Result<Vec<Damage>> {
-    let mut span = index.span(path, "");
-    let file = File::open(path)?;
-    scan::scan(path, &file, |offset, header, bytes| match header.schema {
-        record::SCHEMA => index.add(span, offset, header),
-        record::ORIGIN => span = index.span(path, &record::origin_text(bytes)),
-        // Records of other schemas belong to other versions.
-        _ => {}
-    })
+/// Lists a store's segments in the order of their names.
+fn segments(directory: &Path) -> Result<Vec<PathBuf>, StoreError> {
+    let files = segment_files(directory)?.into_iter();
+    Ok(files.map(|(path, _)| path).collect())
 }
 
-/// Lists a store's segments in numerical order.
-fn segments(directory: &Path) -> Result<Vec<PathBuf>, StoreError> {
+/// Like [`segments`], with each file's metadata.
+fn segment_files(directory: &Path) -> Result<Vec<(PathBuf, Metadata)>, StoreError> {
     let mut paths = entries(&directory.join("segments"))?;
+    paths.retain(|path| is_segment_name(path));
+    paths.sort_unstable_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
+
     // Ignore dangling symlinks.
-    paths.retain(|path| is_segment_name(path) && path.is_file());
-    paths.sort();
-    Ok(paths)
+    let files = paths.into_iter().filter_map(|path| {
+        let metadata = path.metadata().ok().filter(Metadata::is_file)?;
+        Some((path, metadata))
+    });
+    Ok(files.collect())
 }
 
 /// Lists a directory. A missing directory is empty.

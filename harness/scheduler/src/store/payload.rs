@@ -137,6 +137,13 @@ impl Stored {
     }
 }
 
+/// Returns the names of a payload's paper and experiment, which come first, without decoding the rest.
+pub(super) fn names(payload: &[u8]) -> Option<(&str, &str)> {
+    postcard::take_from_bytes(payload)
+        .ok()
+        .map(|(names, _)| names)
+}
+
 /// Delta-encodes increasing steps, which makes them more compact.
 fn increments(steps: &[u64]) -> Vec<u64> {
     let mut increments = Vec::with_capacity(steps.len());

@@ -5,6 +5,8 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
+
 use super::record::{HEADER_LENGTH, Header, MAGIC, is_intact};
 
 /// The bytes at the start of every segment.
@@ -26,9 +28,10 @@ pub(crate) fn has_segment_header(mut file: &File, length: u64) -> io::Result<boo
 const CHUNK: usize = 1 << 18;
 
 /// A byte range of a segment that holds no intact record. The affected cells are run again.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Damage {
     /// The segment.
+    #[serde(skip)]
     pub path: PathBuf,
     /// The start of the range.
     pub offset: u64,

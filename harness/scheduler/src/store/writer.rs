@@ -52,8 +52,12 @@ impl Writer {
         let mut number = 1;
         loop {
             let path = segment_path(directory, number);
-            if path.is_symlink() && !path.exists() {
-                // Skip dangling symlinks.
+            let is_taken = match path.metadata() {
+                Ok(file) => file.len() > SEGMENT_HEADER.len() as u64,
+                // A dangling symlink.
+                Err(_) => path.is_symlink(),
+            };
+            if is_taken {
                 number += 1;
                 continue;
             }

@@ -15,7 +15,7 @@ use crate::plan::{Job, Plan};
 use crate::progress::Quiet;
 use crate::run_cell::run_cell;
 use crate::sharing::Setups;
-use crate::store::{Location, Store};
+use crate::store::{Index, Location, Store};
 
 /// The time that a paper's sample may always take, going by the cached durations.
 const MIN_BUDGET: Duration = Duration::from_secs(10);
@@ -46,7 +46,7 @@ pub(crate) fn recheck(
         .iter()
         .filter_map(|job| Some((job, job.location?)))
         .collect();
-    let (sample, too_slow) = sample(hits);
+    let (sample, too_slow) = sample(hits, &store.index());
 
     let mut reader = store.reader();
     let mut warnings = Vec::new();
@@ -168,7 +168,7 @@ const fn duration(hit: &Hit<'_>) -> Duration {
 ///
 /// The cheapest cell of each experiment comes first. Then come those of each named axis value, since a change may
 /// affect one method only, and of each segment, since earlier runs may have had different environments.
-fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
+fn sample<'a>(mut hits: Vec<Hit<'a>>, index: &Index) -> (Vec<Hit<'a>>, BTreeSet<&'a str>) {
     hits.sort_by_cached_key(|hit @ (job, _)| {
         let neutral = job.cell.axes.iter().filter(|(_, value)| is_neutral(value));
         (duration(hit).max(CHEAP), neutral.count(), duration(hit))
@@ -183,17 +183,17 @@ fn sample(mut hits: Vec<Hit<'_>>) -> (Vec<Hit<'_>>, BTreeSet<&str>) {
     for is_first_pass in [true, false] {
         for hit @ &(job, location) in &hits {
             let experiment = job.cell.experiment.as_str();
+            let span = (experiment, location.segment, index.origin(location));
             let is_new = if is_first_pass {
                 !experiments.contains(experiment)
             } else {
-                !spans.contains(&(experiment, location.span))
-                    || named_values(job).any(|value| !values.contains(&value))
+                !spans.contains(&span) || named_values(job).any(|value| !values.contains(&value))
             };
             if is_new && let Some(rest) = budget.checked_sub(duration(hit)) {
                 budget = rest;
                 chosen.push(*hit);
                 experiments.insert(experiment);
-                spans.insert((experiment, location.span));
+                spans.insert(span);
                 values.extend(named_values(job));
             }
         }

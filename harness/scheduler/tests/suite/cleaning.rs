@@ -81,7 +81,7 @@ fn stale_records_and_second_copies_go_and_live_ones_stay() {
     );
     run(folder.path(), &stale);
     let engine = engine(folder.path());
-    assert_eq!(engine.store().len(), 8);
+    assert_eq!(engine.store().papers_by_key().len(), 8);
     let keys: Vec<_> = plan(&engine, &live)
         .jobs()
         .iter()

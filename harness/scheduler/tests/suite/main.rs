@@ -8,6 +8,7 @@ mod data; // fetching and importing optional data
 mod datasets; // digests, shapes, absent data
 mod explaining; // which component differs
 mod idx; // images in the IDX format
+mod indexing; // the index files of a large store
 mod merging; // results of another store
 mod outcomes; // panics, bugs, skipped and interrupted cells
 mod remote; // a dataset to be fetched

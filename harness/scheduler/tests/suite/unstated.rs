@@ -56,12 +56,16 @@ fn a_changed_algorithm_never_gets_a_stale_result() {
     assert!(yesterday.store().is_empty());
     let expected = [1000.0, 1000.0, 2500.0, 2500.0];
     assert_eq!(ends(&run_changed(&yesterday)), expected);
-    assert_eq!(yesterday.store().len(), 4, "kept for as long as it lives");
+    assert_eq!(
+        yesterday.store().papers_by_key().len(),
+        4,
+        "kept for as long as it lives"
+    );
 
     let today = engine_built_from(folder.path(), BuildFacts::UNSTATED);
     assert_eq!(ends(&run_changed(&today)), expected);
     assert_eq!(
-        engine(folder.path()).store().len(),
+        engine(folder.path()).store().papers_by_key().len(),
         4,
         "and never on the disk"
     );

@@ -141,7 +141,9 @@ impl<'a> RunComparison<'a> {
     }
 
     fn has_script(&self) -> bool {
-        self.papers.iter().any(|(run, _)| run.model().runs_script())
+        self.papers
+            .iter()
+            .any(|(run, _)| run.manifest.runs_script())
     }
 
     fn last_line(&self, project: &Project) -> String {

@@ -1,7 +1,7 @@
 //! Says how the result of `--until-decided`, which is a variant, can reach the paper's own page.
 
 use harness_core::Size;
-use harness_core::manifest::Model;
+
 use harness_project::{Project, RunOutcome};
 
 use crate::output;
@@ -13,25 +13,29 @@ pub(crate) fn advice(project: &Project, outcome: &RunOutcome) -> Option<String> 
     };
     let has_own_input = !request.data.is_empty() || request.with.is_some() || request.is_sweep();
     let has_own_seeds = request.seed.is_some() || request.replicates.is_some();
-    let model = paper.model();
+    let model = &paper.manifest;
     if !request.until_decided || has_own_input || has_own_seeds || model.has_leaderboard() {
         return None;
     }
 
     let original = project.load_whole(paper.paper.slug).ok()?.manifest;
-    let original = Model::new(&original);
-    let (before, after) = (original.annotations(), model.annotations());
-    let names = || model.experiments.iter().map(|spec| spec.name.as_str());
+
     let mut edits = Vec::new();
-    for name in names() {
-        let taken = after.looks_taken(name, paper.size);
-        if taken > before.looks_taken(name, paper.size) {
+    for spec in &model.experiments {
+        let name = &spec.name;
+        let before = |size| {
+            original
+                .experiment(name)
+                .map_or(1, |spec| spec.looks_taken(size))
+        };
+        let taken = spec.looks_taken(paper.size);
+        if taken > before(paper.size) {
             let mut keys = vec![looks_taken(|size| match size {
                 _ if size == paper.size => taken,
-                _ => before.looks_taken(name, size),
+                _ => before(size),
             })];
-            if before.looks(name) == 1 {
-                keys.insert(0, format!("`looks = {}`", after.looks(name)));
+            if original.looks(name) == 1 {
+                keys.insert(0, format!("`looks = {}`", model.looks(name)));
             }
             edits.push(format!("{} in the experiment `{name}`", keys.join(" and ")));
         }
@@ -40,7 +44,11 @@ pub(crate) fn advice(project: &Project, outcome: &RunOutcome) -> Option<String> 
     let edits = (!edits.is_empty()).then(|| edits.join(", and "))?;
     let text = if model.study().is_some() {
         "The study's own page keeps its earlier seeds. To publish this result, quote the report above.".to_owned()
-    } else if names().all(|name| before.looks(name) > 1) {
+    } else if model
+        .experiments
+        .iter()
+        .all(|spec| original.looks(&spec.name) > 1)
+    {
         format!("To show this result on the paper's page, write {edits}, and run the paper again.")
     } else {
         format!(

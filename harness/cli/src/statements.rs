@@ -102,9 +102,7 @@ fn evidence(row: &StatementRow, committed: Option<&StatementRow>) -> Vec<String>
 /// Returns a paper's answer, what it claims, what we measured, and the statements that failed or left it undecided.
 /// With the `full_size` report's answer, it starts with this run's count of tests instead, and ends with that answer.
 pub(crate) fn short(paper: &PaperRun, answer: &str, full_size: Option<String>) -> String {
-    let model = paper.model();
     let results = paper.results();
-    let results = results.typed(&model);
     let conclusion = results.conclusion();
 
     let central = conclusion.statements.iter().map(|one| &one.statement);
@@ -171,9 +169,7 @@ fn labelled(heading: &str, rows: &[(&str, String)]) -> String {
 /// Returns what a paper says, one published number beside this run's, and the answer with the statements that failed
 /// or are inconclusive.
 pub(crate) fn brief(paper: &PaperRun, answer: &str) -> String {
-    let model = paper.model();
     let results = paper.results();
-    let results = results.typed(&model);
 
     let mut rows = vec![("The paper says", paper.manifest.paper.says.clone())];
     if let Some(lead) = results.lead_statement() {

@@ -14,7 +14,7 @@ pub(crate) fn warnings(papers: &[PaperRun]) -> Vec<String> {
     let mut lines = Vec::new();
     // A smoke test is too short to leave chance level.
     for paper in papers.iter().filter(|paper| paper.size != Size::Smoke) {
-        let suspects = find_suspects(&paper.model(), paper.size, &paper.report);
+        let suspects = find_suspects(&paper.manifest, paper.size, &paper.report);
         let unexpected = suspects
             .iter()
             .filter(|suspect| suspect.expected.is_none())

@@ -40,7 +40,7 @@ pub(crate) fn lines(paper: &PaperRun, verbose: bool) -> Vec<String> {
             lines.push(output::wrapped(&format!("Changed: {changed}.")));
         }
 
-        if let Some(note) = paper.model().annotations().notes.get(&spec.name) {
+        if let Some(note) = &spec.note {
             lines.push(output::wrapped(&output::one_line(note)));
         }
 

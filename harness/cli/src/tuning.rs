@@ -20,7 +20,7 @@ pub(crate) fn lines(papers: &[PaperRun]) -> Vec<String> {
     }
 
     for paper in papers {
-        for warning in tuning_warnings(&paper.model(), paper.size, &paper.report, &paper.claims) {
+        for warning in tuning_warnings(&paper.manifest, paper.size, &paper.report, &paper.claims) {
             let text = format!("warning: {}: {warning}", paper.paper.slug);
             lines.push(output::paint(Colour::Yellow, &output::wrapped(&text)));
         }

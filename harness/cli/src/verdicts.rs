@@ -43,7 +43,7 @@ impl Shown {
         for (claim, _) in &claims {
             self.add_claim(paper, claim);
         }
-        self.format(paper, &claims, paper.model().has_own_summary())
+        self.format(paper, &claims, paper.manifest.has_own_summary())
     }
 
     /// Returns a row for each claim whose verdict has changed, unless it has one already.
@@ -128,7 +128,7 @@ fn describe_like_statement(
     if !finding.reason.is_empty() {
         return None;
     }
-    let test = deciding_test(&paper.model(), claim, finding)?;
+    let test = deciding_test(&paper.manifest, claim, finding)?;
     Some(vec![output::one_line(&test)])
 }
 
@@ -146,7 +146,7 @@ pub(crate) const fn colour(verdict: Verdict) -> Colour {
 /// reasons and notes after all verdicts instead.
 fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: bool) -> Vec<String> {
     let statement = output::one_line(&claim.says);
-    let overall = match paper.model().shown_part(claim, finding) {
+    let overall = match paper.manifest.shown_part(claim, finding) {
         Some(part) if finding.cause().is_empty() => part,
         part => {
             let number = part.map(|part| format!("Measured: {}.", measured(paper, part, None)));
@@ -185,7 +185,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
         sentences.extend(missing_number(part));
     } else if let Some(needed) = part.needed {
         sentences.push(format!("About {needed} seeds would decide it."));
-    } else if part.estimate.is_infinite() && paper.model().study().is_none() && bound.is_none() {
+    } else if part.estimate.is_infinite() && paper.manifest.study().is_none() && bound.is_none() {
         sentences.extend(missing_number(part));
     }
     if part.state != overall.state {

@@ -135,7 +135,6 @@ pub fn nearest<'a>(given: &str, allowed: impl IntoIterator<Item = &'a str>) -> O
 }
 
 /// Joins the first `shown` items for a message, and counts the rest.
-#[doc(hidden)]
 pub fn listed(mut items: impl Iterator<Item = String>, shown: usize, separator: &str) -> String {
     let text = items
         .by_ref()

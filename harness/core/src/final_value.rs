@@ -10,7 +10,7 @@
 use std::collections::BTreeSet;
 
 use crate::axes::Axes;
-use crate::model::{Field, Model};
+use crate::model::{Field, Manifest};
 use crate::run::{Outcome, Run};
 
 /// The values of a metric that are better.
@@ -53,11 +53,14 @@ pub struct Directions {
 
 impl Directions {
     /// Reads the directions that a manifest declares.
-    pub fn new(model: &Model<'_>, experiment: &str) -> Self {
-        let maximised = model.annotations().maximised.get(experiment);
+    pub fn new(model: &Manifest, experiment: &str) -> Self {
+        // The direction of a study's metric may depend on the task.
+        let spec = model
+            .experiment(experiment)
+            .filter(|_| model.study().is_none());
         let fields = model.study().map(|study| study.metrics.clone());
         Self {
-            maximised: maximised.cloned().unwrap_or_default(),
+            maximised: spec.map(|spec| spec.maximised.clone()).unwrap_or_default(),
             fields: fields.unwrap_or_default(),
         }
     }

@@ -4,21 +4,17 @@
 //! `harness-cell`. The cache and the clock belong to `harness-scheduler`, and tables to `harness-formats`.
 
 pub mod claims;
-mod compat;
+
 pub mod diagnostics;
-#[doc(hidden)]
 pub mod encoding;
-#[doc(hidden)]
 pub mod final_value;
 pub mod grid;
 pub mod manifest;
-#[doc(hidden)]
 pub mod markdown;
 pub mod model;
 pub mod run;
 pub mod size;
 pub mod statistics;
-#[doc(hidden)]
 pub mod tuning;
 mod verdict;
 

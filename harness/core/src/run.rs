@@ -6,11 +6,9 @@ use crate::cell::Cell;
 pub use harness_cell::record::{Curve, Outcome, Records, Run};
 
 /// The replicate number of the first pilot, which no count of measured replicates reaches.
-#[doc(hidden)]
 pub const FIRST_PILOT: u32 = 1 << 31;
 
 /// Returns whether a replicate only serves to choose a tuned value.
-#[doc(hidden)]
 pub const fn is_pilot(replicate: u32) -> bool {
     replicate >= FIRST_PILOT
 }
@@ -33,7 +31,6 @@ impl RunTable {
     }
 
     /// Returns the runs without the pilots of tuned experiments, which no estimate may include.
-    #[doc(hidden)]
     pub fn without_pilots(&self) -> Cow<'_, Self> {
         let is_measured = |run: &Run| !is_pilot(run.cell.replicate);
         if self.0.iter().all(is_measured) {

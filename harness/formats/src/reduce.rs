@@ -7,7 +7,7 @@ use harness_core::axes::Axes;
 use harness_core::final_value::{self, Directions, has_diverged};
 use harness_core::grid;
 use harness_core::manifest::{
-    ExperimentSpec, Figure, FigureX, Manifest, Model, Selection, TableSpec, TuningSpec,
+    ExperimentSpec, Figure, FigureX, Manifest, Selection, TableSpec, TuningSpec,
 };
 use harness_core::run::{Curve, Outcome, Run, RunTable};
 use harness_core::size::Size;
@@ -36,17 +36,6 @@ impl<'a> ExperimentRuns<'a> {
     /// Selects the experiment's runs at one size.
     pub fn new(
         manifest: &Manifest,
-        experiment: &'a ExperimentSpec,
-        size: Size,
-        table: &'a RunTable,
-    ) -> Self {
-        Self::of_model(&Model::new(manifest), experiment, size, table)
-    }
-
-    /// See [`Self::new`].
-    #[doc(hidden)]
-    pub fn of_model(
-        manifest: &Model<'_>,
         experiment: &'a ExperimentSpec,
         size: Size,
         table: &'a RunTable,

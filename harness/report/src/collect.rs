@@ -1,7 +1,7 @@
 //! Reduces runs to the data of a report.
 
 use harness_core::claims::Measurement;
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 use harness_formats::claims::ordered;
@@ -22,16 +22,6 @@ pub fn collect(
     table: &RunTable,
     measurements: Vec<Measurement>,
 ) -> Report {
-    reduce(&Model::new(manifest), size, table, measurements)
-}
-
-/// See [`collect`].
-pub(crate) fn reduce(
-    manifest: &Model<'_>,
-    size: Size,
-    table: &RunTable,
-    measurements: Vec<Measurement>,
-) -> Report {
     let mut report = Report {
         measurements: ordered(manifest, measurements),
         cells: table
@@ -46,7 +36,7 @@ pub(crate) fn reduce(
     let sources: Vec<ExperimentRuns<'_>> = manifest
         .experiments
         .iter()
-        .map(|experiment| ExperimentRuns::of_model(manifest, experiment, size, table))
+        .map(|experiment| ExperimentRuns::new(manifest, experiment, size, table))
         .collect();
     for source in &sources {
         let experiment = source.experiment;

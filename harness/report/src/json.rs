@@ -10,7 +10,7 @@ use minijinja::{Value, context};
 use serde::ser::{Error as _, Serialize, Serializer};
 
 use crate::page::{StatementRow, fill_in_numbers, is_matched};
-use crate::results::{JudgedClaim, Results, TypedResults};
+use crate::results::{JudgedClaim, Results};
 use harness_formats::axes_text::encode;
 use harness_formats::error::ReportError;
 use harness_formats::json::JsonNumber;
@@ -42,7 +42,7 @@ impl Serialize for OrderedJson {
 }
 
 /// Returns the text of `claims.json`.
-pub(crate) fn claims(results: &TypedResults<'_>) -> Result<String, ReportError> {
+pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let coverage = manifest.coverage.iter().map(|covered| {
         context! {
@@ -68,14 +68,12 @@ pub(crate) fn claims(results: &TypedResults<'_>) -> Result<String, ReportError> 
 }
 
 /// Returns the text of `conclusion.json`: the paper's answer, and the data for which `claims.json` has no keys.
-pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportError> {
+pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let conclusion = results.conclusion();
-    let annotations = manifest.annotations();
 
     let revisions = manifest.claims.iter().flat_map(|claim| {
-        let revisions = annotations.revised.get(&claim.id).into_iter().flatten();
-        revisions.map(|revision| {
+        claim.revisions.iter().map(|revision| {
             context! {
                 claim => &claim.id,
                 change => &revision.change,
@@ -85,32 +83,29 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
             }
         })
     });
-    let reclassified = conclusion.reclassified.iter().map(|claim| {
-        context! { claim, reason => &annotations.reclassified[claim] }
+    let reclassified = manifest.claims.iter().filter_map(|claim| {
+        Some(context! { claim => &claim.id, reason => claim.reclassified.as_ref()? })
     });
-    let published = annotations.published.iter().map(|row| {
+    let published = manifest.published.iter().map(|row| {
         context! {
             what => &row.what,
             source => &row.source,
             value => &row.value,
-            ours => fill_in_numbers(results, &row.ours()),
+            ours => fill_in_numbers(results, &row.ours),
             note => &row.note,
             matched => is_matched(results, row),
         }
     });
 
-    let superseded = conclusion
-        .superseded
-        .iter()
-        .map(|claim| context! { claim, by => &annotations.superseded[claim] });
-    let withdrawn = conclusion
-        .withdrawn
-        .iter()
-        .map(|claim| context! { claim, reason => &annotations.withdrawn[claim] });
-    let detached = conclusion
-        .detached
-        .iter()
-        .map(|claim| context! { claim, reason => &annotations.detached[claim] });
+    let superseded = manifest.claims.iter().filter_map(|claim| {
+        Some(context! { claim => &claim.id, by => claim.superseded_by.as_ref()? })
+    });
+    let withdrawn = manifest.claims.iter().filter_map(|claim| {
+        Some(context! { claim => &claim.id, reason => claim.withdrawn.as_ref()? })
+    });
+    let detached = manifest.claims.iter().filter_map(|claim| {
+        Some(context! { claim => &claim.id, reason => claim.detached.as_ref()? })
+    });
 
     let document = context! {
         schema => 1,
@@ -128,12 +123,12 @@ pub(crate) fn conclusion(results: &TypedResults<'_>) -> Result<String, ReportErr
         revisions => revisions.collect::<Value>(),
         reclassified => reclassified.collect::<Value>(),
         published => published.collect::<Value>(),
-        validated => &annotations.validated,
+        validated => &manifest.paper.validated,
     };
     pretty("conclusion.json", document)
 }
 
-fn reservations(results: &TypedResults<'_>) -> Value {
+fn reservations(results: &Results<'_>) -> Value {
     let all = results.reservations();
     all.iter()
         .map(|(kind, name)| context! { kind, name })

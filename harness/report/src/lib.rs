@@ -69,13 +69,13 @@ pub use index::{
 };
 pub use json::json_number;
 pub use page::{
-    Numbers, Origin, StatementRow, Variant, kind_word, missing_number, numbers, seen, statement,
-    symbol, verdict_word,
+    Numbers, Origin, StatementRow, Variant, kind_word, measured_and_criterion, missing_number,
+    numbers, seen, statement, symbol, verdict_word,
 };
 #[doc(hidden)]
 pub use page::{deciding_test, describe_bound, join_phrases, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
-pub use results::{Context, JudgedClaim, Report, Results, TypedResults};
+pub use results::{Context, JudgedClaim, Report, Results};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
 pub use stability::{
@@ -83,7 +83,7 @@ pub use stability::{
     stability_page_with_seeds,
 };
 pub use study::StudySummary;
-pub use suspect::{SuspectRuns, find_suspects, suspect_runs};
+pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};
 #[doc(hidden)]

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::claims::{Conclusion, Holds, Verdict};
-use harness_core::manifest::Reservations;
+use harness_core::claims::{Conclusion, Holds, Reservations, Verdict};
 
 use crate::held_out::Entry;
-use crate::results::TypedResults;
+use crate::results::Results;
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns the reservations of the answer; there are none unless it is a Yes.
     pub fn reservations(&self) -> Reservations {
         let conclusion = self.conclusion();
@@ -141,20 +140,17 @@ fn changed_tests(reservations: &Reservations) -> Option<String> {
 }
 
 /// Returns the claims whose revisions declare a failure, unless they count as [`set_aside_failures`].
-pub(crate) fn changed_failures(results: &TypedResults<'_>, conclusion: &Conclusion) -> Vec<String> {
+pub(crate) fn changed_failures(results: &Results<'_>, conclusion: &Conclusion) -> Vec<String> {
     let set_aside = set_aside_failures(results, conclusion);
-    let revised = results.manifest.annotations().revised.iter();
-    revised
-        .filter(|(id, revisions)| {
-            revisions.iter().any(|it| it.has_failed) && !set_aside.contains(id)
-        })
-        .map(|(id, _)| id.clone())
-        .collect()
+    let claims = results.manifest.claims.iter();
+    let failed = claims.filter(|claim| claim.revisions.iter().any(|it| it.has_failed));
+    let ids: BTreeSet<&String> = failed.map(|claim| &claim.id).collect();
+    ids.difference(&set_aside).map(|id| (*id).clone()).collect()
 }
 
 /// Returns the claims that failed, and were then superseded, withdrawn or reclassified.
 pub(crate) fn set_aside_failures<'a>(
-    results: &'a TypedResults<'_>,
+    results: &'a Results<'_>,
     conclusion: &'a Conclusion,
 ) -> BTreeSet<&'a String> {
     // A reclassified claim has failed, even if its present run does not.
@@ -170,9 +166,12 @@ pub(crate) fn set_aside_failures<'a>(
     let failed = set_aside.into_iter().flatten().filter(has_failed);
 
     // So has one that failed in the confirmation, and has since been renamed or left its statement.
-    let annotations = results.manifest.annotations();
-    let deciding = annotations.deciding_claims();
-    let second_run = annotations.second_run.iter();
+    let deciding = results.manifest.deciding_claims();
+    let second_run = results
+        .evidence
+        .confirmation
+        .iter()
+        .flat_map(|it| &it.verdicts);
     let lost = second_run.filter(|(id, verdict)| {
         **verdict == Verdict::NotReproduced && !deciding.contains(id.as_str())
     });

@@ -1,7 +1,7 @@
 //! A paper's measurements and verdicts at one size.
 //!
-//! Every command gets its verdicts here, from finished cells ([`Results::of_runs`]) or from a committed
-//! report ([`Results::read`]).
+//! Every command gets its verdicts here, from finished cells ([`Results::measure`]) or from a committed
+//! report ([`Results::judge`]).
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,13 +10,13 @@ use std::ops::Deref;
 use std::path::Path;
 use std::sync::Arc;
 
-use harness_core::claims::{self, Claim, Conclusion, Finding, Measurement};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::claims::{self, Claim, Conclusion, Evidence, Finding, Measurement};
+use harness_core::manifest::Manifest;
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 
-use crate::collect::reduce;
+use crate::collect::collect;
 use crate::files::{Files, Synced, file_names, sync};
 use crate::page::{Origin, render};
 use crate::race::TRIALS;
@@ -159,6 +159,17 @@ pub struct Context {
     pub at_quick: Vec<Measurement>,
     /// The claims evaluated under other root seeds: at this size, or at `quick` if that is all there is.
     pub other_seeds: Option<Arc<JudgedSeeds>>,
+    /// The results of the paper's other runs.
+    pub evidence: Arc<Evidence>,
+}
+
+impl From<&Arc<Evidence>> for Context {
+    fn from(evidence: &Arc<Evidence>) -> Self {
+        Self {
+            evidence: Arc::clone(evidence),
+            ..Self::default()
+        }
+    }
 }
 
 /// A claim's finding, with its stability under other seeds.
@@ -205,51 +216,101 @@ pub struct Results<'a> {
     pub report: Report,
     /// A verdict for each claim, in the order of the manifest.
     pub claims: Vec<JudgedClaim>,
+    /// The results of the paper's other runs.
+    pub evidence: Arc<Evidence>,
+    /// The source file of each experiment's code, relative to the project's root, by the name in `runs`. The pages
+    /// name those that are given.
+    pub source_files: BTreeMap<String, String>,
 }
 
-/// [`Results`] with the typed model in place of the manifest. The methods of `Results` convert, and call those of this type.
-#[doc(hidden)]
-pub struct TypedResults<'a> {
-    /// The model.
-    pub manifest: &'a Model<'a>,
-    results: &'a Results<'a>,
-    /// The source file of each experiment's code, relative to the project's root, by the name in `runs`.
-    pub(crate) source_files: Option<&'a BTreeMap<String, String>>,
-}
-
-impl<'a> Deref for TypedResults<'a> {
-    type Target = Results<'a>;
-
-    fn deref(&self) -> &Results<'a> {
-        self.results
+impl<'a> Results<'a> {
+    /// Computes the measurements from completed runs and evaluates the claims.
+    pub fn measure(
+        manifest: &'a Manifest,
+        checks: &[Check],
+        size: Size,
+        runs: &RunTable,
+        context: &Context,
+    ) -> Self {
+        let mut measurements = claims::measure(manifest, checks, size, runs);
+        if context.is_changed_grid {
+            claims::excuse_changed_grid(manifest, &mut measurements);
+        }
+        let report = collect(manifest, size, runs, measurements);
+        Self::judge(manifest, size, report, context)
     }
-}
 
-impl<'a> TypedResults<'a> {
-    /// Returns these results with the source files that the experiments' pages name.
-    #[must_use]
-    pub const fn with_source_files(&self, files: &'a BTreeMap<String, String>) -> Self {
+    /// Evaluates the measurements of a report.
+    pub fn judge(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
+        let measurements = &report.measurements;
+        let findings = manifest.judge(size, measurements);
+        let flips = match &context.other_seeds {
+            None => Vec::new(),
+            Some(seeds) if seeds.size == size => seeds.flips(&findings),
+            Some(seeds) => seeds.flips(&manifest.judge(Size::Quick, &context.at_quick)),
+        };
+
+        let claims = findings.into_iter().map(|finding| {
+            let stability = flips.iter().find(|flips| flips.claim == finding.claim);
+            JudgedClaim {
+                under_other_seeds: stability.map(|flips| flips.seeds),
+                is_as_at_quick: claims::is_same(&finding.claim, &context.at_quick, measurements),
+                finding,
+            }
+        });
         Self {
-            source_files: Some(files),
-            ..*self
+            manifest,
+            size,
+            claims: claims.collect(),
+            report,
+            evidence: Arc::clone(&context.evidence),
+            source_files: BTreeMap::new(),
         }
     }
 
+    /// Returns the results of the confirmation, if it has numbers. It repeats claims, but no table or figure.
+    pub(crate) fn second_run(&self) -> Option<Self> {
+        let findings = &self.evidence.confirmation.as_ref()?.findings;
+        let claims = findings.iter().map(|finding| JudgedClaim {
+            finding: finding.clone(),
+            under_other_seeds: None,
+            is_as_at_quick: false,
+        });
+        (!findings.is_empty()).then(|| Self {
+            manifest: self.manifest,
+            size: Size::Paper,
+            report: Report::default(),
+            claims: claims.collect(),
+            evidence: Arc::clone(&self.evidence),
+            source_files: BTreeMap::new(),
+        })
+    }
+
+    /// Returns each claim with its finding.
+    pub fn judged(&self) -> impl Iterator<Item = (&'a Claim, &JudgedClaim)> {
+        self.manifest.claims.iter().zip(&self.claims)
+    }
+
+    /// Returns the finding of the claim with this id.
+    pub fn finding(&self, id: &str) -> Option<&JudgedClaim> {
+        self.claims.iter().find(|finding| finding.claim == id)
+    }
+
     /// Returns the source files of the experiments that a claim reads.
-    pub(crate) fn source_files_of(&self, claim: &Claim) -> BTreeSet<&'a String> {
+    pub(crate) fn source_files_of(&self, claim: &Claim) -> BTreeSet<&String> {
         let names = claim.tests.iter().map(|test| &test.experiment);
         let specs = names.filter_map(|name| self.manifest.experiment(name));
         specs
-            .filter_map(|spec| self.source_files?.get(&spec.runs))
+            .filter_map(|spec| self.source_files.get(&spec.runs))
             .collect()
     }
 
-    /// See [`Results::conclusion`].
+    /// Returns the paper's answer and the counts of its claims.
     pub fn conclusion(&self) -> Conclusion {
-        Conclusion::of(self.manifest, &self.claims, self.size)
+        Conclusion::new(self.manifest, &self.evidence, &self.claims, self.size)
     }
 
-    /// See [`Results::answer`].
+    /// Returns the answer to "Does it hold?" as plain text: the verdict, its scope and the manifest's sentences.
     pub fn answer(&self) -> String {
         crate::page::answer(self, true, |conclusion| {
             let note = conclusion.central_note().unwrap_or_default();
@@ -266,7 +327,16 @@ impl<'a> TypedResults<'a> {
         })
     }
 
-    /// See [`Results::render_with_seeds`].
+    /// Returns one sentence for each error in these results, under the rules of the size `strictness`.
+    pub fn problems(&self, strictness: Size) -> Vec<String> {
+        claims::problems(self.manifest, &self.claims, strictness)
+    }
+
+    /// Renders the pages, figures and JSON files, with paths relative to the report's folder. With `seeds`, the pages
+    /// also count the verdicts under other root seeds.
+    ///
+    /// # Errors
+    /// [`ReportError::Template`], which is a bug.
     pub fn render(
         &self,
         origin: &Origin,
@@ -275,7 +345,10 @@ impl<'a> TypedResults<'a> {
         render(self, origin, seeds)
     }
 
-    /// See [`Results::write_with_seeds`].
+    /// Writes the whole report into its folder.
+    ///
+    /// # Errors
+    /// The file or folder that cannot be written.
     pub fn write(
         &self,
         folder: &Path,
@@ -283,189 +356,5 @@ impl<'a> TypedResults<'a> {
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Synced, ReportError> {
         self.report.write_with(folder, &self.render(origin, seeds)?)
-    }
-}
-
-impl<'a> Results<'a> {
-    /// Joins the results with the model of their manifest.
-    #[doc(hidden)]
-    pub const fn typed(&'a self, manifest: &'a Model<'a>) -> TypedResults<'a> {
-        TypedResults {
-            manifest,
-            results: self,
-            source_files: None,
-        }
-    }
-
-    /// Makes the results refer to the manifest from which their model was converted.
-    fn referring_to(self, manifest: &Manifest) -> Results<'_> {
-        Results {
-            manifest,
-            size: self.size,
-            report: self.report,
-            claims: self.claims,
-        }
-    }
-
-    /// Computes the measurements from completed runs and evaluates the claims.
-    pub fn of_runs(
-        manifest: &'a Manifest,
-        checks: &[Check],
-        size: Size,
-        runs: &RunTable,
-        context: &Context,
-    ) -> Self {
-        Results::measure(&Model::new(manifest), checks, size, runs, context).referring_to(manifest)
-    }
-
-    /// See [`Self::of_runs`].
-    #[doc(hidden)]
-    pub fn measure(
-        model: &'a Model<'_>,
-        checks: &[Check],
-        size: Size,
-        runs: &RunTable,
-        context: &Context,
-    ) -> Self {
-        let mut measurements = model.measure(checks, size, runs);
-        if context.is_changed_grid {
-            claims::excuse_changed_grid(model, &mut measurements);
-        }
-        Self::judge(
-            model,
-            size,
-            reduce(model, size, runs, measurements),
-            context,
-        )
-    }
-
-    /// Reads a committed report and evaluates its measurements again.
-    ///
-    /// # Errors
-    /// A file that is missing or damaged, with the line at fault.
-    pub fn read(
-        manifest: &'a Manifest,
-        size: Size,
-        folder: &Path,
-        context: &Context,
-    ) -> Result<Self, ReportError> {
-        let report = Report::read(folder)?;
-        Ok(Self::new(manifest, size, report, context))
-    }
-
-    /// Like [`Self::read`], but skips tables and figures.
-    ///
-    /// # Errors
-    /// A file that is missing or damaged, with the line at fault.
-    pub fn read_claims(
-        manifest: &'a Manifest,
-        size: Size,
-        folder: &Path,
-        context: &Context,
-    ) -> Result<Self, ReportError> {
-        let report = Report {
-            measurements: Report::read_measurements(folder)?,
-            ..Report::default()
-        };
-        Ok(Self::new(manifest, size, report, context))
-    }
-
-    /// Evaluates the measurements of a report.
-    pub fn new(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
-        Results::judge(&Model::new(manifest), size, report, context).referring_to(manifest)
-    }
-
-    /// See [`Self::new`].
-    #[doc(hidden)]
-    pub fn judge(model: &'a Model<'_>, size: Size, report: Report, context: &Context) -> Self {
-        let measurements = &report.measurements;
-        let findings = model.judge(size, measurements);
-        let flips = match &context.other_seeds {
-            None => Vec::new(),
-            Some(seeds) if seeds.size == size => seeds.flips(&findings),
-            Some(seeds) => seeds.flips(&model.judge(Size::Quick, &context.at_quick)),
-        };
-
-        let claims = findings.into_iter().map(|finding| {
-            let stability = flips.iter().find(|flips| flips.claim == finding.claim);
-            JudgedClaim {
-                under_other_seeds: stability.map(|flips| flips.seeds),
-                is_as_at_quick: claims::is_same(&finding.claim, &context.at_quick, measurements),
-                finding,
-            }
-        });
-        Self {
-            manifest: model,
-            size,
-            claims: claims.collect(),
-            report,
-        }
-    }
-
-    /// Returns each claim with its finding.
-    pub fn judged(&self) -> impl Iterator<Item = (&'a Claim, &JudgedClaim)> {
-        self.manifest.claims.iter().zip(&self.claims)
-    }
-
-    /// Returns the finding of the claim with this id.
-    pub fn finding(&self, id: &str) -> Option<&JudgedClaim> {
-        self.claims.iter().find(|finding| finding.claim == id)
-    }
-
-    /// Returns the paper's answer and the counts of its claims.
-    pub fn conclusion(&self) -> Conclusion {
-        Conclusion::new(self.manifest, &self.claims, self.size)
-    }
-
-    /// Returns the answer to "Does it hold?" as plain text: the verdict, its scope and the manifest's sentences.
-    pub fn answer(&self) -> String {
-        self.typed(&Model::new(self.manifest)).answer()
-    }
-
-    /// Returns one sentence for each error in these results, under the rules of the size `strictness`.
-    pub fn problems(&self, strictness: Size) -> Vec<String> {
-        claims::problems(self.manifest, &self.claims, strictness)
-    }
-
-    /// Renders the pages, figures and JSON files, with paths relative to the report's folder.
-    ///
-    /// # Errors
-    /// [`ReportError::Template`], which is a bug.
-    pub fn render(&self, origin: &Origin) -> Result<Files, ReportError> {
-        self.render_with_seeds(origin, None)
-    }
-
-    /// Like [`Self::render`], but the pages also count the verdicts under other root seeds.
-    ///
-    /// # Errors
-    /// [`ReportError::Template`], which is a bug.
-    pub fn render_with_seeds(
-        &self,
-        origin: &Origin,
-        seeds: Option<&JudgedSeeds>,
-    ) -> Result<Files, ReportError> {
-        self.typed(&Model::new(self.manifest)).render(origin, seeds)
-    }
-
-    /// Writes the whole report into its folder.
-    ///
-    /// # Errors
-    /// The file or folder that cannot be written.
-    pub fn write(&self, folder: &Path, origin: &Origin) -> Result<Synced, ReportError> {
-        self.write_with_seeds(folder, origin, None)
-    }
-
-    /// Like [`Self::write`], but the pages also count the verdicts under other root seeds.
-    ///
-    /// # Errors
-    /// The file or folder that cannot be written.
-    pub fn write_with_seeds(
-        &self,
-        folder: &Path,
-        origin: &Origin,
-        seeds: Option<&JudgedSeeds>,
-    ) -> Result<Synced, ReportError> {
-        self.typed(&Model::new(self.manifest))
-            .write(folder, origin, seeds)
     }
 }

@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 
 use harness_core::claims::Claim;
-use harness_core::manifest::{Answers, Manifest, Model, Piece};
+use harness_core::manifest::{Answers, Manifest, Piece};
 
 /// Replacements applied in order to lower-case text and queries. They remove accents, spell out Greek
 /// letters, and map American and British spellings to one form.
@@ -39,7 +39,6 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
     let query = Query::new(query);
     let mut ranked = Vec::new();
     for manifest in manifests {
-        let model = &Model::new(manifest);
         let claims: Vec<&Claim> = manifest
             .claims
             .iter()
@@ -47,7 +46,7 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
             .collect();
         let rank = (
             query.matches(&name_terms(manifest)),
-            query.matches(&model_terms(model)),
+            query.matches(&paper_terms(manifest)),
             claims.len(),
         );
         if rank != (false, false, 0) {
@@ -61,19 +60,15 @@ pub fn search<'a>(manifests: &[&'a Manifest], query: &str) -> Vec<SearchHit<'a>>
 
 /// Returns the indexed words that name a paper, each preceded by a space.
 pub fn name_terms(manifest: &Manifest) -> String {
-    terms(&names(&Model::new(manifest)))
+    terms(&names(manifest))
 }
 
 /// Returns the indexed words of a paper, each preceded by a space.
 pub fn paper_terms(manifest: &Manifest) -> String {
-    model_terms(&Model::new(manifest))
-}
-
-fn model_terms(manifest: &Model<'_>) -> String {
     let mut texts = vec![
         names(manifest),
         manifest.paper.says.clone(),
-        manifest.annotations().intro.clone(),
+        manifest.paper.intro.clone(),
     ];
     let answers = manifest.paper.answers.iter().flat_map(Answers::all);
     for piece in answers
@@ -96,16 +91,15 @@ pub fn claim_terms(manifest: &Manifest, claim: &Claim) -> String {
 }
 
 /// Returns the text that names a paper: slug, title, authors, topic and keywords.
-fn names(manifest: &Model<'_>) -> String {
+fn names(manifest: &Manifest) -> String {
     let paper = &manifest.paper;
-    let annotations = manifest.annotations();
     let authors = paper.authors.join(" ");
-    let keywords = annotations.keywords.join(" ");
+    let keywords = manifest.paper.keywords.join(" ");
     [
         &*paper.slug,
         &paper.title,
         &authors,
-        &annotations.topic,
+        &manifest.paper.topic,
         &keywords,
     ]
     .join(" ")

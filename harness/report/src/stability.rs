@@ -7,7 +7,7 @@ use std::path::Path;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Finding, Measured, Measurement, PartState, Verdict};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
 use minijinja::{Value, context};
@@ -209,17 +209,13 @@ impl Stability {
 
     /// Evaluates the claims under each seed.
     pub fn judge(&self, manifest: &Manifest, size: Size) -> JudgedSeeds {
-        self.judge_model(&Model::new(manifest), size)
-    }
-
-    /// See [`Self::judge`].
-    #[doc(hidden)]
-    pub fn judge_model(&self, model: &Model<'_>, size: Size) -> JudgedSeeds {
         let seeds = self.seeds.iter();
         JudgedSeeds {
             size,
             cells: self.cells.clone(),
-            findings: seeds.map(|measured| model.judge(size, measured)).collect(),
+            findings: seeds
+                .map(|measured| manifest.judge(size, measured))
+                .collect(),
         }
     }
 }
@@ -352,7 +348,7 @@ pub fn stability_page_with_seeds(
         });
         context! {
             slug => &entry.manifest.paper.slug,
-            first_seed => Model::new(entry.manifest).annotations().first_stability_seed,
+            first_seed => entry.manifest.paper.first_stability_seed,
             is_out_of_date => entry.is_out_of_date,
             claims => claims.collect::<Value>(),
         }

@@ -3,11 +3,11 @@
 use harness_core::Size;
 use harness_formats::claims::Warnings;
 
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::suspect::find_suspects;
 use crate::tuning::Check;
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns the warnings about tuning and failed runs, by claim id. Those that concern no claim have an empty id.
     pub fn warnings(&self) -> Warnings {
         let mut all = Warnings::new();

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::claims::{Basis, Claim, Kind, Verdict};
-use harness_core::manifest::Manifest;
 use harness_report::{
-    IndexEntry, JudgedClaim, OtherSeeds, claim_terms, kind_word, seen as describe_measurement,
+    IndexEntry, OtherSeeds, Results, claim_terms, kind_word, seen as describe_measurement,
     statement, symbol, verdict_word,
 };
 use minijinja::Environment;
@@ -144,22 +143,18 @@ impl<'a> ClaimRow<'a> {
         let (largest, _) = paper.results.last_key_value()?;
         let verdicts: Vec<SizeVerdict> = paper
             .results
-            .iter()
-            .map(|(size, results)| {
-                SizeVerdict::new(manifest, claim, *size, results.finding(&claim.id))
-            })
+            .values()
+            .map(|results| SizeVerdict::new(results, claim))
             .collect();
         let worst = WORST_FIRST
             .iter()
             .position(|verdict| verdicts.iter().any(|entry| entry.verdict == verdict.name()));
 
-        let annotations = manifest.annotations();
-        let is_withdrawn = annotations.withdrawn.contains_key(&claim.id);
-        let successor = annotations.superseded.get(&claim.id);
-        let successor = manifest
-            .claims
-            .iter()
-            .find(|other| Some(&other.id) == successor);
+        let is_withdrawn = claim.withdrawn.is_some();
+        let successor = claim
+            .superseded_by
+            .as_ref()
+            .and_then(|id| manifest.claim(id));
 
         Some(Self {
             rank: (is_withdrawn || successor.is_some(), worst, claim.kind),
@@ -169,9 +164,9 @@ impl<'a> ClaimRow<'a> {
             paper: &manifest.paper.slug,
             title: &manifest.paper.title,
             id: &claim.id,
-            says: markdown::line(&statement(manifest, claim)),
+            says: markdown::line(&statement(claim)),
             terms: claim_terms(manifest, claim),
-            is_revised: annotations.is_revised(&claim.id),
+            is_revised: claim.is_revised(),
             kind: claim.kind.name(),
             kind_word: kind_word(claim.kind),
             basis: claim.basis.iter().map(|basis| basis.name()).collect(),
@@ -184,12 +179,13 @@ impl<'a> ClaimRow<'a> {
 }
 
 impl SizeVerdict {
-    fn new(manifest: &Manifest, claim: &Claim, size: Size, finding: Option<&JudgedClaim>) -> Self {
+    fn new(results: &Results<'_>, claim: &Claim) -> Self {
+        let (size, finding) = (results.size, results.finding(&claim.id));
         let verdict = finding.map_or(Verdict::Untested, |finding| finding.verdict);
         let seeds = finding
             .and_then(|finding| finding.under_other_seeds)
             .filter(|seeds| seeds.size == size && seeds.is_fragile());
-        let second = manifest.annotations().second_run.get(&claim.id).copied();
+        let second = results.evidence.second_verdict(&claim.id);
         let second = second.filter(|second| size == Size::Paper && *second != verdict);
         Self {
             second: second.map(|second| verdict_word(claim.kind, second)),
@@ -201,7 +197,7 @@ impl SizeVerdict {
             flips: seeds.map(|OtherSeeds { flips, seeds, .. }| format!("{flips} of {seeds}")),
             seen: match finding {
                 Some(finding) if verdict != Verdict::Reproduced => {
-                    markdown::line(&describe_measurement(manifest, claim, finding))
+                    markdown::line(&describe_measurement(results.manifest, claim, finding))
                 }
                 _ => String::new(),
             },

@@ -117,7 +117,7 @@ fn page(key: &str, text: &str) -> Result<String, String> {
         manifest = manifest.replace(other, &format!("'''{text} '''"));
     }
     let manifest = parse("small/paper.toml", &manifest).map_err(|problems| problems.to_string())?;
-    let results = Results::of_runs(
+    let results = Results::measure(
         &manifest,
         &[],
         Size::Quick,
@@ -125,7 +125,7 @@ fn page(key: &str, text: &str) -> Result<String, String> {
         &Context::default(),
     );
     let files = results
-        .render(&Origin::committed("small", Size::Quick))
+        .render(&Origin::committed("small", Size::Quick), None)
         .unwrap();
     Ok(String::from_utf8_lossy(&files["README.md"]).into_owned())
 }

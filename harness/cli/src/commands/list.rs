@@ -140,12 +140,11 @@ pub(crate) fn print_details(project: &Project, slug: &str, shows_all: bool) -> R
 
 /// Returns the claims that decide a paper's answer: those of its statements, or else its main claims.
 fn deciding_claims(manifest: &Manifest) -> Vec<&Claim> {
-    let annotations = manifest.annotations();
-    let ids = annotations.deciding_claims();
+    let ids = manifest.deciding_claims();
     manifest
         .claims
         .iter()
-        .filter(|claim| match annotations.statements.as_slice() {
+        .filter(|claim| match manifest.statements.as_slice() {
             [] => claim.kind == Kind::Headline,
             _ => ids.contains(claim.id.as_str()),
         })
@@ -178,12 +177,11 @@ fn rank_experiments<'a>(
     manifest: &'a Manifest,
     deciding: &[&Claim],
 ) -> (Vec<&'a ExperimentSpec>, usize) {
-    let annotations = manifest.annotations();
-    let explanation = &annotations.explanation;
-    let mut sentences = explanation.limits();
+    let explanation = &manifest.paper.explanation;
+    let mut sentences = explanation.limits.clone();
     sentences.extend(explanation.passages().into_iter().map(|(_, text)| text));
-    for statement in &annotations.statements {
-        sentences.extend(statement.measured());
+    for statement in &manifest.statements {
+        sentences.extend_from_slice(&statement.measured);
     }
     if explanation.discussion.is_empty()
         && let Some(answers) = &manifest.paper.answers

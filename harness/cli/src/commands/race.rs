@@ -156,7 +156,7 @@ fn list(session: &Session, project: &Project) -> Result<Status> {
     let mut rows = vec![vec!["race".to_owned(), "question".to_owned()]];
     let mut races = Vec::new();
     for race in project.races()? {
-        let question = project.load_one(race)?.manifest.paper.says;
+        let question = project.load_one(race)?.manifest.paper.says.clone();
         races.push(json!({ "race": race, "question": question }));
         rows.push(vec![race.to_owned(), question]);
     }

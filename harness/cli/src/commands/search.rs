@@ -17,7 +17,7 @@ const MAX_PARTIAL: usize = 5;
 pub(crate) fn search(session: &Session, words: &[String]) -> Result<Status> {
     let project = session.project()?;
     let papers = project.load(&[])?;
-    let manifests: Vec<&Manifest> = papers.iter().map(|paper| &paper.manifest).collect();
+    let manifests: Vec<&Manifest> = papers.iter().map(|paper| &*paper.manifest).collect();
 
     let query = words.join(" ");
     let hits = harness_report::search(&manifests, &query);
@@ -106,9 +106,9 @@ fn partial_matches<'a>(
 fn rows(hit: &SearchHit<'_>, verbose: bool) -> Vec<Vec<String>> {
     let paper = &hit.manifest.paper;
     let mut rows = vec![vec![paper.slug.clone(), paper.title.clone()]];
-    let intro = hit.manifest.annotations().intro;
+    let intro = &paper.intro;
     if !intro.is_empty() {
-        rows.push(vec![String::new(), output::one_line(&intro)]);
+        rows.push(vec![String::new(), output::one_line(intro)]);
     }
 
     if verbose {

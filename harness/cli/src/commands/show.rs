@@ -96,7 +96,7 @@ fn show_experiment(
     let points = grid::points(spec, size);
     let replicates = *spec.replicates.at(size);
     let axes = summarise_axes(paper, spec, size, points.first());
-    let study = manifest.study().unwrap_or_default();
+    let study = manifest.study().cloned().unwrap_or_default();
     let cases: Vec<_> = spec
         .cases
         .iter()
@@ -125,7 +125,7 @@ fn show_experiment(
         "{slug}/{name}: {}\n",
         spec.question
     )))?;
-    if let Some(note) = manifest.annotations().notes.get(name.as_str()) {
+    if let Some(note) = &spec.note {
         output::line(&(output::wrapped(&output::one_line(note)) + "\n"))?;
     }
     let rows: Vec<_> = axes
@@ -202,7 +202,7 @@ fn summarise_axes<'a>(
     point: Option<&Axes>,
 ) -> Vec<AxisSummary<'a>> {
     let runner = paper.paper.runner(&spec.runs);
-    let study = paper.manifest.study().unwrap_or_default();
+    let study = paper.manifest.study().cloned().unwrap_or_default();
 
     spec.axis_names()
         .into_iter()
@@ -271,11 +271,11 @@ fn print_section(title: &str, rows: impl Iterator<Item = Vec<String>>) -> Result
 
 /// Returns an axis's description or else its display name, with its unit; empty if it has none.
 fn describe_axis(manifest: &Manifest, experiment: &str, axis: &str) -> String {
-    let mut axis_help = manifest.annotations().axis_help;
-    let help = axis_help
-        .remove(&format!("{experiment}.{axis}"))
-        .or_else(|| axis_help.remove(axis));
-    let text = help.or_else(|| manifest.names.get(axis).cloned());
+    let help = manifest
+        .axis_help
+        .get(&format!("{experiment}.{axis}"))
+        .or_else(|| manifest.axis_help.get(axis));
+    let text = help.or_else(|| manifest.names.get(axis)).cloned();
     match (text, manifest.units.get(axis)) {
         (Some(text), Some(unit)) => format!("{text} ({unit})"),
         (None, Some(unit)) => format!("in {unit}"),

@@ -24,7 +24,7 @@ pub(crate) fn new(session: &Session, name: &str, race: &str) -> Result<Status> {
         return usage_error(unknown("race", race, &known));
     };
 
-    let template = read(paper)?.race().unwrap_or_default().template;
+    let template = read(paper)?.race().cloned().unwrap_or_default().template;
     if template.is_empty() {
         return usage_error(format!(
             "the `{race}` race has no `template` in its [race] table"

@@ -4,7 +4,7 @@ pub(crate) mod new;
 
 use harness_core::claims::Verdict;
 use harness_project::PaperRun;
-use harness_report::{StudySummary, TypedResults};
+use harness_report::{Results, StudySummary};
 
 use crate::output;
 
@@ -15,8 +15,8 @@ const MAX_NAMED: usize = 5;
 const MAX_WORDS: usize = 22;
 
 /// Returns the best settings; nothing for a paper that is no study.
-pub(crate) fn lines(results: &TypedResults<'_>) -> Vec<String> {
-    let Some((summary, study)) = StudySummary::of(results).zip(results.manifest.study()) else {
+pub(crate) fn lines(results: &Results<'_>) -> Vec<String> {
+    let Some((summary, study)) = StudySummary::new(results).zip(results.manifest.study()) else {
         return Vec::new();
     };
 
@@ -56,8 +56,8 @@ pub(crate) fn verdict_lines(sentences: &[String]) -> Vec<String> {
 }
 
 /// Returns what follows the verdicts: their causes, and the notes on the claims and on the runs.
-pub(crate) fn notes(paper: &PaperRun, results: &TypedResults<'_>) -> Vec<String> {
-    let Some(summary) = StudySummary::of(results) else {
+pub(crate) fn notes(paper: &PaperRun, results: &Results<'_>) -> Vec<String> {
+    let Some(summary) = StudySummary::new(results) else {
         return Vec::new();
     };
 

@@ -63,7 +63,7 @@ pub(super) fn many_papers(
         }
         if has_paragraphs {
             let answer = short_answer(project, paper);
-            let full = full_size_verdict(paper, &paper.results().typed(&paper.model()));
+            let full = full_size_verdict(paper, &paper.results());
             lines.push(match detail {
                 Detail::Short => statements::short(paper, &answer, full),
                 _ => statements::brief(paper, &answer),
@@ -130,7 +130,7 @@ pub(super) fn table_of_answers(
 /// Adds a column with each paper's counts of held-out problems, if any has the key.
 fn add_held_out(table: &mut [Vec<String>], conclusions: &[(&PaperRun, Conclusion)]) {
     let counts = conclusions.iter().map(|(paper, _)| {
-        let summary = paper.results().typed(&paper.model()).held_out();
+        let summary = paper.results().held_out();
         summary.map(|summary| summary.counts())
     });
     let counts: Vec<Option<String>> = counts.collect();
@@ -163,7 +163,7 @@ fn conclusions<'a>(
 
 /// Returns a paper's answer in a few words, with the full size's or the committed one in parentheses.
 fn short_answer(project: &Project, paper: &PaperRun) -> String {
-    let mut answer = paper.results().typed(&paper.model()).headline();
+    let mut answer = paper.results().headline();
     if let Some(full) = full_size_answer(project, paper) {
         answer = format!("{answer} (full: {full})");
     }

@@ -6,10 +6,10 @@
 use super::finding::{Measured, Measurement, Verdict};
 use super::judge::{index_of, judge_claim};
 use super::looks::Design;
-use crate::model::{Claim, Comparison, Estimand, Model, Statistic, Test, TypedClaim};
+use crate::model::{Claim, Comparison, Estimand, Manifest, Statistic, Test};
 use crate::size::Size;
 
-impl Model<'_> {
+impl Manifest {
     /// Returns a claim's verdict if its means of ratios were geometric; `None` if it has no such mean.
     #[doc(hidden)]
     pub fn geometric_verdict(
@@ -50,12 +50,8 @@ impl Model<'_> {
             }
         }
 
-        let claim = TypedClaim {
-            claim: &logarithmic,
-            ..self.typed(claim)
-        };
         let design = Design::new(self, Some(size));
-        Some(judge_claim(&design, claim, &index_of(&rows)).verdict)
+        Some(judge_claim(&design, &logarithmic, &index_of(&rows)).verdict)
     }
 }
 

@@ -5,7 +5,7 @@ use super::group::{Group, groups};
 use super::measure::with_controls;
 use crate::axes::Axes;
 use crate::encoding::Encode as _;
-use crate::model::{Claim, Criterion, ExperimentSpec, Manifest, Model, Test, TypedClaim};
+use crate::model::{Claim, Criterion, ExperimentSpec, Manifest, Test};
 use crate::size::Size;
 use crate::tuning::Tuner;
 
@@ -31,15 +31,15 @@ pub struct Inputs {
 
 /// Returns the inputs of everything that [`measure`](super::measure) measures.
 pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
-    Model::new(manifest).inputs(size)
+    manifest.inputs(size)
 }
 
-impl Model<'_> {
+impl Manifest {
     /// See [`inputs`].
     #[doc(hidden)]
     pub fn inputs(&self, size: Size) -> Vec<Inputs> {
         let mut all = Vec::new();
-        for claim in self.typed_claims() {
+        for claim in &self.claims {
             for test in &claim.tests {
                 let Some(experiment) = self.experiment(&test.experiment) else {
                     continue;
@@ -61,7 +61,7 @@ impl Model<'_> {
 
 /// Returns the inputs of all measurements of one group of a test.
 fn group_inputs(
-    claim: TypedClaim<'_>,
+    claim: &Claim,
     test: &Test,
     experiment: &ExperimentSpec,
     group: &Group,

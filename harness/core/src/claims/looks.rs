@@ -8,21 +8,20 @@ use std::collections::BTreeSet;
 
 use super::finding::{Finding, Part, PartState, Verdict};
 use super::study::confirm::can_confirm;
-use crate::model::{Claim, Estimand, Manifest, Model, Test};
+use crate::model::{Claim, Estimand, Manifest, Test};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
 
 /// Returns the inconclusive claims that more replicates may decide, in the order of the manifest.
 pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) -> Vec<&'a Claim> {
-    let model = Model::new(manifest);
     manifest
         .claims
         .iter()
-        .filter(|claim| model.is_undecided(claim, findings))
+        .filter(|claim| manifest.is_undecided(claim, findings))
         .collect()
 }
 
-impl Model<'_> {
+impl Manifest {
     /// Returns the deciding part of a claim whose measurement is worth showing. If the claim has a cause, that is only a
     /// target's finite interval which contains a limit, because it covers every cost that the cause leaves open.
     #[doc(hidden)]
@@ -70,13 +69,13 @@ pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> 
 
 /// The design of a paper's experiments at one size: their looks and confirmations.
 pub(super) struct Design<'a> {
-    pub(super) model: &'a Model<'a>,
+    pub(super) model: &'a Manifest,
     /// `None` if all replicates count as one look.
     pub(super) size: Option<Size>,
 }
 
 impl<'a> Design<'a> {
-    pub(super) const fn new(model: &'a Model<'a>, size: Option<Size>) -> Self {
+    pub(super) const fn new(model: &'a Manifest, size: Option<Size>) -> Self {
         Self { model, size }
     }
 
@@ -89,7 +88,7 @@ impl<'a> Design<'a> {
 
     /// Returns the number of looks that share a test's error rate.
     pub(super) fn looks(&self, test: &Test) -> u32 {
-        self.model.annotations().looks(&test.experiment)
+        self.model.looks(&test.experiment)
     }
 
     /// Returns how many of the `measured` replicates a test uses at a look, counted from 0.
@@ -107,8 +106,12 @@ impl<'a> Design<'a> {
     /// Returns `None` if the test's experiment declares no looks, or the size is unknown.
     fn replicates_at_first_look(&self, test: &Test) -> Option<usize> {
         let size = self.size?;
-        let looks = self.model.annotations().looks.get(&test.experiment)?;
+
         let experiment = self.model.experiment(&test.experiment)?;
-        Some(looks.first(size, *experiment.replicates.at(size)) as usize)
+        Some(
+            experiment
+                .looks?
+                .first(size, *experiment.replicates.at(size)) as usize,
+        )
     }
 }

@@ -14,9 +14,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use super::finding::Measured;
 use super::floor::{self, TINY};
 use crate::axes::Axes;
-use crate::model::{
-    At, Combine, Comparison, ENDED, Model, NativeArithmetic, Reading, Statistic, Test,
-};
+use crate::model::{At, Combine, Comparison, ENDED, Manifest, Reading, Statistic, Test};
 use crate::paper::{Check, CheckView};
 use crate::run::{Curve, Run};
 use crate::statistics::{fit_line, mean, median};
@@ -97,7 +95,7 @@ pub(crate) fn number(
 
 /// Refuses a comparison that rounding errors would decide. An external program that declares no tolerance gets [`TINY`].
 pub(super) fn check_sides(
-    model: &Model<'_>,
+    model: &Manifest,
     test: &Test,
     runs: &[Labelled<'_>],
     against: &[Option<Vec<Labelled<'_>>>],
@@ -111,9 +109,9 @@ pub(super) fn check_sides(
     else {
         return Ok(());
     };
-    let declared = model.annotations().native_arithmetic;
+    let declared = model.paper.native_arithmetic;
     let default = if model.worker.is_some() { TINY } else { 0.0 };
-    let floor = declared.map_or(default, NativeArithmetic::absolute);
+    let floor = declared.map_or(default, |tolerance| tolerance.absolute);
 
     let method = read_all(reading, runs)?.abs();
     let baseline = best_baseline(reading, against, *larger_is_better)?.abs();

@@ -2,9 +2,10 @@
 
 use std::borrow::Borrow;
 
+use super::evidence::{Evidence, FullSizeStatement};
 use super::finding::{Finding, Verdict};
 use crate::grid;
-use crate::model::{Annotations, FullSize, Manifest, Model, Quantity, Statement};
+use crate::model::{Manifest, Quantity, Statement};
 use crate::size::Size;
 
 /// A statement with its result.
@@ -62,7 +63,7 @@ pub(super) const fn result_name(verdict: Verdict) -> &'static str {
 
 /// What one claim contributes to a statement, in increasing precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Evidence {
+enum Support {
     /// Its cells are not part of this run.
     NotRun,
     Passed,
@@ -72,7 +73,7 @@ enum Evidence {
     Failed,
 }
 
-impl Evidence {
+impl Support {
     /// Combines a claim's evidence with its successor's. A failure stands until the successor passes.
     const fn followed_by(self, successor: Self) -> Self {
         match (self, successor) {
@@ -85,35 +86,32 @@ impl Evidence {
 /// The evidence of a claim and its successors.
 #[derive(Clone, Copy, Debug)]
 struct Lineage {
-    combined: Evidence,
+    combined: Support,
     /// That of the newest claim with a valid test.
-    newest: Evidence,
+    newest: Support,
     has_failed_cell: bool,
 }
 
 impl Lineage {
     /// Returns the evidence of a single claim; `None` if the manifest has lost it.
     fn of_claim(
-        model: &Model<'_>,
+        model: &Manifest,
         id: &str,
         verdict: Verdict,
         has_failed_cell: bool,
     ) -> Option<Self> {
-        let annotations = model.annotations();
-        let claim = model.claims.iter().find(|claim| claim.id == id)?;
+        let claim = model.claim(id)?;
         let has_no_tests = claim.untested.is_some();
 
         let evidence = match verdict {
-            _ if annotations.withdrawn.contains_key(id) => Evidence::Void,
-            Verdict::Reproduced => Evidence::Passed,
-            Verdict::NotReproduced => Evidence::Failed,
-            Verdict::Inconclusive => Evidence::Inconclusive,
+            _ if claim.withdrawn.is_some() => Support::Void,
+            Verdict::Reproduced => Support::Passed,
+            Verdict::NotReproduced => Support::Failed,
+            Verdict::Inconclusive => Support::Inconclusive,
             // Removing the tests of a failed claim does not remove the failure.
-            Verdict::Untested if has_no_tests && annotations.reclassified.contains_key(id) => {
-                Evidence::Failed
-            }
-            Verdict::Untested if has_no_tests || has_failed_cell => Evidence::Void,
-            Verdict::Untested => Evidence::NotRun,
+            Verdict::Untested if has_no_tests && claim.reclassified.is_some() => Support::Failed,
+            Verdict::Untested if has_no_tests || has_failed_cell => Support::Void,
+            Verdict::Untested => Support::NotRun,
         };
         Some(Self {
             combined: evidence,
@@ -126,7 +124,7 @@ impl Lineage {
         Self {
             combined: self.combined.followed_by(successor.combined),
             newest: match successor.newest {
-                Evidence::Void => self.newest,
+                Support::Void => self.newest,
                 evidence => evidence,
             },
             has_failed_cell: self.has_failed_cell || successor.has_failed_cell,
@@ -136,7 +134,7 @@ impl Lineage {
 
 /// Returns the evidence of each of a statement's claims; `None` if the manifest has lost one of them.
 fn lineages(
-    model: &Model<'_>,
+    model: &Manifest,
     statement: &Statement,
     findings: &[&Finding],
 ) -> Option<Vec<Lineage>> {
@@ -148,12 +146,12 @@ fn lineages(
 
 /// Like [`lineages`], given each claim's verdict and whether one of its cells failed.
 fn lineages_by(
-    model: &Model<'_>,
+    model: &Manifest,
     statement: &Statement,
     outcome: impl Fn(&str) -> Option<(Verdict, bool)>,
 ) -> Option<Vec<Lineage>> {
     let mut lineages = Vec::new();
-    for ids in model.annotations().lineages(statement) {
+    for ids in statement.lineages() {
         let mut claims = Vec::new();
         for id in ids {
             let (verdict, has_failed_cell) = outcome(id).unwrap_or_default();
@@ -166,23 +164,23 @@ fn lineages_by(
 
 fn verdict_of(lineages: &[Lineage]) -> Verdict {
     match lineages.iter().map(|lineage| lineage.combined).max() {
-        Some(Evidence::Failed) => Verdict::NotReproduced,
-        Some(Evidence::Inconclusive) => Verdict::Inconclusive,
-        Some(Evidence::Passed) => Verdict::Reproduced,
-        Some(Evidence::Void | Evidence::NotRun) | None => Verdict::Untested,
+        Some(Support::Failed) => Verdict::NotReproduced,
+        Some(Support::Inconclusive) => Verdict::Inconclusive,
+        Some(Support::Passed) => Verdict::Reproduced,
+        Some(Support::Void | Support::NotRun) | None => Verdict::Untested,
     }
 }
 
 /// Returns a statement's evidence in the confirmation; `None` if claims that could change its verdict have not run.
-fn second_lineages(model: &Model<'_>, statement: &Statement) -> Option<Vec<Lineage>> {
-    let second_run = &model.annotations().second_run;
-    if second_run.is_empty() {
-        return None;
-    }
-
+fn second_lineages(
+    model: &Manifest,
+    evidence: &Evidence,
+    statement: &Statement,
+) -> Option<Vec<Lineage>> {
+    let second_run = &evidence.confirmation.as_ref()?.verdicts;
     let mut lineages = lineages_by(model, statement, |id| Some((*second_run.get(id)?, false)))?;
     let count = lineages.len();
-    lineages.retain(|lineage| lineage.newest != Evidence::NotRun);
+    lineages.retain(|lineage| lineage.newest != Support::NotRun);
     (lineages.len() == count || verdict_of(&lineages) == Verdict::NotReproduced).then_some(lineages)
 }
 
@@ -205,13 +203,13 @@ fn judge_one(
     let is_partial = verdict == Verdict::Reproduced
         && lineages
             .iter()
-            .any(|lineage| lineage.combined == Evidence::NotRun);
+            .any(|lineage| lineage.combined == Support::NotRun);
     let is_retest_open = verdict == Verdict::NotReproduced
         && lineages
             .iter()
             .chain(repeated.unwrap_or_default())
-            .filter(|lineage| lineage.combined == Evidence::Failed)
-            .all(|lineage| lineage.newest == Evidence::Inconclusive);
+            .filter(|lineage| lineage.combined == Support::Failed)
+            .all(|lineage| lineage.newest == Support::Inconclusive);
 
     JudgedStatement {
         statement: statement.clone(),
@@ -224,17 +222,13 @@ fn judge_one(
     }
 }
 
-/// Takes the committed full-size result, if there is one and this run lacks the evidence to give that result.
-fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage]) {
-    let Some(full) = &judged.statement.full_size else {
-        return;
-    };
-
+/// Takes the committed full-size result, if this run lacks the evidence to give that result.
+fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage], full: &FullSizeStatement) {
     // A committed result must not hide that this run is broken, or that it refutes the statement.
     let is_broken = lineages.iter().any(|lineage| lineage.has_failed_cell);
     let has_failed_test = lineages
         .iter()
-        .any(|lineage| lineage.newest == Evidence::Failed);
+        .any(|lineage| lineage.newest == Support::Failed);
     let is_refuted = has_failed_test && judged.statement.size_note.is_empty();
     if is_broken || is_refuted {
         return;
@@ -254,12 +248,12 @@ fn quote_full_size(judged: &mut JudgedStatement, lineages: &[Lineage]) {
 
 /// Returns whether a statement has phrases in `measured`, and each needs a number that this run lacks.
 fn lacks_numbers(
-    model: &Model<'_>,
+    model: &Manifest,
     statement: &Statement,
     findings: &[&Finding],
     size: Size,
 ) -> bool {
-    let phrases = statement.measured();
+    let phrases = &statement.measured;
     let has_complete_phrase = phrases.iter().any(|phrase| {
         phrase
             .resolved(model)
@@ -269,7 +263,7 @@ fn lacks_numbers(
     !phrases.is_empty() && !has_complete_phrase
 }
 
-fn is_measured(model: &Model<'_>, quantity: &Quantity, findings: &[&Finding], size: Size) -> bool {
+fn is_measured(model: &Manifest, quantity: &Quantity, findings: &[&Finding], size: Size) -> bool {
     match quantity {
         Quantity::One | Quantity::Own => true,
         Quantity::Estimate { claim, test, group } => findings
@@ -295,14 +289,19 @@ fn is_measured(model: &Model<'_>, quantity: &Quantity, findings: &[&Finding], si
 }
 
 /// Judges every statement. Returns none if the manifest was restricted to some of their claims.
-pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec<JudgedStatement> {
+pub(super) fn judge(
+    model: &Manifest,
+    evidence: &Evidence,
+    findings: &[&Finding],
+    size: Size,
+) -> Vec<JudgedStatement> {
     let mut results = Vec::new();
-    for statement in &model.annotations().statements {
+    for (index, statement) in model.statements.iter().enumerate() {
         let Some(lineages) = lineages(model, statement, findings) else {
             return Vec::new();
         };
         let repeated = if size == Size::Paper {
-            second_lineages(model, statement)
+            second_lineages(model, evidence, statement)
         } else {
             None
         };
@@ -316,55 +315,32 @@ pub(super) fn judge(model: &Model<'_>, findings: &[&Finding], size: Size) -> Vec
             judged.verdict = Verdict::Untested;
             judged.is_partial = false;
         }
-        quote_full_size(&mut judged, &lineages);
+        if let Some(full) = evidence.at_full_size(index) {
+            quote_full_size(&mut judged, &lineages, full);
+        }
         results.push(judged);
     }
     results
 }
 
-impl Annotations {
-    /// Gives the statements their committed full-size results and numbers, in order, for judging a smaller run.
-    #[doc(hidden)]
-    pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
-        for (statement, (judged, measured)) in self.statements.iter_mut().zip(results) {
-            statement.full_size = Some(FullSize {
-                verdict: judged.verdict,
-                is_partial: judged.is_partial,
-                is_retest_open: judged.is_retest_open,
-                measured,
-                runs: judged.runs,
-            });
-        }
-    }
-}
-
 impl Manifest {
-    /// See [`Annotations::set_full_size`].
-    #[doc(hidden)]
-    pub fn set_full_size(&mut self, results: impl IntoIterator<Item = (JudgedStatement, String)>) {
-        self.edit(|_, annotations| annotations.set_full_size(results));
-    }
-
     /// Describes each statement that held at one size and failed at the other, by a test that both ran, and that has
     /// no `size-note`.
     #[doc(hidden)]
     pub fn contradictions<F: Borrow<Finding>>(&self, quick: &[F], full: &[F]) -> Vec<String> {
-        let model = Model::new(self);
         let quick: Vec<&Finding> = quick.iter().map(Borrow::borrow).collect();
         let full: Vec<&Finding> = full.iter().map(Borrow::borrow).collect();
-        model
-            .annotations()
-            .statements
+        self.statements
             .iter()
             .filter(|statement| statement.size_note.is_empty())
-            .filter_map(|statement| contradiction(&model, statement, &quick, &full))
+            .filter_map(|statement| contradiction(self, statement, &quick, &full))
             .collect()
     }
 }
 
 /// Describes a statement's opposite results at two sizes, if a test that both ran causes them.
 fn contradiction(
-    model: &Model<'_>,
+    model: &Manifest,
     statement: &Statement,
     quick: &[&Finding],
     full: &[&Finding],
@@ -376,11 +352,11 @@ fn contradiction(
 
     let is_opposite = match (quick_verdict, full_verdict) {
         (Verdict::NotReproduced, Verdict::Reproduced) => {
-            quick.iter().any(|quick| quick.newest == Evidence::Failed)
+            quick.iter().any(|quick| quick.newest == Support::Failed)
         }
         (Verdict::Reproduced, Verdict::NotReproduced) => {
             quick.iter().zip(&full).any(|(quick, full)| {
-                quick.newest == Evidence::Passed && full.combined == Evidence::Failed
+                quick.newest == Support::Passed && full.combined == Support::Failed
             })
         }
         _ => false,

@@ -2,12 +2,12 @@
 
 use super::control::{self, ControlDraft};
 use super::experiment::{ExperimentDraft, Shared};
-use super::keys::{CONTROL, TEST};
+use super::keys::{CONTROL, REVISION, TEST};
 use super::reader::{Node, Table, forbid};
-use super::study::one_line;
+use super::study::{one_line, scoring};
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind, Rules, Study};
+use crate::model::{Claim, Deviation, Kind, Revision, Study};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -22,6 +22,7 @@ pub(super) fn claim<'a>(
     table: &Table<'a>,
     shared: &Shared<'a>,
     experiments: &[ExperimentDraft<'a>],
+    study: Option<&Study>,
 ) -> ClaimDraft<'a> {
     let node = table.node;
     check_keys(table);
@@ -57,6 +58,17 @@ pub(super) fn claim<'a>(
         untested: table.optional_text("untested"),
         figure: figure.and_then(|location| resolve_figure(location, node, experiments)),
         lead: lead(table, &tests),
+        is_one_line: node.has("test"),
+        rules: scoring::rules(table, study),
+        expects_failed_runs: table.optional_text("expects-failed-runs"),
+        revisions: table.get("revised").map(revisions).unwrap_or_default(),
+        reclassified: table.optional_text("reclassified"),
+        superseded_by: table
+            .get("superseded-by")
+            .and_then(Node::line)
+            .map(str::to_owned),
+        withdrawn: table.optional_text("withdrawn"),
+        detached: table.optional_text("detached"),
     };
     ClaimDraft {
         claim,
@@ -64,6 +76,21 @@ pub(super) fn claim<'a>(
         tests,
         controls,
     }
+}
+
+/// Reads one or several revisions of a claim.
+pub(super) fn revisions(node: Node<'_>) -> Vec<Revision> {
+    let tables = node
+        .items()
+        .into_iter()
+        .filter_map(|item| item.table(&REVISION));
+    let revisions = tables.map(|table| Revision {
+        change: table.text("change"),
+        earlier_criterion: table.text("earlier-criterion"),
+        earlier_result: table.text("earlier-result"),
+        has_failed: table.flag("failed"),
+    });
+    revisions.collect()
 }
 
 /// Checks the keys that depend on the claim's form: one-line, long or untested.
@@ -98,20 +125,19 @@ pub(super) fn complete_one_line(
     table: &Table<'_>,
     experiments: &[ExperimentDraft<'_>],
     study: Option<&Study>,
-    rules: &mut Rules,
 ) {
     if claim.id.is_empty() {
         claim.id = format!("C{number}");
     }
     if let Some((test, scale)) = one_line::test(table, experiments, study) {
-        rules.scale = scale;
+        claim.rules.scale = scale;
         // A target reads the whole curve, whatever the study's `at`.
-        let mut targets = experiments.iter().flat_map(|draft| &draft.targets);
-        if targets.any(|name| Some(name.as_str()) == test.statistic.metric()) {
-            rules.scoring.checkpoint = None;
+        let mut targets = experiments.iter().flat_map(|draft| &draft.spec.targets);
+        if targets.any(|target| Some(target.name.as_str()) == test.statistic.metric()) {
+            claim.rules.scoring.checkpoint = None;
         }
         if claim.says.is_empty() {
-            claim.says = one_line::statement(table, &test, study.and(Some(rules)));
+            claim.says = one_line::statement(table, &test, study.and(Some(&claim.rules)));
         }
         claim.tests.push(test);
     }

@@ -5,17 +5,17 @@ pub(super) mod code;
 use super::keys::TUNED_AXIS;
 use super::reader::Node;
 use crate::diagnostics::Problem;
-use crate::model::{Annotations, ExperimentSpec, Study};
+use crate::model::{ExperimentSpec, Study};
 use crate::size::Size;
 use crate::value::Value;
 
 /// Reads the ranges in the `tune` of an experiment or a claim. Any other node has none.
-pub(super) fn read(tune: Node<'_>, experiment: &ExperimentSpec, into: &mut Annotations) {
+pub(super) fn read(tune: Node<'_>, experiment: &mut ExperimentSpec, study: Option<&Study>) {
     let items = tune.items().into_iter();
     let tables = items.filter(|item| item.key == "tune" && item.value.is_table());
     for range in tables.filter_map(|item| item.table(&TUNED_AXIS)) {
         let given = range.line("name");
-        let mut fields = into.study.iter().flat_map(|study| &study.axes);
+        let mut fields = study.iter().flat_map(|study| &study.axes);
         let field = fields.find(|field| field.column == given);
         let axis = field.map_or_else(|| Study::name_of(&given), |field| field.name.clone());
 
@@ -31,8 +31,7 @@ pub(super) fn read(tune: Node<'_>, experiment: &ExperimentSpec, into: &mut Annot
             }
         };
 
-        let domains = into.domains.entry(experiment.name.clone()).or_default();
-        let domain = domains.entry(axis).or_default();
+        let domain = experiment.domains.entry(axis).or_default();
         if range.flag("whole") {
             forbid("whole", &|value| value.fract() != 0.0);
             domain.is_whole = true;

@@ -44,6 +44,11 @@ pub(super) fn figure(table: &Table<'_>, experiment: &ExperimentSpec) -> Figure {
         y_label,
         x_log,
         y_log,
+        has_declared_scales: ["x-scale", "y-scale"].map(|key| table.node.has(key)),
+        points: table
+            .get("points")
+            .and_then(axes::values)
+            .unwrap_or_default(),
         series: table.names("series"),
         panels: table.optional_name("panels"),
         select: axes::selection(table.get("where")),

@@ -54,7 +54,7 @@ pub fn override_axis(
         .filter(|(name, _)| name == experiment)
         .map(|(_, axis)| axis.clone())
         .collect();
-    manifest.edit(Manifest::forget_own_grid);
+    manifest.forget_own_grid();
     let spec = experiment_mut(manifest, experiment)?;
 
     let mut names: Vec<String> = spec.axis_names().into_iter().map(str::to_owned).collect();

@@ -1,34 +1,20 @@
 //! Reads `[race]`.
 
-use toml::de::{DeTable, DeValue};
+use toml::de::DeTable;
 
 use super::experiment::ExperimentDraft;
 use super::keys::{ECONOMY, RACE};
 use super::reader::Node;
 use crate::model::{Economy, Race};
 
-/// Returns whether [`Manifest::race`](super::Manifest::race) finds a race in this text, without validating it.
+/// Returns whether a manifest has `[race]`, without validating it.
 pub fn declares_race(text: &str) -> bool {
     // Most manifests can be ruled out without parsing.
-    if !text.contains(Race::LEADERBOARD) {
-        return false;
-    }
-
-    let document = DeTable::parse_recoverable(text).0.into_inner();
-    let has_only_leaderboard = document
-        .get("experiment")
-        .and_then(|list| list.get_ref().as_array())
-        .is_some_and(|list| {
-            list.len() == 1 && has_string(list[0].get_ref(), "name", Race::LEADERBOARD)
-        });
-    let has_topic = document
-        .get("paper")
-        .is_some_and(|paper| has_string(paper.get_ref(), "topic", Race::TOPIC));
-    document.contains_key("race") || (has_topic && has_only_leaderboard)
-}
-
-fn has_string(table: &DeValue<'_>, key: &str, expected: &str) -> bool {
-    table.get(key).and_then(|value| value.get_ref().as_str()) == Some(expected)
+    text.contains(Race::LEADERBOARD)
+        && DeTable::parse_recoverable(text)
+            .0
+            .get_ref()
+            .contains_key("race")
 }
 
 pub(super) fn read(node: Node<'_>, experiments: &[ExperimentDraft<'_>]) -> Option<Race> {

@@ -5,14 +5,18 @@ use super::keys::STATEMENT;
 use super::reader::{Node, Table};
 use super::sentence::{markdown, one_line, sentence};
 use crate::diagnostics::Problem;
-use crate::model::{Explanation, Setting, Statement};
+use crate::model::{Claim, Explanation, Sentence, Setting, Statement};
 
 const MAX_PSEUDOCODE_LINES: usize = 10;
 
 /// Reads every `[[statement]]`.
-pub(super) fn statements(file: &Table<'_>) -> Vec<Statement> {
+pub(super) fn statements(file: &Table<'_>, claims: &[&Claim]) -> Vec<Statement> {
     let tables = file.tables("statement", &STATEMENT);
-    tables.iter().map(statement).collect()
+    let mut statements: Vec<Statement> = tables.iter().map(statement).collect();
+    for statement in &mut statements {
+        statement.trace(claims);
+    }
+    statements
 }
 
 fn statement(table: &Table<'_>) -> Statement {
@@ -39,8 +43,7 @@ fn statement(table: &Table<'_>) -> Statement {
         published: table.line("published"),
         size_note: table.text("size-note").trim().to_owned(),
         measured: sentences(table, "measured"),
-        full_size: None,
-        full_size_phrases: Vec::new(),
+        lineages: Vec::new(),
     }
 }
 
@@ -78,18 +81,14 @@ pub(super) fn explanation(paper: &Table<'_>) -> Explanation {
         why: prose("why"),
         discussion: prose("discussion"),
         try_it: prose("try"),
-        full_size: None,
     }
 }
 
 /// Reads texts that may refer to measured numbers. An invalid one becomes empty, which keeps the indices of the others.
-fn sentences(table: &Table<'_>, key: &str) -> Vec<String> {
+fn sentences(table: &Table<'_>, key: &str) -> Vec<Sentence> {
     let items = table.get(key).map(Node::items).unwrap_or_default();
     items
         .into_iter()
-        .map(|node| match sentence(node) {
-            Some(_) => node.text().unwrap_or_default().trim().to_owned(),
-            None => String::new(),
-        })
+        .map(|node| sentence(node).unwrap_or_default())
         .collect()
 }

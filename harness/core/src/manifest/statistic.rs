@@ -175,7 +175,7 @@ fn compare(
     }
 
     let larger_is_better =
-        experiment.is_some_and(|draft| draft.larger_is_better.contains(&reading.metric));
+        experiment.is_some_and(|draft| draft.spec.maximised.contains(&reading.metric));
     Some(Statistic::Compare {
         reading,
         numerator: numerator?,

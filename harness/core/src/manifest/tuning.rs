@@ -33,11 +33,10 @@ pub(super) fn read(
     table: &Table<'_>,
     spec: &mut ExperimentSpec,
     directions: &Directions,
-    targets: &[String],
 ) -> Option<TuningSpec> {
     let tune = table.get("tune").filter(|node| !node.items().is_empty());
     spec.tuning_defaults = TuningDefaults {
-        metric: default_metric(table, spec, tune.is_some(), targets),
+        metric: default_metric(table, spec, tune.is_some()),
         directions: directions.clone(),
         pilots: Size::ALL.map(|size| MAX_PILOTS.min(*spec.replicates.at(size))),
     };
@@ -96,17 +95,25 @@ pub fn tune_axes(
         ));
     }
 
-    let mut all = manifest.tuning(name).map_or_else(Vec::new, |own| own.axes);
+    let mut all = manifest
+        .tuning(name)
+        .map_or_else(Vec::new, |own| own.axes.clone());
     all.extend_from_slice(axes);
     let mut tuning = tuning(spec, all, metric);
-    manifest.edit(|manifest, annotations| {
-        manifest.forget_own_grid(annotations);
-        tuning.tolerance = annotations.native_arithmetic;
+    tuning.tolerance = manifest.paper.native_arithmetic;
+    manifest.forget_own_grid();
+    if let Some(own) = manifest
+        .experiments
+        .iter_mut()
+        .find(|own| own.name == *name)
+    {
+        own.tuning = Some(tuning);
         for axis in axes {
-            domains::code::probe_tuned(spec, size, axis, paper, annotations);
+            let is_real = manifest.real_axes.contains(axis);
+            let domain = own.domains.entry(axis.clone()).or_default();
+            domains::code::probe_tuned(spec, size, axis, paper, is_real, domain);
         }
-    });
-    manifest.set_tuning(name, &tuning);
+    }
     Ok(())
 }
 
@@ -135,15 +142,10 @@ fn missing_direction(spec: &ExperimentSpec, metric: &str) -> Option<String> {
     })
 }
 
-/// Reads `tune-on`, which an experiment with one metric, apart from `targets`, may omit.
-fn default_metric(
-    table: &Table<'_>,
-    spec: &ExperimentSpec,
-    is_tuned: bool,
-    targets: &[String],
-) -> Option<String> {
+/// Reads `tune-on`, which an experiment with one metric, apart from targets, may omit.
+fn default_metric(table: &Table<'_>, spec: &ExperimentSpec, is_tuned: bool) -> Option<String> {
     let Some(node) = table.get("tune-on") else {
-        let mut recorded = spec.descriptions.keys().filter(|it| !targets.contains(it));
+        let mut recorded = spec.descriptions.keys().filter(|it| !spec.is_target(it));
         let first = recorded.next();
         return first.filter(|_| recorded.next().is_none()).cloned();
     };

@@ -18,7 +18,7 @@ use crate::value::Value;
 pub fn judge_apart(original: &Manifest, changed: &mut Manifest, size: Size) {
     let specs = changed.experiments.iter();
     let tunings: BTreeMap<_, _> = specs
-        .filter_map(|spec| Some((spec.name.clone(), changed.tuning(&spec.name)?)))
+        .filter_map(|spec| Some((spec.name.clone(), spec.tuning.clone()?)))
         .collect();
 
     for claim in &mut changed.claims {
@@ -230,7 +230,7 @@ fn along(statistic: &Statistic) -> Option<&str> {
 /// Marks claims whose experiments or cells are missing as untested, with the reason. Also removes the paper's
 /// answers, which depend on its complete grid.
 pub fn leave_untested(manifest: &mut Manifest, size: Size) {
-    manifest.edit(Manifest::forget_own_grid);
+    manifest.forget_own_grid();
 
     let experiments = &manifest.experiments;
     for claim in &mut manifest.claims {

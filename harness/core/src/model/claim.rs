@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::Basis;
 use super::answers::Sentence;
 use super::selection::Selection;
 use super::statistic::Statistic;
+use super::{Basis, Rules};
 use crate::axes::Axes;
 use crate::size::Size;
 
@@ -38,6 +38,58 @@ pub struct Claim {
     pub figure: Option<(String, String)>,
     /// The test to show if all are met.
     pub lead: Option<String>,
+    /// Whether it is written as one line, `test = "…"`.
+    pub is_one_line: bool,
+    /// The rules by which it is judged, beyond its tests.
+    pub rules: Rules,
+    /// The reason that it reads failed runs on purpose.
+    pub expects_failed_runs: Option<String>,
+    /// The changes that were made after its results were seen, oldest first.
+    pub revisions: Vec<Revision>,
+    /// The reason that it is no longer a main claim, although it failed as one.
+    pub reclassified: Option<String>,
+    /// The id of the claim that replaces it.
+    pub superseded_by: Option<String>,
+    /// The reason that its run is invalid.
+    pub withdrawn: Option<String>,
+    /// The reason that it decides no statement.
+    pub detached: Option<String>,
+}
+
+impl Claim {
+    /// Returns whether it was changed after its results were seen.
+    pub const fn is_revised(&self) -> bool {
+        !self.revisions.is_empty()
+    }
+
+    /// Returns whether its statement is plain text with the user's names, rather than Markdown.
+    pub const fn has_literal_statement(&self) -> bool {
+        self.rules.is_literal
+    }
+}
+
+/// Returns a claim's id and those of its successors, oldest first and without repetition.
+pub(crate) fn lineage<'a>(id: &'a str, find: impl Fn(&str) -> Option<&'a Claim>) -> Vec<&'a str> {
+    let mut ids = Vec::new();
+    let mut next = Some(id);
+    while let Some(id) = next.filter(|id| !ids.contains(id)) {
+        ids.push(id);
+        next = find(id).and_then(|claim| claim.superseded_by.as_deref());
+    }
+    ids
+}
+
+/// A change to a claim that was made after its results were seen: `revised`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Revision {
+    /// The description of the change.
+    pub change: String,
+    /// The criterion before the change; empty if it was not recorded.
+    pub earlier_criterion: String,
+    /// The result before the change; empty if it was not recorded.
+    pub earlier_result: String,
+    /// Whether the claim decided the answer, and had failed before the change.
+    pub has_failed: bool,
 }
 
 /// The kind of a claim, which decides where it is counted.

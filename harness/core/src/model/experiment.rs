@@ -1,9 +1,9 @@
 //! Experiments and their recording schedules.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::figure::{Figure, TableSpec};
-use super::tuning::TuningDefaults;
+use super::{Domain, Looks, Target, TuningDefaults, TuningSpec};
 use crate::axes::Axes;
 use crate::record::Records;
 use crate::seeds::Scope;
@@ -55,12 +55,22 @@ pub struct ExperimentSpec {
     pub question: String,
     /// A paragraph written after looking at the results; may be empty.
     pub analysis: String,
+    /// A remark that accompanies its results wherever they are shown.
+    pub note: Option<String>,
+    /// Whether it runs only when it is named.
+    pub is_on_request: bool,
     /// The product grid, by axis.
     pub axes: BTreeMap<String, PerSize<Vec<Value>>>,
     /// Points that the grid is multiplied with; empty means one point without axes.
     pub cases: Vec<Axes>,
     /// The number of independent runs of each point.
     pub replicates: PerSize<u32>,
+    /// Its looks, if it declares more than one.
+    pub looks: Option<Looks>,
+    /// The axes on which each setting gets its best value.
+    pub tuning: Option<TuningSpec>,
+    /// The values that tuned axes accept, by axis.
+    pub domains: BTreeMap<String, Domain>,
     /// Axes whose values compete on the same randomness: no stream depends on them.
     pub paired: Vec<String>,
     /// The random streams that the code may draw from.
@@ -74,6 +84,12 @@ pub struct ExperimentSpec {
     pub metrics: Declared,
     /// The description of each metric, in words or as a formula.
     pub descriptions: BTreeMap<String, String>,
+    /// The metrics whose higher values are better.
+    pub maximised: BTreeSet<String>,
+    /// The value of metrics under guessing.
+    pub chance: BTreeMap<String, f64>,
+    /// The scalars that are derived from its curves.
+    pub targets: Vec<Target>,
     /// The schedule for recording curves; `None` if there are none.
     pub record: Option<Schedule>,
     /// The figures of its report section.
@@ -85,6 +101,16 @@ pub struct ExperimentSpec {
 }
 
 impl ExperimentSpec {
+    /// Returns whether a metric is the scalar of a target.
+    pub fn is_target(&self, metric: &str) -> bool {
+        self.targets.iter().any(|target| target.name == metric)
+    }
+
+    /// Returns a metric's value under guessing, if it is declared.
+    pub fn chance(&self, metric: &str) -> Option<f64> {
+        self.chance.get(metric).copied()
+    }
+
     /// Returns the axis whose value is the last recorded step.
     pub fn schedule_axis(&self) -> Option<&str> {
         self.record.as_ref().map(|schedule| schedule.until.as_str())

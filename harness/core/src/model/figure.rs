@@ -2,6 +2,8 @@
 
 use super::ExperimentSpec;
 use super::selection::Selection;
+use crate::axes::Axes;
+use crate::value::Value;
 
 /// One figure, an element of `figures`. Shows the median over replicates with a quantile band.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -22,8 +24,12 @@ pub struct Figure {
     pub x_log: bool,
     /// Whether the vertical axis is logarithmic.
     pub y_log: bool,
+    /// Whether `x-scale` and `y-scale` are given. A default scale gives way if it would hide values.
+    pub has_declared_scales: [bool; 2],
     /// Axes whose values are distinguished by colour.
     pub series: Vec<String>,
+    /// The values of those axes whose series are drawn as points.
+    pub points: Vec<Value>,
     /// The axis that has one panel for each value.
     pub panels: Option<String>,
     /// The filter that selects the cells to draw.
@@ -47,8 +53,12 @@ pub struct Figure {
 }
 
 impl Figure {
+    /// Returns whether the series with these axis values is drawn as points.
+    pub fn draws_points(&self, series: &Axes) -> bool {
+        series.iter().any(|(_, value)| self.points.contains(value))
+    }
+
     /// Returns whether `x` is one of the experiment's scalars, so that each grid point is one point of a line.
-    #[doc(hidden)]
     pub fn is_over_scalar(&self, experiment: &ExperimentSpec) -> bool {
         matches!(&self.x, FigureX::Metric(name) if experiment.metrics.scalars.contains(name))
     }

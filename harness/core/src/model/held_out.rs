@@ -2,25 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use crate::statistics::best::MIN_RUNS;
 use crate::value::Value;
 use crate::verdict::Verdict;
 
-/// A paper's `[[held-out]]` tables, with their recorded runs.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HeldOut {
-    /// In the order of the file.
-    pub problems: Vec<HeldOutProblem>,
-    /// Oldest first. A problem may have several, and need no longer be declared.
-    pub runs: Vec<HeldOutRun>,
-}
-
 /// One `[[held-out]]`.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldOutProblem {
     /// Unique in the paper.
     pub name: String,
@@ -55,10 +42,7 @@ impl HeldOutProblem {
         let is_own = |new: &&NewValues| new.experiment.as_ref() == Some(&experiment.name);
         general
             .chain(self.set.iter().filter(is_own))
-            .map(|new| {
-                let values = new.values.iter().map(|text| Value::parse(text));
-                (new.axis.as_str(), values.collect())
-            })
+            .map(|new| (new.axis.as_str(), new.values.clone()))
             .collect()
     }
 
@@ -69,8 +53,7 @@ impl HeldOutProblem {
 }
 
 /// One test of one claim.
-#[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TestName {
     /// The claim's id.
     pub claim: String,
@@ -86,15 +69,14 @@ impl TestName {
 }
 
 /// One entry of `set`.
-#[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewValues {
     /// The experiment to change; `None` for every tested one that has the axis.
     pub experiment: Option<String>,
     /// The axis.
     pub axis: String,
-    /// The values in their canonical text.
-    pub values: Vec<String>,
+    /// The values.
+    pub values: Vec<Value>,
 }
 
 impl NewValues {
@@ -108,8 +90,7 @@ impl NewValues {
 }
 
 /// One recorded run of a problem, as of its latest look.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldOutRun {
     /// The problem's name.
     pub problem: String,
@@ -143,8 +124,7 @@ impl HeldOutRun {
 }
 
 /// The digests of what a result depends on.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldOutDigests {
     /// That of the declaration, the grids, the statistics and the criteria.
     pub definition: String,
@@ -157,8 +137,7 @@ pub struct HeldOutDigests {
 }
 
 /// A reason why a result is outdated.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HeldOutChange {
     /// The manifest no longer declares the problem.
     Undeclared,
@@ -171,8 +150,7 @@ pub enum HeldOutChange {
 }
 
 /// The result of one test in a run: that of its worst group.
-#[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeldOutTest {
     /// The test.
     pub name: TestName,
@@ -199,7 +177,6 @@ pub struct HeldOutTest {
     /// Why some replicates have no number, or the group is undecided; may be empty.
     pub reason: String,
     /// Whether the group is undecided for a reason that more replicates do not remove.
-    #[serde(skip)]
     pub is_undecidable: bool,
 }
 

@@ -2,18 +2,13 @@
 
 use std::ops::RangeInclusive;
 
-use serde::{Deserialize, Serialize};
-
-use super::sentence::parse_valid;
-use super::{Quantity, Sentence};
+use super::Sentence;
 use crate::axes::Axes;
-use crate::value::Value;
 
 /// The comparison that leads the page of a run with `--data`.
 ///
 /// Its experiment is not one of the paper's own; `manifest::own_experiment` returns it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct OwnData {
     /// The name of the experiment.
     pub experiment: String,
@@ -34,24 +29,18 @@ pub struct OwnData {
     /// The methods that it is compared with.
     pub baselines: Vec<Contender>,
     /// The start of the answer, which names the budget or the target.
-    pub at: Phrase,
+    pub at: Sentence,
     /// The phrase for a method's value of the metric.
-    pub result: Phrase,
+    pub result: Sentence,
     /// The phrase for a method without a finite value.
     pub never: String,
     /// Further metrics, each with a sentence about the first method.
-    pub remarks: Vec<(String, Phrase)>,
-    /// The ends of [`Self::criterion`] as bits, which JSON stores exactly.
-    pub(crate) within: Option<[u64; 2]>,
+    pub remarks: Vec<(String, Sentence)>,
+    /// The values of the metric that make the answer *yes*, for a question without baselines.
+    pub within: Option<RangeInclusive<f64>>,
 }
 
 impl OwnData {
-    /// Returns the values of the metric that make the answer *yes*, for a question without baselines.
-    pub fn criterion(&self) -> Option<RangeInclusive<f64>> {
-        let [low, high] = self.within?.map(f64::from_bits);
-        Some(low..=high)
-    }
-
     /// Returns the methods and then the baselines.
     pub fn contenders(&self) -> impl Iterator<Item = &Contender> {
         self.methods.iter().chain(&self.baselines)
@@ -59,35 +48,17 @@ impl OwnData {
 }
 
 /// A method or a baseline.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contender {
     /// The display name.
     pub name: String,
-    pub(crate) values: Vec<(String, String)>,
+    /// The axis values that select its cells.
+    pub axes: Axes,
 }
 
 impl Contender {
-    /// Returns the axis values that select its cells.
-    pub fn axes(&self) -> Axes {
-        self.values
-            .iter()
-            .map(|(axis, text)| (axis.clone(), Value::parse(text)))
-            .collect()
-    }
-
     /// Returns whether a grid point belongs to it.
     pub fn has(&self, point: &Axes) -> bool {
-        point.overlaid(&self.axes()) == *point
-    }
-}
-
-/// Text with one number in it, such as `needs {} calls`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Phrase(pub(crate) String);
-
-impl Phrase {
-    /// Returns the words and the format of the number.
-    pub fn sentence(&self) -> Sentence {
-        parse_valid(&self.0).with_references(|quantity| *quantity == Quantity::Own)
+        point.overlaid(&self.axes) == *point
     }
 }

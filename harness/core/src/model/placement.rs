@@ -3,7 +3,6 @@
 use crate::markdown;
 
 /// The table or figure that a line such as `<!-- table -->` places.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Placement {
     /// The table of statements.

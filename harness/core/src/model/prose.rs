@@ -6,7 +6,6 @@ use crate::axes::Axes;
 use crate::markdown::{Tags, masked, parser};
 
 /// An outermost part of a Markdown text.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Block {
     /// Code or a formula, with its fences. Its braces are no references.
@@ -91,7 +90,6 @@ impl Block {
 }
 
 /// The recorded run from which a reference takes its number, instead of the page's own.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OtherRun {
     /// The confirmation: `{C1.slope[run=second]}`.

@@ -1,10 +1,7 @@
 //! The `[race]` table, which makes a manifest a race.
 
-use serde::{Deserialize, Serialize};
-
-/// The settings of a race, returned by [`Model::race`](super::Model::race).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+/// The settings of a race, returned by [`Manifest::race`](super::Manifest::race).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Race {
     /// The description of the problems, in Markdown; may be empty.
     pub problems: String,
@@ -19,23 +16,17 @@ pub struct Race {
     /// The cheaper protocol for a user's problem, if the race has one.
     pub own_problem: Option<Economy>,
     /// The scope of the ranking, in Markdown; may be empty.
-    #[serde(default)]
     pub scope: String,
     /// The speed-up in per cent that cheap changes gain over the baseline `strong-adam`.
-    #[serde(default)]
     pub resolution_percent: Option<u32>,
     /// The baselines that the axis value `initialisation = "tuned"` puts at a disadvantage.
-    #[serde(default)]
     pub handicapped: Vec<String>,
     /// The optional datasets that a full-size run reads, which the project adds.
-    #[doc(hidden)]
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub optional_datasets: Vec<String>,
 }
 
 /// The runs on a user's problem at size quick, in a race that tunes once for all replicates.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Economy {
     /// The number of tuning trials.
     pub trials: u32,
@@ -49,7 +40,4 @@ impl Race {
 
     /// The experiment that runs the reference baseline at `factor` times the budget.
     pub const REFERENCE: &str = "reference";
-
-    /// The topic that marks a race without a `[race]` table, if the leaderboard is its only experiment.
-    pub const TOPIC: &str = "Races";
 }

@@ -9,13 +9,11 @@ use crate::value::Value;
 
 impl Sentence {
     /// Parses a text; `None` if its braces are no references.
-    #[doc(hidden)]
     pub fn parse(text: &str) -> Option<Self> {
         parse(text).ok()
     }
 
     /// Returns the numbers that the sentence refers to, including divisors.
-    #[doc(hidden)]
     pub fn quantities(&self) -> impl Iterator<Item = &Quantity> {
         self.0
             .iter()
@@ -27,7 +25,6 @@ impl Sentence {
     }
 
     /// Turns the braces in code, formulas and addresses into references if they name a result of the manifest.
-    #[doc(hidden)]
     #[must_use]
     pub fn resolved(&self, manifest: &Manifest) -> Self {
         self.with_references(|quantity| quantity.exists_in(manifest))
@@ -67,7 +64,6 @@ impl Sentence {
     }
 
     /// Splits the text where a sentence certainly ends.
-    #[doc(hidden)]
     pub fn sentences(&self) -> Vec<Self> {
         // A number may start or end a sentence, as a capitalised word does.
         const NUMBER: &str = "Number";
@@ -125,11 +121,6 @@ impl Quantity {
             }),
         }
     }
-}
-
-/// Parses a text that was validated when the manifest was read.
-pub(super) fn parse_valid(text: &str) -> Sentence {
-    parse(text).expect("the manifest's reader stores only valid sentences")
 }
 
 /// Splits a sentence into text and references, or returns an error message. Escaped braces stay text, and so do those in

@@ -1,67 +1,63 @@
 //! A paper's statements, and the text that explains its method.
 
-use serde::{Deserialize, Serialize};
-
-use super::sentence::parse_valid;
-use super::{Block, FullSizeReport, Sentence};
-use crate::verdict::Verdict;
+use super::{Block, Claim, Sentence, lineage};
 
 /// One of the few statements that decide a paper's answer: `[[statement]]`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     /// What the paper says.
     pub says: String,
     /// Whether the title and abstract present it as the contribution.
     pub is_central: bool,
     /// Whether its numbers represent the paper in lists.
-    #[doc(hidden)]
-    #[serde(default)]
     pub is_lead: bool,
     /// The ids of the claims that decide it, of any kind.
     pub claims: Vec<String>,
     /// The setting of those claims; `None` if there are no claims.
     pub setting: Option<Setting>,
     /// The ids of the claims that repeat the authors' own experiment, although the setting is ours.
-    #[doc(hidden)]
-    #[serde(default)]
     pub authors_claims: Vec<String>,
     /// The reason that it has no claims; otherwise empty.
     pub untested: String,
     /// The authors' number or rate; may be empty.
     pub published: String,
     /// Why sizes quick and full give different results; may be empty.
-    #[serde(default)]
     pub size_note: String,
-    /// Each phrase of [`Self::measured`] in the committed full-size report, if a smaller run may quote it.
-    #[doc(hidden)]
-    #[serde(default)]
-    pub full_size_phrases: Vec<Option<String>>,
-    pub(crate) measured: Vec<String>,
-    #[serde(default)]
-    pub(crate) full_size: Option<FullSize>,
-}
-
-/// A statement's row in the committed full-size report.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct FullSize {
-    pub(crate) verdict: Verdict,
-    pub(crate) is_partial: bool,
-    pub(crate) is_retest_open: bool,
-    pub(crate) measured: String,
-    pub(crate) runs: Option<[Verdict; 2]>,
+    /// The phrases that give our numbers.
+    pub measured: Vec<Sentence>,
+    /// See [`Self::lineages`]. They outlast the claims of a manifest that is restricted to a part of the paper.
+    pub(crate) lineages: Vec<Vec<String>>,
 }
 
 impl Statement {
-    /// Returns the phrases that give our numbers.
-    pub fn measured(&self) -> Vec<Sentence> {
-        sentences(&self.measured)
+    /// Returns the ids of each claim that decides it and of that claim's successors, without detached claims.
+    pub fn lineages(&self) -> Vec<Vec<&str>> {
+        let lineages = self.lineages.iter();
+        lineages
+            .map(|ids| ids.iter().map(String::as_str).collect())
+            .collect()
+    }
+
+    /// Finds the lineages among all claims. A superseded claim counts even if only its successor is listed.
+    pub(crate) fn trace(&mut self, all: &[&Claim]) {
+        let find = |id: &str| all.iter().copied().find(|claim| claim.id == id);
+        let is_listed = |id: &&str| self.claims.iter().any(|listed| listed == id);
+        let superseded = all.iter().filter(|claim| claim.superseded_by.is_some());
+        let mut predecessors: Vec<&String> = superseded.map(|claim| &claim.id).collect();
+        predecessors.retain(|id| lineage(id, find).iter().any(is_listed));
+        predecessors.sort();
+
+        let is_attached = |id: &&str| find(id).is_none_or(|claim| claim.detached.is_none());
+        let lineages = self.claims.iter().chain(predecessors).map(|id| {
+            let ids = lineage(id, find).into_iter().filter(is_attached);
+            ids.map(str::to_owned).collect()
+        });
+        self.lineages = lineages.collect();
     }
 }
 
 /// Who chose the problem and the hyperparameters. Only a failure in the authors' setting is evidence against a paper.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Setting {
     /// The authors' own experiment or construction, in every test that decides the statement.
     Authors,
@@ -88,70 +84,40 @@ impl Setting {
 }
 
 /// The keys of `[paper]` that explain the method and the limits of its test. Each may be empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Explanation {
     /// The method, in at most ten lines.
     pub pseudocode: String,
     /// The definitions of its symbols.
     pub symbols: String,
     /// The method's source file, relative to the project.
-    #[doc(hidden)]
-    #[serde(default)]
     pub algorithm: String,
     /// The figures after the lead figure: experiment and id.
     pub figures: Vec<(String, String)>,
-    pub(crate) limits: Vec<String>,
+    /// The limits of the evidence.
+    pub limits: Vec<Sentence>,
     /// The paper's name in the README's table.
-    #[doc(hidden)]
-    #[serde(default)]
     pub short_title: String,
     /// What we measured, in one short sentence with references, for lists of papers.
-    #[doc(hidden)]
-    #[serde(default)]
     pub found: String,
     /// The finding beside the page's answer, with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub result: String,
     /// The heading above the pseudo-code.
-    #[doc(hidden)]
-    #[serde(default)]
     pub method_heading: String,
     /// The Markdown before "What we found", with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub why: String,
     /// The Markdown under that heading, with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub discussion: String,
     /// The Markdown of the page's last section, with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub try_it: String,
     /// The comparison with other methods, with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub against_baseline: String,
     /// The judgement that starts "How far to trust this", with references.
-    #[doc(hidden)]
-    #[serde(default)]
     pub trust: String,
-    /// The committed full-size report, if a smaller run may quote it.
-    #[doc(hidden)]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub full_size: Option<FullSizeReport>,
 }
 
 impl Explanation {
-    /// Returns the limits of the evidence.
-    pub fn limits(&self) -> Vec<Sentence> {
-        sentences(&self.limits)
-    }
-
     /// Returns whether there is any text that only the short page shows, with which a page needs no `answers`.
-    #[doc(hidden)]
     pub const fn has_prose(&self) -> bool {
         !(self.result.is_empty()
             && self.why.is_empty()
@@ -161,7 +127,6 @@ impl Explanation {
     }
 
     /// Removes the text that only the paper's own page shows.
-    #[doc(hidden)]
     pub fn clear_prose(&mut self) {
         for text in [
             &mut self.result,
@@ -175,7 +140,6 @@ impl Explanation {
     }
 
     /// Returns each passage that may have references, with its key.
-    #[doc(hidden)]
     pub fn passages(&self) -> Vec<(&'static str, Sentence)> {
         let texts = [
             ("found", &self.found),
@@ -193,8 +157,4 @@ impl Explanation {
         }
         all
     }
-}
-
-fn sentences(texts: &[String]) -> Vec<Sentence> {
-    texts.iter().map(|text| parse_valid(text)).collect()
 }

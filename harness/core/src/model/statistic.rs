@@ -113,7 +113,6 @@ impl Statistic {
     }
 
     /// Returns whether the statistic reads a curve at a step that the manifest names.
-    #[doc(hidden)]
     pub fn names_step(&self) -> bool {
         self.reading()
             .is_some_and(|reading| matches!(reading.at, At::Step(_) | At::RatioFrom(_)))

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use super::{
     ExperimentSpec, Figure, FigureX, NativeArithmetic, Selection, Statistic, TableSpec, Test,
 };
@@ -11,11 +9,10 @@ use crate::axes::Axes;
 use crate::size::Size;
 
 /// The values that a tuned axis is known to accept.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Domain {
-    /// The bits of the lower and the upper limit.
-    limits: [Option<u64>; 2],
+    /// The lower and the upper limit.
+    limits: [Option<f64>; 2],
     /// Whether it accepts only integers.
     pub is_whole: bool,
 }
@@ -23,13 +20,13 @@ pub struct Domain {
 impl Domain {
     /// Returns the upper or the lower limit.
     pub fn limit(self, upwards: bool) -> Option<f64> {
-        self.limits[usize::from(upwards)].map(f64::from_bits)
+        self.limits[usize::from(upwards)]
     }
 
     /// Sets a limit, unless it is already known.
     pub fn declare(&mut self, upwards: bool, limit: Option<f64>) {
         let known = &mut self.limits[usize::from(upwards)];
-        *known = known.or(limit.map(f64::to_bits));
+        *known = known.or(limit);
     }
 }
 
@@ -47,8 +44,7 @@ pub struct TuningDefaults {
 /// The axes on which an experiment gives each setting its best value.
 ///
 /// A test, figure or table that names such an axis sees all its values. The others are *free*, and pilots choose them.
-#[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct TuningSpec {
     /// The tuned axes, sorted.
     pub axes: Vec<String>,
@@ -133,7 +129,7 @@ impl TuningSpec {
     /// Returns whether two values of the metric are equal, up to the tolerance of native arithmetic.
     pub fn are_tied(&self, a: f64, b: f64) -> bool {
         let tolerance = self.tolerance.map_or(0.0, |tolerance| {
-            tolerance.absolute() + tolerance.relative() * a.abs().max(b.abs())
+            tolerance.absolute + tolerance.relative * a.abs().max(b.abs())
         });
         let difference = (a - b).abs();
         a.total_cmp(&b).is_eq() || difference.is_finite() && difference <= tolerance
@@ -142,15 +138,15 @@ impl TuningSpec {
     /// Returns everything but the runs on which a choice depends. Committed digests contain this text, so its
     /// format cannot change.
     pub fn digest_text(&self, size: Size) -> String {
-        let tolerance = self.tolerance.unwrap_or(NativeArithmetic::new(0.0, 0.0));
+        let tolerance = self.tolerance.unwrap_or_default();
         format!(
             " tune {} on {} {} {} {:e} {:e}",
             self.axes.join(","),
             self.metric,
             self.larger_is_better,
             self.pilots(size),
-            tolerance.relative(),
-            tolerance.absolute()
+            tolerance.relative,
+            tolerance.absolute
         )
     }
 }

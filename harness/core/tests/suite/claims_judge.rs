@@ -2,8 +2,8 @@
 
 use crate::claims::*;
 use harness_core::claims::{
-    Criterion, Estimand, Finding, Measured, Measurement, PartState, Test, Verdict, judge,
-    validate_refutable, validate_replicates,
+    Criterion, Estimand, Finding, Measured, Measurement, PartState, Test, Verdict,
+    irrefutable_tests, judge, validate_replicates,
 };
 use harness_core::run::Records;
 use harness_core::statistics::student_t_quantile;
@@ -452,7 +452,8 @@ fn a_test_that_could_never_be_missed_is_refused() {
     ranging.each = vec!["n".into()];
     let problems = |n: u32, test: &Test| {
         let manifest = manifest(n, vec![claim(vec![test.clone()], Vec::new())]);
-        validate_refutable(&manifest, &manifest.claims[0], Size::Quick)
+        let problems = irrefutable_tests(&manifest, &manifest.claims[0], Size::Quick, 3);
+        Vec::from_iter(problems.into_iter().map(|(message, _)| message))
     };
     assert_eq!(
         problems(6, &ranging),

@@ -1,7 +1,7 @@
 //! Targets on logs as frameworks write them: counts from 0, time stamps, single precision and early stops.
 
 use harness_core::claims::{Finding, Verdict, judge_at, measure};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_core::run::Curve;
 use harness_core::tuning::FIRST_PILOT;
 use harness_core::{Axes, Outcome, Run, RunTable, Size};
@@ -25,7 +25,7 @@ fn with_costs(
             let mut run = run(manifest, Axes::new().with("method", method), seed, loss);
             let bits = logged(1, 12, |step| cost(side, seed, step));
             run.records.curves.insert("bits".to_owned(), bits);
-            for target in manifest.targets(&manifest.experiments[0]) {
+            for target in &manifest.experiments[0].targets {
                 drop(target.derive(&run.outcome, &mut run.records));
             }
             runs.push(run);
@@ -207,7 +207,7 @@ fn a_unit_is_the_plural_of_a_counter_but_not_of_a_time() {
         ("Wall time", "Wall time"),
     ] {
         let manifest = manifest(&STUDY.replace("epoch", column), TARGET, BEATS);
-        assert_eq!(manifest.targets(&manifest.experiments[0])[0].unit, unit);
+        assert_eq!(manifest.experiments[0].targets[0].unit, unit);
     }
 }
 
@@ -259,7 +259,7 @@ fn a_run_that_converges_between_checkpoints_is_not_ranked_last() {
     let source = PAPER.replace("steps = 400", "lr = [1, 2], steps = 400");
     let source = format!("{source}\ntune = 'lr'\ntune-on = 'needed'");
     let manifest = manifest(&source, TARGET, &ratio("'median'", "below = 1"));
-    let target = &manifest.targets(&manifest.experiments[0])[0];
+    let target = &manifest.experiments[0].targets[0];
 
     let judge = |records_stop: bool| {
         let mut runs = Vec::new();
@@ -352,8 +352,7 @@ fn the_geometric_mean_does_not_call_an_equal_method_slower() {
             }
         }
         let rows = measure(&manifest, &[], Size::Quick, &RunTable::new(runs));
-        let model = Model::new(&manifest);
-        let geometric = model.geometric_verdict(Size::Quick, &manifest.claims[0], &rows);
+        let geometric = manifest.geometric_verdict(Size::Quick, &manifest.claims[0], &rows);
         (
             judge_at(&manifest, Size::Quick, &rows)[0].verdict,
             geometric,

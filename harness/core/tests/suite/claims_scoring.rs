@@ -34,7 +34,7 @@ fn a_run_is_read_at_its_checkpoint() {
         ("at.last = 3", 2.0),
         ("at.last = 9", 2.5),
     ] {
-        let study = study(keys, TUNED).unwrap().study().unwrap();
+        let study = study(keys, TUNED).unwrap().study().cloned().unwrap();
         assert_eq!(
             study.score(&run, &study.metrics[0]),
             Some(expected),

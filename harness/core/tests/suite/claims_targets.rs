@@ -74,7 +74,7 @@ pub(crate) fn run(manifest: &Manifest, axes: Axes, replicate: u32, loss: Curve) 
     let has_steps = experiment.axis_names().contains(&"steps");
     let mut records = Records::default();
     records.curves.insert("loss".to_owned(), loss);
-    for target in manifest.targets(experiment) {
+    for target in &experiment.targets {
         target.derive(&Outcome::Done, &mut records).expect("a cost");
     }
     Run {
@@ -115,7 +115,7 @@ fn costs_equal_those_of_a_naive_loop() {
         (", stays = true, cost = 'bits'", true, true),
     ] {
         let manifest = manifest(STUDY, &format!("{TARGET}{keys}"), BEATS);
-        let target = &manifest.targets(&manifest.experiments[0])[0];
+        let target = &manifest.experiments[0].targets[0];
         for _ in 0..500 {
             let (mut loss, mut bits) = (Curve::default(), Curve::default());
             let (mut step, mut sent, mut expected) = (0, 0.0, f64::INFINITY);
@@ -152,7 +152,7 @@ fn costs_equal_those_of_a_naive_loop() {
 #[test]
 fn a_cost_must_be_a_running_total() {
     let manifest = manifest(STUDY, &format!("{TARGET}, cost = 'bits'"), BEATS);
-    let target = &manifest.targets(&manifest.experiments[0])[0];
+    let target = &manifest.experiments[0].targets[0];
     for (costs, is_valid) in [
         ([1.0, 1.0, 2.0], true),
         ([1.0, f64::NAN, 2.0], true),

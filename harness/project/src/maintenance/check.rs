@@ -15,7 +15,7 @@ use crate::records::staleness::change::{Change, Unknown};
 use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes};
 use crate::records::verify::native::{NATIVE_FILE, Samples};
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The result of validating a project.
 #[derive(Clone, Debug)]
@@ -52,14 +52,14 @@ impl Project {
 }
 
 fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
-    let papers = project.parsed(slugs)?;
+    let papers = project.load(slugs)?;
     project.warn_of_ignored_manifest(slugs);
     let mut checked = Checked {
         papers: papers.len(),
-        claims: papers.iter().map(|paper| paper.model.claims.len()).sum(),
+        claims: papers.iter().map(|paper| paper.manifest.claims.len()).sum(),
         cells: papers
             .iter()
-            .map(|paper| grid::cells(&paper.model, Size::Quick).len())
+            .map(|paper| grid::cells(&paper.manifest, Size::Quick).len())
             .sum(),
         problems: dataset_problems(project),
         warnings: Vec::new(),
@@ -85,13 +85,13 @@ fn check(project: &Project, slugs: &[String], stamp: Stamp) -> Result<Checked> {
 
 impl Checked {
     /// Checks that a manifest is fit for publication. In a user's own project, most shortcomings are only warnings.
-    fn check_manifest(&mut self, project: &Project, paper: &ParsedPaper) {
+    fn check_manifest(&mut self, project: &Project, paper: &LoadedPaper) {
         let slug = paper.slug();
         let file = project.manifest_name(slug);
         let has_requirements = project.is_main_repository();
 
-        if paper.model.is_draft() {
-            let needs = requirements::missing_keys(&paper.model).join(", ");
+        if paper.manifest.is_draft() {
+            let needs = requirements::missing_keys(&paper.manifest).join(", ");
             let message = format!(
                 "{file} is a draft; publication needs a [[claim]], {needs}; see docs/manifest.md"
             );
@@ -101,7 +101,7 @@ impl Checked {
                 self.warnings.push(message);
             }
         }
-        if has_requirements && !paper.model.is_draft() && !paper.model.has_leaderboard() {
+        if has_requirements && !paper.manifest.is_draft() && !paper.manifest.has_leaderboard() {
             self.problems.extend(requirements::unmet(project, paper));
         } else if let Err(diagnostics) = manifest::evidence(&paper.paper, &file) {
             for diagnostic in &diagnostics.0 {
@@ -116,8 +116,8 @@ impl Checked {
             None => {}
         }
 
-        let algorithm = &paper.model.annotations().explanation.algorithm;
-        let has_sources = paper.model.worker.is_some()
+        let algorithm = &paper.manifest.paper.explanation.algorithm;
+        let has_sources = paper.manifest.worker.is_some()
             || project.manifest_file(slug).with_file_name("src").is_dir();
         if has_sources && !algorithm.is_empty() && !project.root.join(algorithm).is_file() {
             self.problems.push(format!(
@@ -130,7 +130,7 @@ impl Checked {
     fn check_reports(
         &mut self,
         project: &Project,
-        paper: &ParsedPaper,
+        paper: &LoadedPaper,
         stamp: Stamp,
     ) -> Result<()> {
         let slug = paper.slug();
@@ -193,8 +193,8 @@ impl Checked {
     }
 
     /// Checks that a paper's stability tables and its confirmation belong to its reports.
-    fn check_other_seeds(&mut self, project: &Project, paper: &ParsedPaper) -> Result<()> {
-        let expects_table = paper.model.has_stability_table();
+    fn check_other_seeds(&mut self, project: &Project, paper: &LoadedPaper) -> Result<()> {
+        let expects_table = paper.manifest.has_stability_table();
         for size in COMMITTED {
             match stability::table_state(project, paper, size)? {
                 TableState::OutOfDate(problem) => self.problems.push(problem),
@@ -224,7 +224,7 @@ fn dataset_problems(project: &Project) -> Vec<String> {
 }
 
 /// Checks that a committed report is complete, and that its claims are not vacuous (unable to fail).
-fn report_problems(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<String>> {
+fn report_problems(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Vec<String>> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let command = format!(
@@ -240,7 +240,7 @@ fn report_problems(project: &Project, paper: &ParsedPaper, size: Size) -> Result
         return Ok(vec![format!("reports/{size}/{slug} is missing; {command}")]);
     }
     let results = Results::judge(
-        &paper.model,
+        &paper.manifest,
         size,
         Report::read(&folder)?,
         &Context::default(),
@@ -251,14 +251,14 @@ fn report_problems(project: &Project, paper: &ParsedPaper, size: Size) -> Result
         .report
         .cells
         .iter()
-        .any(|row| paper.model.is_on_request(&row.experiment))
+        .any(|row| paper.manifest.is_on_request(&row.experiment))
     {
         problems.push(format!(
 "reports/{size}/{slug} holds an experiment that is `on-request`; `{} report {slug}` takes it out",
 project.call()
 ));
     }
-    if paper.model.annotations().native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
+    if paper.manifest.paper.native_arithmetic.is_some() && Samples::read(&folder)?.is_none() {
         problems.push(format!(
             "reports/{size}/{slug} has no {NATIVE_FILE}, which other processors compare with; {command}"
         ));
@@ -271,11 +271,11 @@ project.call()
 }
 
 /// Returns the statements to which the two committed reports give opposite results, without an explanation.
-fn contradictions(project: &Project, paper: &ParsedPaper) -> Vec<String> {
+fn contradictions(project: &Project, paper: &LoadedPaper) -> Vec<String> {
     let slug = paper.slug();
-    let manifest = &paper.model;
+    let manifest = &paper.manifest;
     let [Ok(quick), Ok(full)] = [Size::Quick, Size::Paper]
-        .map(|size| committed_claims(project, manifest, size, &Context::default()))
+        .map(|size| committed_claims(project, paper, size, &Context::default()))
     else {
         return Vec::new();
     };

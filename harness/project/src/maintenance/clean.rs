@@ -91,7 +91,7 @@ impl Project {
     #[doc(hidden)]
     pub fn clean_papers(&self, names: &[String]) -> Result<Cleanup> {
         let _files = self.enter_file_scope();
-        let papers = self.parsed(names)?;
+        let papers = self.load(names)?;
         let is_named = |slug: &str| papers.iter().any(|paper| paper.paper.slug == slug);
 
         let directory = self.store();
@@ -242,12 +242,12 @@ fn own_keys(project: &Project, engine: &Engine, slugs: &[&str]) -> Result<BTreeS
     }
 
     let slugs: Vec<String> = slugs.iter().map(|slug| (*slug).to_owned()).collect();
-    let papers = project.parsed(&slugs)?;
+    let papers = project.load(&slugs)?;
     let work = papers.iter().flat_map(|paper| {
         Size::ALL.map(|size| {
-            let mut work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
+            let mut work = Work::whole(&paper.paper, &paper.manifest, size, ROOT_SEED);
             work.cells
-                .extend(possible_confirmations(&paper.model, size));
+                .extend(possible_confirmations(&paper.manifest, size));
             work
         })
     });

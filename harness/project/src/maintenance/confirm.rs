@@ -18,7 +18,7 @@ use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_p
 use crate::records::evidence::digest::cells;
 use crate::records::staleness::warnings::warn_of_report;
 use crate::workspace::writable::unwritable;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 const SIZE: Size = Size::Paper;
 
@@ -34,9 +34,9 @@ impl Project {
 
         let mut has_confirmed = false;
         let mut differing = Vec::new();
-        for paper in self.parsed(&request.papers)? {
+        for paper in self.load(&request.papers)? {
             let slug = paper.slug();
-            match paper.model.annotations().confirmation_seed {
+            match paper.manifest.paper.confirmation_seed {
                 Some(seed) => {
                     warn_of_report(self, slug, SIZE);
                     differing.extend(confirm(self, &paper, seed, request.jobs)?);
@@ -66,7 +66,7 @@ fn without_seed<T>(place: &str) -> Result<T> {
 /// Writes a paper's confirmation, and returns the claims whose verdicts differ from the full-size report's.
 fn confirm(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     root_seed: u64,
     jobs: Option<u32>,
 ) -> Result<Vec<FragileClaim>> {
@@ -101,7 +101,7 @@ fn confirm(
     measured.extend(failed.map(|it| confirmation::failure(&it.claim)));
 
     let table = Stability {
-        cells: table_digest(&paper.model, &manifest, &committed),
+        cells: table_digest(&paper.manifest, &manifest, &committed),
         seeds: vec![measured],
     };
     write_atomically(&table_path(&project.root, slug), &table.to_csv())?;
@@ -121,15 +121,15 @@ fn confirm(
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their committed full-size measurements.
-fn deciding(project: &Project, paper: &ParsedPaper) -> Result<(Manifest, Vec<Measurement>)> {
+fn deciding(project: &Project, paper: &LoadedPaper) -> Result<(Manifest, Vec<Measurement>)> {
     let committed = measurements(project, SIZE, paper.slug())?;
-    Ok(confirmation::deciding(&paper.model, &committed))
+    Ok(confirmation::deciding(&paper.manifest, &committed))
 }
 
 /// Says whether a paper will need a new confirmation once these experiments have run again; `None` if it will not.
 pub(super) fn forecast(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     rerun: &BTreeSet<String>,
 ) -> Result<Option<String>> {
     let slug = paper.slug();

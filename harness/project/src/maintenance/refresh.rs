@@ -27,7 +27,7 @@ use crate::run::request::RunRequest;
 use crate::text::{approximate_time, count};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::provenance::committed_text;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 impl Project {
     /// Regenerates the stale reports, smoke digests, recorded results and stability tables of some papers, or of
@@ -35,7 +35,7 @@ impl Project {
     pub fn refresh(&self, slugs: &[String]) -> Result<()> {
         let _files = self.enter_file_scope();
         self.require_own("check --fix")?;
-        let papers = self.parsed(slugs)?;
+        let papers = self.load(slugs)?;
 
         let mut earlier = Vec::new();
         for paper in &papers {
@@ -58,7 +58,7 @@ impl Project {
     }
 }
 
-fn refresh_reports(project: &Project, papers: &[ParsedPaper]) -> Result<()> {
+fn refresh_reports(project: &Project, papers: &[LoadedPaper]) -> Result<()> {
     // The quick reports come first, because their numbers decide whether a stability table is outdated.
     for paper in papers {
         memo::forget(project, paper);
@@ -92,7 +92,7 @@ fn warn_of_changed_verdicts(project: &Project, slug: &str, size: Size, earlier: 
     }
 }
 
-fn refresh_quick_report(project: &Project, paper: &ParsedPaper) -> Result<()> {
+fn refresh_quick_report(project: &Project, paper: &LoadedPaper) -> Result<()> {
     let slug = paper.slug();
     let needs_run = match report_changes(project, paper, Size::Quick, Stamp::Optional) {
         Ok(changes) => is_stale(&changes) || changes.iter().any(Change::is_gap_in_record),
@@ -115,14 +115,14 @@ enum Rerun {
 
 /// The long runs that one paper needs.
 struct RefreshPlan<'a> {
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     /// The changes since its full-size report.
     changes: Vec<Change>,
     rerun: Rerun,
 }
 
 impl<'a> RefreshPlan<'a> {
-    fn new(project: &Project, paper: &'a ParsedPaper) -> Result<Self> {
+    fn new(project: &Project, paper: &'a LoadedPaper) -> Result<Self> {
         let changes = report_changes(project, paper, Size::Paper, Stamp::Optional)?;
         let rerun = choose_rerun(project, paper, &changes)?;
         Ok(Self {
@@ -146,7 +146,7 @@ impl<'a> RefreshPlan<'a> {
                 Change::Unverified(_) | Change::Environment(_) | Change::Unknown(_) => {}
                 _ => names.extend(
                     self.paper
-                        .model
+                        .manifest
                         .experiments
                         .iter()
                         .map(|spec| spec.name.clone()),
@@ -246,7 +246,7 @@ impl<'a> RefreshPlan<'a> {
 
 /// Chooses how much to rerun after `changes`. Rerunning only some experiments needs a committed
 /// report, and is not possible for a race or a study.
-fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> Result<Rerun> {
+fn choose_rerun(project: &Project, paper: &LoadedPaper, changes: &[Change]) -> Result<Rerun> {
     let slug = paper.slug();
     if changes
         .iter()
@@ -255,7 +255,7 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
         return Ok(Rerun::Nothing);
     }
 
-    let has_parts = paper.model.is_paper();
+    let has_parts = paper.manifest.is_paper();
     let provenance = format!("reports/paper/{slug}/{PROVENANCE_FILE}");
     let is_damaged = matches!(changes, [Change::Damaged(_)]);
     if !has_parts || is_damaged || committed_text(&project.root, &provenance).is_none() {
@@ -269,7 +269,7 @@ fn choose_rerun(project: &Project, paper: &ParsedPaper, changes: &[Change]) -> R
         match change {
             Change::Results(name) => request.rerun.push(name.clone()),
             // Nothing tells which experiments these affect.
-            Change::Sources if paper.model.worker.is_some() => return Ok(Rerun::Whole),
+            Change::Sources if paper.manifest.worker.is_some() => return Ok(Rerun::Whole),
             Change::Key(_) | Change::File(_) | Change::Numbers(_) | Change::CachedRuns(_) => {
                 return Ok(Rerun::Whole);
             }
@@ -322,7 +322,7 @@ fn announce(project: &Project, plans: &[RefreshPlan<'_>]) -> Result<()> {
 }
 
 /// Records the current smoke results. For an experiment that has none to compare with, a full-size cell must agree first.
-fn renew_smoke_digests(project: &Project, paper: &ParsedPaper) -> Result<()> {
+fn renew_smoke_digests(project: &Project, paper: &LoadedPaper) -> Result<()> {
     let slug = paper.slug();
     let changes = report_changes(project, paper, Size::Paper, Stamp::Optional)?;
     // A rerun with failed or skipped cells has left the report as it was, so it must remain stale.

@@ -3,14 +3,14 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use harness_core::manifest::{self, Model};
+use harness_core::manifest::{self, Manifest};
 use toml::{Table, Value};
 
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Returns one message for each requirement that a paper under `papers/` misses.
-pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
+pub(crate) fn unmet(project: &Project, paper: &LoadedPaper) -> Vec<String> {
     let slug = paper.slug();
     let folder = format!("papers/{slug}");
     if !project.root.join(&folder).join("paper.toml").is_file() {
@@ -20,7 +20,7 @@ pub(crate) fn unmet(project: &Project, paper: &ParsedPaper) -> Vec<String> {
     let file = project.manifest_name(slug);
     let documented = manifest::parse_documented(&file, paper.paper.manifest);
     let mut problems: Vec<String> = documented.err().iter().map(ToString::to_string).collect();
-    for key in missing_keys(&paper.model) {
+    for key in missing_keys(&paper.manifest) {
         problems.push(format!("{file} needs {key}; see docs/manifest.md"));
     }
     if let Some(package) = package(project, slug) {
@@ -118,7 +118,7 @@ pub(super) fn orphaned_reports(project: &Project) -> Vec<String> {
 }
 
 /// Returns why a paper's use of faer would give other results on another machine, if it would.
-pub(crate) fn arithmetic(project: &Project, paper: &ParsedPaper) -> Option<String> {
+pub(crate) fn arithmetic(project: &Project, paper: &LoadedPaper) -> Option<String> {
     let slug = paper.slug();
     let package = package(project, slug)?;
     let faer = package.get("dependencies")?.get("faer")?;
@@ -140,11 +140,11 @@ pub(crate) fn arithmetic(project: &Project, paper: &ParsedPaper) -> Option<Strin
 
     let sources = project.manifest_file(slug).with_file_name("src");
     let mut references = vec![sources.join("method")];
-    if paper.model.is_on_request("demo") {
+    if paper.manifest.is_on_request("demo") {
         references.push(sources.join("experiments/demo.rs"));
     }
     let is_portable = limits_faer_to_references(&package) && !calls_faer(&sources, &references);
-    if is_portable || paper.model.annotations().native_arithmetic.is_some() {
+    if is_portable || paper.manifest.paper.native_arithmetic.is_some() {
         return None;
     }
 
@@ -186,11 +186,10 @@ fn package(project: &Project, slug: &str) -> Option<Table> {
 }
 
 /// Lists what the manifest lacks for a complete page.
-pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
+pub(super) fn missing_keys(manifest: &Manifest) -> Vec<&'static str> {
     let paper = &manifest.paper;
-    let annotations = manifest.annotations();
-    let explanation = &annotations.explanation;
-    let statements = annotations.statements.len();
+    let explanation = &manifest.paper.explanation;
+    let statements = manifest.statements.len();
     let has_figures = (1..=2).contains(&explanation.figures.len());
 
     let keys = [
@@ -203,13 +202,13 @@ pub(super) fn missing_keys(manifest: &Model<'_>) -> Vec<&'static str> {
             !explanation.pseudocode.is_empty(),
             "`pseudocode` in [paper]",
         ),
-        (!explanation.limits().is_empty(), "`limits` in [paper]"),
+        (!explanation.limits.is_empty(), "`limits` in [paper]"),
         (
             (3..=5).contains(&statements),
             "three to five [[statement]] tables",
         ),
         (
-            annotations.featured.is_none() || has_figures,
+            manifest.paper.featured.is_none() || has_figures,
             "one or two `figures` in [paper], because it is `featured`",
         ),
     ];

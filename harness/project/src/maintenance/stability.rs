@@ -27,7 +27,7 @@ use crate::run::execution::{execute, missing_data, threads};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::observer::Purpose;
 use crate::workspace::writable::unwritable;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The store of the cells under other root seeds, which nothing else uses.
 pub(super) const STORE: &str = "scratch/stability/store";
@@ -76,7 +76,7 @@ pub struct FragileClaim {
 
 /// A paper, with the table that is being measured.
 struct SeedRuns {
-    parsed: ParsedPaper,
+    loaded: LoadedPaper,
     /// Its manifest without controls, which do not affect verdicts.
     manifest: Manifest,
     table: Stability,
@@ -85,7 +85,7 @@ struct SeedRuns {
 /// Measures and writes the tables of a request, and returns the fragile claims.
 fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<FragileClaim>> {
     let size = request.size;
-    let papers = project.parsed(&request.papers)?;
+    let papers = project.load(&request.papers)?;
     let mut engine = project.engine(project.root.join(STORE), project.datasets())?;
     let mut papers = papers
         .into_iter()
@@ -99,39 +99,44 @@ fn stability(project: &Project, request: &StabilityRequest) -> Result<Vec<Fragil
     for seed in 0..u64::from(request.seeds) {
         let mut execution = run_seed(project, &mut engine, &papers, request, seed)?;
         for SeedRuns {
-            parsed,
+            loaded,
             manifest,
             table,
         } in &mut papers
         {
-            let runs = execution.tables.remove(parsed.slug()).unwrap_or_default();
-            require_complete(project, parsed.slug(), size, &runs)?;
+            let runs = execution.tables.remove(loaded.slug()).unwrap_or_default();
+            require_complete(project, loaded.slug(), size, &runs)?;
 
             let mut report = Report {
-                measurements: claims::measure(manifest, parsed.paper.checks, size, &runs),
+                measurements: claims::measure(manifest, loaded.paper.checks, size, &runs),
                 ..Report::default()
             };
-            redact(project, &parsed.model, &folder(project, size), &mut report);
+            redact(
+                project,
+                &loaded.manifest,
+                &folder(project, size),
+                &mut report,
+            );
             table.seeds.push(report.measurements);
         }
     }
 
     for paper in &papers {
-        write_table(project, &paper.parsed, size, &paper.table)?;
+        write_table(project, &paper.loaded, size, &paper.table)?;
     }
     let check_only = false;
     pages(project, check_only)?;
 
     let mut fragile = Vec::new();
     for paper in &papers {
-        fragile.extend(fragile_claims(project, &paper.parsed, size)?);
+        fragile.extend(fragile_claims(project, &paper.loaded, size)?);
     }
     Ok(fragile)
 }
 
 /// Creates an empty table that belongs to a paper's committed report.
-fn start_table(project: &Project, parsed: ParsedPaper, size: Size) -> Result<SeedRuns> {
-    let slug = parsed.slug();
+fn start_table(project: &Project, loaded: LoadedPaper, size: Size) -> Result<SeedRuns> {
+    let slug = loaded.slug();
     let committed = measurements(project, size, slug)?;
     if committed.is_empty() && COMMITTED.contains(&size) {
         let word = size.word();
@@ -141,13 +146,13 @@ fn start_table(project: &Project, parsed: ParsedPaper, size: Size) -> Result<See
         ));
     }
 
-    let manifest = without_controls(&parsed.model);
+    let manifest = without_controls(&loaded.manifest);
     let table = Stability {
         cells: digest(&manifest, size, &committed),
         seeds: Vec::new(),
     };
     Ok(SeedRuns {
-        parsed,
+        loaded,
         manifest,
         table,
     })
@@ -164,7 +169,7 @@ fn run_seed(
     let work: Vec<Work<'_>> = papers
         .iter()
         .map(|paper| Work {
-            paper: &paper.parsed.paper,
+            paper: &paper.loaded.paper,
             manifest: &paper.manifest,
             cells: cells(&paper.manifest, request.size),
             root_seed: root_seed(first_seed(&paper.manifest) + seed),
@@ -188,17 +193,17 @@ fn run_seed(
 }
 
 /// Returns the claims whose verdicts differ too often in a paper's table.
-fn fragile_claims(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<FragileClaim>> {
+fn fragile_claims(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Vec<FragileClaim>> {
     let Some(entry) = stability_entry(project, paper, size)? else {
         return Ok(Vec::new());
     };
-    let seeds = judged_seeds(project, &paper.model, size)?;
+    let seeds = judged_seeds(project, &paper.manifest, size)?;
 
     let mut fragile = Vec::new();
     for flips in entry.flips.iter().filter(|flips| flips.seeds.is_fragile()) {
         let tally = seeds
             .as_ref()
-            .and_then(|seeds| Tally::of_claim(&paper.model, seeds, &flips.claim));
+            .and_then(|seeds| Tally::of_claim(&paper.manifest, seeds, &flips.claim));
         fragile.push(FragileClaim {
             paper: paper.slug(),
             claim: flips.claim.clone(),
@@ -250,7 +255,7 @@ pub(super) struct RefreshCost {
 /// the report is about to be replaced.
 pub(super) fn refresh_cost(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     will_change: bool,
 ) -> Result<Option<RefreshCost>> {
@@ -262,7 +267,7 @@ pub(super) fn refresh_cost(
     };
 
     // Each seed takes about as long as the paper's own, whose times the main cache may have.
-    let stripped = without_controls(&paper.model);
+    let stripped = without_controls(&paper.manifest);
     let engine = project.engine(project.store(), project.datasets())?;
     let mut plan = engine.plan([Work {
         paper: &paper.paper,
@@ -287,7 +292,7 @@ pub(super) fn refresh_cost(
 }
 
 /// Measures an outdated table again, or converts the digest of a current one to the newest format.
-pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Result<()> {
+pub(super) fn refresh(project: &Project, paper: &LoadedPaper, size: Size) -> Result<()> {
     let slug = paper.slug();
     let Some(mut table) = Stability::read(&stability_table(project, size, slug))? else {
         return Ok(());
@@ -302,8 +307,8 @@ pub(super) fn refresh(project: &Project, paper: &ParsedPaper, size: Size) -> Res
     }
 
     let committed = measurements(project, size, slug)?;
-    let newest = digest(&without_controls(&paper.model), size, &committed);
-    if table.cells != newest && is_current(&table.cells, &paper.model, size, &committed) {
+    let newest = digest(&without_controls(&paper.manifest), size, &committed);
+    if table.cells != newest && is_current(&table.cells, &paper.manifest, size, &committed) {
         table.cells = newest;
         write_table(project, paper, size, &table)?;
     }

@@ -5,19 +5,18 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
-use harness_core::claims::{self, Measurement};
-use harness_core::manifest::Model;
+use harness_core::claims::{self, Evidence, Measurement};
+use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
 use harness_report::{
-    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, TypedResults,
-    write_atomically,
+    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, write_atomically,
 };
 use harness_scheduler::Work;
 
 use crate::records::evidence::digest::is_current;
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Returns the folder of a paper's committed report. In an installed program, the user's own run takes precedence.
 pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> PathBuf {
@@ -28,16 +27,17 @@ pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> Pat
     project.reports(size).join(slug)
 }
 
-/// Returns the quick measurements and stability results that the committed report of this size refers to.
-pub(crate) fn context(project: &Project, model: &Model<'_>, size: Size) -> Result<Context> {
-    let rows = measurements(project, size, &model.paper.slug)?;
-    context_of(project, model, size, &rows)
+/// Returns the evidence, quick measurements and stability results that the committed report of this size refers to.
+pub(crate) fn context(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Context> {
+    let rows = measurements(project, size, paper.slug())?;
+    context_of(project, &paper.manifest, &paper.evidence, size, &rows)
 }
 
 /// Like [`context`], for a report with these measurements.
 pub(crate) fn context_of(
     project: &Project,
-    model: &Model<'_>,
+    model: &Manifest,
+    evidence: &Arc<Evidence>,
     size: Size,
     rows: &[Measurement],
 ) -> Result<Context> {
@@ -59,22 +59,30 @@ pub(crate) fn context_of(
         is_changed_grid: false,
         at_quick,
         other_seeds,
+        evidence: Arc::clone(evidence),
     })
 }
 
 /// Returns the claims under other root seeds that these results show. The full size falls back on quick.
 pub(crate) fn other_seeds(
     project: &Project,
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
     let rows = &results.report.measurements;
-    Ok(context_of(project, results.manifest, results.size, rows)?.other_seeds)
+    Ok(context_of(
+        project,
+        results.manifest,
+        &results.evidence,
+        results.size,
+        rows,
+    )?
+    .other_seeds)
 }
 
 /// Returns the claims evaluated under other root seeds, if that was measured. The result is cached.
 pub(crate) fn judged_seeds(
     project: &Project,
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
 ) -> Result<Option<Arc<JudgedSeeds>>> {
     let key = (model.paper.slug.clone(), size);
@@ -86,7 +94,7 @@ pub(crate) fn judged_seeds(
         return Ok(judged.clone());
     }
     let table = Stability::read(&stability_table(project, size, &key.0))?;
-    let judged = table.map(|table| Arc::new(table.judge_model(model, size)));
+    let judged = table.map(|table| Arc::new(table.judge(model, size)));
     cache().insert(key, judged.clone());
     Ok(judged)
 }
@@ -109,7 +117,7 @@ pub(crate) fn measurements(project: &Project, size: Size, slug: &str) -> Result<
 
 /// Returns the cells that a report should have: the grid, and the confirmations that its measurements call for.
 pub(crate) fn expected_cells(
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     measurements: &[Measurement],
 ) -> Vec<Cell> {
@@ -124,13 +132,13 @@ pub(crate) fn expected_cells(
 /// Selects the cells of a paper's own report.
 pub(crate) fn reported_work<'a>(
     project: &Project,
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     size: Size,
 ) -> Result<Work<'a>> {
-    let mut work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
-    if paper.model.runs_script() {
+    let mut work = Work::whole(&paper.paper, &paper.manifest, size, ROOT_SEED);
+    if paper.manifest.runs_script() {
         work.cells = expected_cells(
-            &paper.model,
+            &paper.manifest,
             size,
             &measurements(project, size, paper.slug())?,
         );
@@ -141,42 +149,45 @@ pub(crate) fn reported_work<'a>(
 /// Reads a committed report, with its tables and figures.
 pub(crate) fn committed_results<'a>(
     project: &Project,
-    model: &'a Model<'_>,
+    paper: &'a LoadedPaper,
     size: Size,
 ) -> Result<Results<'a>> {
-    let folder = committed_folder(project, size, &model.paper.slug);
-    let report = Report::read(&folder)?;
-    let context = context_of(project, model, size, &report.measurements)?;
-    Ok(Results::judge(model, size, report, &context))
+    let report = Report::read(&committed_folder(project, size, paper.slug()))?;
+    let context = context_of(
+        project,
+        &paper.manifest,
+        &paper.evidence,
+        size,
+        &report.measurements,
+    )?;
+    Ok(Results::judge(&paper.manifest, size, report, &context))
 }
 
 /// Evaluates the measurements of a committed report, without reading its tables and figures.
 pub(crate) fn committed_claims<'a>(
     project: &Project,
-    model: &'a Model<'_>,
+    paper: &'a LoadedPaper,
     size: Size,
     context: &Context,
 ) -> Result<Results<'a>> {
-    let folder = committed_folder(project, size, &model.paper.slug);
     let report = Report {
-        measurements: Report::read_measurements(&folder)?,
+        measurements: Report::read_measurements(&committed_folder(project, size, paper.slug()))?,
         ..Report::default()
     };
-    Ok(Results::judge(model, size, report, context))
+    Ok(Results::judge(&paper.manifest, size, report, context))
 }
 
 /// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
 pub(crate) fn write_committed(
     project: &Project,
-    results: &TypedResults<'_>,
+    results: &mut Results<'_>,
     committed: &Path,
     folder: &Path,
 ) -> Result<Synced> {
     let slug = &results.manifest.paper.slug;
     let origin = committed_origin(project, committed, slug, results.size);
     let seeds = other_seeds(project, results)?;
-    let source_files = project.source_files(results.manifest);
-    let results = results.with_source_files(&source_files);
+    results.source_files = project.source_files(results.manifest);
     Ok(results.write(folder, &origin, seeds.as_deref())?)
 }
 

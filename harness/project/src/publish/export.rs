@@ -29,7 +29,7 @@ use crate::run::request::selection::Selected;
 use crate::run::variant::stored::{Definition, StoredRun};
 use crate::run::variant::{self, named};
 use crate::workspace::provenance::commit_date;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The options of an export.
 #[derive(Clone, Debug)]
@@ -111,22 +111,21 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         size,
         ..
     } = request;
-    let paper = project.parsed_one(paper)?;
+    let paper = project.load_one(paper)?;
     warn_of_report(project, paper.slug(), *size);
     let work = reported_work(project, &paper, *size)?;
     // An export is read outside the project, so it has no relative links.
     let no_folder = Path::new("");
     let origin = committed_origin(project, no_folder, paper.slug(), *size);
 
-    let has_frames = *size == Size::Paper && !paper.model.has_leaderboard();
+    let has_frames = *size == Size::Paper && !paper.manifest.has_leaderboard();
     if has_frames && let Some(exported) = export_committed(project, request, &paper, &work)? {
         return Ok(exported);
     }
 
     let table = stored(project, &work, &origin.command)?;
-    let manifest = &with_full_size(project, &paper.model, *size);
-    let context = context(project, manifest, *size)?;
-    let results = Results::measure(manifest, paper.paper.checks, *size, &table, &context);
+    let context = context(project, &with_full_size(project, &paper, *size), *size)?;
+    let results = Results::measure(&paper.manifest, paper.paper.checks, *size, &table, &context);
 
     let metadata = metadata(
         project,
@@ -147,7 +146,7 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
 fn export_committed(
     project: &Project,
     request: &ExportRequest,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     work: &Work<'_>,
 ) -> Result<Option<Exported>> {
     let slug = paper.slug();
@@ -157,7 +156,7 @@ fn export_committed(
         return Ok(None);
     }
 
-    let results = committed_results(project, &paper.model, size)?;
+    let results = committed_results(project, paper, size)?;
     let engine = project.engine(project.store(), project.datasets())?;
     let plan = Cached::look_up(project, &engine, work)?.plan;
     let missing: BTreeSet<&Cell> = plan.misses().map(|job| &job.cell).collect();
@@ -222,17 +221,16 @@ fn export_variant(
         is_changed_grid: selected.is_changed,
         ..Context::default()
     };
-    let model = project.model_of(manifest);
     let needs_claims = [ExportFormat::Latex, Format::Junit.into()].contains(&request.format);
     let results = match definition {
-        Definition::Current => Results::measure(&model, paper.checks, run.size, &table, &context),
+        Definition::Current => Results::measure(manifest, paper.checks, run.size, &table, &context),
         Definition::Lost(_) if needs_claims => {
             return usage_error(format!(
                 "this format needs the manifest of `{target}`; allowed: parquet, csv, json"
             ));
         }
         Definition::Recorded(report) | Definition::Lost(report) => {
-            Results::judge(&model, run.size, report, &context)
+            Results::judge(manifest, run.size, report, &context)
         }
     };
 
@@ -272,8 +270,7 @@ fn metadata(
         metadata.toolchain = project.toolchain(&results.manifest.paper.slug);
         metadata.files = documents(project, manifest)?;
         let report = results.report.files().into_iter();
-        let report =
-            report.chain(results.render_with_seeds(&origin, context.other_seeds.as_deref())?);
+        let report = report.chain(results.render(&origin, context.other_seeds.as_deref())?);
         let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
         metadata.files.extend(report);
     }

@@ -50,9 +50,11 @@ impl Project {
         let is_in_grid = |run: &&Run| {
             points.binary_search(&run.cell.axes).is_ok() && !is_pilot(run.cell.replicate)
         };
-        let model = self.model_of(&selection.papers[0].manifest);
         let frame = tidy_frame(runs.iter().filter(is_in_grid));
-        Ok(with_real_axes(frame, &model.annotations().real_axes))
+        Ok(with_real_axes(
+            frame,
+            &selection.papers[0].manifest.real_axes,
+        ))
     }
 
     /// Returns the numbers of a paper's committed report as the tables `claims`, `parts`, `figures` and `tables`,
@@ -62,7 +64,7 @@ impl Project {
         slug: &str,
         size: Size,
     ) -> Result<BTreeMap<&'static str, DataFrame>> {
-        let model = self.parsed_one(slug)?.model;
+        let paper = self.load_one(slug)?;
         if !committed_folder(self, size, slug).is_dir() {
             let call = self.call();
             let size = size.word();
@@ -72,7 +74,7 @@ impl Project {
         }
 
         warn_of_report(self, slug, size);
-        Ok(committed_results(self, &model, size)?.frames())
+        Ok(committed_results(self, &paper, size)?.frames())
     }
 }
 

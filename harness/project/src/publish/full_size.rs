@@ -2,55 +2,71 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::sync::Arc;
 use std::time::Duration;
 
 use harness_core::Size;
-use harness_core::claims::Holds;
-use harness_core::manifest::{Manifest, Model};
+use harness_core::claims::{Evidence, Holds};
+use harness_core::manifest::Manifest;
 use harness_report::{Context, Provenance, Report, Results};
 use harness_scheduler::Datasets;
 
 use crate::publish::committed::{committed_claims, committed_folder};
 use crate::records::evidence::held_out;
 use crate::run::execution::{missing_data, threads};
-use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
+use crate::workspace::{LoadedPaper, Project};
 
-/// Returns the model with which a paper's own run is judged: at size quick, its statements know their results in
-/// the committed full-size report. A damaged or outdated report is ignored here, and named by `check`.
-pub(crate) fn with_full_size(project: &Project, model: &Model<'_>, size: Size) -> Model<'static> {
-    let copy = model.clone().into_owned();
-    let slug = &model.paper.slug;
-    let quotes_nothing = model.annotations().statements.is_empty() && !held_out::has_runs(&copy);
-    if size != Size::Quick || quotes_nothing {
-        return copy;
+/// Returns a paper with the evidence for its own run at this size; see [`quote_full_size`].
+pub(crate) fn with_full_size(project: &Project, paper: &LoadedPaper, size: Size) -> LoadedPaper {
+    let mut paper = paper.clone();
+    quote_full_size(project, &paper.manifest, &mut paper.evidence, size);
+    paper
+}
+
+/// Adds the committed full-size report to the evidence of a quick run. A damaged or outdated report is ignored here, and
+/// named by `check`.
+pub(crate) fn quote_full_size(
+    project: &Project,
+    manifest: &Manifest,
+    evidence: &mut Arc<Evidence>,
+    size: Size,
+) {
+    let slug = &manifest.paper.slug;
+    if size != Size::Quick || manifest.statements.is_empty() && evidence.held_out.is_empty() {
+        return;
     }
+
+    let evidence = Arc::make_mut(evidence);
     if project.is_full_size_outdated(slug) {
         // The present code has no full-size measurements to which a held-out run could belong.
-        let copy = held_out::compare(copy, &[]);
-        return copy.annotate(|annotations| annotations.is_full_size_stale = true);
+        held_out::compare(manifest, &mut evidence.held_out, &[]);
+        evidence.is_full_size_stale = true;
+    } else if let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug))
+        // A variant lacks the confirmation, which belongs to the full-size results.
+        && let Ok(own) = project.load_one(slug)
+    {
+        let full = Results::judge(
+            &own.manifest,
+            Size::Paper,
+            report,
+            &Context::from(&own.evidence),
+        );
+        evidence.full_size = Some(full.as_full_size());
     }
-    let Ok(report) = Report::read(&committed_folder(project, Size::Paper, slug)) else {
-        return copy;
-    };
-
-    // A variant's model lacks the confirmation, which belongs to the full-size results.
-    let own = project.parsed_one(slug);
-    let model = own.as_ref().map_or(model, |own| &own.model);
-    let full = Results::judge(model, Size::Paper, report, &Context::default());
-    copy.annotate(|annotations| full.typed(model).quote_in(annotations))
 }
 
 impl Project {
     /// Returns the answer of a paper's committed full-size report; `None` if there is no readable one, or if the
     /// present code may give other results.
-    pub fn full_size_answer(&self, manifest: &Manifest) -> Option<Holds> {
-        if self.is_full_size_outdated(&manifest.paper.slug) {
+    pub fn full_size_answer(&self, slug: &str) -> Option<Holds> {
+        if self.is_full_size_outdated(slug) {
             return None;
         }
-        let model = &self.model_of(manifest);
-        let results = committed_claims(self, model, Size::Paper, &Context::default()).ok()?;
-        Some(results.typed(model).conclusion().answer)
+        let paper = self.load_one(slug).ok()?;
+        let results =
+            committed_claims(self, &paper, Size::Paper, &Context::from(&paper.evidence)).ok()?;
+        Some(results.conclusion().answer)
     }
 
     /// Returns the time that the full size of these papers took, divided among this machine's cores, and the optional

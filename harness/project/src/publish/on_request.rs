@@ -10,13 +10,13 @@ use crate::publish::committed::committed_folder;
 use crate::records::evidence::{on_request, stability};
 use crate::records::staleness::memo;
 use crate::records::staleness::recording::rewrite_report;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Removes such experiments from one report and its stability table. The full-size measurements of their claims are
 /// kept under `reports/on-request`. The pages must be rendered afterwards.
-pub(crate) fn take_out(project: &Project, paper: &ParsedPaper, size: Size) -> Result<()> {
+pub(crate) fn take_out(project: &Project, paper: &LoadedPaper, size: Size) -> Result<()> {
     let slug = paper.slug();
-    let whole = &paper.whole;
+    let whole = &project.load_whole(slug)?.manifest;
     let folder = committed_folder(project, size, slug);
     if whole.on_request().next().is_none() || !folder.is_dir() {
         return Ok(());
@@ -27,11 +27,10 @@ pub(crate) fn take_out(project: &Project, paper: &ParsedPaper, size: Size) -> Re
         .on_request()
         .filter(|name| report.cells.iter().any(|row| row.experiment == *name))
         .collect();
-    let (moved, kept): (Vec<_>, Vec<_>) = report
-        .measurements
-        .iter()
-        .cloned()
-        .partition(|row| has_claim(whole, &row.claim) && !has_claim(&paper.model, &row.claim));
+    let (moved, kept): (Vec<_>, Vec<_>) =
+        report.measurements.iter().cloned().partition(|row| {
+            has_claim(whole, &row.claim) && !has_claim(&paper.manifest, &row.claim)
+        });
     if names.is_empty() && moved.is_empty() {
         return Ok(());
     }

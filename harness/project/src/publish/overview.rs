@@ -18,7 +18,7 @@ use crate::publish::committed::{
     committed_claims, committed_folder, committed_results, context, other_seeds, write_or_check,
 };
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Writes those pages or, with `check`, only compares them. Returns the files that differ.
 pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
@@ -39,18 +39,17 @@ pub(crate) fn overview(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
         documents(project)?;
     }
 
-    let papers = project.parsed(&[])?;
+    let papers = project.load(&[])?;
     let entries = entries(project, &papers)?;
     let mut seeds = SeedsByPaper::new();
-    let models = || listed(&papers).map(|paper| &*paper.model);
-    for (model, entry) in models().zip(&entries) {
+    for entry in &entries {
         if let Some(largest) = entry.results.values().next_back()
-            && let Some(judged) = other_seeds(project, &largest.typed(model))?
+            && let Some(judged) = other_seeds(project, largest)?
         {
-            seeds.insert(model.paper.slug.clone(), judged);
+            seeds.insert(entry.manifest.paper.slug.clone(), judged);
         }
     }
-    let list = PaperList::new(models(), &entries, &seeds);
+    let list = PaperList::new(&entries, &seeds);
 
     let [index, claims_page] = list.pages(&other_reports(project, &papers)?)?;
     let mut files = vec![(project.root.join("reports/README.md"), index)];
@@ -126,9 +125,11 @@ fn claims_table(project: &Project, list: &PaperList<'_>, check: bool) -> Result<
 }
 
 /// Returns the largest report of each race, whether speed was recorded, and the project's own limits.
-fn other_reports(project: &Project, papers: &[ParsedPaper]) -> Result<OtherReports> {
+fn other_reports(project: &Project, papers: &[LoadedPaper]) -> Result<OtherReports> {
     let reports = project.root.join("reports");
-    let races = papers.iter().filter(|paper| paper.model.has_leaderboard());
+    let races = papers
+        .iter()
+        .filter(|paper| paper.manifest.has_leaderboard());
     let races = races.filter_map(|paper| {
         let slug = paper.slug();
         let mut pages = [Size::Paper, Size::Quick]
@@ -201,14 +202,16 @@ pub(crate) fn documents(project: &Project) -> Result<()> {
 }
 
 /// Leaves out the races, which have a leaderboard and no verdict.
-pub(crate) fn listed(papers: &[ParsedPaper]) -> impl Iterator<Item = &ParsedPaper> {
-    papers.iter().filter(|paper| !paper.model.has_leaderboard())
+pub(crate) fn listed(papers: &[LoadedPaper]) -> impl Iterator<Item = &LoadedPaper> {
+    papers
+        .iter()
+        .filter(|paper| !paper.manifest.has_leaderboard())
 }
 
 /// Evaluates the committed measurements of papers.
 pub(crate) fn entries<'a>(
     project: &Project,
-    papers: &'a [ParsedPaper],
+    papers: &'a [LoadedPaper],
 ) -> Result<Vec<IndexEntry<'a>>> {
     let entries = par_map(listed(papers), |paper| entry(project, paper, &|_| false));
     entries.into_iter().collect()
@@ -217,22 +220,21 @@ pub(crate) fn entries<'a>(
 /// Evaluates the committed measurements of a paper. The results include the figures at the sizes that `is_drawn`.
 pub(crate) fn entry<'a>(
     project: &Project,
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     is_drawn: &dyn Fn(Size) -> bool,
 ) -> Result<IndexEntry<'a>> {
     // The numbers that represent a paper may come from its tables, which take longer to read.
-    let annotations = paper.model.annotations();
-    let explanation = &annotations.explanation;
+    let explanation = &paper.manifest.paper.explanation;
     let texts = [&explanation.found, &explanation.against_baseline].into_iter();
     let quotes_table = texts.filter_map(|text| Sentence::parse(text)).any(|text| {
-        let text = text.resolved(&paper.model);
+        let text = text.resolved(&paper.manifest);
         let mut quantities = text.quantities();
         quantities.any(|quantity| matches!(quantity, Quantity::Last { .. }))
     });
-    let has_published = !annotations.published.is_empty();
+    let has_published = !paper.manifest.published.is_empty();
 
-    let mut experiments = paper.model.experiments.iter();
-    let is_tuned = experiments.any(|spec| paper.model.tuning(&spec.name).is_some());
+    let mut experiments = paper.manifest.experiments.iter();
+    let is_tuned = experiments.any(|spec| spec.tuning.is_some());
     let full_size = committed_folder(project, Size::Paper, paper.slug());
     let mut results = BTreeMap::new();
     for size in COMMITTED {
@@ -240,18 +242,18 @@ pub(crate) fn entry<'a>(
             // The warnings about tuning need the tables too.
             let is_warned = is_tuned && (size == Size::Paper || !full_size.is_dir());
             let is_counted =
-                size == Size::Paper && (annotations.featured.is_some() || has_published);
+                size == Size::Paper && (paper.manifest.paper.featured.is_some() || has_published);
             let claims = if is_drawn(size) || quotes_table || is_counted || is_warned {
-                committed_results(project, &paper.model, size)?
+                committed_results(project, paper, size)?
             } else {
-                let context = context(project, &paper.model, size)?;
-                committed_claims(project, &paper.model, size, &context)?
+                let context = context(project, paper, size)?;
+                committed_claims(project, paper, size, &context)?
             };
             results.insert(size, claims);
         }
     }
     Ok(IndexEntry {
-        manifest: &paper.model,
+        manifest: &paper.manifest,
         results,
         // Only the durations are used here; `check` reports a damaged file.
         provenance: Provenance::read(&full_size).ok(),

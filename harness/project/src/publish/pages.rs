@@ -20,7 +20,7 @@ pub(crate) fn update_other_pages(
     // The report of the other size links to a report that is new, and a quick one quotes the full size's statements
     // and held-out results.
     let is_quoted = |paper: &PaperRun| {
-        let has_held_out = paper.model().annotations().held_out.is_some();
+        let has_held_out = paper.manifest.held_out.is_some() || !paper.evidence.held_out.is_empty();
         size == Size::Paper && (has_held_out || !paper.conclusion().statements.is_empty())
     };
     for paper in papers
@@ -31,7 +31,7 @@ pub(crate) fn update_other_pages(
         let folder = project.reports(size).join(slug);
         if let Some(other) = committed_origin(project, &folder, slug, size).also {
             let check_only = false;
-            render_report(project, &project.parsed_one(slug)?, other, check_only)?;
+            render_report(project, &project.load_one(slug)?, other, check_only)?;
         }
     }
 

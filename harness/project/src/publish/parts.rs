@@ -2,7 +2,7 @@
 
 use harness_core::encoding::Encode as _;
 use harness_core::final_value::Directions;
-use harness_core::manifest::{ExperimentSpec, Model, Selection, TuningSpec};
+use harness_core::manifest::{ExperimentSpec, Manifest, Selection, TuningSpec};
 use harness_core::tuning::Tuner;
 use harness_core::{Axes, Size, grid};
 
@@ -30,7 +30,7 @@ pub(crate) struct ReportPart<'a> {
 }
 
 /// Returns every part of a manifest's report.
-pub(crate) fn parts<'a>(model: &'a Model<'_>, size: Size) -> Vec<ReportPart<'a>> {
+pub(crate) fn parts<'a>(model: &'a Manifest, size: Size) -> Vec<ReportPart<'a>> {
     let mut parts = Vec::new();
     for inputs in model.inputs(size) {
         let experiment = model.experiment(&inputs.experiment);
@@ -106,14 +106,14 @@ fn maximised(directions: &Directions, metrics: &[impl AsRef<str>]) -> Vec<String
 /// Extends the reduction of a figure or table by the tuning of each experiment that it reads.
 fn with_tuning<'a>(
     mut part: ReportPart<'a>,
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     free: impl Fn(&TuningSpec) -> Vec<String>,
 ) -> ReportPart<'a> {
     for (experiment, _) in &part.sources {
         if let Some(tuning) = model.tuning(&experiment.name) {
             part.reduction
-                .extend([tuning.digest_text(size), free(&tuning).encoded()]);
+                .extend([tuning.digest_text(size), free(tuning).encoded()]);
         }
     }
     part

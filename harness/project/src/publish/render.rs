@@ -16,7 +16,7 @@ use crate::publish::overview::overview;
 use crate::publish::performance::performance_page;
 use crate::publish::{on_request, stability};
 use crate::workspace::layout::COMMITTED;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 impl Project {
     /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that
@@ -40,7 +40,7 @@ impl Project {
         self.require_own("report")?;
 
         if !check {
-            for paper in &self.parsed(slugs)? {
+            for paper in &self.load(slugs)? {
                 for size in &sizes {
                     on_request::take_out(self, paper, *size)?;
                 }
@@ -48,7 +48,7 @@ impl Project {
         }
 
         let mut changed = Vec::new();
-        for files in par_map(self.parsed(slugs)?, |paper| {
+        for files in par_map(self.load(slugs)?, |paper| {
             render_paper(self, &paper, &sizes, check)
         }) {
             changed.extend(files?);
@@ -68,7 +68,7 @@ impl Project {
 /// Renders a paper's existing reports of these sizes, and returns the files that differ.
 fn render_paper(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     sizes: &[Size],
     check: bool,
 ) -> Result<Vec<PathBuf>> {
@@ -84,18 +84,17 @@ fn render_paper(
 /// Renders one committed report and returns the files that differ.
 pub(crate) fn render_report(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     check: bool,
 ) -> Result<Vec<PathBuf>> {
     let slug = paper.slug();
     let folder = &committed_folder(project, size, slug);
-    let model = with_full_size(project, &paper.model, size);
-    let results = committed_results(project, &model, size)?;
-    let results = results.typed(&model);
+    let paper = with_full_size(project, paper, size);
+    let mut results = committed_results(project, &paper, size)?;
 
     if !check {
-        let synced = write_committed(project, &results, folder, folder)?;
+        let synced = write_committed(project, &mut results, folder, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
         return Ok(names.map(|name| folder.join(name)).collect());
     }
@@ -103,8 +102,7 @@ pub(crate) fn render_report(
     let mut files = results.report.files();
     let origin = committed_origin(project, folder, slug, size);
     let seeds = other_seeds(project, &results)?;
-    let source_files = project.source_files(&model);
-    let results = results.with_source_files(&source_files);
+    results.source_files = project.source_files(&paper.manifest);
     files.extend(results.render(&origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)

@@ -12,13 +12,13 @@ use crate::workspace::Project;
 
 /// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
 pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
-    let papers = project.parsed(&[])?;
+    let papers = project.load(&[])?;
     let mut files = Vec::new();
     for size in Size::ALL {
         let mut entries = Vec::new();
         let mut seeds = SeedsByPaper::new();
         for paper in &papers {
-            let judged = judged_seeds(project, &paper.model, size)?;
+            let judged = judged_seeds(project, &paper.manifest, size)?;
             seeds.extend(judged.map(|judged| (paper.slug().to_owned(), judged)));
             entries.extend(stability_entry(project, paper, size)?);
         }

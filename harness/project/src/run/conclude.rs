@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use harness_core::manifest::{Manifest, Model};
+
 use harness_core::{RunTable, Size, claims};
 use harness_report::{Provenance, Report, ReportError, SweepTable};
 use harness_scheduler::{Execution, join, par_map};
@@ -16,7 +16,7 @@ use super::outcome::{PaperRun, RunOutcome};
 use super::writing::WrittenReport;
 use crate::optional::own_data;
 use crate::publish::changes::{Baseline, Changes};
-use crate::publish::full_size::with_full_size;
+use crate::publish::full_size::quote_full_size;
 use crate::publish::latest;
 use crate::publish::pages::update_other_pages;
 use crate::records::evidence::smoke::SmokeDigests;
@@ -32,8 +32,7 @@ use crate::workspace::provenance::cpu;
 /// A selected paper whose cells have finished.
 struct FinishedPaper {
     selected: Selected,
-    /// The model with which its claims are judged.
-    model: Model<'static>,
+
     /// The earlier report with which the new one is compared.
     baseline: Baseline,
 }
@@ -72,8 +71,7 @@ pub(super) fn conclude(
     // The baselines are read first, because the new reports may replace them.
     let finished = par_map(selection.papers, |selected| FinishedPaper {
         baseline: baseline(destination, selected.paper.slug, execution.summary.failed),
-        model: model(destination, &selected),
-        selected,
+        selected: with_full_size(destination, selected),
     });
 
     // Git answers while the reports are measured and written.
@@ -82,7 +80,7 @@ pub(super) fn conclude(
         || project.revision(),
         || {
             par_map(&finished, |paper| {
-                destination.write(&paper.selected, &paper.model, root_seed, &execution)
+                destination.write(&paper.selected, root_seed, &execution)
             })
         },
     );
@@ -118,17 +116,12 @@ pub(super) fn conclude(
 impl FinishedRun<'_> {
     /// Records what produced a paper's report, and compares it with its baseline.
     fn conclude_paper(&mut self, paper: FinishedPaper, written: WrittenReport) -> Result<PaperRun> {
-        let FinishedPaper {
-            selected,
-            model,
-            baseline,
-        } = paper;
+        let FinishedPaper { selected, baseline } = paper;
         let destination = self.destination;
         let request = destination.request;
         let slug = selected.paper.slug;
         let runs = self.execution.tables.remove(slug).unwrap_or_default();
         let is_own = destination.is_own(&written.folder);
-        let model = destination.with_evidence(model, &written.report);
 
         let provenance = self.provenance(slug, &runs);
         if let Err(error) = written
@@ -154,7 +147,7 @@ impl FinishedRun<'_> {
             &written.folder,
         );
 
-        let committed = baseline.verdicts(&written.folder, model.study().is_some());
+        let committed = baseline.verdicts(&written.folder, selected.manifest.study().is_some());
         let mut paper = PaperRun {
             changed: destination
                 .variants
@@ -174,8 +167,8 @@ impl FinishedRun<'_> {
                 None
             },
             paper: selected.paper,
-            manifest: Manifest::clone(&model),
-            model,
+            manifest: selected.manifest,
+            evidence: written.evidence,
             size: request.size,
             runs,
             report: written.report,
@@ -299,7 +292,7 @@ fn record_full_size(
     let project = destination.project;
     let slug = &provenance.paper;
     project.renew_evidence(slug);
-    let paper = project.parsed_one(slug)?;
+    let paper = project.load_one(slug)?;
     manifest_copy::write(folder, paper.paper.manifest)?;
     if project.is_release() {
         return Ok(provenance.write(folder)?);
@@ -348,7 +341,7 @@ fn changes(
     )?;
     changes.is_within_tolerance = is_kept;
     if is_different && baseline.is_committed {
-        changes.edits = edits::of_paper(destination.project, &paper.model);
+        changes.edits = edits::of_paper(destination.project, &paper.manifest);
     }
     Ok(Some(changes))
 }
@@ -361,7 +354,7 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
 
     // The verdicts of a study are expected to change as it is edited.
     let must_keep_verdicts =
-        request.fail_on_change || paper.is_own && paper.model.study().is_none();
+        request.fail_on_change || paper.is_own && paper.manifest.study().is_none();
     let changed = paper.changed_verdicts();
 
     // Controls say nothing about a method that an edit has broken, and that run fails anyway.
@@ -380,13 +373,13 @@ fn has_passed(destination: &Destination<'_>, paper: &PaperRun) -> bool {
     problems.is_empty() && (!must_keep_verdicts || changed.is_empty())
 }
 
-/// Returns the model with which a paper is judged. The statements of a run with all claims know their full-size results.
-fn model(destination: &Destination<'_>, paper: &Selected) -> Model<'static> {
-    let model = destination.project.model_of(&paper.manifest);
-    let has_answer = destination.request.has_all_claims() && destination.request.is_variant();
-    if destination.is_committed || has_answer {
-        with_full_size(destination.project, &model, destination.request.size)
-    } else {
-        model.into_owned()
+/// Lets the statements of a run with all claims know their full-size results.
+fn with_full_size(destination: &Destination<'_>, mut paper: Selected) -> Selected {
+    let Destination {
+        project, request, ..
+    } = destination;
+    if destination.is_committed || request.has_all_claims() && request.is_variant() {
+        quote_full_size(project, &paper.manifest, &mut paper.evidence, request.size);
     }
+    paper
 }

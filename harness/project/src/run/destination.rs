@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::{Result, bail};
 use harness_core::Size;
-use harness_core::manifest::Model;
+use harness_core::claims::Evidence;
 use harness_report::{Provenance, Report, Variant, check_place, is_same_file, lock_folder};
 use harness_scheduler::Plan;
 
@@ -14,6 +15,7 @@ use crate::error::usage_error;
 use crate::publish::inputs::Inputs;
 use crate::records::evidence;
 use crate::run::request::RunRequest;
+use crate::run::request::selection::Selected;
 use crate::run::request::selection::Selection;
 use crate::run::variant;
 use crate::workspace::Project;
@@ -71,13 +73,19 @@ impl<'a> Destination<'a> {
         self.is_committed && folder.starts_with(&self.folder)
     }
 
-    /// Compares the recorded evidence in the model of a full-size run with that run's numbers.
-    pub(super) fn with_evidence(&self, model: Model<'static>, report: &Report) -> Model<'static> {
+    /// Returns a paper's evidence. That of a full-size run is compared with the run's numbers.
+    pub(super) fn evidence(&self, paper: &Selected, report: &Report) -> Arc<Evidence> {
+        let mut evidence = Arc::clone(&paper.evidence);
         if self.request.size == Size::Paper && !self.request.is_variant() {
-            evidence::compare(self.project, model, &report.measurements)
-        } else {
-            model
+            let evidence = Arc::make_mut(&mut evidence);
+            evidence::compare(
+                self.project,
+                &paper.manifest,
+                evidence,
+                &report.measurements,
+            );
         }
+        evidence
     }
 
     /// Notes the papers for which a plan has adopted results.

@@ -40,7 +40,7 @@ pub(super) fn record_inputs(
         root_seed,
     };
     // Only a script's cells have inputs of their own, and other papers may have millions.
-    if project.model_of(&selected.manifest).runs_script() {
+    if selected.manifest.runs_script() {
         work.cells
             .extend(runs.runs().iter().map(|run| run.cell.clone()));
     }
@@ -88,8 +88,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
     };
 
     if request.is_variant() {
-        let model = project.model_of(work.manifest);
-        let mut paths = edits::of_code(project, &model, inputs.tracked.keys());
+        let mut paths = edits::of_code(project, work.manifest, inputs.tracked.keys());
         paths.extend(edits::of_manifest(project, slug));
         for path in paths {
             if let Some((_, digest)) = with_digest(project.root.join(&path).display().to_string()) {
@@ -113,7 +112,7 @@ fn collect(project: &Project, request: &RunRequest, work: &Work<'_>) -> Result<I
         }
     }
 
-    if let Some(study) = project.model_of(work.manifest).study()
+    if let Some(study) = work.manifest.study()
         && study.is_imported()
     {
         // A table is its study's only source.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use harness_core::claims::{Claim, Conclusion, Part, Verdict};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::claims::{Claim, Conclusion, Evidence, Part, Verdict};
+use harness_core::manifest::Manifest;
 use harness_core::{Cell, Paper, RunTable, Size, grid};
 use harness_report::{
     JudgedClaim, Report, Results, StatementRow, SweepTable, cells_frame, values_frame,
@@ -82,7 +83,8 @@ pub struct PaperRun {
     pub paper: Paper,
     /// The manifest, restricted to the selection and with a variant's changes.
     pub manifest: Manifest,
-    pub(super) model: Model<'static>,
+    /// The results of the paper's other runs, which its answer takes into account.
+    pub evidence: Arc<Evidence>,
     /// The problem size.
     pub size: Size,
     /// Everything that the cells recorded.
@@ -130,16 +132,10 @@ pub struct Reference {
 }
 
 impl PaperRun {
-    /// Returns the model of [`Self::manifest`].
-    #[doc(hidden)]
-    pub fn model(&self) -> Model<'_> {
-        self.model.for_copy(&self.manifest)
-    }
-
     /// Returns a table with one row per cell: its id, replicate, outcome and axes.
     pub fn cells(&self) -> DataFrame {
         let frame = cells_frame(&self.runs.without_pilots());
-        with_real_axes(frame, &self.model.annotations().real_axes)
+        with_real_axes(frame, &self.manifest.real_axes)
     }
 
     /// Returns a table with one row per recorded value: `cell`, `experiment`, `metric`, `step`, `value`.
@@ -154,12 +150,14 @@ impl PaperRun {
             size: self.size,
             report: self.report.clone(),
             claims: self.claims.clone(),
+            evidence: Arc::clone(&self.evidence),
+            source_files: BTreeMap::new(),
         }
     }
 
     /// Returns the answer to "Does it hold?" and the counts of claims.
     pub fn conclusion(&self) -> Conclusion {
-        Conclusion::of(&self.model(), &self.claims, self.size)
+        Conclusion::new(&self.manifest, &self.evidence, &self.claims, self.size)
     }
 
     /// Returns whether a part of a claim was measured on one of the [replaced](Self::replaced) datasets.

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::{Cell, Outcome, RunTable};
 use harness_report::{JudgedClaim, PROVENANCE_FILE, Report, Results, is_same_file, json_number};
 use serde_json::Value;
@@ -21,7 +21,7 @@ use crate::text::count;
 impl Destination<'_> {
     /// Returns the folder of a paper's report. It is under `scratch` if failed or skipped cells would otherwise replace
     /// committed results.
-    pub(super) fn report_folder(&self, model: &Model<'_>, table: &RunTable) -> PathBuf {
+    pub(super) fn report_folder(&self, model: &Manifest, table: &RunTable) -> PathBuf {
         let project = self.project;
         let size = self.request.size;
         let slug = &model.paper.slug;

@@ -1,10 +1,11 @@
 //! Writes a paper's report and Parquet tables.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::Result;
+use harness_core::claims::Evidence;
 use harness_core::diagnostics::listed;
-use harness_core::manifest::Model;
 use harness_core::{RunTable, Size};
 use harness_report::{
     Context, JudgedClaim, Origin, Report, ReportError, Results, Variant, code, write_runs_parquet,
@@ -28,6 +29,7 @@ pub(super) struct WrittenReport {
     pub(super) folder: PathBuf,
     pub(super) report: Report,
     pub(super) findings: Vec<JudgedClaim>,
+    pub(super) evidence: Arc<Evidence>,
     /// The answer about the user's table; see [`Variant::write`].
     pub(super) answer: Vec<String>,
     /// The committed results, if this is a variant.
@@ -43,17 +45,16 @@ impl Destination<'_> {
     pub(super) fn write(
         &self,
         selected: &Selected,
-        model: &Model<'_>,
+
         root_seed: u64,
         execution: &Execution,
     ) -> Result<WrittenReport> {
         let empty = RunTable::default();
         let runs = execution.tables.get(selected.paper.slug).unwrap_or(&empty);
-        let folder = &self.report_folder(model, runs);
+        let folder = &self.report_folder(&selected.manifest, runs);
         let writer = ReportWriter {
             destination: self,
             selected,
-            model,
             root_seed,
             runs,
             folder,
@@ -70,7 +71,7 @@ impl Destination<'_> {
 struct ReportWriter<'a> {
     destination: &'a Destination<'a>,
     selected: &'a Selected,
-    model: &'a Model<'a>,
+
     root_seed: u64,
     runs: &'a RunTable,
     folder: &'a Path,
@@ -81,31 +82,32 @@ impl ReportWriter<'_> {
     fn write_report(&self) -> Result<WrittenReport> {
         let Self {
             destination,
-            model,
             runs,
             folder,
             ..
         } = *self;
-        let paper = &self.selected.paper;
+        let Selected {
+            paper, manifest, ..
+        } = self.selected;
 
         let context = Context {
             is_changed_grid: self.selected.is_changed,
-            ..Context::default()
+            ..Context::from(&self.selected.evidence)
         };
         let mut results = Results::measure(
-            model,
+            manifest,
             paper.checks,
             destination.request.size,
             runs,
             &context,
         );
-        let private = redact(destination.project, model, folder, &mut results.report).names;
+        let private = redact(destination.project, manifest, folder, &mut results.report).names;
         if !private.is_empty() {
             let names = listed(private.iter().map(|name| code(name)), MAX_NAMES, ", ");
             destination.project.notice(&format!(
                 "the report's notes and errors omit these private paths: {names}"
             ));
-            results = Results::judge(model, results.size, results.report, &context);
+            results = Results::judge(manifest, results.size, results.report, &context);
         }
         destination.keep_named(paper.slug, &results)?;
 
@@ -115,7 +117,7 @@ impl ReportWriter<'_> {
         if is_own
             && let Some(kept) = native::equivalent_report(
                 destination.project,
-                model,
+                manifest,
                 &results,
                 runs,
                 folder,
@@ -126,17 +128,14 @@ impl ReportWriter<'_> {
             is_kept = true;
         }
 
-        let model = &destination.with_evidence(model.clone().into_owned(), &results.report);
-        let context = self.context(&results.report)?.unwrap_or(context);
-        let mut results = Results::judge(model, results.size, results.report, &context);
+        let context = self.context(&results.report)?;
+        let mut results = Results::judge(manifest, results.size, results.report, &context);
+        results.source_files = destination.project.source_files(manifest);
 
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
-            results
-                .typed(model)
-                .with_source_files(&destination.project.source_files(model))
-                .write(folder, &self.origin(), context.other_seeds.as_deref())?;
+            results.write(folder, &self.origin(), context.other_seeds.as_deref())?;
             (Vec::new(), None)
         };
         if is_own && !is_kept {
@@ -149,13 +148,12 @@ impl ReportWriter<'_> {
         }
 
         // By now the texts are redacted, and a variant's report has its sweeps.
-        let tables = results
-            .typed(model)
-            .write_frames(runs, &self.tables_folder());
+        let tables = results.write_frames(runs, &self.tables_folder());
         Ok(WrittenReport {
             folder: folder.to_owned(),
             report: results.report,
             findings: results.claims,
+            evidence: results.evidence,
             answer,
             reference,
             is_kept,
@@ -163,13 +161,23 @@ impl ReportWriter<'_> {
         })
     }
 
-    /// Returns the other results to which a committed report with these numbers refers.
-    fn context(&self, report: &Report) -> Result<Option<Context>> {
+    /// Returns the other results to which a report with these numbers refers.
+    fn context(&self, report: &Report) -> Result<Context> {
         let Destination {
             project, request, ..
         } = self.destination;
-        let read = || context_of(project, self.model, request.size, &report.measurements);
-        self.destination.is_committed.then(read).transpose()
+        let evidence = self.destination.evidence(self.selected, report);
+        if self.destination.is_committed {
+            let manifest = &self.selected.manifest;
+            return context_of(
+                project,
+                manifest,
+                &evidence,
+                request.size,
+                &report.measurements,
+            );
+        }
+        Ok(Context::from(&evidence))
     }
 
     /// Returns the command, seed and links that the pages show.
@@ -202,36 +210,42 @@ impl ReportWriter<'_> {
         let slug = self.selected.paper.slug;
         let size = request.size;
         for sweep in &variant.sweeps {
-            if let Some(spec) = self.model.experiment(&sweep.experiment) {
-                sweep.collect(self.model, spec, size, self.runs, &mut results.report);
+            if let Some(spec) = results.manifest.experiment(&sweep.experiment) {
+                sweep.collect(results.manifest, spec, size, self.runs, &mut results.report);
             }
         }
-        let results = results.typed(self.model);
 
-        let mut original = project.parsed_one(slug)?.model;
+        let mut original = project.load_one(slug)?;
         let has_answer = request.has_all_claims() && size != Size::Smoke;
         if has_answer {
-            original = with_full_size(project, &original, size).into();
+            original = with_full_size(project, &original, size);
         }
 
         // A missing or damaged reference must not cost the user their own report.
         let committed = Report::read(&project.reports(size).join(slug))
             .ok()
-            .map(|report| Results::judge(&original, size, report, &Context::default()));
+            .map(|report| {
+                Results::judge(
+                    &original.manifest,
+                    size,
+                    report,
+                    &Context::from(&original.evidence),
+                )
+            });
         let reference = committed.as_ref().map(|committed| Reference {
-            answer: committed.typed(&original).headline(),
-            statements: committed.typed(&original).statements(),
+            answer: committed.headline(),
+            statements: committed.statements(),
             claims: committed.claims.clone(),
         });
 
         let mut variant = variant.clone();
-        variant.source_files = project.source_files(self.model);
+
         if has_answer && !results.claims.is_empty() {
             let committed_answer = reference.as_ref().map(|reference| reference.answer.clone());
             variant.holds = Some((results.answer(), committed_answer));
         }
         let answer = variant.write(
-            (&results, self.runs),
+            (results, self.runs),
             committed.as_ref(),
             &self.origin(),
             self.folder,
@@ -243,7 +257,7 @@ impl ReportWriter<'_> {
     fn write_values(&self) -> Result<(), ReportError> {
         let folder = self.tables_folder();
         let size = self.destination.request.size;
-        write_runs_parquet(&folder, self.runs, self.model, size)?;
+        write_runs_parquet(&folder, self.runs, &self.selected.manifest, size)?;
         write_runs(
             self.destination.project,
             self.selected,

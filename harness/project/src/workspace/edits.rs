@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 
 use super::{Project, git};
 
@@ -10,7 +10,7 @@ use super::{Project, git};
 const SHARED_CODE: [&str; 3] = ["harness/cell", "harness/numerics", "harness/kits"];
 
 /// Returns the edited sources and manifest files, sorted.
-pub(crate) fn of_paper(project: &Project, model: &Model<'_>) -> Vec<String> {
+pub(crate) fn of_paper(project: &Project, model: &Manifest) -> Vec<String> {
     let mut paths = of_code(project, model, []);
     paths.extend(of_manifest(project, &model.paper.slug));
     paths.sort();
@@ -26,7 +26,7 @@ pub(crate) fn of_manifest(project: &Project, slug: &str) -> Vec<String> {
 /// Returns the edited sources. Those of a study include the files that its command names, and the `tracked` ones.
 pub(crate) fn of_code<'a>(
     project: &Project,
-    model: &'a Model<'_>,
+    model: &'a Manifest,
     tracked: impl IntoIterator<Item = &'a String>,
 ) -> Vec<String> {
     let mut folder = folder(project, &model.paper.slug);

@@ -42,8 +42,8 @@ impl Project {
         if self.has_paper(CORE) || !slugs.iter().any(|slug| slug == CORE) {
             return Ok(slugs.to_vec());
         }
-        let papers = self.parsed(&[])?.into_iter();
-        let core = papers.filter(|loaded| loaded.model.annotations().featured.is_some());
+        let papers = self.load(&[])?.into_iter();
+        let core = papers.filter(|loaded| loaded.manifest.paper.featured.is_some());
         let mut expanded: Vec<String> = core.map(|loaded| loaded.paper.slug.to_owned()).collect();
         if expanded.is_empty() {
             return usage_error(

@@ -5,14 +5,23 @@ use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
 use harness_core::Paper;
-use harness_core::manifest::{self, Manifest, Model};
+use harness_core::manifest::{self, ExperimentSpec, Manifest, ManifestKind};
 use harness_scheduler::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;
-use super::{LoadedPaper, ParsedPaper, Project};
+use super::{LoadedPaper, Project};
 use crate::error::{UsageError, unknown, usage_error};
-use crate::records::evidence::{self, on_request};
+use crate::records::evidence;
+
+/// A paper as the project keeps it.
+#[derive(Clone, Debug)]
+pub(super) struct Loaded {
+    /// The paper of its own run and pages.
+    own: LoadedPaper,
+    /// The manifest that also has the experiments that run only on request.
+    whole: Arc<Manifest>,
+}
 
 impl Project {
     /// Returns the outlines of the named papers, or of all, sorted by slug.
@@ -31,19 +40,13 @@ impl Project {
 
         // Loading them produces the proper error.
         if !unreadable.is_empty() {
-            self.parsed(&unreadable)?;
+            self.load(&unreadable)?;
         }
         Ok(outlines)
     }
 
     /// Loads and validates the named papers, or all, sorted by slug. Experiments that are `on-request` are left out.
     pub fn load(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
-        let papers = self.parsed(slugs)?.into_iter();
-        Ok(papers.map(ParsedPaper::into_loaded).collect())
-    }
-
-    /// Returns the models of the named papers, or of all, sorted by slug.
-    pub(crate) fn parsed(&self, slugs: &[String]) -> Result<Vec<ParsedPaper>> {
         let wanted = self.named_papers(&self.expand_core(slugs)?)?;
         let datasets = Datasets::new(self.datasets()).names();
 
@@ -51,7 +54,7 @@ impl Project {
         let mut problems = Vec::new();
         for paper in par_map(wanted, |paper| self.read(paper, &datasets)) {
             match paper {
-                Ok(paper) => papers.push(paper),
+                Ok(paper) => papers.push(paper.own),
                 Err(problem) => problems.push(problem),
             }
         }
@@ -67,21 +70,13 @@ impl Project {
     /// longer to read than a short cell takes to run.
     pub(crate) fn load_without_pages(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
         let datasets = Datasets::new(self.datasets()).names();
-        let load = |paper| {
-            let (paper, model) = self.validate(paper, &datasets).or_else(usage_error)?;
-            let manifest = model.into();
-            Ok(LoadedPaper { paper, manifest })
-        };
+        let load = |paper| self.validate(paper, &datasets).or_else(usage_error);
         let papers = self.named_papers(&self.expand_core(slugs)?)?;
         papers.into_iter().map(load).collect()
     }
 
     /// Reads a paper's manifest from disk, and validates it.
-    fn validate(
-        &self,
-        paper: &Paper,
-        datasets: &[String],
-    ) -> Result<(Paper, Model<'static>), String> {
+    fn validate(&self, paper: &Paper, datasets: &[String]) -> Result<LoadedPaper, String> {
         let file = self.manifest_name(paper.slug);
         let text = whole_manifest(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
@@ -89,9 +84,9 @@ impl Project {
     }
 
     /// Reads and validates a paper's manifest on first use.
-    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<ParsedPaper, String> {
-        if let Some(parsed) = self.known(paper.slug) {
-            return Ok(parsed);
+    fn read(&self, paper: &Paper, datasets: &[String]) -> Result<Loaded, String> {
+        if let Some(loaded) = self.known(paper.slug) {
+            return Ok(loaded);
         }
         if self.papers.folder(paper.slug) == self.root
             && let Some(remedy) = self.papers.renamed_folder()
@@ -99,80 +94,58 @@ impl Project {
             self.warn(&format!("warning: {remedy}"));
         }
 
-        let (paper, model) = self.validate(paper, datasets)?;
-        let whole = Arc::new(evidence::attach(
-            self,
-            &paper,
-            self.attach_other_files(model),
-        )?);
-        let model = match whole.on_request().next() {
-            Some(_) => Arc::new(on_request::own_model(&self.root, &whole)),
-            None => Arc::clone(&whole),
-        };
-        let parsed = ParsedPaper {
-            paper,
-            model,
-            whole,
-        };
+        let mut own = self.validate(paper, datasets)?;
+        self.attach_other_files(Arc::make_mut(&mut own.manifest));
+        let whole = Arc::clone(&own.manifest);
+        if whole.on_request().next().is_some() {
+            own.manifest = whole.requested(&[]).into();
+        }
+        own.evidence = evidence::read(self, &own, &whole)?.into();
 
-        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        known.insert(paper.slug, parsed.clone());
-        Ok(parsed)
+        let loaded = Loaded { own, whole };
+        self.remember(loaded.clone());
+        Ok(loaded)
     }
 
     /// Adds what the pages show from outside the manifest: the example, and a race's optional datasets.
-    fn attach_other_files(&self, mut model: Model<'static>) -> Model<'static> {
+    fn attach_other_files(&self, manifest: &mut Manifest) {
         let example = self
-            .manifest_file(&model.paper.slug)
+            .manifest_file(&manifest.paper.slug)
             .with_file_name("EXAMPLE.md");
-        if let Ok(example) = fs::read_to_string(example) {
-            model = model.annotate(|annotations| annotations.example = example);
+        manifest.paper.example = fs::read_to_string(example).unwrap_or_default();
+        if let ManifestKind::Race(race) = &mut manifest.kind
+            && !race.is_recorded
+        {
+            race.optional_datasets = self.optional_datasets(&manifest.experiments);
         }
-        if let Some(mut race) = model.race().filter(|race| !race.is_recorded).cloned() {
-            race.optional_datasets = self.optional_datasets(&model);
-            model = model.annotate(|annotations| annotations.race = Some(race));
-        }
-        model
     }
 
     /// Decides again whether a paper's recorded evidence applies, after its full-size report was replaced. Unlike
     /// [`Self::forget`], this ignores edits of the manifest during the run.
     pub(crate) fn renew_evidence(&self, slug: &str) {
-        let Some(mut parsed) = self.known(slug) else {
-            return;
-        };
-        for model in [&mut parsed.model, &mut parsed.whole] {
-            *model = Arc::new(evidence::compare_with_report(self, Model::clone(model)));
+        if let Some(mut loaded) = self.known(slug) {
+            let own = &mut loaded.own;
+            evidence::compare_with_report(self, &own.manifest, Arc::make_mut(&mut own.evidence));
+            self.remember(loaded);
         }
-        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        known.insert(parsed.slug(), parsed);
     }
 
-    fn optional_datasets(&self, manifest: &Manifest) -> Vec<String> {
+    fn optional_datasets(&self, experiments: &[ExperimentSpec]) -> Vec<String> {
         let library = Datasets::new(self.datasets());
-        let is_read = |name: &String| {
-            manifest
-                .experiments
-                .iter()
-                .any(|spec| spec.datasets.contains(name))
-        };
+        let is_read = |name: &String| experiments.iter().any(|spec| spec.datasets.contains(name));
         let mut names = library.names();
         names.retain(|name| is_read(name) && library.meta(name).is_ok_and(|meta| meta.optional));
         names
     }
 
-    fn known(&self, slug: &str) -> Option<ParsedPaper> {
+    fn known(&self, slug: &str) -> Option<Loaded> {
         let known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         known.get(slug).cloned()
     }
 
-    /// Returns the model of a manifest in a released type, such as a selection. It is taken from the project's own
-    /// model of that paper, unless a variant has changed more than the plain fields.
-    pub(crate) fn model_of<'m>(&self, manifest: &'m Manifest) -> Model<'m> {
-        match self.known(&manifest.paper.slug) {
-            Some(parsed) => parsed.model.for_copy(manifest),
-            None => Model::new(manifest),
-        }
+    fn remember(&self, loaded: Loaded) {
+        let mut known = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        known.insert(loaded.own.slug(), loaded);
     }
 
     /// Discards a loaded paper, so that its next use sees new evidence.
@@ -183,23 +156,19 @@ impl Project {
 
     /// Loads and validates one paper.
     pub fn load_one(&self, slug: &str) -> Result<LoadedPaper> {
-        self.parsed_one(slug).map(ParsedPaper::into_loaded)
+        let paper = self.load(&[slug.to_owned()])?.pop();
+        paper.ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
     }
 
-    /// Like [`Self::load_one`], but includes the experiments that run only on request.
-    #[doc(hidden)]
+    /// Like [`Self::load_one`], but with the experiments that run only on request, and without evidence.
     pub fn load_whole(&self, slug: &str) -> Result<LoadedPaper> {
-        let ParsedPaper { paper, whole, .. } = self.parsed_one(slug)?;
-        let manifest = Manifest::clone(&whole);
-        Ok(LoadedPaper { paper, manifest })
-    }
-
-    /// Returns the model of one paper.
-    pub(crate) fn parsed_one(&self, slug: &str) -> Result<ParsedPaper> {
-        let mut papers = self.parsed(&[slug.to_owned()])?;
-        papers
-            .pop()
-            .ok_or_else(|| UsageError(self.unknown_paper(slug)).into())
+        let own = self.load_one(slug)?;
+        let whole = self.known(own.slug()).map(|loaded| loaded.whole);
+        Ok(LoadedPaper {
+            paper: own.paper,
+            manifest: whole.unwrap_or(own.manifest),
+            evidence: Arc::default(),
+        })
     }
 
     /// Loads a paper's code with a generated manifest instead of the one on disk.
@@ -209,9 +178,7 @@ impl Project {
         };
         let datasets = Datasets::new(self.datasets()).names();
         let parsed = self.parse(paper, manifest.to_owned(), &datasets);
-        let (paper, model) = parsed.or_else(usage_error)?;
-        let manifest = model.into();
-        Ok(LoadedPaper { paper, manifest })
+        parsed.or_else(usage_error)
     }
 
     /// Validates a manifest against a paper's code.
@@ -220,28 +187,31 @@ impl Project {
         paper: &Paper,
         text: String,
         datasets: &[String],
-    ) -> Result<(Paper, Model<'static>), String> {
+    ) -> Result<LoadedPaper, String> {
         let mut paper = *paper;
         if paper.manifest != text {
             paper.manifest = self.intern(text);
         }
-        let model = Model::check(&paper, &self.manifest_name(paper.slug), datasets)
+        let manifest = manifest::check(&paper, &self.manifest_name(paper.slug), datasets)
             .map_err(|diagnostics| diagnostics.to_string())?;
-        Ok((paper, self.with_table(model, &paper, None)?))
+        Ok(LoadedPaper::new(
+            paper,
+            self.with_table(manifest, &paper, None)?,
+        ))
     }
 
     /// Completes a valid manifest with the runs of its study's table, if it has one.
-    pub(crate) fn with_table<'m>(
+    pub(crate) fn with_table(
         &self,
-        model: Model<'m>,
+        manifest: Manifest,
         paper: &Paper,
         extension: Option<(&str, &str)>,
-    ) -> Result<Model<'m>, String> {
-        if !model.has_imported_runs() {
-            return Ok(model);
+    ) -> Result<Manifest, String> {
+        if !manifest.has_imported_runs() {
+            return Ok(manifest);
         }
         let Some(program) = self.papers.program(paper.slug) else {
-            return Ok(model);
+            return Ok(manifest);
         };
 
         program.facts()?;
@@ -249,7 +219,6 @@ impl Project {
             .imported()
             .ok_or("[study] has changed; open the project again")?;
         manifest::check_imported(paper, &self.manifest_name(paper.slug), extension, imported)
-            .map(|manifest| Model::new(&manifest).into_owned())
             .map_err(|diagnostics| diagnostics.to_string())
     }
 
@@ -276,7 +245,7 @@ impl Project {
         if let Some(slug) = slugs.iter().find(|slug| !self.has_paper(slug)) {
             if let [only] = self.papers() {
                 // A syntax error may hide its slug.
-                self.parsed_one(only.slug)?;
+                self.load_one(only.slug)?;
             }
             return usage_error(self.unknown_paper(slug));
         }

@@ -28,12 +28,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::{ExperimentSpec, Manifest, Model};
+use harness_core::claims::Evidence;
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::user_file::{EnteredScope, FileScope};
 use harness_core::{Paper, Size};
 use harness_report::JudgedSeeds;
 
 use self::config::Config;
+use self::loading::Loaded;
 use self::observer::Observer;
 use self::papers::{Papers, is_project};
 use self::release::Installation;
@@ -58,7 +60,7 @@ pub struct Project {
     pub(crate) opened: Instant,
     datasets: PathBuf,
     /// Papers with validated manifests, by slug.
-    loaded: Mutex<BTreeMap<&'static str, ParsedPaper>>,
+    loaded: Mutex<BTreeMap<&'static str, Loaded>>,
     /// Manifest texts that were leaked, so that each is leaked only once.
     texts: Mutex<Vec<&'static str>>,
     pub(crate) judged_seeds: Mutex<SeedCache>,
@@ -68,35 +70,29 @@ pub struct Project {
     job_limit: Mutex<Option<u32>>,
 }
 
-/// A paper and its validated manifest.
+/// A paper with its validated manifest and its recorded evidence. It is cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LoadedPaper {
     /// The code, with the text that the manifest was parsed from.
     pub paper: Paper,
     /// The parsed manifest.
-    pub manifest: Manifest,
+    pub manifest: Arc<Manifest>,
+    /// The results that are recorded beside its reports.
+    pub evidence: Arc<Evidence>,
 }
 
-/// A paper and its model, as the project holds them.
-#[derive(Clone, Debug)]
-pub(crate) struct ParsedPaper {
-    pub(crate) paper: Paper,
-    /// The model of the paper's own run and pages.
-    pub(crate) model: Arc<Model<'static>>,
-    /// The model that also has the experiments that run only on request.
-    pub(crate) whole: Arc<Model<'static>>,
-}
-
-impl ParsedPaper {
-    pub(crate) const fn slug(&self) -> &'static str {
-        self.paper.slug
+impl LoadedPaper {
+    /// Creates a paper without evidence, which belongs only to the paper's own run.
+    pub(crate) fn new(paper: Paper, manifest: Manifest) -> Self {
+        Self {
+            paper,
+            manifest: manifest.into(),
+            evidence: Arc::default(),
+        }
     }
 
-    fn into_loaded(self) -> LoadedPaper {
-        LoadedPaper {
-            paper: self.paper,
-            manifest: Manifest::clone(&self.model),
-        }
+    pub(crate) const fn slug(&self) -> &'static str {
+        self.paper.slug
     }
 }
 

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 
 use harness_core::claims::{Measured, Measurement, Verdict};
-use harness_core::manifest::{HeldOutDigests, Model, held_out_manifests};
+use harness_core::manifest::{HeldOutDigests, held_out_manifests, parse};
 use harness_core::{Axes, Paper};
 use harness_numerics::random::standard_normal;
 use harness_project::{Size, StabilityRequest};
@@ -28,14 +28,14 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
     };
     let manifests = held_out_manifests(&paper, "paper.toml", &[]);
     let manifest = manifests.expect("it is valid").remove(0);
-    let model = Model::parse("paper.toml", paper.manifest).expect("it is valid");
-    let declared = model.annotations().held_out.clone().expect("one problem");
+    let model = parse("paper.toml", paper.manifest).expect("it is valid");
+    let declared = model.held_out.clone().expect("one problem");
 
     move |upper: &[f64], lower: &[f64]| {
         let mut looks = Vec::new();
         let Ok(()) = take_looks::<Infallible>(
             &manifest,
-            &declared.problems[0],
+            &declared[0],
             |manifest| {
                 let replicates = *manifest.experiments[0].replicates.at(Size::Paper);
                 let mut rows = Vec::new();

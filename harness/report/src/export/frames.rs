@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::manifest::Model;
+
 use harness_formats::error::ReportError;
 use harness_formats::frame::with_real_axes;
 use harness_formats::summaries::Summary;
@@ -29,9 +29,8 @@ impl Results<'_> {
     /// Returns the frames `claims`, `parts`, `figures` and `tables`.
     #[doc(hidden)]
     pub fn frames(&self) -> BTreeMap<&'static str, DataFrame> {
-        let model = Model::new(self.manifest);
-        let real = &model.annotations().real_axes;
-        let mut frames = BTreeMap::from(claim_tables(&self.typed(&model)));
+        let real = &self.manifest.real_axes;
+        let mut frames = BTreeMap::from(claim_tables(&self));
         frames.insert("figures", with_real_axes(self.figures_frame(), real));
         frames.insert("tables", with_real_axes(self.tables_frame(), real));
         frames

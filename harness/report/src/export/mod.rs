@@ -10,7 +10,7 @@ use std::path::Path;
 use std::str::FromStr;
 
 use harness_core::claims::{Verdict, tuned_parts, tuned_settings};
-use harness_core::manifest::{ExperimentSpec, Model};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::run::RunTable;
 use harness_core::size::Size;
 use harness_core::tuning::Tuner;
@@ -24,7 +24,7 @@ use crate::files::{Files, write_atomically};
 use crate::own_data::comparison::{Comparison, Group};
 use crate::page::seen;
 use crate::race;
-use crate::results::{Results, TypedResults};
+use crate::results::Results;
 use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, json, parquet, runs};
@@ -128,9 +128,7 @@ pub fn export(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     let mut files = Files::new();
-    let model = Model::new(results.manifest);
-    let results = &results.typed(&model);
-    let grids = grids(&model, results.size, table);
+    let grids = grids(results.manifest, results.size, table);
     let table = &*table.without_pilots();
     let is_crate = format == Format::RoCrate;
 
@@ -175,7 +173,7 @@ fn race_files(results: &Results<'_>, about: &RoCrate) -> Files {
 }
 
 /// Returns the measurements of the claims, and their evaluated parts.
-fn claim_tables(results: &TypedResults<'_>) -> [(&'static str, DataFrame); 2] {
+fn claim_tables(results: &Results<'_>) -> [(&'static str, DataFrame); 2] {
     let findings: Vec<_> = results.claims.iter().map(|claim| &claim.finding).collect();
     [
         ("claims", claims::frame(&results.report.measurements)),
@@ -187,9 +185,9 @@ fn claim_tables(results: &TypedResults<'_>) -> [(&'static str, DataFrame); 2] {
 }
 
 /// Returns a paper's grids, with the settings that an experiment, a study's claims or `[own-data]` have tuned.
-fn grids<'a>(model: &'a Model<'_>, size: Size, table: &RunTable) -> runs::Grids<'a> {
+fn grids<'a>(model: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'a> {
     let mut grids = runs::Grids::new(model, size);
-    grids.real_axes.clone_from(&model.annotations().real_axes);
+    grids.real_axes.clone_from(&model.real_axes);
     let own_data = Comparison::new(model, size, table);
 
     for spec in &model.experiments {
@@ -201,7 +199,7 @@ fn grids<'a>(model: &'a Model<'_>, size: Size, table: &RunTable) -> runs::Grids<
                 .flat_map(Group::entries)
                 .map(|it| it.point.clone())
                 .collect()
-        } else if model.annotations().tunes_one_line() {
+        } else if model.tunes_one_line() {
             unrejected(model, size, spec, table)
         } else {
             continue;
@@ -212,7 +210,7 @@ fn grids<'a>(model: &'a Model<'_>, size: Size, table: &RunTable) -> runs::Grids<
 }
 
 /// Returns the grid points of a study, without the candidates that the tuning of no claim has chosen.
-fn unrejected(model: &Model<'_>, size: Size, spec: &ExperimentSpec, table: &RunTable) -> Vec<Axes> {
+fn unrejected(model: &Manifest, size: Size, spec: &ExperimentSpec, table: &RunTable) -> Vec<Axes> {
     let measurements = model.measure(&[], size, table);
     let chosen = tuned_settings(model, size, &measurements);
     let claims = model.claims.iter();
@@ -233,7 +231,7 @@ fn unrejected(model: &Model<'_>, size: Size, spec: &ExperimentSpec, table: &RunT
 }
 
 /// Returns the verdicts as `JUnit` XML, with a test case for each claim.
-fn junit(results: &TypedResults<'_>) -> Result<String, ReportError> {
+fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let warnings = results.warnings();
     let count = |wanted: &[Verdict]| {
@@ -277,7 +275,7 @@ pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> 
 pub fn write_runs_parquet(
     folder: &Path,
     runs: &RunTable,
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
 ) -> Result<(), ReportError> {
     let grids = grids(model, size, runs);

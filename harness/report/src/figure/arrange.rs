@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, Model, ReferenceLine};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, ReferenceLine};
 use harness_core::value::Value;
 
 use super::default_scale::log_axes;
@@ -24,14 +24,14 @@ const MAX_STEP_TICKS: usize = 8;
 impl Plot {
     /// Arranges the rows of a figure's CSV file.
     pub(crate) fn new(
-        manifest: &Model<'_>,
+        manifest: &Manifest,
         experiment: &ExperimentSpec,
         figure: &Figure,
         rows: &[FigureRow],
         styles: &Styles,
     ) -> Self {
         let rows = &*sweep::with_further_panels(figure, rows);
-        let (x_log, y_log) = log_axes(manifest, experiment, figure, rows);
+        let (x_log, y_log) = log_axes(figure, rows);
         let distinct: BTreeSet<&str> = rows.iter().map(|row| row.series.as_str()).collect();
         let mut series: Vec<(String, &str)> = distinct
             .into_iter()
@@ -99,9 +99,8 @@ impl Plot {
             ..Self::default()
         };
 
-        let annotations = manifest.annotations();
         for (index, series) in plot.series.iter().enumerate() {
-            if annotations.draws_points(&experiment.name, &figure.id, &series.axes) {
+            if figure.draws_points(&series.axes) {
                 plot.unconnected.push(index);
             }
         }

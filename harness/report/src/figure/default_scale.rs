@@ -1,6 +1,6 @@
 //! Chooses between a logarithmic and a linear axis where the manifest does not.
 
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model};
+use harness_core::manifest::{Figure, FigureX};
 use harness_formats::summaries::{FigureKind, FigureRow};
 
 /// A negative value below this fraction of the largest value is taken for rounding in a converged gap.
@@ -10,12 +10,7 @@ const FEW_STEPS: f64 = 30.0;
 
 /// Returns whether the horizontal and the vertical axis are logarithmic. The default gives way to a linear
 /// axis if it would hide negative values, a whole curve, a grid point or the start of a short run.
-pub(super) fn log_axes(
-    manifest: &Model<'_>,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-    rows: &[FigureRow],
-) -> (bool, bool) {
+pub(super) fn log_axes(figure: &Figure, rows: &[FigureRow]) -> (bool, bool) {
     let rows: Vec<&FigureRow> = rows
         .iter()
         .filter(|row| row.kind == FigureKind::Measured)
@@ -30,14 +25,10 @@ pub(super) fn log_axes(
         .chunk_by(|a, b| a.panel == b.panel && a.series == b.series)
         .any(is_hidden_by_log_axis);
 
-    let is_declared = |key| {
-        manifest
-            .annotations()
-            .declares_log(&experiment.name, &figure.id, key)
-    };
+    let [declares_x, declares_y] = figure.has_declared_scales;
     (
-        figure.x_log && (!hides_x || is_declared("x-scale")),
-        figure.y_log && (!hides_y || is_declared("y-scale")),
+        figure.x_log && (!hides_x || declares_x),
+        figure.y_log && (!hides_y || declares_y),
     )
 }
 

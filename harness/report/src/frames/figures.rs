@@ -8,7 +8,7 @@ use harness_formats::summaries::{Band, FigureRow};
 use polars::prelude::DataFrame;
 
 use crate::race;
-use crate::results::{TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 
 /// One point of a figure.
 pub(crate) struct FigurePoint<'a> {
@@ -35,7 +35,7 @@ pub(crate) fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
     axes
 }
 
-pub(super) fn frame(results: &TypedResults<'_>) -> DataFrame {
+pub(super) fn frame(results: &Results<'_>) -> DataFrame {
     let mut points = race::frames::curve_points(results);
     for spec in &results.manifest.experiments {
         for figure in &spec.figures {
@@ -58,7 +58,7 @@ pub(super) fn frame(results: &TypedResults<'_>) -> DataFrame {
 }
 
 fn add_points<'a>(
-    results: &'a TypedResults<'_>,
+    results: &'a Results<'_>,
     spec: &'a ExperimentSpec,
     figure: &'a Figure,
     points: &mut Vec<FigurePoint<'a>>,
@@ -84,7 +84,7 @@ fn add_points<'a>(
 
 /// Returns the experiment whose runs a curve shows. Its replicates decide the band.
 fn source<'a>(
-    results: &'a TypedResults<'_>,
+    results: &'a Results<'_>,
     own: &'a ExperimentSpec,
     figure: &Figure,
     curve: &Axes,

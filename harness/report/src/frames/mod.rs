@@ -16,10 +16,10 @@ use polars::prelude::DataFrame;
 
 pub(crate) use self::figures::{FigurePoint, row_axes};
 use crate::files::write_atomically;
-use crate::results::{TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::{own_data, race, study, sweep, tuning};
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Writes the report's frames into a folder, and removes those that only an earlier run had.
     ///
     /// # Errors
@@ -28,7 +28,7 @@ impl TypedResults<'_> {
         for (name, frame) in self.run_frames(runs) {
             let path = folder.join(format!("{name}.parquet"));
             if let Some(frame) = frame {
-                let frame = with_real_axes(frame, &self.manifest.annotations().real_axes);
+                let frame = with_real_axes(frame, &self.manifest.real_axes);
                 write_atomically(&path, &parquet::write([frame])?)?;
             } else if path.is_file() {
                 fs::remove_file(&path).map_err(ReportError::io("remove", &path))?;

@@ -39,10 +39,10 @@ const fn outcome_name(outcome: Verdict) -> &'static str {
 
 /// Lists what a problem changes in Markdown, as the options of a run would spell it.
 pub fn setting(problem: &HeldOutProblem) -> String {
-    let axes = problem
-        .set
-        .iter()
-        .map(|new| (new.key(), new.values.join(",")));
+    let axes = problem.set.iter().map(|new| {
+        let values: Vec<String> = new.values.iter().map(ToString::to_string).collect();
+        (new.key(), values.join(","))
+    });
     let replicates = problem
         .replicates
         .map(|count| ("replicates".to_owned(), count.to_string()));

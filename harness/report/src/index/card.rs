@@ -1,11 +1,11 @@
 //! The phrases that summarise one paper, on the site's cards and in the lists of papers.
 
 use harness_core::claims::{Conclusion, Holds, Kind};
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 
 use super::IndexEntry;
 use crate::page::typeset;
-use crate::results::{TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::templates::escape_markdown;
 
 /// A summary of one paper for a list.
@@ -35,13 +35,12 @@ pub fn cards(entries: &[IndexEntry<'_>]) -> Vec<Card> {
 fn card(entry: &IndexEntry<'_>) -> Option<Card> {
     let (size, results) = entry.results.last_key_value()?;
     let paper = &entry.manifest.paper;
-    let model = &Model::new(entry.manifest);
-    let conclusion = results.typed(model).conclusion();
+    let conclusion = results.conclusion();
     Some(Card {
         slug: paper.slug.clone(),
         title: escape_markdown(&paper.title),
         holds: conclusion.answer.name(),
-        says: typeset(&summary_sentence(model)),
+        says: typeset(&summary_sentence(entry.manifest)),
         headline: reproduced_count(conclusion),
         report: format!("reports/{size}/{}", paper.slug),
         figure: lead_figure(entry.manifest),
@@ -60,8 +59,6 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     let Some(results) = entry.results.values().next_back() else {
         return Default::default();
     };
-    let model = Model::new(entry.manifest);
-    let results = results.typed(&model);
     [
         results.answer_sign().to_owned(),
         results.with_main_result(&results.headline()),
@@ -69,7 +66,7 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     ]
 }
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns what we measured as plain text, for lists of papers; may be empty. Without `found`, that is one
     /// published number beside ours, and the scope of an answer other than a yes.
     #[doc(hidden)]
@@ -91,7 +88,7 @@ impl TypedResults<'_> {
     }
 }
 
-pub(super) fn measured_markdown(results: &TypedResults<'_>) -> String {
+pub(super) fn measured_markdown(results: &Results<'_>) -> String {
     typeset(&escape_markdown(&results.we_measured()))
 }
 
@@ -134,14 +131,14 @@ pub(super) fn reproduced_count(conclusion: Conclusion) -> String {
 }
 
 /// Returns the paper's result in one sentence: `says`, or else its first main claim, or else its first claim.
-pub(super) fn summary_sentence(manifest: &Model<'_>) -> String {
+pub(super) fn summary_sentence(manifest: &Manifest) -> String {
     let first = manifest
         .claims
         .iter()
         .find(|claim| claim.kind == Kind::Headline)
         .or(manifest.claims.first());
     match (manifest.paper.says.as_str(), first) {
-        ("", Some(claim)) => crate::page::statement_of(manifest, claim),
+        ("", Some(claim)) => crate::page::statement(claim),
         (given, _) => escape_markdown(given),
     }
 }

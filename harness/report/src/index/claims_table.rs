@@ -1,7 +1,7 @@
 //! `reports/claims.parquet`, with one row per claim of each paper's largest report.
 
 use harness_core::claims::{Claim, Part};
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_formats::axes_text::encode;
 use harness_formats::claims::{part_interval, part_range};
@@ -14,7 +14,7 @@ use crate::page::text::criterion;
 use crate::tuning::Check;
 
 struct Row<'a> {
-    model: &'a Model<'a>,
+    model: &'a Manifest,
     size: Size,
     claim: &'a Claim,
     verdict: &'static str,
@@ -34,7 +34,8 @@ impl PaperList<'_> {
     /// [`ReportError::Table`], which is a bug.
     pub fn claims_table(&self) -> Result<Vec<u8>, ReportError> {
         let mut rows = Vec::new();
-        for (model, entry) in &self.papers {
+        for entry in self.papers {
+            let model = entry.manifest;
             let Some(results) = entry.results.values().next_back() else {
                 continue;
             };
@@ -63,21 +64,9 @@ impl PaperList<'_> {
             .text("claim", |row| row.claim.id.as_str())
             .text("kind", |row| row.claim.kind.name())
             .text("verdict", |row| row.verdict)
-            .flag("revised", |row| {
-                row.model.annotations().is_revised(&row.claim.id)
-            })
-            .flag("superseded", |row| {
-                row.model
-                    .annotations()
-                    .superseded
-                    .contains_key(&row.claim.id)
-            })
-            .flag("withdrawn", |row| {
-                row.model
-                    .annotations()
-                    .withdrawn
-                    .contains_key(&row.claim.id)
-            })
+            .flag("revised", |row| row.claim.is_revised())
+            .flag("superseded", |row| row.claim.superseded_by.is_some())
+            .flag("withdrawn", |row| row.claim.withdrawn.is_some())
             .text("test", |row| row.lead.map(|part| part.test.as_str()))
             .text("group", |row| row.group.as_deref())
             .float("estimate", |row| row.lead.map(|part| part.estimate))

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use harness_core::claims::{Basis, Holds, Verdict};
-use harness_core::manifest::{HeldOut, Setting};
+use harness_core::manifest::Setting;
 use minijinja::{Value, context};
 
 use crate::held_out::Summary;
 use crate::page::{is_matched, sources};
-use crate::results::TypedResults;
+use crate::results::Results;
 
 /// Returns the counts of sources, statements, main claims, published numbers, second runs and held-out problems.
-pub(super) fn counts(papers: &[TypedResults<'_>]) -> Value {
-    let conclusions: Vec<_> = papers.iter().map(TypedResults::conclusion).collect();
+pub(super) fn counts(papers: &[&Results<'_>]) -> Value {
+    let conclusions: Vec<_> = papers.iter().map(|results| results.conclusion()).collect();
     let statements = conclusions
         .iter()
         .flat_map(|conclusion| &conclusion.statements);
@@ -31,7 +31,7 @@ pub(super) fn counts(papers: &[TypedResults<'_>]) -> Value {
     };
     let mut matches = Vec::new();
     for results in papers {
-        let rows = results.manifest.annotations().published.iter();
+        let rows = results.manifest.published.iter();
         matches.extend(rows.filter_map(|row| is_matched(results, row)));
     }
 
@@ -51,7 +51,7 @@ pub(super) fn counts(papers: &[TypedResults<'_>]) -> Value {
 }
 
 /// Counts the papers whose second run gave the same results, and names the others.
-fn second_runs(papers: &[TypedResults<'_>]) -> Value {
+fn second_runs(papers: &[&Results<'_>]) -> Value {
     let (mut changed, mut incomplete) = (Vec::new(), Vec::new());
     let mut same = 0_usize;
     for results in papers {
@@ -73,9 +73,9 @@ fn second_runs(papers: &[TypedResults<'_>]) -> Value {
 }
 
 /// Counts the held-out problems that have run.
-fn problems(papers: &[TypedResults<'_>]) -> Value {
-    let held_out = papers.iter().filter_map(TypedResults::held_out);
-    let mut all = Summary::new(HeldOut::default(), None);
+fn problems(papers: &[&Results<'_>]) -> Value {
+    let held_out = papers.iter().filter_map(|results| results.held_out());
+    let mut all = Summary::new(&[], &[], None);
     all.entries = held_out.flat_map(|summary| summary.entries).collect();
     all.entries.retain(|entry| !entry.runs.is_empty());
     let entries = || all.entries.iter();
@@ -89,7 +89,7 @@ fn problems(papers: &[TypedResults<'_>]) -> Value {
 
 /// Returns the index's legend: each answer, the best first, with its number of papers. The answers other than a Yes
 /// are listed even if no paper has them.
-pub(super) fn legend(papers: &[TypedResults<'_>]) -> Value {
+pub(super) fn legend(papers: &[&Results<'_>]) -> Value {
     let always = [
         Holds::Undecided,
         Holds::Partly,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use harness_core::axes::Axes;
 use harness_core::final_value::{self, Better, Directions};
 use harness_core::grid;
-use harness_core::manifest::{Contender, ExperimentSpec, FigureX, Model, OwnData};
+use harness_core::manifest::{Contender, ExperimentSpec, FigureX, Manifest, OwnData};
 use harness_core::run::{Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, median_interval};
@@ -163,7 +163,7 @@ impl<'a> Group<'a> {
     pub(crate) fn answer(&self, own: &OwnData) -> Answer {
         let method = &self.methods[0];
         let (_, failed_runs) = method.counts();
-        let (is_yes, is_no) = match (own.criterion(), self.best_baseline()) {
+        let (is_yes, is_no) = match (&own.within, self.best_baseline()) {
             (Some(range), _) if failed_runs == 0 => {
                 let Interval { low, high, .. } = method.interval();
                 let is_inside = range.contains(&low) && range.contains(&high);
@@ -190,8 +190,8 @@ impl<'a> Group<'a> {
 
 impl<'a> Comparison<'a> {
     /// Returns `None` unless the manifest has the experiment and its first method has results.
-    pub(crate) fn new(manifest: &'a Model<'_>, size: Size, table: &'a RunTable) -> Option<Self> {
-        let own = manifest.annotations().own_data.as_ref()?;
+    pub(crate) fn new(manifest: &'a Manifest, size: Size, table: &'a RunTable) -> Option<Self> {
+        let own = manifest.own_data.as_ref()?;
         let spec = manifest.experiment(&own.experiment)?;
         let along = match &spec.figures.first()?.x {
             FigureX::Axis(axis) => axis.as_str(),
@@ -212,7 +212,7 @@ impl<'a> Comparison<'a> {
         // The conditions of a grid point are its axes that are neither tuned nor name a contender.
         let mut free = own.tune.clone();
         for contender in own.contenders() {
-            free.extend(contender.axes().names().map(str::to_owned));
+            free.extend(contender.axes.names().map(str::to_owned));
         }
         let mut by_conditions: BTreeMap<Axes, Vec<Axes>> = BTreeMap::new();
         for point in grid::points(spec, size) {
@@ -309,7 +309,7 @@ fn settings<'a>(
 }
 
 /// Draws the figures of the experiment from the tuned settings only.
-pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report: &mut Report) {
     let Some(comparison) = Comparison::new(manifest, size, table) else {
         return;
     };
@@ -320,7 +320,7 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
         cases: entries.map(|entry| entry.point.clone()).collect(),
         ..comparison.spec.clone()
     };
-    let source = ExperimentRuns::of_model(manifest, &spec, size, table);
+    let source = ExperimentRuns::new(manifest, &spec, size, table);
     for figure in &spec.figures {
         let stem = file_stem(&spec.name, &figure.id);
         report.figures.insert(stem, source.figure(figure));
@@ -328,14 +328,14 @@ pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report
 }
 
 /// Gives the series of the experiment's plots the names that the answer uses.
-pub(crate) fn name_series(manifest: &Model<'_>, experiment: &str, plot: &mut Plot) {
-    let own_data = match &manifest.annotations().own_data {
+pub(crate) fn name_series(manifest: &Manifest, experiment: &str, plot: &mut Plot) {
+    let own_data = match &manifest.own_data {
         Some(own_data) if own_data.experiment == experiment => own_data,
         _ => return,
     };
     for contender in own_data.contenders() {
-        let axes = contender.axes();
-        for series in plot.series.iter_mut().filter(|series| series.axes == axes) {
+        let axes = &contender.axes;
+        for series in plot.series.iter_mut().filter(|series| series.axes == *axes) {
             series.name.clone_from(&contender.name);
         }
     }

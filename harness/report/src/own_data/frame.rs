@@ -6,7 +6,7 @@ use harness_formats::frame::{FrameBuilder, INTERVAL};
 use polars::prelude::DataFrame;
 
 use super::comparison::{Comparison, Entry, LEVEL};
-use crate::results::TypedResults;
+use crate::results::Results;
 
 struct Row<'a> {
     setting: Entry<'a>,
@@ -15,7 +15,7 @@ struct Row<'a> {
 }
 
 /// Returns `None` unless the run has the experiment of `[own-data]`.
-pub(crate) fn frame(results: &TypedResults<'_>, runs: &RunTable) -> Option<DataFrame> {
+pub(crate) fn frame(results: &Results<'_>, runs: &RunTable) -> Option<DataFrame> {
     let comparison = Comparison::new(results.manifest, results.size, runs)?;
     let mut rows = Vec::new();
     for group in &comparison.groups {

@@ -6,16 +6,15 @@ use harness_core::claims::{
     Basis, Claim, Control, Controlled, Estimand, Finding, Idle, Kind, Part, PartState, Tested,
     Verdict,
 };
-use harness_core::manifest::{Annotations, Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use super::statements::criterion_key;
 use super::text;
 use super::words::{distance_from_bound, measured_and_criterion};
 use crate::figure::worst_parts;
 use crate::number::significant;
-use crate::results::JudgedClaim;
+use crate::results::{JudgedClaim, Results};
 use crate::stability::JudgedSeeds;
 use crate::tally::Tally;
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
@@ -36,12 +35,12 @@ fn measured_part(manifest: &Manifest, claim: &Claim, part: &Part) -> String {
 
 /// Returns the template data of a claim; every text is Markdown.
 pub(crate) fn claim_view(
-    manifest: &Model<'_>,
+    results: &Results<'_>,
     claim: &Claim,
     finding: &JudgedClaim,
-    size: Size,
     seeds: Option<&JudgedSeeds>,
 ) -> Value {
+    let Results { manifest, size, .. } = *results;
     let verdict = finding.verdict;
     let (departing, agreeing) = match other_seeds(manifest, finding, seeds) {
         Some((sentence, tally)) if tally.departs_from(verdict) => (Some(sentence), None),
@@ -72,11 +71,10 @@ pub(crate) fn claim_view(
         .map(|deviation| &deviation.id);
     let experiments: BTreeSet<&str> = claim.tests.iter().map(|test| &*test.experiment).collect();
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
-    let annotations = manifest.annotations();
     let looks = claim
         .tests
         .iter()
-        .map(|test| annotations.looks(&test.experiment))
+        .map(|test| manifest.looks(&test.experiment))
         .max()
         .unwrap_or(1);
 
@@ -85,11 +83,11 @@ pub(crate) fn claim_view(
         looks,
         level => confidence_level(looks, 1),
         is_inconclusive => manifest.is_undecided(claim, std::slice::from_ref(finding)),
-        is_out_of_looks => is_out_of_looks(manifest, annotations, claim, finding, size),
+        is_out_of_looks => is_out_of_looks(manifest, claim, finding, size),
         id => &claim.id,
         kind => claim.kind.name(),
         kind_word => text::kind_word(claim.kind),
-        says => text::statement_of(manifest, claim),
+        says => text::statement(claim),
         source => as_clause(&claim.source),
         basis => text::basis(&claim.basis),
         sign => text::symbol(claim.kind, verdict),
@@ -100,7 +98,7 @@ pub(crate) fn claim_view(
         measured,
         asked => criterion,
         // `measured` and the criterion (`asked`) as sentences.
-        seen => describe_decision(manifest, claim, finding),
+        seen => seen(manifest, claim, finding),
         departing_seeds => departing,
         agreeing_seeds => agreeing,
         deviations => deviations.collect::<Value>(),
@@ -112,13 +110,13 @@ pub(crate) fn claim_view(
         parts => parts.collect::<Value>(),
         part_count => all.len(),
         experiments => experiments.into_iter().collect::<Value>(),
-        ..history_view(manifest, claim, size)
+        ..history_view(results, claim)
     }
 }
 
 /// Returns the template data of a control; `None` if it has no result.
 fn control_view(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     claim: &Claim,
     finding: &Finding,
     declared: &Control,
@@ -146,45 +144,46 @@ fn control_view(
 }
 
 /// Returns the template data on what happened to a claim after its first results: changes, and a second run.
-fn history_view(manifest: &Model<'_>, claim: &Claim, size: Size) -> Value {
-    let annotations = manifest.annotations();
-    let id = &claim.id;
-    let revisions = annotations
-        .revised
-        .get(id)
-        .into_iter()
-        .flatten()
-        .map(|revision| {
-            context! {
-                change => escape_markdown(revision.change.trim()),
-                criterion => as_clause(&revision.earlier_criterion),
-                result => as_clause(&revision.earlier_result),
-                has_failed => revision.has_failed,
-            }
-        });
-    let successor = annotations
-        .superseded
-        .get(id)
-        .filter(|successor| manifest.claims.iter().any(|other| other.id == **successor));
+fn history_view(results: &Results<'_>, claim: &Claim) -> Value {
+    let Results {
+        manifest,
+        evidence,
+        size,
+        ..
+    } = results;
+    let revisions = claim.revisions.iter().map(|revision| {
+        context! {
+            change => escape_markdown(revision.change.trim()),
+            criterion => as_clause(&revision.earlier_criterion),
+            result => as_clause(&revision.earlier_result),
+            has_failed => revision.has_failed,
+        }
+    });
+    let successor = claim
+        .superseded_by
+        .as_ref()
+        .filter(|successor| manifest.claim(successor).is_some());
 
-    let (second_numbers, _) = &annotations.second_numbers;
-    let second = match (annotations.second_run.get(id), second_numbers.get(id)) {
-        (Some(verdict), Some(measured)) if size == Size::Paper => {
+    let second = match (
+        evidence.second_verdict(&claim.id),
+        evidence.second_finding(&claim.id),
+    ) {
+        (Some(verdict), Some(finding)) if *size == Size::Paper => {
             // Another test may have decided the second run.
-            let criterion = second_numbers.get(&criterion_key(id));
-            let sign = text::symbol(claim.kind, *verdict);
-            let verdict = text::verdict_word(claim.kind, *verdict);
+            let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
+            let sign = text::symbol(claim.kind, verdict);
+            let verdict = text::verdict_word(claim.kind, verdict);
             Some(context! { sign, verdict, measured, criterion })
         }
         _ => None,
     };
 
     context! {
-        is_revised => annotations.is_revised(id),
+        is_revised => claim.is_revised(),
         revisions => revisions.collect::<Value>(),
-        reclassified => annotations.reclassified.get(id).map(|reason| escape_markdown(reason.trim())),
-        detached => annotations.detached.get(id).map(|reason| escape_markdown(reason.trim())),
-        withdrawn => annotations.withdrawn.get(id).map(|reason| escape_markdown(reason.trim())),
+        reclassified => claim.reclassified.as_ref().map(|reason| escape_markdown(reason.trim())),
+        detached => claim.detached.as_ref().map(|reason| escape_markdown(reason.trim())),
+        withdrawn => claim.withdrawn.as_ref().map(|reason| escape_markdown(reason.trim())),
         successor,
         second,
     }
@@ -202,17 +201,11 @@ fn confidence_level(looks: u32, parts: usize) -> String {
 }
 
 /// Returns whether every undecided part of a claim has used the last of several declared looks.
-fn is_out_of_looks(
-    manifest: &Manifest,
-    annotations: &Annotations,
-    claim: &Claim,
-    finding: &Finding,
-    size: Size,
-) -> bool {
+fn is_out_of_looks(manifest: &Manifest, claim: &Claim, finding: &Finding, size: Size) -> bool {
     let has_looks = claim
         .tests
         .iter()
-        .any(|test| annotations.looks(&test.experiment) > 1);
+        .any(|test| manifest.looks(&test.experiment) > 1);
     if finding.verdict != Verdict::Inconclusive || !has_looks {
         return false;
     }
@@ -224,7 +217,7 @@ fn is_out_of_looks(
     undecided.all(|part| {
         let test = claim.tests.iter().find(|test| test.name == part.test);
         let spec = test.and_then(|test| manifest.experiment(&test.experiment));
-        spec.is_some_and(|spec| part.n >= annotations.most_replicates(spec, size) as usize)
+        spec.is_some_and(|spec| part.n >= spec.most_replicates(size) as usize)
     })
 }
 
@@ -396,11 +389,6 @@ fn is_recalled(claim: &Claim) -> bool {
 
 /// Describes the measurement that decides a claim and its criterion, in Markdown.
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
-    describe_decision(&Model::new(manifest), claim, finding)
-}
-
-/// Explains a verdict by its deciding measurement and criterion.
-fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
     let part = match finding.deciding(claim) {
         Some(part) if finding.cause().is_empty() => part,
@@ -423,7 +411,7 @@ fn describe_decision(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> 
         sentences.push(format!("{same} of {all} measurements {state}."));
         if part.state == PartState::Undecided && part.margin < 0.0 {
             let test = claim.tests.iter().find(|test| test.name == part.test);
-            let looks = test.map_or(1, |test| manifest.annotations().looks(&test.experiment));
+            let looks = test.map_or(1, |test| manifest.looks(&test.experiment));
             sentences.push(format!(
                 "This {} confidence interval lies outside the criterion. But a claim with {all} \
                  measurements fails only if a wider {} interval does, and that one still overlaps it.",

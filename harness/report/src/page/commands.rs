@@ -6,10 +6,10 @@ use harness_core::manifest::{Claim, ExperimentSpec};
 use harness_core::size::Size;
 use minijinja::{Value, context};
 
-use crate::results::TypedResults;
+use crate::results::Results;
 
 /// Describes how to run a claim; see [`for_experiments`].
-pub(super) fn for_claim(results: &TypedResults<'_>, claim: &Claim) -> Option<Value> {
+pub(super) fn for_claim(results: &Results<'_>, claim: &Claim) -> Option<Value> {
     let specs: Vec<_> = claim
         .tests
         .iter()
@@ -20,10 +20,7 @@ pub(super) fn for_claim(results: &TypedResults<'_>, claim: &Claim) -> Option<Val
 
 /// Returns the first size, from the report's on, at which one of these experiments has cells, and the arguments of
 /// `data fetch` for it. Returns `None` if there is no experiment.
-pub(super) fn for_experiments(
-    results: &TypedResults<'_>,
-    specs: &[&ExperimentSpec],
-) -> Option<Value> {
+pub(super) fn for_experiments(results: &Results<'_>, specs: &[&ExperimentSpec]) -> Option<Value> {
     let has_cells = |size| specs.iter().any(|spec| spec.waits_for(size).is_none());
     let size = Size::ALL
         .into_iter()
@@ -34,7 +31,7 @@ pub(super) fn for_experiments(
 
 /// Lists the optional datasets that these experiments read at a size, as the arguments of `data fetch`.
 pub(super) fn optional_datasets<'a>(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     specs: impl IntoIterator<Item = &'a ExperimentSpec>,
     size: Size,
 ) -> String {
@@ -56,7 +53,7 @@ pub(super) fn optional_datasets<'a>(
 }
 
 /// Returns the id of the first claim that has cells at the report's size.
-pub(super) fn example_claim(results: &TypedResults<'_>) -> Option<String> {
+pub(super) fn example_claim(results: &Results<'_>) -> Option<String> {
     let has_cells = |name: &str| {
         results
             .manifest

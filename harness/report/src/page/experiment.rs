@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
@@ -12,7 +12,7 @@ use minijinja::{Value, context};
 
 use crate::figure::{Plot, Styles};
 use crate::number::{join_interval, significant};
-use crate::results::{Report, TypedResults, file_stem};
+use crate::results::{Report, Results, file_stem};
 use crate::study;
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
@@ -22,7 +22,7 @@ use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
 const LONG_TABLE: usize = 16;
 
 /// Returns the template data of an experiment; every text is Markdown.
-pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &ExperimentSpec) -> Value {
+pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec) -> Value {
     let size = results.size;
     let mut fixed = Axes::new();
     let mut axes = Vec::new();
@@ -63,11 +63,11 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
 
     context! {
         name => &experiment.name,
-        source_file => results.source_files.and_then(|files| files.get(&experiment.runs)),
+        source_file => results.source_files.get(&experiment.runs),
         rerun => super::commands::for_experiments(results, &[experiment]),
         question => escape_markdown(experiment.question.trim()),
         analysis => escape_markdown(&experiment.analysis),
-        note => note(results.manifest, experiment),
+        note => note(experiment),
         // Axes that take one value, and those that take several.
         fixed => (!fixed.is_empty()).then(|| code(&fixed.to_string())),
         axes,
@@ -87,9 +87,8 @@ pub(super) fn experiment_view(results: &TypedResults<'_>, experiment: &Experimen
 }
 
 /// Returns an experiment's note as Markdown.
-pub(super) fn note(model: &Model<'_>, experiment: &ExperimentSpec) -> Option<String> {
-    let note = model.annotations().notes.get(&experiment.name)?;
-    Some(escape_markdown(note))
+pub(super) fn note(experiment: &ExperimentSpec) -> Option<String> {
+    experiment.note.as_deref().map(escape_markdown)
 }
 
 /// Returns the cases, unless the lists of axis values already describe them.
@@ -175,7 +174,7 @@ pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
 
 /// Returns the template data of a figure and its caption.
 pub(super) fn figure_view(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,
 ) -> Value {
@@ -214,7 +213,7 @@ pub(super) fn figure_view(
 
 /// Says what the lines and bands of a figure stand for.
 fn explain_lines(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     experiment: &ExperimentSpec,
     figure: &Figure,
     rows: &[FigureRow],
@@ -230,7 +229,7 @@ fn explain_lines(
     }
 
     // The page of a paper with statements has only complete sentences.
-    let [start, range, deciles] = if results.manifest.annotations().statements.is_empty() {
+    let [start, range, deciles] = if results.manifest.statements.is_empty() {
         [
             "Line: median",
             "; band: their range",
@@ -259,18 +258,14 @@ fn explain_lines(
 }
 
 /// Names the axes on which a figure tunes or pools its runs, after a comma; empty if there are none.
-fn describe_pooling(
-    results: &TypedResults<'_>,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-) -> String {
+fn describe_pooling(results: &Results<'_>, experiment: &ExperimentSpec, figure: &Figure) -> String {
     // Every grid point is drawn by itself.
     if figure.is_over_scalar(experiment) {
         return String::new();
     }
 
     // The figure of `[own-data]` shows only the best value of a tuned axis.
-    let tuned = match &results.manifest.annotations().own_data {
+    let tuned = match &results.manifest.own_data {
         Some(own_data) if own_data.experiment == experiment.name => own_data.tune.as_slice(),
         _ => &[],
     };
@@ -295,7 +290,7 @@ fn describe_pooling(
 
 /// Returns the plot of a figure's rows.
 pub(super) fn plot(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     report: &Report,
     experiment: &ExperimentSpec,
     figure: &Figure,
@@ -318,13 +313,13 @@ pub(super) fn plot(
 
 /// Returns the template data of a table; `None` if the report was written without it.
 fn table_view(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     experiment: &ExperimentSpec,
     spec: &TableSpec,
 ) -> Option<Value> {
     let stem = file_stem(&experiment.name, &spec.id);
     let table = results.report.tables.get(&stem)?;
-    let targets = results.manifest.targets(experiment);
+    let targets = &experiment.targets;
     let varying: Vec<&String> = table
         .axes
         .iter()

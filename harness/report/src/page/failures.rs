@@ -1,12 +1,12 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
 use harness_core::claims::{Claim, Finding, JudgedStatement, Kind, PartState, Verdict};
-use harness_core::manifest::{Model, Quantity, Sentence, Statement};
+use harness_core::manifest::{Manifest, Quantity, Sentence, Statement};
 
 use super::statements::StatementRow;
 use super::words::{estimate_and_criterion, fill_in_intervals, has_values};
 use crate::figure::axes_label;
-use crate::results::TypedResults;
+use crate::results::Results;
 
 /// The claims by which a statement's row explains that it did not hold.
 #[derive(Default)]
@@ -27,11 +27,11 @@ impl Cause {
     /// Returns the `texts` of a statement's phrases, with those last whose numbers do not show the failure.
     pub(super) fn failure_first(
         &self,
-        results: &TypedResults<'_>,
+        results: &Results<'_>,
         statement: &Statement,
         texts: Vec<Option<String>>,
     ) -> Vec<String> {
-        let phrases = statement.measured();
+        let phrases = &statement.measured;
         let is_beside_failure = |phrase: &Sentence| {
             let mut findings = self.claims.iter().filter_map(|id| results.finding(id));
             phrase.quantities().next().is_some()
@@ -49,11 +49,7 @@ impl Cause {
 
 /// Describes the test that decided a failed statement, unless its phrases quote a failed test. That of an
 /// inconclusive statement is described only if it has no numbers, so that it does not seem unmeasured.
-pub(super) fn cause(
-    results: &TypedResults<'_>,
-    judged: &JudgedStatement,
-    has_numbers: bool,
-) -> Cause {
+pub(super) fn cause(results: &Results<'_>, judged: &JudgedStatement, has_numbers: bool) -> Cause {
     let statement = &judged.statement;
     let verdict = match judged.verdict {
         _ if judged.has_failed_substitute => Verdict::NotReproduced,
@@ -65,7 +61,7 @@ pub(super) fn cause(
         return Cause::default();
     }
     // Without phrases, a statement lists the deciding test of each claim.
-    if statement.measured().is_empty() {
+    if statement.measured.is_empty() {
         let mut claims = statement.claims.clone();
         claims.retain(|id| {
             let finding = results.finding(id);
@@ -76,7 +72,7 @@ pub(super) fn cause(
 
     let mut causes = standing_claims(results, statement);
     causes.retain(|(_, finding)| finding.verdict == verdict);
-    let phrases = statement.measured();
+    let phrases = &statement.measured;
     let quoted: Vec<String> = causes
         .iter()
         .filter(|(_, finding)| {
@@ -94,10 +90,10 @@ pub(super) fn cause(
     }
 
     // A claim that waits for its successor may have failed long before this run.
-    let superseded = &results.manifest.annotations().superseded;
+
     let first = causes
         .into_iter()
-        .min_by_key(|(claim, _)| superseded.contains_key(&claim.id));
+        .min_by_key(|(claim, _)| claim.superseded_by.is_some());
     if let Some((claim, finding)) = first
         && let Some(test) = deciding_test(results.manifest, claim, finding)
     {
@@ -110,31 +106,29 @@ pub(super) fn cause(
 }
 
 /// Returns the tests of the implementation that failed, apart from those that were withdrawn or superseded.
-pub(super) fn failed_self_tests<'a>(results: &TypedResults<'a>) -> Vec<&'a Claim> {
-    let annotations = results.manifest.annotations();
+pub(super) fn failed_self_tests<'a>(results: &Results<'a>) -> Vec<&'a Claim> {
     let failed = results.judged().filter(|(claim, finding)| {
         claim.kind == Kind::SelfTest
             && finding.verdict == Verdict::NotReproduced
-            && !annotations.withdrawn.contains_key(&claim.id)
-            && !annotations.superseded.contains_key(&claim.id)
+            && claim.withdrawn.is_none()
+            && claim.superseded_by.is_none()
     });
     failed.map(|(claim, _)| claim).collect()
 }
 
 /// Returns the claims that made a statement fail in this run, unless the manifest or the second run records that failure.
 pub(super) fn unconfirmed_failures<'a>(
-    results: &TypedResults<'a>,
+    results: &Results<'a>,
     rows: &[StatementRow],
 ) -> Vec<&'a Claim> {
-    let annotations = results.manifest.annotations();
     let failed = rows.iter().map(|row| &row.judged).filter(|judged| {
         let has_failed = judged.verdict == Verdict::NotReproduced || judged.has_failed_substitute;
         has_failed && judged.at_full_size.is_none()
     });
-    let second = |id: &str| annotations.second_run.get(id).copied();
+    let second = |id: &str| results.evidence.second_verdict(id);
     let ids: Vec<&str> = failed
         .flat_map(|judged| {
-            let lineages = annotations.lineages(&judged.statement);
+            let lineages = judged.statement.lineages();
             let mut ids: Vec<&str> = lineages
                 .iter()
                 .filter_map(|it| it.last().copied())
@@ -148,34 +142,34 @@ pub(super) fn unconfirmed_failures<'a>(
             }
             ids
         })
-        .filter(|id| !annotations.withdrawn.contains_key(*id))
-        .filter(|id| !annotations.reclassified.contains_key(*id))
         .collect();
 
     let claims = results.judged().filter(|(claim, finding)| {
-        finding.verdict == Verdict::NotReproduced && ids.contains(&claim.id.as_str())
+        let is_recorded = claim.withdrawn.is_some() || claim.reclassified.is_some();
+        finding.verdict == Verdict::NotReproduced
+            && !is_recorded
+            && ids.contains(&claim.id.as_str())
     });
     claims.map(|(claim, _)| claim).collect()
 }
 
 /// Returns whether one of a statement's claims reads a cell that ended in an error.
-pub(super) fn has_failed_cell(results: &TypedResults<'_>, statement: &Statement) -> bool {
+pub(super) fn has_failed_cell(results: &Results<'_>, statement: &Statement) -> bool {
     let claims = standing_claims(results, statement);
     claims.iter().any(|(_, finding)| finding.has_failed)
 }
 
 /// Returns the claims that count for a statement: those that are not withdrawn, and have no successor that passed.
 fn standing_claims<'a>(
-    results: &'a TypedResults<'_>,
+    results: &'a Results<'_>,
     statement: &Statement,
 ) -> Vec<(&'a Claim, &'a Finding)> {
-    let annotations = results.manifest.annotations();
     let mut claims = Vec::new();
-    for lineage in annotations.lineages(statement) {
+    for lineage in statement.lineages() {
         let newest_first = lineage
             .into_iter()
             .rev()
-            .filter(|id| !annotations.withdrawn.contains_key(*id))
+            .filter(|id| !results.manifest.is_withdrawn(id))
             .filter_map(|id| results.judged().find(|(claim, _)| claim.id == id));
         for (claim, finding) in newest_first {
             claims.push((claim, &**finding));
@@ -188,7 +182,7 @@ fn standing_claims<'a>(
 }
 
 /// Returns whether a phrase can be shown, and has the number of a test that this claim missed.
-fn quotes_failure(results: &TypedResults<'_>, phrase: &Sentence, finding: &Finding) -> bool {
+fn quotes_failure(results: &Results<'_>, phrase: &Sentence, finding: &Finding) -> bool {
     let is_missed = |quantity: &Quantity| match quantity {
         Quantity::Estimate { claim, test, group } if *claim == finding.claim => {
             finding.parts.iter().any(|part| {
@@ -205,7 +199,7 @@ fn quotes_failure(results: &TypedResults<'_>, phrase: &Sentence, finding: &Findi
 
 /// Describes the deciding test of a claim as plain text, with its estimate and its criterion.
 #[doc(hidden)]
-pub fn deciding_test(manifest: &Model<'_>, claim: &Claim, finding: &Finding) -> Option<String> {
+pub fn deciding_test(manifest: &Manifest, claim: &Claim, finding: &Finding) -> Option<String> {
     let part = finding.deciding(claim)?;
     let test = claim.tests.iter().find(|test| test.name == part.test)?;
     let (estimate, criterion) = estimate_and_criterion(manifest, test, part);

@@ -1,7 +1,7 @@
 //! The template data of a paper's held-out problems.
 
 use harness_core::claims::{Kind, Verdict};
-use harness_core::manifest::{HeldOutProblem, HeldOutRun, HeldOutTest, Model, Statement};
+use harness_core::manifest::{HeldOutProblem, HeldOutRun, HeldOutTest, Manifest, Statement};
 use harness_formats::axes_text::decode;
 use minijinja::{Value, context};
 
@@ -12,7 +12,7 @@ use crate::held_out::{
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
-pub(super) fn held_out_view(model: &Model<'_>, summary: &Summary) -> Value {
+pub(super) fn held_out_view(model: &Manifest, summary: &Summary) -> Value {
     let problems = summary.entries.iter().map(|entry| entry_view(model, entry));
     context! {
         sentences => summary.sentences(escape_literal),
@@ -22,7 +22,7 @@ pub(super) fn held_out_view(model: &Model<'_>, summary: &Summary) -> Value {
     }
 }
 
-fn entry_view(model: &Model<'_>, entry: &Entry) -> Value {
+fn entry_view(model: &Manifest, entry: &Entry) -> Value {
     let runs = if entry.is_current() {
         &entry.runs[..]
     } else {
@@ -66,7 +66,7 @@ fn entry_view(model: &Model<'_>, entry: &Entry) -> Value {
 }
 
 fn run_view<'a>(
-    model: &'a Model<'_>,
+    model: &'a Manifest,
     run: &'a HeldOutRun,
     label: &'a str,
 ) -> impl Iterator<Item = Value> {
@@ -88,7 +88,7 @@ fn run_view<'a>(
 }
 
 /// Escapes a test's estimate, and names its group if there are several.
-fn with_group(model: &Model<'_>, test: &HeldOutTest, measured: &str) -> String {
+fn with_group(model: &Manifest, test: &HeldOutTest, measured: &str) -> String {
     let measured = escape_markdown(measured);
     match (test.groups, decode(&test.group)) {
         ([_, all], Ok(group)) if all > 1 => {
@@ -106,11 +106,11 @@ fn state(test: &HeldOutTest) -> String {
 }
 
 /// Returns the first statement that lists all claims of a problem, preferring the central one.
-fn statement_of<'m>(model: &'m Model<'_>, problem: &HeldOutProblem) -> Option<&'m Statement> {
+fn statement_of<'m>(model: &'m Manifest, problem: &HeldOutProblem) -> Option<&'m Statement> {
     let lists_all = |statement: &&Statement| {
         let mut claims = problem.tests.iter().map(|name| &name.claim);
         !problem.tests.is_empty() && claims.all(|claim| statement.claims.contains(claim))
     };
-    let statements = model.annotations().statements.iter().filter(lists_all);
+    let statements = model.statements.iter().filter(lists_all);
     statements.min_by_key(|statement| !statement.is_central)
 }

@@ -24,7 +24,7 @@ mod words;
 
 use std::collections::BTreeMap;
 
-use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest, Model};
+use harness_core::manifest::{Claim, ExperimentSpec, Figure, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::size::Size;
 use minijinja::{Environment, Value, context};
@@ -39,10 +39,10 @@ pub(crate) use self::paper::{answer, describe_sources, sources};
 pub(crate) use self::plots::plots;
 pub(crate) use self::statements::is_matched;
 pub use self::statements::{StatementRow, join_phrases};
-pub(crate) use self::text::statement_of;
+
 pub use self::text::{kind_word, statement, symbol, verdict_word};
 pub use self::variant::{Variant, missing_number, wider_interval};
-pub use self::words::describe_bound;
+pub use self::words::{describe_bound, measured_and_criterion};
 pub(crate) use self::words::{fill_in_caption, fill_in_numbers};
 
 use self::experiment::{experiment_view, figure_view};
@@ -52,7 +52,7 @@ use crate::figure::{self, Plot, Scene, WIDE, WIDTH, forest, values};
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
 use crate::race::{self, Leaderboard};
-use crate::results::{JudgedClaim, TypedResults, file_stem};
+use crate::results::{JudgedClaim, Results, file_stem};
 use crate::stability::JudgedSeeds;
 use crate::study::{Content, StudySummary};
 use crate::templates;
@@ -97,7 +97,7 @@ fn size_view(size: Size) -> Value {
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
 pub(crate) fn render(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
 ) -> Result<Files, ReportError> {
@@ -113,7 +113,7 @@ pub(crate) fn render(
 
 /// Like [`render`], with the given plots and title, which is Markdown.
 fn render_plots(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
     plots: &BTreeMap<String, Plot>,
@@ -125,7 +125,7 @@ fn render_plots(
         .judged()
         .map(|(claim, finding)| {
             let tuning = tuning::claim_paragraphs(results, claim, finding);
-            context! { tuning, ..claim_view(manifest, claim, finding, size, seeds) }
+            context! { tuning, ..claim_view(results, claim, finding, seeds) }
         })
         .collect();
     let claims = suspect::annotate(results, claims);
@@ -146,7 +146,7 @@ fn render_plots(
         call => command.program(),
         can_select => command.can_select(),
         root_seed => origin.root_seed,
-        has_other_settings => manifest.annotations().has_other_settings,
+        has_other_settings => manifest.has_other_settings,
         tuned_values => crate::tuned_values(manifest, size, &results.report),
         claims => &claims,
         experiments => &experiments,
@@ -185,7 +185,7 @@ fn render_plots(
 
 /// A report whose files are being rendered.
 struct Renderer<'a> {
-    results: &'a TypedResults<'a>,
+    results: &'a Results<'a>,
     plots: &'a BTreeMap<String, Plot>,
     environment: &'static Environment<'static>,
     /// The template data that all pages share.
@@ -224,16 +224,16 @@ impl Renderer<'_> {
     fn add_front_page(&mut self, origin: &Origin) -> Result<(), ReportError> {
         let results = self.results;
         let command = &origin.command;
-        let has_prose = results.manifest.annotations().explanation.has_prose();
+        let has_prose = results.manifest.paper.explanation.has_prose();
         let is_beside_full_size = results.size == Size::Quick && origin.also == Some(Size::Paper);
         let figures = self.add_front_figures()?;
 
         // The cells of one claim are no leaderboard.
         if !Command::parse(command).is_partial()
-            && let Some(board) = Leaderboard::of(results)
+            && let Some(board) = Leaderboard::new(results)
         {
             self.add_race(&board, command)
-        } else if let Some(study) = StudySummary::of(results) {
+        } else if let Some(study) = StudySummary::new(results) {
             self.add_study(&study)
         } else if results.manifest.is_draft() {
             self.add_page(FRONT_PAGE, "draft.md", context! { figures })
@@ -351,7 +351,7 @@ impl Renderer<'_> {
 }
 
 /// Returns the figures of the front page. A draft shows all, and a paper with a worker its first by default.
-fn front_figures<'a>(manifest: &'a Model<'_>) -> Vec<(&'a ExperimentSpec, &'a Figure)> {
+fn front_figures<'a>(manifest: &'a Manifest) -> Vec<(&'a ExperimentSpec, &'a Figure)> {
     let experiments = manifest.experiments.iter();
     let mut all = experiments.flat_map(|spec| spec.figures.iter().map(move |it| (spec, it)));
     if manifest.is_draft() {
@@ -365,7 +365,7 @@ fn front_figures<'a>(manifest: &'a Model<'_>) -> Vec<(&'a ExperimentSpec, &'a Fi
     } else {
         named_figure(manifest, manifest.paper.lead.as_ref())
     };
-    let names = manifest.annotations().explanation.figures.iter();
+    let names = manifest.paper.explanation.figures.iter();
     let further = names.filter_map(|name| named_figure(manifest, Some(name)));
     lead.into_iter().chain(further).collect()
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Finding, Measured, Measurement, Part};
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 
 use super::{named_figure, plots, text};
 use crate::figure::{self, Curve, Panel, Plot, Series, WIDE, values, worst_parts};
@@ -39,7 +39,7 @@ impl Numbers {
 /// # Errors
 /// None in practice, since every plot can be serialised.
 pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, ReportError> {
-    let manifest = &Model::new(results.manifest);
+    let manifest = results.manifest;
     let report = &results.report;
     let mut all = BTreeMap::new();
     let templates = templates::environment()?;
@@ -87,12 +87,7 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
 }
 
 /// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
-fn replicates(
-    manifest: &Model<'_>,
-    claim: &Claim,
-    finding: &Finding,
-    rows: &[Measurement],
-) -> Plot {
+fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
     let mut controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
     controls.retain(|name| !harness_core::claims::is_audit(name));
     let mut series = vec![None];

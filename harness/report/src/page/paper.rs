@@ -14,16 +14,15 @@ use super::held_out::held_out_view;
 use super::statements::{StatementRow, is_matched};
 use super::text::{self, symbol};
 use super::words::{describe_range, fill_in_intervals, fill_in_numbers};
-use crate::results::{Results, TypedResults};
+use crate::results::Results;
 use crate::stability::JudgedSeeds;
 use crate::tally::Tally;
 use crate::templates::escape_markdown;
 
 /// Returns the template data of a paper; every text is Markdown.
-pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> Value {
+pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Value {
     let manifest = results.manifest;
     let paper = &manifest.paper;
-    let annotations = manifest.annotations();
     let cells = &results.report.cells;
     let failed = cells
         .iter()
@@ -36,7 +35,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
             untested => escape_markdown(covered.untested.as_deref().unwrap_or_default()),
         }
     });
-    let published = annotations
+    let published = manifest
         .published
         .iter()
         .map(|row| published_view(results, row));
@@ -47,14 +46,14 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
             says => escape_markdown(deviation.says.trim()),
         }
     });
-    let recorded = annotations
-        .recorded
-        .iter()
-        .map(|(id, says, verdict, measured)| {
-            let says = escape_markdown(says);
-            let measured = escape_markdown(measured);
-            context! { id, says, measured, verdict => text::verdict_word(Kind::Finding, *verdict) }
-        });
+    let recorded = results.evidence.on_request.iter().map(|claim| {
+        context! {
+            id => &claim.id,
+            says => escape_markdown(&claim.says),
+            measured => escape_markdown(&claim.measured),
+            verdict => text::verdict_word(Kind::Finding, claim.verdict),
+        }
+    });
 
     let formula = paper.formula.as_ref();
     let program = manifest.worker.as_ref();
@@ -62,20 +61,20 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
         slug => &paper.slug,
         citation => citation(paper),
         links => paper.links.iter().map(|(name, url)| link(name, url)).collect::<Value>(),
-        intro => escape_markdown(annotations.intro.trim()),
+        intro => escape_markdown(manifest.paper.intro.trim()),
         summary => escape_markdown(paper.summary.trim()),
         basis => describe_sources(manifest),
         formula => formula.map(|main| context! { latex => portable_latex(&main.latex), says => escape_markdown(&main.says) }),
         recorded => recorded.collect::<Value>(),
         published => published.collect::<Value>(),
-        validated => annotations.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
-        example => example(&annotations.example),
-        unlinked_example => unlink_manual(&example(&annotations.example)),
-        is_core => annotations.featured.is_some(),
-        own_question => annotations.own_data.as_ref().map(|own| escape_markdown(&own.question)),
+        validated => manifest.paper.validated.iter().map(|text| escape_markdown(text.trim())).collect::<Value>(),
+        example => example(&manifest.paper.example),
+        unlinked_example => unlink_manual(&example(&manifest.paper.example)),
+        is_core => manifest.paper.featured.is_some(),
+        own_question => manifest.own_data.as_ref().map(|own| escape_markdown(&own.question)),
         fetch => super::commands::optional_datasets(results, &manifest.experiments, results.size),
         example_claim => super::commands::example_claim(results),
-        races => &annotations.races,
+        races => &manifest.paper.races,
         coverage => coverage.collect::<Value>(),
         deviations => deviations.collect::<Value>(),
         cells => outcomes(cells.iter()),
@@ -86,7 +85,7 @@ pub(super) fn paper_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>
 }
 
 /// Returns the template data of the paper's answer, and of the main claims behind it.
-fn conclusion_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> Value {
+fn conclusion_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> Value {
     let conclusion = results.conclusion();
     let main = &conclusion.main;
     let other_seeds = seeds.and_then(|seeds| {
@@ -95,7 +94,7 @@ fn conclusion_view(results: &TypedResults<'_>, seeds: Option<&JudgedSeeds>) -> V
     });
 
     let self_tests = failed_self_tests(results).into_iter().map(|claim| {
-        context! { id => &claim.id, says => text::statement_of(results.manifest, claim) }
+        context! { id => &claim.id, says => text::statement(claim) }
     });
 
     context! {
@@ -128,20 +127,20 @@ enum Sign {
     Hidden,
 }
 
-fn claim_link(results: &TypedResults<'_>, id: &str, sign: Sign) -> Value {
+fn claim_link(results: &Results<'_>, id: &str, sign: Sign) -> Value {
     let sign = match sign {
         Sign::Shown => sign_of(results, id),
         Sign::Hidden => "",
     };
-    context! { id, sign, is_revised => results.manifest.annotations().is_revised(id) }
+    context! { id, sign, is_revised => results.manifest.is_revised(id) }
 }
 
-fn claim_links(results: &TypedResults<'_>, ids: &[String], sign: Sign) -> Value {
+fn claim_links(results: &Results<'_>, ids: &[String], sign: Sign) -> Value {
     ids.iter().map(|id| claim_link(results, id, sign)).collect()
 }
 
 /// Returns the template data of the manifest's three answers.
-fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
+fn answers_view(results: &Results<'_>, main: &Counts) -> Value {
     let answers = answers(results).into_iter().flat_map(Answers::all);
     let answers = answers.filter(|answer| !answer.says.is_empty());
     let answers = answers.enumerate().map(|(index, answer)| {
@@ -159,7 +158,7 @@ fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
             claim_link(results, id, sign)
         });
 
-        let is_featured_gain = index == 1 && results.manifest.annotations().featured.is_some();
+        let is_featured_gain = index == 1 && results.manifest.paper.featured.is_some();
         let fill = if is_featured_gain {
             fill_in_intervals
         } else {
@@ -177,10 +176,11 @@ fn answers_view(results: &TypedResults<'_>, main: &Counts) -> Value {
 }
 
 fn published_view(results: &Results<'_>, row: &Published) -> Value {
-    let sentence = row.ours().resolved(results.manifest);
+    let sentence = row.ours.resolved(results.manifest);
     let ours = fill_in_numbers(results, &sentence);
     let tolerance = row
-        .tolerance()
+        .within
+        .as_ref()
         .map(|range| describe_range(&sentence, &range));
     context! {
         what => escape_markdown(&row.what),
@@ -194,7 +194,7 @@ fn published_view(results: &Results<'_>, row: &Published) -> Value {
 }
 
 /// Returns the template data of the statement with this index.
-fn statement_view(results: &TypedResults<'_>, index: usize, row: &StatementRow) -> Value {
+fn statement_view(results: &Results<'_>, row: &StatementRow) -> Value {
     let statement = &row.judged.statement;
     let is_shipped = row.judged.at_full_size.is_some();
     let measured = if is_shipped {
@@ -203,12 +203,11 @@ fn statement_view(results: &TypedResults<'_>, index: usize, row: &StatementRow) 
         row.measured.clone()
     };
 
-    let annotations = results.manifest.annotations();
     let mut ids = statement.claims.clone();
     for id in statement
         .claims
         .iter()
-        .flat_map(|id| annotations.lineage(id))
+        .flat_map(|id| results.manifest.lineage(id))
     {
         if !ids.iter().any(|listed| listed == id) {
             ids.push(id.to_owned());
@@ -218,7 +217,7 @@ fn statement_view(results: &TypedResults<'_>, index: usize, row: &StatementRow) 
     let mut second = None;
     if results.size == Size::Paper
         && let Some(verdicts) = row.judged.runs
-        && let Some(numbers) = results.both_runs(index, row, &ids)
+        && let Some(numbers) = results.both_runs(row, &ids)
     {
         second = Some(context! {
             signs => Value::from_iter(verdicts.map(|verdict| symbol(Kind::Headline, verdict))),
@@ -241,21 +240,25 @@ fn statement_view(results: &TypedResults<'_>, index: usize, row: &StatementRow) 
 }
 
 /// Returns the template data of the statements and of the text around them.
-fn statements_view(results: &TypedResults<'_>) -> Value {
-    let annotations = results.manifest.annotations();
+fn statements_view(results: &Results<'_>) -> Value {
     let statements = results
         .statements()
         .into_iter()
-        .enumerate()
-        .map(|(index, row)| statement_view(results, index, &row));
+        .map(|row| statement_view(results, &row));
 
-    let explanation = &annotations.explanation;
+    let explanation = &results.manifest.paper.explanation;
     let symbols = escape_markdown(explanation.symbols.trim());
-    let limits = explanation.limits();
-    let limits = limits
+    let limits = explanation
+        .limits
         .iter()
         .filter_map(|limit| fill_in_numbers(results, limit))
-        .chain(annotations.native_arithmetic.map(describe_tolerance));
+        .chain(
+            results
+                .manifest
+                .paper
+                .native_arithmetic
+                .map(describe_tolerance),
+        );
     context! {
         statements => statements.collect::<Value>(),
         pseudocode => &explanation.pseudocode,
@@ -265,18 +268,18 @@ fn statements_view(results: &TypedResults<'_>) -> Value {
         limits => limits.map(|limit| escape_markdown(&limit)).collect::<Value>(),
         has_judgement => !explanation.trust.is_empty(),
         caveats => results.limitations().join(" "),
-        confirmation_details => results.confirmation_details(annotations).as_deref().map(escape_markdown),
+        confirmation_details => results.confirmation_details().as_deref().map(escape_markdown),
     }
 }
 
 /// States what a paper with native arithmetic promises.
 fn describe_tolerance(tolerance: NativeArithmetic) -> String {
-    let absolute = (tolerance.absolute() > 0.0)
-        .then(|| format!(" plus an absolute {:e}", tolerance.absolute()));
+    let absolute =
+        (tolerance.absolute > 0.0).then(|| format!(" plus an absolute {:e}", tolerance.absolute));
     format!(
         "The code uses native arithmetic. One machine gives the same bytes for any number of threads; other \
          processors must agree within a relative {:e}{}.",
-        tolerance.relative(),
+        tolerance.relative,
         absolute.unwrap_or_default()
     )
 }
@@ -348,7 +351,7 @@ pub(super) fn answers<'a>(results: &Results<'a>) -> Option<&'a Answers> {
 
 /// Returns the answer to "Does it hold?" as one line of plain text. `details` follow the counts of the statements.
 pub(crate) fn answer(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     has_held_out: bool,
     details: impl Fn(&Conclusion) -> String,
 ) -> String {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
 use harness_formats::summaries::FigureRow;
 
 use super::experiment::plot;
@@ -26,8 +26,8 @@ fn figures<'a>(
 }
 
 /// Adds the series of a report to the known styles.
-pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> Styles {
-    let further = &manifest.annotations().explanation.figures;
+pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Styles {
+    let further = &manifest.paper.explanation.figures;
     let mut groups = vec![BTreeSet::new(); 2];
     for (experiment, figure, rows) in figures(manifest, report) {
         let names = series_names(manifest, &experiment.name, figure, rows);
@@ -46,13 +46,13 @@ pub(super) fn styles(manifest: &Model<'_>, report: &Report, known: Styles) -> St
 }
 
 /// Returns the figures that have data, by file name.
-pub(crate) fn plots(manifest: &Model<'_>, report: &Report) -> BTreeMap<String, Plot> {
+pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
     styled_plots(manifest, report, Styles::default())
 }
 
 /// Like [`plots`], but series with a known style keep it.
 pub(super) fn styled_plots(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     report: &Report,
     known: Styles,
 ) -> BTreeMap<String, Plot> {

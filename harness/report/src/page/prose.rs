@@ -4,7 +4,7 @@ use harness_core::claims::Verdict;
 use harness_core::manifest::{Block, Placement, Quantity, Sentence};
 
 use super::words::fill_in_numbers;
-use crate::results::{Results, TypedResults};
+use crate::results::Results;
 use crate::templates::escape_markdown;
 
 /// The Markdown of a paper's page, with the numbers of its report.
@@ -52,11 +52,11 @@ impl Prose {
     }
 }
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns `found` of the manifest as plain text; `None` if the key is absent, or if this run lacks its numbers.
     /// Beside a full-size report, which the words describe, only the sentences with this run's numbers remain.
     pub fn found(&self) -> Option<String> {
-        let found = &self.manifest.annotations().explanation.found;
+        let found = &self.manifest.paper.explanation.found;
         if !self.has_full_size() {
             return self.filled_in(found);
         }
@@ -71,7 +71,7 @@ impl TypedResults<'_> {
     /// Returns `against-baseline` as plain text; `None` if the key is absent, or if this run lacks its numbers.
     /// Its words do not follow the run, so a warning precedes them if a claim that they quote did not pass.
     pub fn against_baseline(&self) -> Option<String> {
-        let text = &self.manifest.annotations().explanation.against_baseline;
+        let text = &self.manifest.paper.explanation.against_baseline;
         let filled = self.filled_in(text)?;
         let sentence = Sentence::parse(text)?.resolved(self.manifest);
         let quotes = |verdict: Verdict| {
@@ -96,7 +96,7 @@ impl TypedResults<'_> {
 
     /// Returns the text of the page with the numbers of these results.
     pub(super) fn prose(&self) -> Prose {
-        let explanation = &self.manifest.annotations().explanation;
+        let explanation = &self.manifest.paper.explanation;
         let result = [&explanation.result, &explanation.found]
             .into_iter()
             .find(|text| !text.is_empty())
@@ -113,7 +113,7 @@ impl TypedResults<'_> {
             results: self,
             has_gaps: against_baseline.is_none() && !explanation.against_baseline.is_empty(),
         };
-        let limits = explanation.limits();
+        let limits = &explanation.limits;
         let discussion = filler.placed_blocks(&explanation.discussion);
         let first_section = discussion
             .iter()

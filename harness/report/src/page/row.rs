@@ -8,17 +8,17 @@ use super::failures::{cause, deciding_test};
 use super::statements::{StatementRow, join_phrases};
 use super::text::symbol;
 use super::words::{fill_in_intervals, shared_criterion};
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::templates::escape_markdown;
 
 /// The number of tests that a row links if it quotes none.
 const MAX_LINKS: usize = 3;
 
 /// Returns the template data of a statement.
-pub(super) fn row_view(results: &TypedResults<'_>, row: &StatementRow) -> Value {
+pub(super) fn row_view(results: &Results<'_>, row: &StatementRow) -> Value {
     let judged = &row.judged;
     let statement = &judged.statement;
-    let has_prose = results.manifest.annotations().explanation.has_prose();
+    let has_prose = results.manifest.paper.explanation.has_prose();
 
     let numbers = describe(results, row, deciding_state(judged));
     let mut text = match label(judged) {
@@ -69,7 +69,7 @@ const fn deciding_state(judged: &JudgedStatement) -> Option<PartState> {
 /// Returns this run's numbers of a statement in Markdown, those of a failure first, or the reason why it has none.
 /// The numbers of tests in this `state` are followed by their thresholds.
 pub(super) fn describe(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     row: &StatementRow,
     state: Option<PartState>,
 ) -> String {
@@ -77,12 +77,12 @@ pub(super) fn describe(
     let statement = &judged.statement;
     let tests = results.tests_of(statement);
 
-    let mut measured = if statement.measured().is_empty() {
+    let mut measured = if statement.measured.is_empty() {
         deciding_tests(results, &statement.claims)
     } else {
         let mut previous = None;
-        let phrases = statement.measured().into_iter().map(|phrase| {
-            with_thresholds(results, &phrase, |sentence| {
+        let phrases = statement.measured.iter().map(|phrase| {
+            with_thresholds(results, phrase, |sentence| {
                 let criterion = shared_criterion(results, sentence, &tests, state?)?;
                 // Consecutive sentences with the same threshold name it once.
                 let is_new = previous.replace(criterion.clone()).as_ref() != Some(&criterion);
@@ -102,7 +102,7 @@ pub(super) fn describe(
 
 /// Fills in a phrase, and adds the threshold of each sentence that has one; `None` if a number was not measured.
 fn with_thresholds(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     phrase: &Sentence,
     mut threshold: impl FnMut(&Sentence) -> Option<String>,
 ) -> Option<String> {
@@ -123,7 +123,7 @@ fn with_thresholds(
 }
 
 /// Describes the test that decides each of these claims, the failed ones first.
-fn deciding_tests(results: &TypedResults<'_>, ids: &[String]) -> Vec<String> {
+fn deciding_tests(results: &Results<'_>, ids: &[String]) -> Vec<String> {
     let tested = results
         .judged()
         .filter(|(claim, finding)| ids.contains(&claim.id) && finding.verdict != Verdict::Untested);
@@ -136,21 +136,20 @@ fn deciding_tests(results: &TypedResults<'_>, ids: &[String]) -> Vec<String> {
 }
 
 /// Links the tests that explain why a statement did not hold and those that it quotes, or else the first that ran.
-pub(super) fn test_links(results: &TypedResults<'_>, row: &StatementRow) -> String {
+pub(super) fn test_links(results: &Results<'_>, row: &StatementRow) -> String {
     let statement = &row.judged.statement;
     let tests = results.tests_of(statement);
     let mut ids: Vec<&str> = row.causes.iter().map(String::as_str).collect();
     if row.judged.verdict == Verdict::Inconclusive {
-        let second_run = &results.manifest.annotations().second_run;
         ids.extend(tests.iter().copied().filter(|id| {
             let first = results.finding(id).map(|finding| finding.verdict);
-            let mut verdicts = first.into_iter().chain(second_run.get(*id).copied());
+            let mut verdicts = first.into_iter().chain(results.evidence.second_verdict(id));
             verdicts
                 .any(|verdict| matches!(verdict, Verdict::Inconclusive | Verdict::NotReproduced))
         }));
     }
 
-    let phrases = statement.measured();
+    let phrases = &statement.measured;
     for quantity in phrases.iter().flat_map(Sentence::quantities) {
         if let Quantity::Estimate { claim, .. } = quantity
             && tests.contains(&claim.as_str())

@@ -3,35 +3,34 @@
 use std::collections::BTreeSet;
 
 use harness_core::Size;
-use harness_core::claims::{JudgedStatement, Kind, Verdict};
-use harness_core::manifest::{Claim, FullSizeReport, Statement};
+use harness_core::claims::{FullSizeReport, FullSizeStatement, JudgedStatement, Kind, Verdict};
+use harness_core::manifest::{Claim, Statement};
 use minijinja::{Value, context};
 
 use super::experiment::figure_view;
 use super::failures::{deciding_test, failed_self_tests, unconfirmed_failures};
 use super::front_figures;
 use super::row::{describe, test_links};
-use super::statements::StatementRow;
+use super::statements::{StatementRow, phrases};
 use super::text::{self, list, symbol};
-use crate::results::{TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::templates::escape_markdown;
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns the current full-size report that this smaller run may quote.
     pub fn full_size(&self) -> Option<&FullSizeReport> {
-        self.manifest.annotations().explanation.full_size.as_ref()
+        self.evidence.full_size.as_ref()
     }
 
     /// Returns whether this is a smaller run of statements that also have a full-size report, current or stale.
     pub fn has_full_size(&self) -> bool {
-        let annotations = self.manifest.annotations();
-        let is_known = self.full_size().is_some() || annotations.is_full_size_stale;
+        let is_known = self.full_size().is_some() || self.evidence.is_full_size_stale;
         is_known && self.size == Size::Quick && !self.conclusion().statements.is_empty()
     }
 
     /// Counts this run's tests of the statements, as in `All 5 tests that ran here passed; 2 more need the full size`.
     pub fn count_tests(&self) -> String {
-        let statements = self.manifest.annotations().statements.iter();
+        let statements = self.manifest.statements.iter();
         let mut ids: BTreeSet<&str> = statements.flat_map(|one| self.tests_of(one)).collect();
         // A claim that is declared as untested runs at no size.
         let claims = &self.manifest.claims;
@@ -114,14 +113,9 @@ impl TypedResults<'_> {
 
     /// Returns the ids of the claims that now decide a statement.
     pub(super) fn tests_of<'a>(&'a self, statement: &'a Statement) -> Vec<&'a str> {
-        let annotations = self.manifest.annotations();
         let mut ids = Vec::new();
-        for id in annotations
-            .lineages(statement)
-            .iter()
-            .filter_map(|all| all.last())
-        {
-            if !ids.contains(id) && !annotations.withdrawn.contains_key(*id) {
+        for id in statement.lineages().iter().filter_map(|all| all.last()) {
+            if !ids.contains(id) && !self.manifest.is_withdrawn(id) {
                 ids.push(*id);
             }
         }
@@ -150,10 +144,18 @@ impl TypedResults<'_> {
     }
 
     /// Returns what a smaller run shows of these full-size results.
-    pub(super) fn as_full_size(&self) -> FullSizeReport {
+    pub fn as_full_size(&self) -> FullSizeReport {
         let rows = self.statements().into_iter().map(|row| {
             let sign = symbol(Kind::Headline, row.judged.verdict);
-            format!("{sign} {}", describe(self, &row, None))
+            FullSizeStatement {
+                row: format!("{sign} {}", describe(self, &row, None)),
+                phrases: phrases(self, &row.judged.statement, true),
+                verdict: row.judged.verdict,
+                is_partial: row.judged.is_partial,
+                is_retest_open: row.judged.is_retest_open,
+                runs: row.judged.runs,
+                measured: row.measured,
+            }
         });
         let mut statements = self.conclusion().statements;
         statements.retain(|judged| judged.verdict == Verdict::NotReproduced);
@@ -172,13 +174,13 @@ impl TypedResults<'_> {
             reservations: self.reservations(),
             track_record: self.track_record(),
             failed: failed.map(str::to_owned).collect(),
-            rows: rows.collect(),
+            statements: rows.collect(),
         }
     }
 }
 
 /// Returns the template data of the page's figures that this run can draw completely.
-fn figures_view(results: &TypedResults<'_>, failures: &[&Claim]) -> Value {
+fn figures_view(results: &Results<'_>, failures: &[&Claim]) -> Value {
     let manifest = results.manifest;
     let failed = [failed_self_tests(results).as_slice(), failures].concat();
     let figures = front_figures(manifest).into_iter();
@@ -200,7 +202,7 @@ fn figures_view(results: &TypedResults<'_>, failures: &[&Claim]) -> Value {
 
 /// Returns a statement's sign, numbers and links in this run. If tests failed, it has only their numbers, because
 /// the statement's own phrases may quote those that passed.
-fn own_result(results: &TypedResults<'_>, row: &StatementRow) -> String {
+fn own_result(results: &Results<'_>, row: &StatementRow) -> String {
     let ids = results.tests_of(&row.judged.statement);
     let failed = results.judged().filter(|(claim, finding)| {
         finding.verdict == Verdict::NotReproduced && ids.contains(&claim.id.as_str())
@@ -227,14 +229,14 @@ fn own_result(results: &TypedResults<'_>, row: &StatementRow) -> String {
 }
 
 /// Returns the template data of the sheet; every text is Markdown.
-pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
+pub(super) fn sheet_view(results: &Results<'_>) -> Value {
     let full = results.full_size();
     let statements = results.statements();
     let mut failures = unconfirmed_failures(results, &statements);
     failures.retain(|claim| !full.is_some_and(|full| full.failed.contains(&claim.id)));
     let figures = figures_view(results, &failures);
     let failures = failures.into_iter().map(|claim| {
-        context! { id => &claim.id, says => text::statement_of(results.manifest, claim) }
+        context! { id => &claim.id, says => text::statement(claim) }
     });
 
     let rows = statements.iter().enumerate().map(|(index, row)| {
@@ -243,7 +245,7 @@ pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
             says => escape_markdown(statement.says.trim_end_matches('.')),
             is_central => statement.is_central,
             own => own_result(results, row),
-            full => full.and_then(|full| full.rows.get(index)),
+            full => results.evidence.at_full_size(index).map(|full| &full.row),
         }
     });
 
@@ -252,7 +254,7 @@ pub(super) fn sheet_view(results: &TypedResults<'_>) -> Value {
         count => results.count_tests(),
         answer => full.map(|full| format!("{}&nbsp;{}", full.sign, full.answer)),
         track_record => full.map(|full| &full.track_record),
-        is_stale => results.manifest.annotations().is_full_size_stale,
+        is_stale => results.evidence.is_full_size_stale,
         rows => rows.collect::<Value>(),
         figures,
     }

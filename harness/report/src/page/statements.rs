@@ -1,19 +1,16 @@
 //! A paper's statements and published numbers in words, for its pages, the terminal and `conclusion.json`.
 
-use std::collections::BTreeMap;
-
 use harness_core::Size;
-use harness_core::claims::{JudgedStatement, Verdict};
-use harness_core::manifest::{Annotations, Model, Published, Statement};
+use harness_core::claims::{FullSizeStatement, JudgedStatement, Verdict};
+use harness_core::manifest::{Published, Statement};
 
 use super::failures::{cause, deciding_test, has_failed_cell};
 use super::text;
 use super::words::{
     criteria_note, fill_in_intervals, fill_in_numbers, first_number, measured_and_criterion,
-    quoted_estimates,
 };
 use crate::figure::axes_label;
-use crate::results::{Results, TypedResults};
+use crate::results::Results;
 use crate::templates::escape_markdown;
 
 /// One row of the table of statements, as plain text.
@@ -49,27 +46,19 @@ pub struct StatementRow {
 impl Results<'_> {
     /// Returns a row for each statement; none if the manifest has no statements.
     pub fn statements(&self) -> Vec<StatementRow> {
-        self.typed(&Model::new(self.manifest)).statements()
-    }
-
-    /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
-    /// what a second run confirmed or, without one, the claims that were changed after their results were seen.
-    pub fn caveats(&self) -> Vec<String> {
-        self.typed(&Model::new(self.manifest)).caveats()
-    }
-}
-
-impl TypedResults<'_> {
-    /// See [`Results::statements`].
-    pub fn statements(&self) -> Vec<StatementRow> {
         self.conclusion()
             .statements
             .into_iter()
-            .map(|judged| self.statement_row(judged))
+            .enumerate()
+            .map(|(index, judged)| self.statement_row(judged, self.evidence.at_full_size(index)))
             .collect()
     }
 
-    fn statement_row(&self, judged: JudgedStatement) -> StatementRow {
+    fn statement_row(
+        &self,
+        judged: JudgedStatement,
+        full: Option<&FullSizeStatement>,
+    ) -> StatementRow {
         let qualifier = qualifier(&judged);
         let mut result = format!("{}{qualifier}", judged.result());
         if judged.at_full_size.is_some() {
@@ -79,7 +68,7 @@ impl TypedResults<'_> {
         let at_full_size = judged.at_full_size.clone();
         let is_tested = judged.verdict != Verdict::Untested || judged.has_failed_substitute;
         let phrases = phrases(self, &judged.statement, is_tested);
-        let shipped = only_at_full_size(&judged, &phrases);
+        let shipped = full.and_then(|full| only_at_full_size(&judged, &phrases, full));
         let mut own: Vec<String> = phrases.iter().flatten().cloned().collect();
         let cause = cause(self, &judged, !own.is_empty());
         own.extend(cause.phrase());
@@ -102,16 +91,6 @@ impl TypedResults<'_> {
             qualifier,
             judged,
         }
-    }
-
-    /// Gives a smaller run's statements these full-size results to quote.
-    pub fn quote_in(&self, annotations: &mut Annotations) {
-        for statement in &mut annotations.statements {
-            statement.full_size_phrases = phrases(self, statement, true);
-        }
-        annotations.explanation.full_size = Some(self.as_full_size());
-        let rows = self.statements().into_iter();
-        annotations.set_full_size(rows.map(|row| (row.judged, row.measured)));
     }
 
     /// Returns the statement whose numbers represent the paper in lists, if these results have any. It is an untested
@@ -137,64 +116,36 @@ impl TypedResults<'_> {
         Some([statement.published, measured])
     }
 
-    /// Returns the numbers of these results as [`Annotations::second_numbers`] holds them.
-    pub fn numbers_as_text(&self) -> (BTreeMap<String, String>, Vec<String>) {
-        let tested = self
-            .judged()
-            .filter(|(_, finding)| finding.verdict != Verdict::Untested);
-        let claims = tested.flat_map(|(claim, finding)| {
-            let (measured, criterion) = measured_and_criterion(self.manifest, claim, finding);
-            [
-                (claim.id.clone(), measured),
-                (criterion_key(&claim.id), criterion),
-            ]
-        });
-        let claims = claims.chain(quoted_estimates(self));
-
-        let statements = self
-            .manifest
-            .annotations()
-            .statements
-            .iter()
-            .map(|statement| {
-                let measured = phrases(self, statement, true).into_iter().flatten();
-                join_phrases(&measured.collect::<Vec<_>>())
-            });
-        (claims.collect(), statements.collect())
-    }
-
     /// Returns rows of a statement's numbers in the first run and in the confirmation, in Markdown. `ids` are its claims.
-    pub(super) fn both_runs(
-        &self,
-        index: usize,
-        row: &StatementRow,
-        ids: &[String],
-    ) -> Option<Vec<[String; 2]>> {
-        let annotations = self.manifest.annotations();
-        let (of_claims, of_statements) = &annotations.second_numbers;
-        let second = of_statements.get(index)?;
+    pub(super) fn both_runs(&self, row: &StatementRow, ids: &[String]) -> Option<Vec<[String; 2]>> {
+        let second_run = self.second_run()?;
+        let second = phrases(&second_run, &row.judged.statement, true)
+            .into_iter()
+            .flatten();
+        let second = join_phrases(&second.collect::<Vec<_>>());
         if !second.is_empty() {
             return Some(vec![
-                [&row.measured, second].map(|text| escape_markdown(text)),
+                [&row.measured, &second].map(|text| escape_markdown(text)),
             ]);
         }
 
         // The statement quotes tables, but a confirmation repeats only the measurements of claims.
-        let is_current = |id: &String| {
-            ids.contains(id)
-                && !annotations.superseded.contains_key(id)
-                && !annotations.withdrawn.contains_key(id)
-        };
-        let claims = self.judged().filter(|(claim, _)| is_current(&claim.id));
-        let pairs = claims.filter_map(|(claim, finding)| {
+        let claims = self.judged().filter(|(claim, _)| {
+            ids.contains(&claim.id) && claim.superseded_by.is_none() && claim.withdrawn.is_none()
+        });
+        let pairs = claims.filter_map(|(claim, first)| {
             let id = &claim.id;
-            let (first, _) = measured_and_criterion(self.manifest, claim, finding);
-            Some([&first, of_claims.get(id)?].map(|text| format!("[{id}](claims/{id}.md): {text}")))
+            let findings = [&first.finding, self.evidence.second_finding(id)?];
+            Some(findings.map(|finding| {
+                let (measured, _) = measured_and_criterion(self.manifest, claim, finding);
+                format!("[{id}](claims/{id}.md): {measured}")
+            }))
         });
         Some(pairs.collect())
     }
 
-    /// See [`Results::caveats`].
+    /// Returns the sentences that qualify the answer: differences between the sizes, missed published numbers, and
+    /// what a second run confirmed or, without one, the claims that were changed after their results were seen.
     pub fn caveats(&self) -> Vec<String> {
         let mut sentences = self.limitations();
         sentences.extend(self.conclusion().confirmation());
@@ -218,17 +169,18 @@ impl TypedResults<'_> {
 
     /// Returns the size notes, and counts the published numbers if at least `min_missed` of them were missed.
     fn size_notes_and_matches(&self, min_missed: usize) -> Vec<String> {
-        let annotations = self.manifest.annotations();
         let mut sentences = Vec::new();
         if self.size == Size::Quick {
-            let notes = annotations
+            let notes = self
+                .manifest
                 .statements
                 .iter()
                 .map(|statement| &statement.size_note);
             sentences.extend(notes.filter(|note| !note.is_empty()).cloned());
         }
 
-        let matches: Vec<bool> = annotations
+        let matches: Vec<bool> = self
+            .manifest
             .published
             .iter()
             .filter_map(|row| is_matched(self, row))
@@ -252,22 +204,17 @@ impl TypedResults<'_> {
     }
 
     /// Returns the evidence page's account of the confirmation and of the changes that preceded it.
-    pub(super) fn confirmation_details(&self, annotations: &Annotations) -> Option<String> {
+    pub(super) fn confirmation_details(&self) -> Option<String> {
         let conclusion = self.conclusion();
         let mut sentences = vec![conclusion.confirmation()?];
-        let seed = annotations.confirmation_seed?;
+        let seed = self.manifest.paper.confirmation_seed?;
         sentences.push(format!("Its root seed is {seed}."));
         if self.size == Size::Paper {
-            sentences.push(compare_claims(self, annotations));
+            sentences.push(compare_claims(self));
         }
         sentences.extend(conclusion.changes());
         Some(sentences.join(" "))
     }
-}
-
-/// Returns the key of a claim's deciding criterion among the numbers of the second run.
-pub(super) fn criterion_key(claim: &str) -> String {
-    format!("{claim} criterion")
 }
 
 /// Returns the words that follow a statement's result; see [`StatementRow::qualifier`].
@@ -295,8 +242,8 @@ fn qualifier(judged: &JudgedStatement) -> String {
 }
 
 /// Compares the deciding claims' verdicts in the full-size report and in the confirmation.
-fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
-    let deciding = annotations.deciding_claims();
+fn compare_claims(results: &Results<'_>) -> String {
+    let deciding = results.manifest.deciding_claims();
     let tested = results.claims.iter().filter(|finding| {
         deciding.contains(&*finding.claim) && finding.verdict != Verdict::Untested
     });
@@ -306,7 +253,7 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
     for finding in tested {
         total += 1;
         let id = &finding.claim;
-        match annotations.second_run.get(id).copied().unwrap_or_default() {
+        match results.evidence.second_verdict(id).unwrap_or_default() {
             second if second == finding.verdict => {}
             Verdict::Untested => differing.push(format!("; {id} was not repeated")),
             second => differing.push(format!("; {id} was {} the second time", second.name())),
@@ -324,30 +271,29 @@ fn compare_claims(results: &Results<'_>, annotations: &Annotations) -> String {
 ///
 /// Those of a tested statement name their criteria, so that a reader sees what would have failed.
 pub(super) fn phrases(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     statement: &Statement,
     is_tested: bool,
 ) -> Vec<Option<String>> {
-    let sentences = statement.measured();
+    let sentences = &statement.measured;
     if sentences.is_empty() {
         return deciding_numbers(results, &statement.claims);
     }
 
-    let annotations = results.manifest.annotations();
     let mut claims: Vec<&str> = Vec::new();
     if is_tested {
         claims.extend(
             statement
                 .claims
                 .iter()
-                .flat_map(|id| annotations.lineage(id)),
+                .flat_map(|id| results.manifest.lineage(id)),
         );
-        claims.retain(|id| !annotations.withdrawn.contains_key(*id));
+        claims.retain(|id| !results.manifest.is_withdrawn(id));
     }
 
     let mut phrases = Vec::new();
     let mut previous_note = String::new();
-    for sentence in &sentences {
+    for sentence in sentences {
         let mut phrase = fill_in_intervals(results, sentence);
         if let Some(text) = &mut phrase {
             text.truncate(text.trim_end_matches('.').len());
@@ -364,23 +310,27 @@ pub(super) fn phrases(
 }
 
 /// Joins the full-size report's phrases that this run lacks, if the statement's result is that report's.
-fn only_at_full_size(judged: &JudgedStatement, own: &[Option<String>]) -> Option<String> {
+fn only_at_full_size(
+    judged: &JudgedStatement,
+    own: &[Option<String>],
+    full: &FullSizeStatement,
+) -> Option<String> {
     judged.at_full_size.as_ref()?;
-    let pairs = own.iter().zip(&judged.statement.full_size_phrases);
+    let pairs = own.iter().zip(&full.phrases);
     let missing = pairs.filter(|(own, _)| own.is_none());
     let quoted: Vec<String> = missing.filter_map(|(_, full)| full.clone()).collect();
     (!quoted.is_empty()).then(|| join_phrases(&quoted))
 }
 
 /// Joins a statement's phrases, or says why there are none.
-fn measured(results: &TypedResults<'_>, statement: &Statement, mut phrases: Vec<String>) -> String {
+fn measured(results: &Results<'_>, statement: &Statement, mut phrases: Vec<String>) -> String {
     if !statement.untested.is_empty() {
         phrases.push(statement.untested.trim_end_matches('.').to_owned());
     }
-    if phrases.is_empty() && !statement.measured().is_empty() {
+    if phrases.is_empty() && !statement.measured.is_empty() {
         let reason = if has_failed_cell(results, statement) {
             "not measured, because some of its cells ended in an error"
-        } else if results.manifest.annotations().is_full_size_stale {
+        } else if results.evidence.is_full_size_stale {
             "it needs the full-size report, which is now out of date"
         } else if results.size < Size::Paper {
             "its measurements need the full size"
@@ -409,7 +359,7 @@ pub fn join_phrases(phrases: &[String]) -> String {
 }
 
 /// Returns the test that decides each of these claims with its number, for a statement without `measured`.
-fn deciding_numbers(results: &TypedResults<'_>, ids: &[String]) -> Vec<Option<String>> {
+fn deciding_numbers(results: &Results<'_>, ids: &[String]) -> Vec<Option<String>> {
     let claims = results
         .judged()
         .filter(|(claim, _)| ids.contains(&claim.id));
@@ -432,9 +382,9 @@ fn deciding_numbers(results: &TypedResults<'_>, ids: &[String]) -> Vec<Option<St
 
 /// Returns whether our number lies within the tolerance of a published one; `None` without a tolerance or a number.
 pub(crate) fn is_matched(results: &Results<'_>, row: &Published) -> Option<bool> {
-    let tolerance = row.tolerance()?;
-    let ours = row.ours();
+    let tolerance = row.within.as_ref()?;
+
     // A row that the page cannot show is not counted.
-    fill_in_numbers(results, &ours)?;
-    Some(tolerance.contains(&first_number(results, &ours)?))
+    fill_in_numbers(results, &row.ours)?;
+    Some(tolerance.contains(&first_number(results, &row.ours)?))
 }

@@ -12,20 +12,19 @@ use super::row::row_view;
 use super::trust::trust;
 use super::{Origin, front_figures};
 use crate::command::Command;
-use crate::results::{TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::templates::escape_markdown;
 use crate::tuning::Check;
 
 /// Returns the template data of the page; every text is Markdown.
-pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value {
-    let annotations = results.manifest.annotations();
-    let explanation = &annotations.explanation;
+pub(super) fn summary_view(results: &Results<'_>, origin: &Origin) -> Value {
+    let explanation = &results.manifest.paper.explanation;
     let text = results.prose();
 
     let statements = results.statements();
     let unconfirmed = unconfirmed_failures(results, &statements);
     let has_passed =
-        |claim: &&Claim| annotations.second_run.get(&claim.id) == Some(&Verdict::Reproduced);
+        |claim: &&Claim| results.evidence.second_verdict(&claim.id) == Some(Verdict::Reproduced);
     let is_contradicted = unconfirmed.iter().any(has_passed);
     let result = Some(&text.result).filter(|text| !text.is_empty() && !is_contradicted);
     let conclusion = results.conclusion();
@@ -84,7 +83,7 @@ pub(super) fn summary_view(results: &TypedResults<'_>, origin: &Origin) -> Value
 }
 
 /// Returns the name and the template data of each figure that has data.
-fn figure_views(results: &TypedResults<'_>, unconfirmed: &[&Claim]) -> Vec<(Placement, Value)> {
+fn figure_views(results: &Results<'_>, unconfirmed: &[&Claim]) -> Vec<(Placement, Value)> {
     let failed = [failed_self_tests(results).as_slice(), unconfirmed].concat();
     let figures = front_figures(results.manifest).into_iter();
     let views = figures.filter_map(|(experiment, figure)| {
@@ -106,12 +105,11 @@ fn figure_views(results: &TypedResults<'_>, unconfirmed: &[&Claim]) -> Vec<(Plac
 }
 
 /// Returns whether the text or a figure shows the runs of a claim that has a warning, and that decides no statement.
-fn shows_doubtful_result(results: &TypedResults<'_>) -> bool {
+fn shows_doubtful_result(results: &Results<'_>) -> bool {
     let manifest = results.manifest;
-    let annotations = manifest.annotations();
-    let passages = annotations.explanation.passages().into_iter();
+    let passages = manifest.paper.explanation.passages().into_iter();
     let mut passages: Vec<_> = passages.map(|(_, passage)| passage).collect();
-    passages.extend(annotations.explanation.limits());
+    passages.extend_from_slice(&manifest.paper.explanation.limits);
     let figures = front_figures(manifest);
 
     let is_shown = |claim: &Claim| {
@@ -124,7 +122,7 @@ fn shows_doubtful_result(results: &TypedResults<'_>) -> bool {
                 Quantity::One | Quantity::Own => false,
             })
     };
-    let deciding = annotations.deciding_claims();
+    let deciding = manifest.deciding_claims();
     let warnings = Check::of(results).all();
     manifest.claims.iter().any(|claim| {
         let id = claim.id.as_str();

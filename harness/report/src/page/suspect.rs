@@ -2,12 +2,12 @@
 
 use minijinja::{Value, context};
 
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::suspect::find_suspects;
 use crate::templates::escape_markdown;
 
 /// Adds `suspect` to the template data of each claim.
-pub(super) fn annotate(results: &TypedResults<'_>, views: Vec<Value>) -> Vec<Value> {
+pub(super) fn annotate(results: &Results<'_>, views: Vec<Value>) -> Vec<Value> {
     let suspects = find_suspects(results.manifest, results.size, &results.report);
     let views = results.manifest.claims.iter().zip(views);
     let annotated = views.map(|(claim, view)| {

@@ -2,7 +2,7 @@
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Basis, Claim, Estimand, Kind, Part, PartState, Verdict};
-use harness_core::manifest::{Format, Manifest, Model};
+use harness_core::manifest::{Format, Manifest};
 
 use super::words::{describe_bound, format_criterion};
 use crate::figure::value_label;
@@ -212,12 +212,8 @@ pub(crate) fn axes(manifest: &Manifest, axes: &Axes, escape: Escape) -> String {
 }
 
 /// Returns a claim's statement as Markdown. The names in a one-line claim stay text.
-pub fn statement(manifest: &Manifest, claim: &Claim) -> String {
-    statement_of(&Model::new(manifest), claim)
-}
-
-pub(crate) fn statement_of(manifest: &Model<'_>, claim: &Claim) -> String {
-    if manifest.has_literal_statement(claim) {
+pub fn statement(claim: &Claim) -> String {
+    if claim.has_literal_statement() {
         escape_literal(claim.says.trim())
     } else {
         escape_markdown(claim.says.trim())
@@ -225,7 +221,7 @@ pub(crate) fn statement_of(manifest: &Model<'_>, claim: &Claim) -> String {
 }
 
 /// Names a part by its test and group.
-pub(crate) fn part_name(manifest: &Model<'_>, part: &Part, escape: Escape) -> String {
+pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> String {
     let test = if manifest.quotes_columns() {
         escape(&part.test)
     } else {

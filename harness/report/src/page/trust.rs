@@ -7,7 +7,7 @@ use super::paper::sources;
 use super::text::{self, list};
 use crate::held_out::{Entry, Summary};
 use crate::reservations::{changed_failures, set_aside_failures};
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::templates::{escape_literal, escape_markdown};
 
 /// The number of reasons that may follow a judgement.
@@ -15,7 +15,7 @@ const MAX_REASONS: usize = 5;
 
 /// Returns the items in Markdown: the sources, the manifest's `limits`, the changes to the tests, and their repetition.
 /// After a judgement, only the first `limits` find a place.
-pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String> {
+pub(super) fn trust(results: &Results<'_>, limits: &[String]) -> Vec<String> {
     let conclusion = results.conclusion();
     let discrepancies = results.discrepancies().into_iter();
     let discrepancies = discrepancies.map(|text| escape_markdown(&text));
@@ -34,7 +34,7 @@ pub(super) fn trust(results: &TypedResults<'_>, limits: &[String]) -> Vec<String
     };
     let history: Vec<String> = history.into_iter().flatten().collect();
 
-    let room = if results.manifest.annotations().explanation.trust.is_empty() {
+    let room = if results.manifest.paper.explanation.trust.is_empty() {
         limits.len()
     } else {
         MAX_REASONS - usize::from(sources.is_some()) - history.len()
@@ -47,7 +47,7 @@ fn paragraph(sentences: impl Iterator<Item = String>) -> Option<String> {
     sentences.reduce(|text, next| format!("{text} {next}"))
 }
 
-fn describe_sources(results: &TypedResults<'_>) -> Option<String> {
+fn describe_sources(results: &Results<'_>) -> Option<String> {
     let basis = &results.manifest.paper.basis;
     let sources = sources(results.manifest);
     let read = sources.iter().filter(|source| text::is_read(**source));
@@ -84,7 +84,7 @@ fn revisions(conclusion: &Conclusion) -> Option<String> {
     ))
 }
 
-fn loosenings(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+fn loosenings(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {
     let ids = changed_failures(results, conclusion);
     let links = list(ids.iter().map(|id| format!("[{id}](claims/{id}.md)")));
     let changed = match ids.len() {
@@ -95,7 +95,7 @@ fn loosenings(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Str
     Some(format!("We changed the {changed} had failed."))
 }
 
-fn demotions(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+fn demotions(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {
     let mut failed = set_aside_failures(results, conclusion);
     // A reclassified claim can still make its row fail.
     let rows = conclusion.statements.iter();
@@ -145,7 +145,7 @@ fn new_problems(count: usize) -> String {
     format!("{count} [new problem{plural}](evidence.md#held-out-problems)")
 }
 
-fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<String> {
+fn held_out(results: &Results<'_>, conclusion: &Conclusion) -> Option<String> {
     let mut summary = results.held_out()?;
     let declared = summary.entries.len();
     if declared == 0 {
@@ -163,12 +163,7 @@ fn held_out(results: &TypedResults<'_>, conclusion: &Conclusion) -> Option<Strin
 }
 
 /// Says which results ran on these held-out problems, and with what outcome.
-fn tested_problems(
-    results: &TypedResults<'_>,
-    conclusion: &Conclusion,
-    summary: &Summary,
-) -> String {
-    let annotations = results.manifest.annotations();
+fn tested_problems(results: &Results<'_>, conclusion: &Conclusion, summary: &Summary) -> String {
     let problems = summary
         .entries
         .iter()
@@ -176,8 +171,8 @@ fn tested_problems(
     let tests = problems.flat_map(|problem| &problem.tests);
     // A claim that decides several rows vouches for only one of them, preferably the central one.
     let tested = tests.filter_map(|test| {
-        let statements = annotations.statements.iter().filter(|statement| {
-            let lineages = annotations.lineages(statement);
+        let statements = results.manifest.statements.iter().filter(|statement| {
+            let lineages = statement.lineages();
             lineages.concat().contains(&test.claim.as_str())
         });
         statements.min_by_key(|statement| !statement.is_central)

@@ -5,17 +5,16 @@ use harness_core::manifest::ExperimentSpec;
 use minijinja::{Value, context};
 
 use super::experiment::spread;
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::templates::code;
 use crate::tuning::{Check, Choices};
 
 /// Returns the template data of all warnings: those on which the paper's answer depends, and the others.
-pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
-    let annotations = results.manifest.annotations();
+pub(super) fn warnings_view(results: &Results<'_>) -> Value {
     let decides_answer = |id: &str| {
-        let mut claims = annotations.statements.iter().flat_map(|it| &it.claims);
-        annotations.statements.is_empty()
-            || claims.any(|claim| annotations.lineage(claim).contains(&id))
+        let mut claims = results.manifest.statements.iter().flat_map(|it| &it.claims);
+        results.manifest.statements.is_empty()
+            || claims.any(|claim| results.manifest.lineage(claim).contains(&id))
     };
 
     let (mut answer_warnings, mut tuning_warnings) = (Vec::new(), Vec::new());
@@ -36,10 +35,7 @@ pub(super) fn warnings_view(results: &TypedResults<'_>) -> Value {
 }
 
 /// Returns the template data of an experiment's choices; `None` if it has none.
-pub(super) fn choices_view(
-    results: &TypedResults<'_>,
-    experiment: &ExperimentSpec,
-) -> Option<Value> {
+pub(super) fn choices_view(results: &Results<'_>, experiment: &ExperimentSpec) -> Option<Value> {
     let choices = Choices::read(results.manifest, experiment, results.size, &results.report)?;
     let spec = &choices.tuner.spec;
     let values = |point| code(&choices.values(point).to_string());
@@ -96,7 +92,7 @@ pub(super) fn choices_view(
 
 /// Returns the paragraphs that say at which tuned values a claim was measured, and whether their grids suffice.
 pub(super) fn claim_paragraphs(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     claim: &Claim,
     finding: &Finding,
 ) -> Vec<String> {

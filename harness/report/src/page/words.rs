@@ -12,10 +12,9 @@ use std::ops::RangeInclusive;
 use harness_core::claims::{
     Claim, Criterion, ENDED, Estimand, Finding, Part, PartState, Statistic, Test, Verdict,
 };
-use harness_core::manifest::{Format, Model, Piece, Sentence, Shown};
+use harness_core::manifest::{Format, Manifest, Piece, Sentence, Shown};
 
 pub use self::bound::describe_bound;
-pub(super) use self::other_runs::quoted_estimates;
 pub(super) use self::plain_text::estimate_and_criterion;
 pub(super) use self::references::{
     criteria_note, fill_in_intervals, first_number, has_values, shared_criterion,
@@ -37,8 +36,8 @@ const ROUNDING: f64 = 1e-6;
 
 /// Returns the deciding measurement and its criterion in Markdown, or the reason why the claim is
 /// untested.
-pub(super) fn measured_and_criterion(
-    manifest: &Model<'_>,
+pub fn measured_and_criterion(
+    manifest: &Manifest,
     claim: &Claim,
     finding: &Finding,
 ) -> (String, String) {
@@ -47,7 +46,7 @@ pub(super) fn measured_and_criterion(
 
 /// Like [`measured_and_criterion`], but shows only a part of the test's name, which may be empty.
 pub(super) fn measured_under_name(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     claim: &Claim,
     finding: &Finding,
     shorten: impl Fn(&str) -> &str,
@@ -103,7 +102,7 @@ pub(super) fn measured_under_name(
 }
 
 /// Formats a part's estimate and criterion.
-fn format_part(manifest: &Model<'_>, test: &Test, part: &Part) -> (String, String) {
+fn format_part(manifest: &Manifest, test: &Test, part: &Part) -> (String, String) {
     let wanted = criterion_text(test, &part.criterion);
     if let Some(bound) = describe_bound(manifest, test, part) {
         return (escape_literal(&bound), wanted);
@@ -141,7 +140,7 @@ fn format_proportion(test: &Test, part: &Part, observed: f64, required: f64) -> 
 }
 
 /// Describes a part's estimate: in the test's own phrase, or else in words, or else as a number with its unit.
-fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
+fn measured(manifest: &Manifest, test: &Test, part: &Part) -> String {
     if let Some(sentence) = &test.measured {
         // Without a suitable number, a phrase such as "needs {:more|fewer} calls" would be garbled.
         let number =
@@ -171,7 +170,7 @@ fn measured(manifest: &Model<'_>, test: &Test, part: &Part) -> String {
 }
 
 /// Returns the unit of a test that reads one metric, if the manifest gives it.
-fn unit<'a>(manifest: &'a Model<'_>, test: &Test) -> Option<&'a String> {
+fn unit<'a>(manifest: &'a Manifest, test: &Test) -> Option<&'a String> {
     match &test.statistic {
         Statistic::Value(reading) => manifest.units.get(&reading.metric),
         _ => None,
@@ -179,7 +178,7 @@ fn unit<'a>(manifest: &'a Model<'_>, test: &Test) -> Option<&'a String> {
 }
 
 /// Formats a part's estimate, with its confidence interval if it has one.
-fn format_estimate(manifest: &Model<'_>, part: &Part, format: &Format) -> String {
+fn format_estimate(manifest: &Manifest, part: &Part, format: &Format) -> String {
     if matches!(part.estimand, Estimand::Mean | Estimand::Median) {
         let numbers = [part.estimate, part.low, part.high];
         let is_finite = numbers.iter().all(|x| x.is_finite());

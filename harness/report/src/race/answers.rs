@@ -82,12 +82,12 @@ impl Leaderboard<'_> {
         let is_open = verdicts.contains(&Verdict::Inconclusive)
             || self.verdicts.contains(&Verdict::Inconclusive);
 
-        let annotations = self.manifest.annotations();
         self.can_decide = is_open
             && !self.has_identical_replicates()
-            && self.manifest.experiment(EXPERIMENT).is_some_and(|spec| {
-                self.replicates < annotations.most_replicates(spec, results.size) as usize
-            });
+            && self
+                .manifest
+                .experiment(EXPERIMENT)
+                .is_some_and(|spec| self.replicates < spec.most_replicates(results.size) as usize);
         self.is_decided = if verdicts.is_empty() {
             self.comparisons
                 .iter()

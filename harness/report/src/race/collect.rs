@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{Manifest, Model, Race};
+use harness_core::manifest::{Manifest, Race};
 use harness_core::run::{Curve, Outcome, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
@@ -20,7 +20,7 @@ use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary, TableRow,
 use harness_formats::trials::TRIAL;
 
 /// Adds the runs, trials and curves of a race to its report. Does nothing for a paper.
-pub(crate) fn collect(manifest: &Model<'_>, size: Size, table: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report: &mut Report) {
     let Some(race) = manifest.race() else {
         return;
     };

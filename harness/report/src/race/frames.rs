@@ -14,11 +14,11 @@ use super::figures::CURVES;
 use super::tuning::trial_scalars;
 use super::{EXPERIMENT, Leaderboard, Speedup, short_name};
 use crate::frames::{FigurePoint, row_axes};
-use crate::results::TypedResults;
+use crate::results::Results;
 
 /// Returns the name of each frame of a leaderboard, with the frame if these results have one.
-pub(crate) fn standings(results: &TypedResults<'_>) -> [(&'static str, Option<DataFrame>); 3] {
-    let board = Leaderboard::of(results);
+pub(crate) fn standings(results: &Results<'_>) -> [(&'static str, Option<DataFrame>); 3] {
+    let board = Leaderboard::new(results);
     [
         ("leaderboard", board.as_ref().map(leaderboard)),
         ("problems", board.as_ref().map(problems)),
@@ -99,7 +99,7 @@ fn comparisons(board: &Leaderboard<'_>) -> DataFrame {
 }
 
 /// Replaces the ids of entries, which hold a digest of their sources, by the names of the leaderboard.
-fn with_short_names(results: &TypedResults<'_>, mut axes: Axes) -> Axes {
+fn with_short_names(results: &Results<'_>, mut axes: Axes) -> Axes {
     for axis in ["method", "problem"] {
         if let Some(id) = axes.get(axis).and_then(Value::as_text) {
             let name = short_name(results.manifest, id).to_owned();
@@ -110,7 +110,7 @@ fn with_short_names(results: &TypedResults<'_>, mut axes: Axes) -> Axes {
 }
 
 /// Returns the points of a race's curves; none for a paper.
-pub(crate) fn curve_points<'a>(results: &'a TypedResults<'_>) -> Vec<FigurePoint<'a>> {
+pub(crate) fn curve_points<'a>(results: &'a Results<'_>) -> Vec<FigurePoint<'a>> {
     let mut points = Vec::new();
     let (Some(_), Some(spec)) = (
         results.manifest.race(),
@@ -149,7 +149,7 @@ struct Trial {
 }
 
 /// Returns one row per tuning trial, in full precision; `None` for a paper.
-pub(crate) fn trials(results: &TypedResults<'_>, table: &RunTable) -> Option<DataFrame> {
+pub(crate) fn trials(results: &Results<'_>, table: &RunTable) -> Option<DataFrame> {
     results.manifest.race()?;
     let runs = finished(results.manifest, EXPERIMENT, results.size, table);
     let axes = key_axes(&runs, "method");

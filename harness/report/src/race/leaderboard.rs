@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::Verdict;
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, mean_interval};
 use harness_core::value::Value;
 use kit_race::MAX_SCORE;
@@ -19,7 +19,7 @@ use super::{
     Comparison, EXPERIMENT, ProblemStanding, REFERENCE_RUNS, RUNS, Speedup, Standing, TRIALS,
     display_name, short_name,
 };
-use crate::results::{Results, TypedResults};
+use crate::results::Results;
 
 /// The error rate of all looks together.
 const ERROR_RATE: f64 = 0.05;
@@ -60,7 +60,7 @@ pub struct Leaderboard<'a> {
     pub can_decide: bool,
     /// The problems, budgets and tuning trials in one line.
     pub terms: String,
-    pub(super) manifest: Model<'a>,
+    pub(super) manifest: &'a Manifest,
     pub(super) runs: Runs,
     pub(super) tried_choices: TriedChoices,
     /// The ids of the problems.
@@ -78,23 +78,13 @@ pub struct Leaderboard<'a> {
 }
 
 impl<'a> Leaderboard<'a> {
-    /// Aggregates a race's runs. Returns `None` for a paper, or if a run is missing.
-    pub fn new(results: &Results<'a>) -> Option<Self> {
-        Self::with_model(Model::new(results.manifest), results)
-    }
-
-    /// See [`Self::new`].
-    #[doc(hidden)]
-    pub fn of(results: &TypedResults<'a>) -> Option<Self> {
-        Self::with_model(results.manifest.for_copy(results.manifest), results)
-    }
-
     /// Ranks and compares the methods. Returns `None` if the manifest is not a race, or if the
     /// results of its cells are incomplete. Controls are ignored.
-    fn with_model(manifest: Model<'a>, results: &Results<'_>) -> Option<Self> {
+    pub fn new(results: &Results<'a>) -> Option<Self> {
+        let manifest = results.manifest;
         let race = manifest.race()?.clone();
         let report = &results.report;
-        let controls = control_points(&manifest, EXPERIMENT, results.size);
+        let controls = control_points(manifest, EXPERIMENT, results.size);
         let cells = report
             .cells
             .iter()
@@ -105,7 +95,7 @@ impl<'a> Leaderboard<'a> {
 
         let runs = Runs::new(report.tables.get(RUNS)?, "method");
         let problems: BTreeSet<&String> = runs.all().map(|run| &run.case.problem).collect();
-        let looks = manifest.annotations().looks(EXPERIMENT);
+        let looks = manifest.looks(EXPERIMENT);
         let has_tuned_scales = cells.clone().any(|cell| {
             let scales = cell.axes.get("initialisation");
             scales.and_then(Value::as_text) == Some("tuned")

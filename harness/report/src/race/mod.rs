@@ -23,7 +23,7 @@ mod tuning;
 mod variance;
 mod warnings;
 
-use harness_core::manifest::{Manifest, Model, Race};
+use harness_core::manifest::{Manifest, Race};
 use kit_race::names;
 
 pub use self::changes::{ScoreChange, ScoreChanges};
@@ -43,9 +43,6 @@ use crate::page::text::list;
 
 /// The name of the experiment that ranks the methods.
 pub const EXPERIMENT: &str = Race::LEADERBOARD;
-
-/// The topic that marks a manifest without a `[race]` table as a race.
-pub const TOPIC: &str = Race::TOPIC;
 
 /// The report's table with one row per run and scalar.
 const RUNS: &str = "leaderboard-runs";
@@ -68,7 +65,7 @@ pub(crate) const DERIVED_FIGURES: [&str; 3] = [CHART, "leaderboard-profile", "le
 
 /// Returns whether a manifest describes a race.
 pub fn is_race(manifest: &Manifest) -> bool {
-    Model::new(manifest).race().is_some()
+    manifest.race().is_some()
 }
 
 /// Returns whether a race has experiments that test how far its leaderboard can be trusted.

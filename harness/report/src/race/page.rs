@@ -11,12 +11,12 @@ use super::{
     CHART, EXPERIMENT, Leaderboard, REFERENCE_RUNS, TRIALS, bibtex, has_checks, made_by, tables,
 };
 use crate::figure::BarChart;
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns what the template `race.md` shows, as Markdown.
 pub(crate) fn view(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     board: &Leaderboard<'_>,
     chart: &BarChart,
     figures: &[RaceFigure],

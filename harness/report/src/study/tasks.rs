@@ -15,7 +15,7 @@ use super::ranks::Ranks;
 use super::{Content, Exhibit, MAX_DOTS, best_of, task_table, with_direction};
 use crate::figure::{Dot, DotChart, Plot, Styles, rank_diagram, series_names};
 use crate::number::significant;
-use crate::results::{Report, TypedResults};
+use crate::results::{Report, Results};
 
 /// A study's results across tasks.
 #[derive(Debug)]
@@ -122,7 +122,7 @@ impl Tasks {
         }
     }
 
-    pub(super) fn exhibits(&self, study: &Study, results: &TypedResults<'_>) -> Vec<Exhibit> {
+    pub(super) fn exhibits(&self, study: &Study, results: &Results<'_>) -> Vec<Exhibit> {
         let mut exhibits = Vec::new();
         if let Some(ranks) = &self.grid.ranks
             && let Some((caption, rows)) = self.overview(study, MAX_METHODS)
@@ -200,7 +200,7 @@ impl Tasks {
     }
 
     /// Plots the performance profiles, or returns `None` if the report has none.
-    fn profiles(&self, study: &Study, results: &TypedResults<'_>) -> Option<Exhibit> {
+    fn profiles(&self, study: &Study, results: &Results<'_>) -> Option<Exhibit> {
         let manifest = results.manifest;
         let rows = results.report.figures.get(PROFILES)?;
         let figure = Figure {

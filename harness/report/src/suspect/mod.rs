@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Test};
-use harness_core::manifest::{Annotations, ExperimentSpec, Manifest, Model};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
@@ -98,28 +98,16 @@ impl Failure {
 }
 
 /// Returns the claims that read failed runs, in the order of the manifest.
-pub fn suspect_runs(manifest: &Manifest, size: Size, report: &Report) -> Vec<SuspectRuns> {
-    find_suspects(&Model::new(manifest), size, report)
-}
-
-/// See [`suspect_runs`].
-#[doc(hidden)]
-pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<SuspectRuns> {
+pub fn find_suspects(manifest: &Manifest, size: Size, report: &Report) -> Vec<SuspectRuns> {
     // A leaderboard reports its own failures.
     if manifest.has_leaderboard() {
         return Vec::new();
     }
 
-    let annotations = manifest.annotations();
     let failures: BTreeMap<&String, Vec<Failure>> = manifest
         .experiments
         .iter()
-        .map(|spec| {
-            (
-                &spec.name,
-                failures(manifest, annotations, size, report, spec),
-            )
-        })
+        .map(|spec| (&spec.name, failures(manifest, size, report, spec)))
         .collect();
     let has_diverged = report
         .measurements
@@ -143,7 +131,7 @@ pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<S
         .map(|claim| SuspectRuns {
             claim: claim.id.clone(),
             runs: search.describe_runs(claim),
-            expected: annotations.expects_failed_runs.get(&claim.id).cloned(),
+            expected: claim.expects_failed_runs.clone(),
         })
         .filter(|suspect| !suspect.runs.is_empty())
         .collect()
@@ -151,7 +139,7 @@ pub fn find_suspects(manifest: &Model<'_>, size: Size, report: &Report) -> Vec<S
 
 /// A report with failed runs, which are traced to the claims that read them.
 struct Search<'a> {
-    manifest: &'a Model<'a>,
+    manifest: &'a Manifest,
     size: Size,
     report: &'a Report,
     /// The grid points behind each part of each claim.
@@ -206,12 +194,7 @@ impl Search<'_> {
             .collect();
 
         // The settings that tuning has rejected do not enter a one-line claim.
-        if self
-            .manifest
-            .annotations()
-            .one_line_claims
-            .contains(&claim.id)
-        {
+        if claim.is_one_line {
             let chosen =
                 claims::chosen_settings(self.manifest, self.size, claim, &self.report.measurements);
             let is_chosen = |point: &Axes| {
@@ -239,7 +222,7 @@ fn counts_failures(test: &Test) -> bool {
 ///
 /// Papers in Rust get none, because their committed reports must remain what a run writes.
 pub(crate) fn collect(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     size: Size,
     sources: &[ExperimentRuns<'_>],
     report: &mut Report,
@@ -248,14 +231,12 @@ pub(crate) fn collect(
         return;
     }
 
-    let annotations = manifest.annotations();
     for source in sources {
         let spec = source.experiment;
         let stem = values::stem(&spec.name);
-        let table = values::tabulate(source, &watched_metrics(manifest, annotations, spec));
+        let table = values::tabulate(source, &watched_metrics(spec));
 
-        let has_failures =
-            |report: &Report| !failures(manifest, annotations, size, report, spec).is_empty();
+        let has_failures = |report: &Report| !failures(manifest, size, report, spec).is_empty();
         // First values can also clear a suspicion.
         let is_suspected = has_failures(report);
         report.tables.insert(stem.clone(), table);
@@ -266,21 +247,15 @@ pub(crate) fn collect(
 }
 
 /// Returns the metrics that can show a failure.
-fn watched_metrics(
-    manifest: &Manifest,
-    annotations: &Annotations,
-    spec: &ExperimentSpec,
-) -> Vec<String> {
+fn watched_metrics(spec: &ExperimentSpec) -> Vec<String> {
     // A name such as `steps-to-loss` is no loss.
-    let targets = manifest.targets(spec);
+
     spec.metrics
         .curves
         .iter()
         .chain(&spec.metrics.scalars)
-        .filter(|metric| targets.iter().all(|target| target.name != **metric))
-        .filter(|metric| {
-            Quantity::of(metric).is_some() || annotations.chance(&spec.name, metric).is_some()
-        })
+        .filter(|metric| !spec.is_target(metric))
+        .filter(|metric| Quantity::of(metric).is_some() || spec.chance(metric).is_some())
         .cloned()
         .collect()
 }
@@ -288,16 +263,16 @@ fn watched_metrics(
 /// Returns an experiment's failures, the clearest first.
 fn failures(
     manifest: &Manifest,
-    annotations: &Annotations,
+
     size: Size,
     report: &Report,
     spec: &ExperimentSpec,
 ) -> Vec<Failure> {
     let mut failures = Vec::new();
-    for metric in watched_metrics(manifest, annotations, spec) {
+    for metric in watched_metrics(spec) {
         let points = values::gather(manifest, size, report, spec, &metric);
         let finals: Vec<_> = points.values().map(|values| values.last).collect();
-        let reference = Reference::new(&metric, annotations.chance(&spec.name, &metric), &finals);
+        let reference = Reference::new(&metric, spec.chance(&metric), &finals);
         for (point, values) in points {
             failures.extend(Failure::find(point, &metric, &values, &reference));
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use harness_core::claims::{
     Claim, Combine, Finding, Part, PartState, Statistic, Test, Verdict, tuned_parts,
 };
-use harness_core::manifest::{ExperimentSpec, Model};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{Pool, combine_of};
 use harness_core::{Axes, Size};
 
@@ -15,13 +15,13 @@ use super::comparisons::TunedExperiment;
 use super::part::{PartCheck, leads};
 use super::profile::{Profile, Ranges};
 use super::warnings::{Remark, Warning, Wording, sentences};
-use crate::results::{JudgedClaim, Report, TypedResults};
+use crate::results::{JudgedClaim, Report, Results};
 
 /// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
 /// the experiment's page.
 #[doc(hidden)]
 pub fn tuning_warnings(
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     report: &Report,
     findings: &[JudgedClaim],
@@ -32,7 +32,7 @@ pub fn tuning_warnings(
 
 /// The check of one report.
 pub(crate) struct Check<'a> {
-    model: &'a Model<'a>,
+    model: &'a Manifest,
     size: Size,
     report: &'a Report,
     findings: &'a [JudgedClaim],
@@ -40,7 +40,7 @@ pub(crate) struct Check<'a> {
 
 impl<'a> Check<'a> {
     pub(crate) const fn new(
-        model: &'a Model<'a>,
+        model: &'a Manifest,
         size: Size,
         report: &'a Report,
         findings: &'a [JudgedClaim],
@@ -53,7 +53,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    pub(crate) fn of(results: &'a TypedResults<'_>) -> Self {
+    pub(crate) fn of(results: &'a Results<'_>) -> Self {
         let (report, findings) = (&results.report, &results.claims);
         Self::new(results.manifest, results.size, report, findings)
     }
@@ -76,7 +76,7 @@ impl<'a> Check<'a> {
         let choices = Choices::read(self.model, experiment, self.size, self.report)?;
         (self.size != Size::Smoke).then(|| TunedExperiment {
             candidates: Candidates::read(&choices, self.report),
-            domains: self.model.annotations().domains.get(&experiment.name),
+            domains: Some(&experiment.domains),
             choices,
         })
     }
@@ -175,8 +175,7 @@ impl<'a> Check<'a> {
         part: &Part,
     ) -> Option<Remark> {
         let combine = combine_of(&test.statistic)?;
-        if combine == Combine::Only || self.model.annotations().one_line_claims.contains(&claim.id)
-        {
+        if combine == Combine::Only || claim.is_one_line {
             return None;
         }
         let along = match &test.statistic {

@@ -4,7 +4,7 @@ use harness_core::Axes;
 use harness_core::claims::{
     At, Comparison as Operation, Estimand, Part, Statistic, Test, TunedPart, TunedSide,
 };
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::statistics::{mean, median};
 use harness_core::tuning::{Pool, Quantity, Tuner};
 
@@ -29,7 +29,7 @@ impl<'a> TunedExperiment<'a> {
     }
 
     /// Returns the profile of a pool in the metric that tunes or, if that is a target without costs, in its curve.
-    pub(super) fn guide(&self, model: &Model<'_>, pool: &[Axes]) -> Option<Profile<'a>> {
+    pub(super) fn guide(&self, model: &Manifest, pool: &[Axes]) -> Option<Profile<'a>> {
         let tuner = &self.choices.tuner;
         let own = self.profile(pool)?;
         let target = model.target(&tuner.experiment.name, &tuner.spec.metric);

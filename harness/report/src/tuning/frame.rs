@@ -6,7 +6,7 @@ use polars::prelude::DataFrame;
 
 use super::Choices;
 use super::label::{Label, Role};
-use crate::results::TypedResults;
+use crate::results::Results;
 
 struct Row<'a> {
     experiment: &'a str,
@@ -15,7 +15,7 @@ struct Row<'a> {
 }
 
 /// Returns `None` if nothing was tuned.
-pub(crate) fn frame(results: &TypedResults<'_>) -> Option<DataFrame> {
+pub(crate) fn frame(results: &Results<'_>) -> Option<DataFrame> {
     let mut rows = Vec::new();
     for spec in &results.manifest.experiments {
         let choices = Choices::read(results.manifest, spec, results.size, &results.report);

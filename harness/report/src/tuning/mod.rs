@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use harness_core::final_value::{self, Directions};
-use harness_core::manifest::{ExperimentSpec, Manifest, Model, Test};
+use harness_core::manifest::{ExperimentSpec, Manifest, Test};
 use harness_core::statistics::{median, sorted};
 use harness_core::tuning::{Tuner, pools};
 use harness_core::{Axes, RunTable, Size, Value};
@@ -32,7 +32,7 @@ use crate::results::Report;
 use crate::templates::code;
 
 /// Adds the table of each tuned experiment. A pool with a failed or missing pilot has no rows.
-pub(crate) fn collect(manifest: &Model<'_>, size: Size, runs: &RunTable, report: &mut Report) {
+pub(crate) fn collect(manifest: &Manifest, size: Size, runs: &RunTable, report: &mut Report) {
     for experiment in &manifest.experiments {
         let Some(tuner) = Tuner::new(manifest, experiment, size) else {
             continue;

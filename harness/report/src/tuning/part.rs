@@ -57,7 +57,9 @@ impl PartCheck<'_> {
     /// Checks a part of a one-line claim whose own `tune` chose its settings.
     pub(super) fn in_one_line(&self, tuned: &TunedPart) -> Remarks {
         let model = self.wording.model;
-        let domains = model.annotations().domains.get(&self.test.experiment);
+        let domains = model
+            .experiment(&self.test.experiment)
+            .map(|spec| &spec.domains);
         let target = model.target_of(self.test);
         let mut comparison = of_one_line(tuned, self.part, domains);
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::{At, Claim, Statistic, Test, Verdict};
-use harness_core::manifest::{ExperimentSpec, Model, Study};
+use harness_core::manifest::{ExperimentSpec, Manifest, Study};
 use harness_core::tuning::{Quantity, is_pilot};
 use harness_core::{Axes, Outcome, Size, Value};
 
@@ -81,11 +81,7 @@ pub(super) struct Remark {
 }
 
 /// Joins the remarks into one warning for each experiment and cause.
-pub(super) fn sentences(
-    model: &Model<'_>,
-    claim: Option<&str>,
-    remarks: &[Remark],
-) -> Vec<Warning> {
+pub(super) fn sentences(model: &Manifest, claim: Option<&str>, remarks: &[Remark]) -> Vec<Warning> {
     let mut groups: BTreeMap<(&str, &Cause), Vec<&Remark>> = BTreeMap::new();
     for remark in remarks {
         groups
@@ -216,7 +212,7 @@ enum Loss {
 
 /// Creates the remarks about one experiment.
 pub(super) struct Wording<'a> {
-    pub(super) model: &'a Model<'a>,
+    pub(super) model: &'a Manifest,
     pub(super) experiment: &'a ExperimentSpec,
     pub(super) size: Size,
     pub(super) report: &'a Report,
@@ -371,7 +367,7 @@ impl Wording<'_> {
                 numerator,
                 denominators,
                 ..
-            } if self.model.annotations().one_line_claims.contains(&claim.id) => {
+            } if claim.is_one_line => {
                 let side = profile
                     .side
                     .checked_sub(1)

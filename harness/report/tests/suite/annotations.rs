@@ -41,7 +41,7 @@ ours = "{C1.slope[method=sgd, data=iris]}"
 
 fn results(manifest: &Manifest) -> Results<'_> {
     let table = RunTable::new(runs(manifest));
-    Results::of_runs(manifest, &[], SIZE, &table, &Context::default())
+    Results::measure(manifest, &[], SIZE, &table, &Context::default())
 }
 
 fn text<'a>(files: &'a Files, name: &str) -> &'a str {
@@ -51,12 +51,10 @@ fn text<'a>(files: &'a Files, name: &str) -> &'a str {
 #[test]
 fn every_output_gives_the_same_answer_and_marks_revisions() {
     let mut manifest = annotated();
-    let mut annotations = manifest.annotations();
-    annotations.example = "Call `descend`.".into();
-    manifest.set_annotations(&annotations);
+    manifest.paper.example = "Call `descend`.".into();
     let results = results(&manifest);
     let files = results
-        .render(&Origin::committed("descent", SIZE))
+        .render(&Origin::committed("descent", SIZE), None)
         .expect("the templates fit");
     let answer =
         "Yes, on smaller problems, with reservations: we removed a failed test. Formulas stand in";
@@ -79,9 +77,7 @@ fn every_output_gives_the_same_answer_and_marks_revisions() {
     insta::assert_snapshot!("conclusion_json", text(&files, "conclusion.json"));
 
     let mut featured = paper();
-    let mut annotations = featured.annotations();
-    annotations.featured = Some(1);
-    featured.set_annotations(&annotations);
+    featured.paper.featured = Some(1);
     let plain = paper();
     let entries = [&plain, &manifest, &featured].map(|manifest| IndexEntry {
         manifest,

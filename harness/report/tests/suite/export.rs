@@ -9,7 +9,7 @@ use crate::synthetic::{SIZE, made, paper, runs};
 
 fn exported(manifest: &Manifest, format: &str) -> Files {
     let table = RunTable::new(runs(manifest));
-    let results = Results::of_runs(manifest, &[], SIZE, &table, &Context::default());
+    let results = Results::measure(manifest, &[], SIZE, &table, &Context::default());
     let format = format.parse().expect("a format");
     export_as(&results, &table, format, &RoCrate::default()).expect("an export")
 }

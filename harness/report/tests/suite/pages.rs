@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use harness_core::claims::{Verdict, judge};
-use harness_core::manifest::{Manifest, Model, override_axis, parse};
+use harness_core::manifest::{Manifest, override_axis, parse};
 use harness_core::run::{Outcome, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
@@ -24,10 +24,13 @@ fn text(bytes: &[u8]) -> &str {
 
 pub(crate) fn results<'a>(made: &'a Made, size: Size, claims: &[JudgedClaim]) -> Results<'a> {
     Results {
-        manifest: &made.manifest,
-        size,
-        report: made.report.clone(),
         claims: claims.to_vec(),
+        ..Results::judge(
+            &made.manifest,
+            size,
+            made.report.clone(),
+            &Context::default(),
+        )
     }
 }
 
@@ -78,23 +81,18 @@ fn verdicts_for_machines() {
 #[test]
 fn the_templates_of_new_enter_no_count() {
     let limits = |manifests: &[&Manifest], size: Size| {
-        let models: Vec<Model<'_>> = manifests.iter().map(|it| Model::new(it)).collect();
         let sizes = [Size::Paper, size];
-        let entries = models
-            .iter()
-            .zip(manifests)
-            .zip(sizes)
-            .map(|((model, manifest), size)| {
-                let results = Results::judge(model, size, Report::default(), &Context::default());
-                IndexEntry {
-                    manifest,
-                    results: [(size, results)].into(),
-                    provenance: None,
-                }
-            });
+        let entries = manifests.iter().zip(sizes).map(|(manifest, size)| {
+            let results = Results::judge(manifest, size, Report::default(), &Context::default());
+            IndexEntry {
+                manifest,
+                results: [(size, results)].into(),
+                provenance: None,
+            }
+        });
         let entries: Vec<_> = entries.collect();
         let seeds = SeedsByPaper::new();
-        PaperList::new(&models, &entries, &seeds)
+        PaperList::new(&entries, &seeds)
             .limits()
             .expect("the template fits")
     };

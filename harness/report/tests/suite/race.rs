@@ -98,7 +98,7 @@ fn runs(manifest: &Manifest) -> Vec<Run> {
 
 fn results(manifest: &Manifest, runs: Vec<Run>) -> Results<'_> {
     let table = RunTable::new(runs);
-    Results::of_runs(manifest, &[], SIZE, &table, &Context::default())
+    Results::measure(manifest, &[], SIZE, &table, &Context::default())
 }
 
 /// Returns the results after `edit` has changed the runs of one method.
@@ -124,7 +124,7 @@ fn pages(results: &Results<'_>, command: &str) -> Files {
         command: command.to_owned(),
         ..Origin::committed("formulas", SIZE)
     };
-    results.render(&origin).expect("the templates fit")
+    results.render(&origin, None).expect("the templates fit")
 }
 
 fn text(files: &Files, name: &str) -> String {

@@ -85,7 +85,7 @@ fn pages_count_the_verdicts_and_tables_repeat_those_that_depart() {
     let results = results(&made, SIZE, &made.findings);
     let origin = Origin::committed("descent", SIZE);
     let files = results
-        .render_with_seeds(&origin, Some(&seeds))
+        .render(&origin, Some(&seeds))
         .expect("the templates fit");
     let page = |name: &str| String::from_utf8_lossy(&files[name]).replace('\u{a0}', " ");
     let under_seeds = format!("Under 20 other seeds at size {}:", SIZE.word());

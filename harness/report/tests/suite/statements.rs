@@ -1,7 +1,10 @@
 //! The front page of a paper with statements.
 
+use std::sync::Arc;
+
+use harness_core::claims::{Confirmation, Evidence};
 use harness_core::claims::{Kind, PartState, Verdict};
-use harness_core::manifest::{Manifest, Model, parse};
+use harness_core::manifest::{Manifest, parse};
 use harness_core::{RunTable, Size};
 use harness_report::{Context, Origin, Results};
 
@@ -26,11 +29,11 @@ fn manifest(keys: &str) -> Manifest {
 
 fn results(manifest: &Manifest, size: Size) -> Results<'_> {
     let table = RunTable::new(runs(manifest));
-    Results::of_runs(manifest, &[], size, &table, &Context::default())
+    Results::measure(manifest, &[], size, &table, &Context::default())
 }
 
 fn without_runs(manifest: &Manifest) -> Results<'_> {
-    Results::of_runs(
+    Results::measure(
         manifest,
         &[],
         Size::Quick,
@@ -45,7 +48,7 @@ fn pages(results: &Results<'_>, also: Option<Size>) -> [String; 2] {
         also,
         ..Origin::committed("descent", results.size)
     };
-    let files = results.render(&origin).expect("the templates fit");
+    let files = results.render(&origin, None).expect("the templates fit");
     ["README.md", "evidence.md"].map(|name| String::from_utf8_lossy(&files[name]).into_owned())
 }
 
@@ -165,7 +168,7 @@ fn a_series_of_points_has_no_line_in_the_figure_or_its_legend() {
     let count = |keys: &str, class: &str| {
         let manifest = with_keys(keys).expect("a valid manifest");
         let origin = Origin::committed("descent", Size::Quick);
-        let files = results(&manifest, Size::Quick).render(&origin);
+        let files = results(&manifest, Size::Quick).render(&origin, None);
         let files = files.expect("the templates fit");
         let svg = String::from_utf8_lossy(&files["figures/batches-rate.svg"]).into_owned();
         svg.matches(&format!("<path class=\"{class} ")).count()
@@ -275,19 +278,20 @@ fn a_missing_number_takes_its_passage_and_its_heading_along() {
     );
 }
 
-/// Returns the model of a smaller run that knows the full-size report.
-fn beside_full_size(whole: &Manifest) -> Model<'_> {
-    let model = Model::new(whole);
-    let full = results(whole, Size::Quick);
-    let quick = model.clone();
-    quick.annotate(|annotations| full.typed(&model).quote_in(annotations))
+/// Returns the evidence of a smaller run that knows the full-size report.
+fn with_full_size(manifest: &Manifest) -> Arc<Evidence> {
+    Arc::new(Evidence {
+        full_size: Some(results(manifest, Size::Quick).as_full_size()),
+        ..Evidence::default()
+    })
 }
 
 #[test]
 fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
     let whole = manifest(PROSE);
-    let quick = beside_full_size(&whole);
-    let [page, _] = pages(&results(&quick, Size::Quick), Some(Size::Paper));
+    let mut smaller = results(&whole, Size::Quick);
+    smaller.evidence = with_full_size(&whole);
+    let [page, _] = pages(&smaller, Some(Size::Paper));
     for part in [
         ": a quick run\n\n> **All 2 tests that ran here passed.**",
         "[The full-size report](../../paper/descent/README.md) explains the paper, and gives our answer: ✅",
@@ -299,8 +303,8 @@ fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
         assert!(page.contains(part), "{part}\n{page}");
     }
     assert_eq!(page.matches("batches-rate.svg").count(), 1, "{page}");
-    let smaller = results(&quick, Size::Quick);
-    let found = smaller.typed(&quick).found().expect("this run's number");
+
+    let found = smaller.found().expect("this run's number");
     assert!(
         found.starts_with("A slope of −") && !found.contains("Fast"),
         "{found}"
@@ -313,8 +317,8 @@ fn a_quick_run_has_a_sheet_without_the_text_of_the_full_size_page() {
 #[test]
 fn a_sheet_takes_no_number_of_this_run_from_the_full_size_report() {
     let whole = manifest(PROSE);
-    let quick = beside_full_size(&whole);
-    let smaller = without_runs(&quick);
+    let mut smaller = without_runs(&whole);
+    smaller.evidence = with_full_size(&whole);
     let [page, _] = pages(&smaller, Some(Size::Paper));
     assert!(
         page.contains("*This run:* Needs the full size<br><br>*Full size:* ✅ exponent −"),
@@ -325,15 +329,16 @@ fn a_sheet_takes_no_number_of_this_run_from_the_full_size_report() {
         "{page}"
     );
     assert!(!page.contains(".svg"), "{page}");
-    assert_eq!(smaller.typed(&quick).found(), None);
+    assert_eq!(smaller.found(), None);
 }
 
 #[test]
 fn a_sheet_shows_no_figure_that_the_page_lacks() {
     let mut whole = manifest(PROSE);
     whole.paper.lead = None;
-    let quick = beside_full_size(&whole);
-    let [page, _] = pages(&results(&quick, Size::Quick), Some(Size::Paper));
+    let mut smaller = results(&whole, Size::Quick);
+    smaller.evidence = with_full_size(&whole);
+    let [page, _] = pages(&smaller, Some(Size::Paper));
     assert!(!page.contains(".svg"), "{page}");
 }
 
@@ -357,11 +362,7 @@ $$
 fn the_count_of_main_claims_includes_those_that_failed_and_were_reclassified() {
     let mut manifest = manifest(PROSE);
     manifest.claims[1].kind = Kind::Secondary;
-    manifest.edit(|_, annotations| {
-        annotations
-            .reclassified
-            .insert("C2".into(), "It tests a side remark.".into())
-    });
+    manifest.claims[1].reclassified = Some("It tests a side remark.".into());
     let [_, evidence] = pages(&results(&manifest, Size::Quick), None);
     assert!(
         evidence.contains("; 1 more failed and was reclassified.**"),
@@ -371,9 +372,9 @@ fn the_count_of_main_claims_includes_those_that_failed_and_were_reclassified() {
 
 #[test]
 fn a_sheet_starts_with_a_failure_and_omits_a_stale_report() {
-    let mut manifest = manifest(PROSE);
-    manifest.edit(|_, annotations| annotations.is_full_size_stale = true);
+    let manifest = manifest(PROSE);
     let mut results = results(&manifest, Size::Quick);
+    Arc::make_mut(&mut results.evidence).is_full_size_stale = true;
     results.claims[2].finding.verdict = Verdict::NotReproduced;
 
     let [page, _] = pages(&results, Some(Size::Paper));
@@ -448,13 +449,12 @@ fn a_failed_self_test_comes_first_in_the_box() {
 
 #[test]
 fn a_new_failure_is_not_covered_by_the_text_for_a_success() {
-    let mut manifest = manifest(PROSE);
-    manifest.edit(|_, annotations| {
-        annotations
-            .second_run
-            .insert("C3".into(), Verdict::Reproduced)
-    });
+    let manifest = manifest(PROSE);
     let mut results = results(&manifest, Size::Quick);
+    Arc::make_mut(&mut results.evidence).confirmation = Some(Confirmation {
+        verdicts: [("C3".into(), Verdict::Reproduced)].into(),
+        findings: Vec::new(),
+    });
     results.claims[2].finding.verdict = Verdict::NotReproduced;
 
     let [page, _] = pages(&results, None);
@@ -525,7 +525,8 @@ fn no_section_precedes_the_first_table_of_claims() {
     for claim in &mut manifest.claims {
         claim.kind = Kind::Secondary;
     }
-    let files = results(&manifest, Size::Quick).render(&Origin::committed("descent", Size::Quick));
+    let files =
+        results(&manifest, Size::Quick).render(&Origin::committed("descent", Size::Quick), None);
     let files = files.expect("the templates fit");
     let page = String::from_utf8_lossy(&files["README.md"]);
     let (before, _) = page.split_once("| | Claim |").expect("a table");

@@ -15,12 +15,12 @@ fn figure(batches: &str, scale: &str) -> [String; 2] {
         .replace("y-scale", &format!("x-scale = \"{scale}\", y-scale"));
     let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
     let table = RunTable::new(runs(&manifest));
-    let mut results = Results::of_runs(&manifest, &[], SIZE, &table, &Context::default());
+    let mut results = Results::measure(&manifest, &[], SIZE, &table, &Context::default());
     let spec = manifest.experiment("batches").expect("an experiment");
     Sweep::default().collect(&manifest, spec, SIZE, &table, &mut results.report);
 
     let origin = Origin::committed("descent", SIZE);
-    let mut files = results.render(&origin).expect("the templates fit");
+    let mut files = results.render(&origin, None).expect("the templates fit");
     files.extend(Document::of_results(&results).files());
     ["svg", "tex"].map(|extension| {
         String::from_utf8_lossy(&files[&format!("figures/batches-rate.{extension}")]).into_owned()

@@ -166,17 +166,19 @@ pub(crate) fn rendered_by(
         size,
         report: report.clone(),
         claims: judged.collect(),
+        evidence: std::sync::Arc::default(),
+        source_files: BTreeMap::new(),
     };
-    results.render(origin).expect("the templates fit")
+    results.render(origin, None).expect("the templates fit")
 }
 
 /// The report made from runs in this order.
 pub(crate) fn made_from(runs: Vec<Run>) -> Made {
     let manifest = paper();
     let table = RunTable::new(runs);
-    let results = Results::of_runs(&manifest, &[], SIZE, &table, &Context::default());
+    let results = Results::measure(&manifest, &[], SIZE, &table, &Context::default());
     let origin = Origin::committed(&manifest.paper.slug, SIZE);
-    let files = results.render(&origin).expect("the templates fit");
+    let files = results.render(&origin, None).expect("the templates fit");
     let (report, findings) = (results.report, results.claims);
     Made {
         manifest,

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use harness_core::claims::Verdict;
-use harness_core::manifest::{Model, parse};
+use harness_core::manifest::parse;
 use harness_core::run::Records;
 use harness_core::{Axes, Outcome, Run, RunTable, Size, Value, grid};
 use harness_numerics::random::{standard_normal, uniform, uniform_below, unit};
@@ -280,9 +280,8 @@ impl Trial {
         });
 
         let runs = RunTable::new(runs.collect());
-        let results = Results::of_runs(&manifest, &[], Size::Quick, &runs, &Context::default());
-        let model = Model::new(&manifest);
-        let warnings = tuning_warnings(&model, Size::Quick, &results.report, &results.claims);
+        let results = Results::measure(&manifest, &[], Size::Quick, &runs, &Context::default());
+        let warnings = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
         (results.claims[0].verdict, !warnings.is_empty())
     }
 }

@@ -1,6 +1,6 @@
 //! The warnings about tuning and estimands where a claim reads a target, on curves that are formulas.
 
-use harness_core::manifest::{Model, parse};
+use harness_core::manifest::parse;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, Value, grid};
 use harness_report::{Context, Origin, Results, tuning_warnings};
@@ -83,7 +83,7 @@ fn check(body: &str, old: Loss) -> (String, String) {
     let target = "targets.needed = { metric = 'loss', at-most = 0.1 }";
     let text = format!("schema = 2\npaper.title = 'Tuned'\n{target}\n{body}\n");
     let manifest = parse("tuned/paper.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
-    let target = &manifest.targets(&manifest.experiments[0])[0];
+    let target = &manifest.experiments[0].targets[0];
     let runs = grid::cells(&manifest, Size::Quick).into_iter().map(|cell| {
         let mut run = run(cell, old);
         target
@@ -92,12 +92,11 @@ fn check(body: &str, old: Loss) -> (String, String) {
         run
     });
     let runs = RunTable::new(runs.collect());
-    let results = Results::of_runs(&manifest, &[], Size::Quick, &runs, &Context::default());
+    let results = Results::measure(&manifest, &[], Size::Quick, &runs, &Context::default());
 
-    let model = Model::new(&manifest);
-    let mut lines = tuning_warnings(&model, Size::Quick, &results.report, &results.claims);
+    let mut lines = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
     lines.insert(0, results.claims[0].verdict.name().to_owned());
-    let files = results.render(&Origin::committed("tuned", Size::Quick));
+    let files = results.render(&Origin::committed("tuned", Size::Quick), None);
     let page =
         String::from_utf8_lossy(&files.expect("the templates fit")["README.md"]).into_owned();
     (lines.join(". "), page)

@@ -8,7 +8,7 @@ use crate::claims::bracket::{self, Kind};
 use crate::claims::finding::{Measured, Sink};
 use crate::claims::looks::Design;
 use crate::claims::study::audit::{CONFIRMATION, CURVE};
-use crate::model::{Arrival, Comparison, Control, Doubt, HeadStart, Statistic, Target, TypedClaim};
+use crate::model::{Arrival, Claim, Comparison, Control, Doubt, HeadStart, Statistic, Target};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::statistics::mean;
 use crate::value::Value;
@@ -30,7 +30,7 @@ impl Source<'_> {
     pub(super) fn record_ends(
         &self,
         design: &Design<'_>,
-        claim: TypedClaim<'_>,
+        claim: &Claim,
         group: &Group,
         replicates: u32,
         sink: Sink<'_>,

@@ -5,7 +5,7 @@ use super::one_line::{compare, parts_of};
 use crate::axes::Axes;
 use crate::claims::finding::Measurement;
 use crate::claims::looks::Design;
-use crate::model::{Claim, Field, Model, Scale};
+use crate::model::{Claim, Field, Manifest, Scale};
 use crate::size::Size;
 
 /// The choices of one part of a claim.
@@ -51,12 +51,11 @@ pub struct TunedSetting {
 
 /// Returns the parts of a one-line claim in which a side has several settings.
 pub fn tuned_parts(
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<TunedPart> {
-    let claim = model.typed(claim);
     if !claim.is_one_line || (model.tunes_in_claims() && claim.rules.tuned.is_empty()) {
         return Vec::new();
     }
@@ -64,7 +63,10 @@ pub fn tuned_parts(
     let design = Design::new(model, Some(size));
     let mut parts = Vec::new();
     for (question, all) in parts_of(&design, claim, measurements) {
-        let mut usable: Vec<_> = all.iter().map(|it| it.clone().under(claim.rules)).collect();
+        let mut usable: Vec<_> = all
+            .iter()
+            .map(|it| it.clone().under(&claim.rules))
+            .collect();
         usable.retain(|setting| !setting.runs.is_empty());
 
         let sides = question.sides.iter().flatten().count();

@@ -10,7 +10,7 @@ use crate::axes::Axes;
 use crate::cell::Cell;
 use crate::claims::finding::PartState;
 use crate::grid;
-use crate::model::{Manifest, Model, Study};
+use crate::model::{Manifest, Study};
 use crate::size::Size;
 use crate::statistics::best::MIN_RUNS;
 
@@ -98,16 +98,18 @@ pub(super) fn cells(
 
 /// Returns every cell that a confirmation could run, whatever the results.
 pub fn possible_confirmations(manifest: &Manifest, size: Size) -> BTreeSet<Cell> {
-    let model = Model::new(manifest);
-    if !model.study().is_some_and(can_confirm) {
+    if !manifest.study().is_some_and(can_confirm) {
         return BTreeSet::new();
     }
-    let Some(spec) = model.experiments.first() else {
+    let Some(spec) = manifest.experiments.first() else {
         return BTreeSet::new();
     };
 
     let seeds = *spec.replicates.at(size);
-    let declared = model.typed_claims().filter_map(|claim| claim.rules.confirm);
+    let declared = manifest
+        .claims
+        .iter()
+        .filter_map(|claim| claim.rules.confirm);
     let count = declared.fold(seeds.max(MAX_DEFAULT), u32::max);
     grid::points(spec, size)
         .into_iter()

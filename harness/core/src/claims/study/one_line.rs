@@ -12,13 +12,13 @@ use crate::cell::Cell;
 use crate::claims::finding::{Measurement, Part};
 use crate::claims::looks::Design;
 use crate::claims::part::Levels;
-use crate::model::{Claim, Manifest, Model, Test, TypedClaim};
+use crate::model::{Claim, Manifest, Test};
 use crate::size::Size;
 
 /// Judges the parts of a one-line claim. `settings` holds the measurements of each grid point.
 pub(in crate::claims) fn judge(
     design: &Design<'_>,
-    claim: TypedClaim<'_>,
+    claim: &Claim,
     test: &Test,
     settings: &[&[&Measurement]],
     facts: &Facts<'_>,
@@ -32,7 +32,7 @@ pub(in crate::claims) fn judge(
 /// Returns the question of each part with its settings, which are none if a run is unusable.
 fn parts<'a>(
     design: &'a Design<'_>,
-    claim: TypedClaim<'a>,
+    claim: &'a Claim,
     test: &'a Test,
     settings: &[&[&'a Measurement]],
     facts: &Facts<'a>,
@@ -55,7 +55,7 @@ fn parts<'a>(
     let (study, reads_target) = (design.model.study(), facts.reads_target());
     let mut parts = Vec::new();
     for (group, settings) in groups {
-        let question = Question::new(test, study, claim.rules, group, levels, reads_target);
+        let question = Question::new(test, study, &claim.rules, group, levels, reads_target);
         let usable = settings.into_iter().collect::<Option<_>>();
         let settings = folds::pool(&question, usable.unwrap_or_default());
         parts.push((question, settings));
@@ -122,10 +122,10 @@ pub(super) fn compare(question: &Question<'_>, settings: &[SettingRuns<'_>]) -> 
 /// Like [`parts`], from measurements in any order.
 pub(super) fn parts_of<'a>(
     design: &'a Design<'_>,
-    claim: TypedClaim<'a>,
+    claim: &'a Claim,
     measurements: &'a [Measurement],
 ) -> Vec<(Question<'a>, Vec<SettingRuns<'a>>)> {
-    let Some(test) = claim.claim.tests.first() else {
+    let Some(test) = claim.tests.first() else {
         return Vec::new();
     };
 
@@ -148,21 +148,7 @@ pub fn describe_comparison(
     measurements: &[Measurement],
 ) -> Option<String> {
     describe(
-        &Design::new(&Model::new(manifest), Some(size)),
-        claim,
-        part,
-        measurements,
-    )
-}
-
-/// Like [`describe_comparison`], but without the manifest, so that a claim's scoring and confirmation are ignored.
-pub fn describe_contrast(
-    claim: &Claim,
-    part: &Part,
-    measurements: &[Measurement],
-) -> Option<String> {
-    describe(
-        &Design::new(&Model::new(&Manifest::default()), None),
+        &Design::new(manifest, Some(size)),
         claim,
         part,
         measurements,
@@ -175,7 +161,7 @@ fn describe(
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    let (question, settings) = parts_of(design, design.model.typed(claim), measurements)
+    let (question, settings) = parts_of(design, claim, measurements)
         .into_iter()
         .find(|(question, _)| question.empty.group == part.group)?;
     Some(judge_part(design, &question, settings).description).filter(|text| !text.is_empty())
@@ -183,14 +169,14 @@ fn describe(
 
 /// Returns the settings that a one-line claim compares after tuning. They lack the axis of folds.
 pub fn chosen_settings(
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<Axes> {
     let design = Design::new(model, Some(size));
     let mut chosen = Vec::new();
-    for (question, mut settings) in parts_of(&design, model.typed(claim), measurements) {
+    for (question, mut settings) in parts_of(&design, claim, measurements) {
         settings.retain(|setting| !setting.runs.is_empty());
         let indices = compare(&question, &settings)
             .chosen
@@ -205,14 +191,15 @@ pub fn chosen_settings(
 /// Returns the [`chosen_settings`] of all claims that tune.
 #[doc(hidden)]
 pub fn tuned_settings(
-    model: &Model<'_>,
+    model: &Manifest,
     size: Size,
     measurements: &[Measurement],
 ) -> BTreeSet<Axes> {
     model
-        .typed_claims()
+        .claims
+        .iter()
         .filter(|claim| claim.is_one_line && !claim.rules.tuned.is_empty())
-        .flat_map(|claim| chosen_settings(model, size, claim.claim, measurements))
+        .flat_map(|claim| chosen_settings(model, size, claim, measurements))
         .collect()
 }
 
@@ -222,10 +209,10 @@ pub fn confirmations(
     size: Size,
     measurements: &[Measurement],
 ) -> BTreeSet<Cell> {
-    let model = Model::new(manifest);
-    let design = Design::new(&model, Some(size));
-    let parts = model
-        .typed_claims()
+    let design = Design::new(manifest, Some(size));
+    let parts = manifest
+        .claims
+        .iter()
         .filter(|claim| claim.is_one_line && claim.tests.iter().any(|test| design.confirms(test)))
         .flat_map(|claim| parts_of(&design, claim, measurements));
 

@@ -12,7 +12,7 @@ use crate::manifest::overrides::override_axis;
 use crate::manifest::reader::Node;
 use crate::manifest::validate;
 use crate::manifest::variation::{judge_apart, missing_cells};
-use crate::model::{Choice, ExperimentSpec, HeldOutProblem, Manifest, Model, Test, TestName};
+use crate::model::{Choice, ExperimentSpec, HeldOutProblem, Manifest, Test, TestName};
 use crate::paper::Paper;
 use crate::size::{PerSize, Size};
 use crate::value::Value;
@@ -24,7 +24,6 @@ const SIZE: Size = Size::Paper;
 ///
 /// # Errors
 /// The first obstacle of each problem that cannot run, or that could not fail.
-#[doc(hidden)]
 pub fn held_out_manifests(
     paper: &Paper,
     file: &str,
@@ -33,8 +32,7 @@ pub fn held_out_manifests(
     let mut manifests = Vec::new();
     validate(&[(file, paper.manifest)], paper.slug, |draft, _| {
         let model = draft.model();
-        let declared = draft.annotations.held_out.iter();
-        for (index, problem) in declared.flat_map(|all| &all.problems).enumerate() {
+        for (index, problem) in model.held_out.iter().flatten().enumerate() {
             let node = draft.node.child(KEY).nth(index);
             let builder = Builder {
                 paper,
@@ -53,7 +51,6 @@ pub fn held_out_manifests(
 
 impl Manifest {
     /// Returns a copy with only these tests and their claims, and without controls.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_tests(&self, names: &BTreeSet<TestName>) -> Self {
         let mut manifest = self.clone();
@@ -84,7 +81,7 @@ fn refuse<T>(location: Node<'_>, message: impl Into<String>) -> Checked<T> {
 }
 
 impl Builder<'_> {
-    fn build(&self, model: &Model<'_>) -> Checked<Manifest> {
+    fn build(&self, model: &Manifest) -> Checked<Manifest> {
         let original = self.tested_part(model);
         let mut manifest = self.with_new_values(&original)?;
 
@@ -114,10 +111,10 @@ impl Builder<'_> {
     }
 
     /// Returns the paper's manifest with only the listed tests and their experiments.
-    fn tested_part(&self, model: &Model<'_>) -> Manifest {
+    fn tested_part(&self, model: &Manifest) -> Manifest {
         let names = &self.problem.tests | &self.problem.guards;
         let mut manifest = model.with_tests(&names);
-        manifest.edit(Manifest::forget_own_grid);
+        manifest.forget_own_grid();
         manifest.remove_looks();
 
         let tests: Vec<Test> = tests(&manifest).cloned().collect();
@@ -262,14 +259,14 @@ impl Builder<'_> {
     fn check_replicates(&self, manifest: &Manifest) -> Checked {
         for names in [&self.problem.guards, &self.problem.tests] {
             let judged = manifest.with_tests(names);
-            let model = Model::new(&judged);
+            let model = &judged;
             for claim in &model.claims {
                 let too_few = claim.tests.iter().find_map(|test| {
                     let spec = model.experiment(&test.experiment)?;
                     validate_replicates(test, *spec.replicates.at(SIZE)).err()
                 });
-                let parts = count_parts(&model, claim, SIZE);
-                let irrefutable = irrefutable_tests(&model, claim, SIZE, parts).into_iter();
+                let parts = count_parts(model, claim, SIZE);
+                let irrefutable = irrefutable_tests(model, claim, SIZE, parts).into_iter();
                 let mut messages = too_few.into_iter().chain(irrefutable.map(|(text, _)| text));
                 if let Some(message) = messages.next() {
                     let location = self.node.child("replicates");

@@ -14,20 +14,19 @@ use super::keys::HELD_OUT;
 use super::reader::{Node, Table, forbid};
 use super::test::TestDraft;
 use crate::diagnostics::Problem;
-use crate::model::{ExperimentSpec, HeldOut, HeldOutProblem, Manifest, NewValues, TestName};
+use crate::model::{ExperimentSpec, HeldOutProblem, NewValues, TestName};
 
 const KEY: &str = "held-out";
 const MAX_REPLICATES: i64 = 100_000;
 
 /// The parts of a manifest that a problem can name.
 pub(super) struct Declared<'d, 'a> {
-    pub(super) manifest: &'d Manifest,
     pub(super) experiments: &'d [ExperimentDraft<'a>],
     pub(super) claims: &'d [ClaimDraft<'a>],
 }
 
 /// Reads the problems; `None` if the manifest lacks the key.
-pub(super) fn read(file: &Table<'_>, declared: &Declared<'_, '_>) -> Option<HeldOut> {
+pub(super) fn read(file: &Table<'_>, declared: &Declared<'_, '_>) -> Option<Vec<HeldOutProblem>> {
     file.get(KEY)?;
     if file.node.has("race") || file.node.has("study") {
         let reason = "is only for papers, not for a race or a study";
@@ -36,13 +35,12 @@ pub(super) fn read(file: &Table<'_>, declared: &Declared<'_, '_>) -> Option<Held
     }
 
     let tables = file.tables(KEY, &HELD_OUT);
-    Some(HeldOut {
-        problems: tables
+    Some(
+        tables
             .iter()
             .map(|table| problem(table, declared))
             .collect(),
-        runs: Vec::new(),
-    })
+    )
 }
 
 fn problem(table: &Table<'_>, declared: &Declared<'_, '_>) -> HeldOutProblem {
@@ -104,7 +102,8 @@ fn test_names(
                 claim: claim.to_owned(),
                 test: test.name.clone(),
             };
-            if declared.manifest.is_on_request(&test.experiment) {
+            let mut specs = declared.experiments.iter().map(|draft| &draft.spec);
+            if specs.any(|spec| spec.name == test.experiment && spec.is_on_request) {
                 item.problem(format!("claim `{claim}` runs only on request"));
                 break;
             }
@@ -194,10 +193,9 @@ fn new_values(entry: Node<'_>, experiments: &[&ExperimentSpec]) -> Option<NewVal
         _ => {}
     }
 
-    let values = axes::values(entry)?;
     Some(NewValues {
         experiment: experiment.map(str::to_owned),
         axis: axis.to_owned(),
-        values: values.iter().map(ToString::to_string).collect(),
+        values: axes::values(entry)?,
     })
 }

@@ -27,22 +27,21 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         }
     }
 
-    let annotations = &draft.annotations;
-    let limits = annotations.explanation.limits();
+    let limits = &draft.manifest.paper.explanation.limits;
     for (limit, location) in limits.iter().zip(paper.child("limits").items()) {
         check_passage(draft, grids, limit, location);
     }
-    for (key, passage) in annotations.explanation.passages() {
+    for (key, passage) in draft.manifest.paper.explanation.passages() {
         check_passage(draft, grids, &passage, paper.child(key));
     }
-    for (index, statement) in annotations.statements.iter().enumerate() {
+    for (index, statement) in draft.manifest.statements.iter().enumerate() {
         let node = draft.node.child("statement").nth(index);
-        check_sentences(draft, grids, &statement.measured(), node.child("measured"));
+        check_sentences(draft, grids, &statement.measured, node.child("measured"));
     }
 
-    for (index, row) in annotations.published.iter().enumerate() {
+    for (index, row) in draft.manifest.published.iter().enumerate() {
         let location = draft.node.child("published").nth(index).child("ours");
-        let sentence = resolved(draft, &row.ours());
+        let sentence = resolved(draft, &row.ours);
         if !sentence.0.is_empty() && sentence.quantities().next().is_none() {
             let problem = Problem::new(location.span, "`ours` refers to no measurement");
             location
@@ -51,7 +50,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         check_references(draft, grids, &sentence, location);
     }
 
-    for (index, (experiment, id)) in annotations.explanation.figures.iter().enumerate() {
+    for (index, (experiment, id)) in draft.manifest.paper.explanation.figures.iter().enumerate() {
         let location = paper.child("figures").nth(index);
         check_figure(draft, grids, experiment, id, location);
     }
@@ -63,7 +62,7 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
 
 /// Checks that the text places only the page's own figures, and nothing twice.
 fn check_placements(draft: &Draft<'_>, paper: Node<'_>) {
-    let explanation = &draft.annotations.explanation;
+    let explanation = &draft.manifest.paper.explanation;
     let figures = draft.manifest.paper.lead.iter().chain(&explanation.figures);
     let figures: Vec<String> = figures
         .map(|(experiment, id)| format!("{experiment}/{id}"))
@@ -136,20 +135,15 @@ fn check_passage(draft: &Draft<'_>, grids: &Grids, passage: &Sentence, location:
             None => check_quantity(draft, grids, quantity, location),
             Some((OtherRun::Second, group)) => {
                 check_estimate(draft, grids, claim, test, &group, location);
-                let annotations = &draft.annotations;
-                let is_deciding = annotations.deciding_claims().contains(claim.as_str());
-                if annotations.confirmation_seed.is_none() || !is_deciding {
+                let is_deciding = draft.manifest.deciding_claims().contains(claim.as_str());
+                if draft.manifest.paper.confirmation_seed.is_none() || !is_deciding {
                     let message = format!("claim `{claim}` has no second run");
                     let note = "`confirmation-seed` repeats only the claims of the statements";
                     location.push(Problem::new(location.span, message).note(note));
                 }
             }
             Some((OtherRun::HeldOut(name), group)) => {
-                let all = draft
-                    .annotations
-                    .held_out
-                    .iter()
-                    .flat_map(|all| &all.problems);
+                let all = draft.manifest.held_out.iter().flatten();
                 let readers = all.filter(|problem| problem.reads(claim, test));
                 let names: Vec<_> = readers.map(|one| OtherRun::short_name(&one.name)).collect();
                 if names.iter().filter(|other| **other == name).count() != 1 {
@@ -257,7 +251,7 @@ fn check_axis_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
     let tuned = subject.after_tuning(whole_grid, |tuning| {
         tuning.free_axes(|axis| point.get(axis).is_some())
     });
-    let tuning = subject.draft.tuning.as_ref();
+    let tuning = subject.draft.spec.tuning.as_ref();
     let is_tuned = tuning.is_some_and(|tuning| tuning.axes.iter().any(|axis| axis == name));
 
     let mut all = Vec::new();
@@ -307,7 +301,7 @@ fn check_last_value(subject: Subject<'_>, name: &str, point: &Axes, location: No
         return;
     }
 
-    if let Some(tuning) = &subject.draft.tuning {
+    if let Some(tuning) = &subject.draft.spec.tuning {
         return check_tuned_value(subject, tuning, name, point, location);
     }
 

@@ -28,7 +28,7 @@ pub(super) fn figure(
     }
 
     // The figure of `[own-data]` shows only the best value of each tuned axis.
-    let tuned: &[String] = match &draft.annotations.own_data {
+    let tuned: &[String] = match &draft.manifest.own_data {
         Some(own_data) if own_data.experiment == subject.draft.spec.name => &own_data.tune,
         _ => &[],
     };
@@ -63,10 +63,9 @@ pub(super) fn figure(
 /// Checks that each value of `points` belongs to an axis of `series`.
 fn check_points(draft: &Draft<'_>, subject: Subject<'_>, figure: &Figure, node: Node<'_>) {
     let own = &subject.draft.spec;
-    let key = format!("{}.{}", own.name, figure.id);
-    let Some(points) = draft.annotations.points.get(&key) else {
+    if figure.points.is_empty() {
         return;
-    };
+    }
     let location = node.child("points");
     if figure.series.is_empty() {
         return location.problem("`points` names values of `series`, so the figure needs that key");
@@ -85,10 +84,10 @@ fn check_points(draft: &Draft<'_>, subject: Subject<'_>, figure: &Figure, node: 
             known.extend(values.map(|value| value.to_string()));
         }
     }
-    for (index, value) in points.iter().enumerate() {
-        if !known.contains(value) {
+    for (index, value) in figure.points.iter().map(ToString::to_string).enumerate() {
+        if !known.contains(&value) {
             let known = known.iter().map(String::as_str);
-            location.nth(index).unknown("series", value, known);
+            location.nth(index).unknown("series", &value, known);
         }
     }
 }

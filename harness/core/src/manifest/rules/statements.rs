@@ -10,11 +10,11 @@ use crate::seeds::ROOT_SEED;
 
 /// Checks the ids, and that no failed claim has left the answer without a reason.
 pub(super) fn check(draft: &Draft<'_>) {
-    let statements = &draft.annotations.statements;
+    let statements = &draft.manifest.statements;
     let nodes = draft.node.child("statement");
     for (index, statement) in statements.iter().enumerate() {
         claims(draft, &statement.claims, nodes.nth(index).child("claims"));
-        let deciding = draft.annotations.lineages(statement).concat();
+        let deciding = statement.lineages().concat();
         for id in &statement.authors_claims {
             if !deciding.contains(&id.as_str()) {
                 let location = nodes.nth(index).child("authors-claims");
@@ -34,7 +34,7 @@ pub(super) fn check(draft: &Draft<'_>) {
         nodes.push(problem.note("give `central = true` to exactly one"));
     }
 
-    // An extension file removes the statements from the annotations, so ask the file.
+    // An extension file removes the statements from the manifest, so ask the file.
     if !draft.node.has("statement") {
         let keys = [
             "result",
@@ -58,17 +58,18 @@ pub(super) fn check(draft: &Draft<'_>) {
 
 /// Checks that successors exist and form no cycle.
 fn check_successors(draft: &Draft<'_>) {
-    let annotations = &draft.annotations;
     for claim in &draft.claims {
         let id = &claim.claim.id;
-        let Some(successor) = annotations.superseded.get(id) else {
+        let Some(successor) = &claim.claim.superseded_by else {
             continue;
         };
         let location = claim.node.child("superseded-by");
         claims(draft, std::slice::from_ref(successor), location);
 
-        if let Some(newest) = annotations.lineage(id).last()
-            && annotations.superseded.get(*newest) == Some(id)
+        if let Some(newest) = draft.lineage(id).last()
+            && draft
+                .claim(newest)
+                .is_some_and(|newest| newest.superseded_by.as_ref() == Some(id))
         {
             let problem = Problem::new(location.span, format!("claim `{id}` is its own successor"));
             location.push(problem.note("remove `superseded-by` from the newest claim"));
@@ -78,23 +79,19 @@ fn check_successors(draft: &Draft<'_>) {
 
 /// Checks that each failed main claim still decides a statement, or says why it does not.
 fn check_failed_claims(draft: &Draft<'_>) {
-    let annotations = &draft.annotations;
-    let deciding: BTreeSet<&str> = annotations
+    let deciding: BTreeSet<&str> = draft
+        .manifest
         .statements
         .iter()
         .flat_map(|statement| &statement.claims)
-        .flat_map(|id| annotations.lineage(id))
+        .flat_map(|id| draft.lineage(id))
         .collect();
 
     for claim in &draft.claims {
         let id = &claim.claim.id;
-        let has_reason =
-            annotations.withdrawn.contains_key(id) || annotations.detached.contains_key(id);
-        let decides = annotations
-            .lineage(id)
-            .iter()
-            .any(|id| deciding.contains(id));
-        if annotations.reclassified.contains_key(id) && !has_reason && !decides {
+        let has_reason = claim.claim.withdrawn.is_some() || claim.claim.detached.is_some();
+        let decides = draft.lineage(id).iter().any(|id| deciding.contains(id));
+        if claim.claim.reclassified.is_some() && !has_reason && !decides {
             let location = claim.node.child("reclassified");
             let problem = Problem::new(
                 location.span,
@@ -110,9 +107,9 @@ fn check_failed_claims(draft: &Draft<'_>) {
 /// Checks that a confirmation has statements to confirm, and new random numbers.
 fn check_confirmation_seed(draft: &Draft<'_>) {
     let location = draft.node.child("paper").child("confirmation-seed");
-    match draft.annotations.confirmation_seed {
+    match draft.manifest.paper.confirmation_seed {
         Some(ROOT_SEED) => location.problem("the reports use this seed; choose another one"),
-        // An extension file removes the statements from the annotations, so ask the file.
+        // An extension file removes the statements from the manifest, so ask the file.
         Some(_) if !draft.node.has("statement") => {
             location.problem("`confirmation-seed` needs a [[statement]] to confirm");
         }

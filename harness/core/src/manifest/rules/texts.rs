@@ -34,7 +34,7 @@ pub(super) fn check(draft: &Draft<'_>) {
             &keys,
             "does not appear on a study's page; move its text to `summary`",
         );
-    } else if !draft.annotations.explanation.has_prose() && !paper.has("answers") {
+    } else if !draft.manifest.paper.explanation.has_prose() && !paper.has("answers") {
         let reason =
             "appears only on the short page; add `result`, `why` or `discussion` to get that page";
         forbid(paper, &["method-heading", "try"], reason);

@@ -7,6 +7,7 @@ pub(super) mod scoring;
 mod tasks;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
@@ -92,7 +93,7 @@ pub(super) fn read<'a>(
 
     let has_grid = is_valid && (has_command || imported.is_some());
     let mut draft = ExperimentDraft::derived(spec, table.node, has_grid);
-    draft.larger_is_better = study
+    draft.spec.maximised = study
         .metrics
         .iter()
         .filter(|metric| metric.higher_is_better)
@@ -357,6 +358,7 @@ fn read_table(
     let last = imported.runs.values().filter_map(|all| all.last()).max();
     spec.replicates = PerSize::same(last.map_or(1, |last| last + 1));
 
+    study.runs = Some(Arc::new(imported.runs.clone()));
     study.notes.clone_from(&imported.notes);
     study.unused_columns.clone_from(&imported.unused_columns);
     study.unused_folds.clone_from(&imported.unused_folds);

@@ -20,7 +20,7 @@ impl Targets<'_> {
             descriptions: draft.spec.descriptions.clone(),
             directions: directions.collect(),
         };
-        draft.targets = self.declare(&mut metrics);
+        draft.spec.targets = self.declare(&mut metrics);
         draft.spec.metrics = metrics.declared;
         draft.spec.descriptions = metrics.descriptions;
         draft.metrics_valid &= self.is_valid;

@@ -1,11 +1,9 @@
 //! How a study's claims score their runs, and which findings of the audit they accept.
 
-use serde::{Deserialize, Serialize};
-
 use crate::model::Field;
 
 /// The value of a curve that counts, beyond the forms of [`At`](crate::model::At).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Checkpoint {
     /// The value at the best step of this metric.
     Best(Field),
@@ -14,7 +12,7 @@ pub(crate) enum Checkpoint {
 }
 
 /// The keys `at` and `tune-on` of a study or a claim.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Scoring {
     pub(crate) checkpoint: Option<Checkpoint>,
     pub(crate) tune_on: Option<Field>,
@@ -33,7 +31,7 @@ impl Scoring {
 }
 
 /// An irregularity that leaves a claim inconclusive if it could decide it, unless the claim accepts it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Concern {
     MissingRuns,
     DivergedRuns,
@@ -65,7 +63,7 @@ impl Concern {
 }
 
 /// The unit of a task's difference.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scale {
     /// Percent of the mean of both magnitudes, so between −200 and 200.
     Relative,
@@ -85,8 +83,8 @@ impl Scale {
 }
 
 /// The rules by which a claim is judged, beyond its tests.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Rules {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Rules {
     pub(crate) scoring: Scoring,
     /// The names of the axes in `tune`.
     pub(crate) tuned: Vec<String>,

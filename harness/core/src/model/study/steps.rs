@@ -1,16 +1,16 @@
 //! How a script's runs describe the steps of their curves.
 
-use serde::{Deserialize, Serialize};
-
 use super::Study;
 use crate::run::Run;
 
 /// The line on which a script prints the counter of a value: the key `step-line`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepLine {
+    /// An earlier line.
     Above,
+    /// A later line.
     Below,
+    /// The value's own line.
     Same,
     /// Nowhere, so that the values are numbered from 1.
     None,
@@ -28,24 +28,19 @@ impl StepLine {
 
 impl Study {
     /// The prefix of a run's scalars `METRIC:TEXT`, whose text says why the metric's steps are unclear.
-    #[doc(hidden)]
     pub const UNCLEAR: &str = "study:unclear:";
     /// The prefix of a run's curves `METRIC:INDEX`, which are the possible readings of such a metric. Even indices take
     /// the counter above each value, and odd ones the counter below it. Of several values at one step, indices 0 and 1
     /// keep the last, and the optional 2 and 3 the first.
-    #[doc(hidden)]
     pub const READING: &str = "study:reading:";
     /// The prefix of the other readings of a table's repeated rows. In `:METRIC`, a later row replaces the earlier ones at
     /// its step. In `COLUMN:LABEL:METRIC`, the rows with that label replace the others.
-    #[doc(hidden)]
     pub const LATER: &str = "study:later:";
     /// The prefix of the row in the table of means that names the counter of a metric's figure, as `METRIC:COUNTER`.
-    #[doc(hidden)]
     pub const COUNTER: &str = "study:counter:";
 
     /// Returns the counter that ends where a run's curve does. Runs do not record its name, since that would change
     /// the digests of existing results.
-    #[doc(hidden)]
     pub fn counter_of<'a>(run: &'a Run, metric: &str) -> Option<&'a str> {
         /// The number of final evaluations that may follow the last step.
         const MAX_FINAL: u64 = 2;

@@ -1,11 +1,11 @@
 //! Optional keys, and the conclusion that is computed from them.
 
 use harness_core::claims::{
-    Conclusion, Finding, Holds, Measured, Measurement, Verdict, excuse_changed_grid, judge,
+    Conclusion, Evidence, Finding, Holds, Measured, Measurement, Verdict, excuse_changed_grid,
+    judge,
 };
 use harness_core::manifest::{
-    Annotations, Manifest, ManifestKind, Model, judge_apart, leave_untested, override_axis, parse,
-    parse_documented,
+    Manifest, judge_apart, leave_untested, override_axis, parse, parse_documented,
 };
 use harness_core::{Axes, Size, Value};
 
@@ -52,14 +52,13 @@ fn conclusion(manifest: &Manifest, verdicts: [Verdict; 2], size: Size) -> Conclu
         .zip(verdicts)
         .map(finding)
         .collect();
-    Conclusion::new(manifest, &findings, size)
+    Conclusion::new(manifest, &Evidence::default(), &findings, size)
 }
 
 const PASS: [Verdict; 2] = [Verdict::Reproduced; 2];
 
 #[test]
 fn documentation_is_required_only_on_request() {
-    assert_eq!(with("", "").annotations(), Annotations::default());
     let problems = parse_documented("small.toml", MINIMAL).expect_err("it is undocumented");
     let message = problems.to_string();
     let keys = "authors year venue summary basis coverage question source sheet tolerance";
@@ -132,7 +131,7 @@ fn counts_mark_revised_claims() {
         "",
         "revised = { change = \"Looser.\", earlier-result = \"2\" }",
     );
-    assert_eq!(manifest.annotations().revised["C2"][0].earlier_result, "2");
+    assert_eq!(manifest.claims[1].revisions[0].earlier_result, "2");
     let found = conclusion(
         &manifest,
         [Verdict::Inconclusive, Verdict::Reproduced],
@@ -149,13 +148,7 @@ fn invalid_annotations_are_refused() {
     let row = |ours: &str| {
         format!("[[published]]\nwhat = \"x\"\nsource = \"s\"\nvalue = \"1\"\nours = \"{ours}\"")
     };
-    assert_eq!(
-        with("", &row("{C1.x}")).annotations().published[0]
-            .ours()
-            .0
-            .len(),
-        1
-    );
+    assert_eq!(with("", &row("{C1.x}")).published[0].ours.0.len(), 1);
     for (text, message) in [
         (text("scope = {}", ""), "exactly one scope"),
         (
@@ -217,30 +210,6 @@ fn a_custom_statistic_is_untested_without_its_cells() {
         Verdict::Untested
     );
     assert_eq!(verdict("diverged at step 3"), Verdict::NotReproduced);
-}
-
-#[test]
-fn the_model_has_what_the_manifest_declares() {
-    let manifest = with("topic = \"Sampling\"", "");
-    let model = Model::new(&manifest);
-    assert_eq!(model.kind(), &ManifestKind::Paper);
-    assert_eq!(model.annotations(), &manifest.annotations());
-    assert_eq!(model.annotations().topic, "Sampling");
-}
-
-#[test]
-#[should_panic(expected = "was overwritten")]
-fn an_overwritten_reserved_entry_gives_no_default_values() {
-    let mut manifest = with("topic = \"Sampling\"", "");
-    manifest.units.values_mut().for_each(String::clear);
-    Model::new(&manifest);
-}
-
-#[test]
-fn a_unit_cannot_have_a_reserved_name() {
-    let text = text("", "[units]\n\"\\u0000runs\" = \"steps\"");
-    let problems = parse("small.toml", &text).expect_err("a reserved name");
-    assert!(problems.to_string().contains("NUL character"), "{problems}");
 }
 
 #[test]

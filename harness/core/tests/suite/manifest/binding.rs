@@ -271,11 +271,11 @@ tune = [{ name = "rate", at-most = 8 }, "momentum", "depth", "batch"]
 replicates = 2
 scalars = { loss = "the loss" }
 "#;
-    let annotations = bind(&RANGED, text).expect("it is valid").annotations();
-    assert_eq!(Vec::from_iter(&annotations.real_axes), ["momentum", "rate"]);
+    let manifest = bind(&RANGED, text).expect("it is valid");
+    assert_eq!(Vec::from_iter(&manifest.real_axes), ["momentum", "rate"]);
 
     let domain = |axis: &str| {
-        let domain = annotations.domains["runs"][axis];
+        let domain = manifest.experiments[0].domains[axis];
         (domain.limit(false), domain.limit(true), domain.is_whole)
     };
     assert_eq!(domain("rate"), (None, Some(8.0), false));
@@ -303,6 +303,6 @@ axes = ["rate", "depth"]
 replicates = 2
 scalars = { loss = "the loss" }
 "#;
-    let annotations = bind(&WORKER, text).expect("it is valid").annotations();
-    assert_eq!(Vec::from_iter(&annotations.real_axes), ["rate"]);
+    let manifest = bind(&WORKER, text).expect("it is valid");
+    assert_eq!(Vec::from_iter(&manifest.real_axes), ["rate"]);
 }

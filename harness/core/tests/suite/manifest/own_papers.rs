@@ -21,22 +21,21 @@ fn every_paper_answers_its_readers() {
         let manifest =
             parse_documented(&name, &text).unwrap_or_else(|problems| panic!("\n{problems}"));
         let paper = &manifest.paper;
-        let annotations = manifest.annotations();
-        let explanation = &annotations.explanation;
+        let explanation = &manifest.paper.explanation;
         assert!(
             paper.lead.is_some() && (paper.formula.is_some() || !explanation.why.is_empty()),
             "{name} needs `lead`, and `why` or `formula` in [paper]; docs/manifest.md explains them"
         );
         assert!(
-            (3..=5).contains(&annotations.statements.len()),
+            (3..=5).contains(&manifest.statements.len()),
             "{name} needs three to five statements"
         );
         assert!(
-            !explanation.pseudocode.is_empty() && !explanation.limits().is_empty(),
+            !explanation.pseudocode.is_empty() && !explanation.limits.is_empty(),
             "{name} needs `pseudocode` and `limits`"
         );
         assert!(
-            annotations.featured.is_none() || (1..=2).contains(&explanation.figures.len()),
+            manifest.paper.featured.is_none() || (1..=2).contains(&explanation.figures.len()),
             "{name}: a core paper shows one or two `figures` after `lead`"
         );
     }

@@ -4,7 +4,8 @@ use harness_core::claims::Verdict::{
     Inconclusive as OPEN, NotReproduced as FAIL, Reproduced as PASS, Untested as ABSENT,
 };
 use harness_core::claims::{
-    Conclusion, Finding, Holds, Kind, Measured, Measurement, Verdict, judge,
+    Conclusion, Confirmation, Evidence, Finding, FullSizeReport, FullSizeStatement, Holds, Kind,
+    Measured, Measurement, Verdict, judge,
 };
 use harness_core::manifest::{Manifest, evidence, leave_untested, override_axis, parse};
 use harness_core::{Axes, Paper, Size, Value};
@@ -52,15 +53,33 @@ fn findings(verdicts: [Verdict; 4]) -> [Finding; 4] {
 }
 
 fn conclude(manifest: &Manifest, verdicts: [Verdict; 4]) -> Conclusion {
-    Conclusion::new(manifest, &findings(verdicts), Size::Paper)
+    Conclusion::new(
+        manifest,
+        &Evidence::default(),
+        &findings(verdicts),
+        Size::Paper,
+    )
 }
 
 /// Concludes a quick run, given the verdicts of the committed full-size report.
 fn conclude_quick(manifest: &Manifest, quick: &[Finding], full: [Verdict; 4]) -> Conclusion {
     let rows = conclude(manifest, full).statements.into_iter();
-    let mut manifest = manifest.clone();
-    manifest.set_full_size(rows.map(|row| (row, "numbers".to_owned())));
-    Conclusion::new(&manifest, quick, Size::Quick)
+    let statements = rows.map(|row| FullSizeStatement {
+        verdict: row.verdict,
+        is_partial: row.is_partial,
+        is_retest_open: row.is_retest_open,
+        runs: row.runs,
+        measured: "numbers".to_owned(),
+        ..FullSizeStatement::default()
+    });
+    let evidence = Evidence {
+        full_size: Some(FullSizeReport {
+            statements: statements.collect(),
+            ..FullSizeReport::default()
+        }),
+        ..Evidence::default()
+    };
+    Conclusion::new(manifest, &evidence, quick, Size::Quick)
 }
 
 #[test]
@@ -126,11 +145,11 @@ fn a_changed_grid_keeps_no_text_that_quotes_numbers() {
     for key in ["found", "result", "why", "discussion", "try"] {
         let paper = format!("paper = {{ {key} = \"It gave {{C0.x}}.\",");
         let mut manifest = manifest(&[("paper = {", &paper)]);
-        assert_eq!(manifest.annotations().explanation.passages().len(), 1);
+        assert_eq!(manifest.paper.explanation.passages().len(), 1);
 
         let values = vec![Value::parse("2")];
         override_axis(&mut manifest, Size::Smoke, "e", "n", values).unwrap();
-        let passages = manifest.annotations().explanation.passages();
+        let passages = manifest.paper.explanation.passages();
         assert!(passages.is_empty(), "{key}");
     }
 }
@@ -294,8 +313,9 @@ fn a_statement_holds_at_a_smaller_size_only_with_one_of_its_numbers() {
     ] {
         let manifest = with_phrases(measured);
         let findings = only_c1(&manifest, 0.5);
-        let verdicts = [Size::Quick, Size::Paper]
-            .map(|size| Conclusion::new(&manifest, &findings, size).statements[1].verdict);
+        let verdicts = [Size::Quick, Size::Paper].map(|size| {
+            Conclusion::new(&manifest, &Evidence::default(), &findings, size).statements[1].verdict
+        });
         assert_eq!(verdicts, [at_quick, PASS], "{measured}");
     }
 }
@@ -304,7 +324,12 @@ fn a_statement_holds_at_a_smaller_size_only_with_one_of_its_numbers() {
 fn a_statement_without_its_numbers_can_still_fail_or_quote_the_full_size() {
     let manifest = with_phrases(r#"["{C3.x}"]"#);
 
-    let failed = Conclusion::new(&manifest, &only_c1(&manifest, 2.0), Size::Quick);
+    let failed = Conclusion::new(
+        &manifest,
+        &Evidence::default(),
+        &only_c1(&manifest, 2.0),
+        Size::Quick,
+    );
     assert_eq!(failed.statements[1].verdict, FAIL);
 
     let quoted = conclude_quick(&manifest, &only_c1(&manifest, 0.5), [PASS; 4]);
@@ -378,10 +403,15 @@ fn opposite_results_need_an_explanation() {
 
 /// Concludes a full-size run, given the verdicts of the confirmation.
 fn conclude_twice(manifest: &Manifest, first: [Verdict; 4], second: [Verdict; 4]) -> Conclusion {
-    let mut manifest = manifest.clone();
     let verdicts = findings(second).map(|finding| (finding.claim, finding.verdict));
-    manifest.edit(|_, annotations| annotations.second_run = verdicts.into());
-    conclude(&manifest, first)
+    let evidence = Evidence {
+        confirmation: Some(Confirmation {
+            verdicts: verdicts.into(),
+            findings: Vec::new(),
+        }),
+        ..Evidence::default()
+    };
+    Conclusion::new(manifest, &evidence, &findings(first), Size::Paper)
 }
 
 #[test]

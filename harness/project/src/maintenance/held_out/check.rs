@@ -11,7 +11,7 @@ use crate::error::error_text;
 use crate::optional::own_data::DataArgument;
 use crate::records::evidence::held_out::{FOLDER, replacing_file, table_path};
 use crate::records::evidence::held_out_files::HeldOutFiles;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The messages of a check.
 #[derive(Default)]
@@ -21,21 +21,19 @@ pub(in crate::maintenance) struct Messages {
 }
 
 /// Checks the declarations and the results of a paper whose reports are readable.
-pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> Messages {
+pub(in crate::maintenance) fn check(project: &Project, paper: &LoadedPaper) -> Messages {
     let mut messages = Messages::default();
-    let Some(held_out) = &paper.model.annotations().held_out else {
-        return messages;
-    };
 
     if !problems(paper).is_empty() {
         messages.problems.extend(manifests(project, paper).err());
     }
     let table = table_path(&project.root, paper.slug());
-    let files = HeldOutFiles::new(project, &paper.paper, &paper.model, &table);
+    let files = HeldOutFiles::new(project, &paper.paper, &paper.manifest, &table);
     for problem in problems(paper) {
         let place = place(project, paper, &problem.name);
-        let latest = held_out
-            .runs
+        let latest = paper
+            .evidence
+            .held_out
             .iter()
             .rfind(|run| run.problem == problem.name);
         let compared = latest.into_iter().flat_map(|run| files.compare(run));
@@ -66,7 +64,7 @@ pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> M
         }
     }
 
-    for entry in Summary::of(&paper.model)
+    for entry in Summary::of(&paper.manifest, &paper.evidence)
         .iter()
         .flat_map(|all| &all.entries)
     {
@@ -80,7 +78,7 @@ pub(in crate::maintenance) fn check(project: &Project, paper: &ParsedPaper) -> M
 /// Says why a problem's result is outdated, if it is.
 fn outdated(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     files: &HeldOutFiles<'_>,
     entry: &Entry,
 ) -> Option<String> {
@@ -116,7 +114,7 @@ fn outdated(
 }
 
 /// Returns the file and line that declare a problem, or only the manifest if its name is spelt unusually.
-pub(super) fn place(project: &Project, paper: &ParsedPaper, name: &str) -> String {
+pub(super) fn place(project: &Project, paper: &LoadedPaper, name: &str) -> String {
     let manifest = project.manifest_name(paper.slug());
     let quoted = [format!("\"{name}\""), format!("'{name}'")];
     for (file, text) in split_files(paper.paper.manifest) {

@@ -25,7 +25,7 @@ use crate::records::staleness::{Stamp, messages, report_changes};
 use crate::text::quoted;
 use crate::workspace::manifest_text::manifest_paths;
 use crate::workspace::writable::unwritable;
-use crate::workspace::{ParsedPaper, Project, git, provenance};
+use crate::workspace::{LoadedPaper, Project, git, provenance};
 
 const SIZE: Size = Size::Paper;
 
@@ -64,7 +64,7 @@ impl Pending {
 
 /// A paper whose declarations are valid.
 struct Prepared {
-    paper: ParsedPaper,
+    paper: LoadedPaper,
     pending: Vec<Pending>,
     /// The measurements of its full-size report.
     full_size: Vec<Measurement>,
@@ -107,10 +107,10 @@ impl Project {
             }
 
             // Without a run too, since a killed one may have recorded its last look.
-            let model = publish(self, slug)?.model;
-            let summary = Summary::of(&model);
+            let paper = publish(self, slug)?;
+            let summary = Summary::of(&paper.manifest, &paper.evidence);
             for entry in summary.iter().flat_map(|all| &all.entries) {
-                let miss = entry.miss(&model);
+                let miss = entry.miss(&paper.manifest);
                 let miss = miss.map(|miss| (slug, format!("{}: {miss}", entry.name)));
                 outcome.misses.extend(miss);
             }
@@ -121,15 +121,14 @@ impl Project {
 }
 
 /// Renders a paper's pages with the runs that its table has now, and returns the paper with those runs.
-fn publish(project: &Project, slug: &str) -> Result<ParsedPaper> {
+fn publish(project: &Project, slug: &str) -> Result<LoadedPaper> {
     project.forget(slug);
     render_again(project, &[slug.to_owned()])?;
-    project.parsed_one(slug)
+    project.load_one(slug)
 }
 
-fn problems(paper: &ParsedPaper) -> &[HeldOutProblem] {
-    let declared = paper.model.annotations().held_out.as_ref();
-    declared.map_or(&[], |all| &all.problems)
+fn problems(paper: &LoadedPaper) -> &[HeldOutProblem] {
+    paper.manifest.held_out.as_deref().unwrap_or_default()
 }
 
 /// Returns the requested papers that have problems. Fails if there are none, or if `rerun` names an unknown problem.
@@ -137,8 +136,8 @@ fn selected_papers(
     project: &Project,
     request: &StabilityRequest,
     rerun: &[String],
-) -> Result<Vec<ParsedPaper>> {
-    let mut papers = project.parsed(&request.papers)?;
+) -> Result<Vec<LoadedPaper>> {
+    let mut papers = project.load(&request.papers)?;
     let place = match &papers[..] {
         [only] => project.manifest_name(only.slug()),
         _ => "the selected papers' paper.toml".to_owned(),
@@ -163,7 +162,7 @@ fn selected_papers(
 }
 
 /// Returns the manifest of each of a paper's problems.
-fn manifests(project: &Project, paper: &ParsedPaper) -> Result<Vec<Manifest>, String> {
+fn manifests(project: &Project, paper: &LoadedPaper) -> Result<Vec<Manifest>, String> {
     let datasets = Datasets::new(project.datasets()).names();
     let file = project.manifest_name(paper.slug());
     held_out_manifests(&paper.paper, &file, &datasets).map_err(|errors| errors.to_string())
@@ -179,7 +178,7 @@ fn prepare_all(
     papers.map(|paper| prepare(project, paper, rerun)).collect()
 }
 
-fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Prepared> {
+fn prepare(project: &Project, paper: LoadedPaper, rerun: &[String]) -> Result<Prepared> {
     let slug = paper.slug();
     let manifests = manifests(project, &paper).or_else(usage_error)?;
     let full_size = measurements(project, SIZE, slug)?;
@@ -190,7 +189,7 @@ fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Pr
         ));
     }
 
-    let entries = Summary::of(&paper.model).into_iter();
+    let entries = Summary::of(&paper.manifest, &paper.evidence).into_iter();
     let entries = entries.flat_map(|all| all.entries);
     let mut pending = Vec::new();
     for ((problem, manifest), entry) in problems(&paper).iter().zip(manifests).zip(entries) {
@@ -213,7 +212,7 @@ fn prepare(project: &Project, paper: ParsedPaper, rerun: &[String]) -> Result<Pr
 }
 
 /// Checks that a paper's results can be recorded, and that they would belong to its full-size report.
-fn require_recordable(project: &Project, paper: &ParsedPaper) -> Result<()> {
+fn require_recordable(project: &Project, paper: &LoadedPaper) -> Result<()> {
     let slug = paper.slug();
     require_committed(project, slug)?;
     if let Some(reason) = unwritable(&project.root.join(FOLDER)) {

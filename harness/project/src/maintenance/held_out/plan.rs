@@ -13,7 +13,7 @@ use crate::records::evidence::digest::cells;
 use crate::run::RunPlan;
 use crate::run::execution::estimates::estimate;
 use crate::run::execution::threads;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The cells that one held-out problem needs.
 #[doc(hidden)]
@@ -61,7 +61,7 @@ impl Project {
 
 fn plan(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     pending: &Pending,
     jobs: usize,
 ) -> Result<HeldOutPlan> {

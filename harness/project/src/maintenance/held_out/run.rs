@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 use harness_core::claims::{self, Verdict};
-use harness_core::manifest::{HeldOutDigests, HeldOutRun, Manifest, Model, join_files};
+use harness_core::manifest::{self, HeldOutDigests, HeldOutRun, Manifest, join_files};
 use harness_core::seeds::ROOT_SEED;
 use harness_report::held_out::{
     Judged, RunLabels, SAME_SETTING, Summary, append_look, setting, take_looks,
@@ -34,7 +34,7 @@ pub(super) fn run(
     let (paper, problem) = (&prepared.paper, &pending.problem);
     let (slug, name) = (paper.slug(), &problem.name);
     let table = table_path(&project.root, slug);
-    let files = HeldOutFiles::new(project, &paper.paper, &paper.model, &table);
+    let files = HeldOutFiles::new(project, &paper.paper, &paper.manifest, &table);
     // These describe the start of the run, which may take hours.
     let labels = labels(project, prepared, pending, &files);
     let folder = data::prepare(project, problem, &labels.digests.datasets)?;
@@ -65,7 +65,8 @@ pub(super) fn run(
         labels.files.extend(files.of_worker(&cells, read));
         append_look(&table, &labels, look, judged)?;
         // The user may abandon the problem during its next look.
-        let entries = Summary::of(&publish(project, slug)?.model).map(|all| all.entries);
+        let paper = publish(project, slug)?;
+        let entries = Summary::of(&paper.manifest, &paper.evidence).map(|all| all.entries);
         if let Some(entry) = entries.iter().flatten().find(|entry| entry.name == *name) {
             project.notice(&format!("{slug}, “{name}”: {}", entry.label()));
         }
@@ -133,7 +134,7 @@ fn labels(
     let datasets = pending.datasets();
     let library = Datasets::new(project.datasets());
     let digests = HeldOutDigests {
-        definition: definition_digest(&prepared.paper.model, problem),
+        definition: definition_digest(&prepared.paper.manifest, problem),
         data: data_digest(&project.root, &library, problem, &datasets).unwrap_or_default(),
         datasets,
         measurements: measurements_digest(problem, &prepared.full_size),
@@ -171,8 +172,8 @@ fn setting_of(project: &Project, slug: &str, run: &HeldOutRun) -> Option<String>
     })
     .ok()?;
 
-    let model = Model::parse(&file, &text).ok()?;
-    let problems = &model.annotations().held_out.as_ref()?.problems;
+    let model = manifest::parse(&file, &text).ok()?;
+    let problems = model.held_out?;
     problems
         .iter()
         .find(|it| it.name == run.problem)

@@ -17,7 +17,7 @@ impl Project {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;
         self.limit_jobs(request.jobs);
-        for paper in self.parsed(&request.papers)? {
+        for paper in self.load(&request.papers)? {
             if COMMITTED.contains(&request.size) {
                 warn_of_report(self, paper.slug(), request.size);
             }
@@ -34,7 +34,7 @@ impl Project {
 /// Renders the reports of some papers, or of all, and the overview.
 pub(in crate::maintenance) fn render_again(project: &Project, slugs: &[String]) -> Result<()> {
     let check_only = false;
-    for paper in project.parsed(slugs)? {
+    for paper in project.load(slugs)? {
         for size in COMMITTED {
             if committed_folder(project, size, paper.slug()).is_dir() {
                 render_report(project, &paper, size, check_only)?;

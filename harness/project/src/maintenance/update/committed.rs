@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::manifest::{Model, join_files};
+use harness_core::manifest::{Manifest, join_files};
 use harness_report::{Provenance, Report};
 
 use crate::error::usage_error;
@@ -13,12 +13,12 @@ use crate::records::staleness::manifest_copy;
 use crate::records::staleness::record::{Record, RecordFile};
 use crate::records::verify::native::Samples;
 use crate::workspace::scratch::Scratch;
-use crate::workspace::{ParsedPaper, Project, git};
+use crate::workspace::{LoadedPaper, Project, git};
 
 /// A full-size report, with what produced it.
 pub(super) struct CommittedReport {
     pub(super) report: Report,
-    pub(super) model: Model<'static>,
+    pub(super) model: Manifest,
     pub(super) provenance: Provenance,
     pub(super) record: Record,
     pub(super) record_file: Option<RecordFile>,
@@ -27,7 +27,7 @@ pub(super) struct CommittedReport {
 
 impl CommittedReport {
     /// Reads a paper's report. `advice` ends the message if there is no usable one.
-    pub(super) fn read(project: &Project, paper: &ParsedPaper, advice: &str) -> Result<Self> {
+    pub(super) fn read(project: &Project, paper: &LoadedPaper, advice: &str) -> Result<Self> {
         let slug = paper.slug();
         let report_name = format!("reports/paper/{slug}");
         let scratch = Scratch::new(&project.store(), project.observer())?;
@@ -51,7 +51,7 @@ impl CommittedReport {
         };
 
         let report = Report::read(&folder)?;
-        let mut record = Record::read(&folder, slug)?.with_cells(&paper.model, &report);
+        let mut record = Record::read(&folder, slug)?.with_cells(&paper.manifest, &report);
         if record.definition.is_none() {
             record.definition = Definition::of(&model, Size::Paper);
         }

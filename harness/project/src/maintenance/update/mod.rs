@@ -4,10 +4,11 @@ mod committed;
 mod reuse;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use harness_core::manifest::Model;
+
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Outcome, Run, RunTable, Size};
 use harness_report::{Context, Report, Results};
@@ -33,7 +34,7 @@ use crate::run::RunPlan;
 use crate::run::execution::estimates::estimate;
 use crate::run::execution::{execute, missing_data, threads};
 use crate::workspace::observer::Purpose;
-use crate::workspace::{ParsedPaper, Project, experiment};
+use crate::workspace::{LoadedPaper, Project, experiment};
 
 /// The report to update.
 #[derive(Clone, Debug)]
@@ -137,7 +138,7 @@ pub(super) fn apply(project: &Project, request: &UpdateRequest) -> Result<Update
 }
 
 /// Returns the changes since the full-size report in Git's `HEAD`, including the results of uncommitted runs.
-pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Result<Vec<Change>> {
+pub(super) fn changes_since_commit(project: &Project, paper: &LoadedPaper) -> Result<Vec<Change>> {
     let slug = paper.slug();
     let Update {
         committed,
@@ -155,7 +156,7 @@ pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Re
         let differs = digests
             .get(&row.cell(slug))
             .is_some_and(|digest| **digest != row.digest);
-        if differs && paper.model.experiment(&row.experiment).is_some() {
+        if differs && paper.manifest.experiment(&row.experiment).is_some() {
             changes.push(Change::Results(row.experiment));
         }
     }
@@ -165,7 +166,7 @@ pub(super) fn changes_since_commit(project: &Project, paper: &ParsedPaper) -> Re
 
 /// A committed report, compared with the current manifest and code.
 struct Update {
-    paper: ParsedPaper,
+    paper: LoadedPaper,
     engine: Engine,
     committed: CommittedReport,
     changes: Vec<Change>,
@@ -179,12 +180,12 @@ impl Update {
     /// request names it; a changed key makes all experiments stale.
     fn new(project: &Project, request: &UpdateRequest) -> Result<Self> {
         project.require_own("update")?;
-        let paper = project.parsed_one(&request.paper)?;
+        let paper = project.load_one(&request.paper)?;
         for name in &request.rerun {
-            experiment(&paper.model, name)?;
+            experiment(&paper.manifest, name)?;
         }
         let advice = format!("run `{} run {} --size full`", project.call(), paper.slug());
-        if paper.model.has_leaderboard() {
+        if paper.manifest.has_leaderboard() {
             return usage_error(format!("a race cannot be updated in parts; {advice}"));
         }
 
@@ -213,7 +214,7 @@ impl Update {
 
         Ok(Self {
             engine: project.engine(project.store(), project.datasets())?,
-            reuse: ReusePlan::new(&paper.model, &committed, &stale),
+            reuse: ReusePlan::new(&paper.manifest, &committed, &stale),
             paper,
             committed,
             changes,
@@ -237,17 +238,22 @@ impl Update {
             ..
         } = self;
         let slug = paper.slug();
-        let model = &paper.model;
+        let model = &paper.manifest;
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
         let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &Context::default());
         let report = reuse.complete(slug, partial.report);
-        let model = &evidence::compare(project, Model::clone(model), &report.measurements);
-        let context = context_of(project, model, SIZE, &report.measurements)?;
-        let results = Results::judge(model, SIZE, report, &context);
-        let results = results.typed(model);
-        write_committed(project, &results, &folder, &folder)?;
+        let mut evidence = Arc::clone(&paper.evidence);
+        evidence::compare(
+            project,
+            model,
+            Arc::make_mut(&mut evidence),
+            &report.measurements,
+        );
+        let context = context_of(project, model, &evidence, SIZE, &report.measurements)?;
+        let mut results = Results::judge(model, SIZE, report, &context);
+        write_committed(project, &mut results, &folder, &folder)?;
         project.renew_evidence(slug);
 
         let seconds = experiment_seconds(&committed, &results.report, &stale, durations);
@@ -301,14 +307,14 @@ impl Update {
                 drift.changed.insert(name.clone());
             }
         }
-        drift.clear_covered(&self.paper.model, runs.runs());
+        drift.clear_covered(&self.paper.manifest, runs.runs());
         drift
     }
 
     fn plan(&self, project: &Project) -> Result<Plan<'_>> {
         let mut plan = self.engine.plan([Work {
             paper: &self.paper.paper,
-            manifest: &self.paper.model,
+            manifest: &self.paper.manifest,
             cells: self.reuse.needed.iter().cloned().collect(),
             root_seed: ROOT_SEED,
         }])?;
@@ -329,7 +335,7 @@ impl Update {
 
         remaining.retain(|change| match change {
             Change::Results(name) => !self.stale.contains(name),
-            Change::Sources => self.paper.model.worker.is_some(),
+            Change::Sources => self.paper.manifest.worker.is_some(),
             Change::File(_) | Change::Numbers(_) | Change::CachedRuns(_) => true,
             _ => false,
         });
@@ -342,9 +348,9 @@ impl Update {
     fn warn_of_other_code(&self, project: &Project) {
         let mut kept: BTreeSet<String> = self.committed.record.cells.keys().cloned().collect();
         kept.retain(|name| {
-            !self.stale.contains(name) && self.paper.model.experiment(name).is_some()
+            !self.stale.contains(name) && self.paper.manifest.experiment(name).is_some()
         });
-        if self.paper.model.worker.is_some()
+        if self.paper.manifest.worker.is_some()
             && self.changes.contains(&Change::Sources)
             && !kept.is_empty()
         {
@@ -396,7 +402,7 @@ impl Update {
         }
         match (
             &self.committed.samples,
-            self.paper.model.annotations().native_arithmetic,
+            self.paper.manifest.paper.native_arithmetic,
         ) {
             (Some(samples), Some(tolerance)) => {
                 samples.is_foreign() && samples.gap(digest, run, tolerance).is_tolerated()

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::claims::Measurement;
 use harness_core::final_value::Directions;
-use harness_core::manifest::{ExperimentSpec, Manifest, Model};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{FIRST_PILOT, Tuner};
 use harness_core::{Axes, Cell, Size, grid};
 use harness_report::Report;
@@ -39,7 +39,7 @@ pub(super) struct ReusePlan {
 impl ReusePlan {
     /// Compares `model` with the manifest of a committed report. No result of a `stale` experiment is kept.
     pub(super) fn new(
-        model: &Model<'_>,
+        model: &Manifest,
         committed: &CommittedReport,
         stale: &BTreeSet<String>,
     ) -> Self {
@@ -48,7 +48,7 @@ impl ReusePlan {
         let mut stale = stale.clone();
         for spec in &model.experiments {
             let earlier = committed.model.experiment(&spec.name);
-            if earlier.is_some_and(|it| committed.model.targets(it) != model.targets(spec)) {
+            if earlier.is_some_and(|it| it.targets != spec.targets) {
                 stale.insert(spec.name.clone());
             }
         }
@@ -76,7 +76,7 @@ impl ReusePlan {
     /// Keeps each test, figure and table that the report has under any name, unless one of its cells is `missing`.
     fn keep_parts(
         &mut self,
-        model: &Model<'_>,
+        model: &Manifest,
         committed: &CommittedReport,
         missing: &BTreeSet<Cell>,
     ) {
@@ -123,7 +123,7 @@ impl ReusePlan {
     /// Keeps the table of an experiment's failed runs if the whole experiment is unchanged.
     fn keep_tables_of_failed_runs(
         &mut self,
-        manifest: &Model<'_>,
+        manifest: &Manifest,
         committed: &CommittedReport,
         missing: &BTreeSet<Cell>,
     ) {
@@ -148,7 +148,7 @@ impl ReusePlan {
     }
 
     /// Keeps the table of an experiment's candidates if its choices are kept, and its claims read the same quantities.
-    fn keep_tables_of_candidates(&mut self, model: &Model<'_>, committed: &CommittedReport) {
+    fn keep_tables_of_candidates(&mut self, model: &Manifest, committed: &CommittedReport) {
         for spec in &model.experiments {
             let Some(tuner) = Tuner::new(model, spec, SIZE) else {
                 continue;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_scheduler::Datasets;
 
 /// The axis by which the experiment of `[own-data]` limits its sample.
@@ -13,12 +13,8 @@ const AXIS: &str = "rows";
 
 /// Returns a sentence for the answer if the question samples the table. A sample can lose a rare class, and so be an
 /// easier problem than the user's.
-pub(crate) fn sample_note(
-    model: &Model<'_>,
-    size: Size,
-    datasets: &Path,
-) -> Result<Option<String>> {
-    let Some(question) = &model.annotations().own_data else {
+pub(crate) fn sample_note(model: &Manifest, size: Size, datasets: &Path) -> Result<Option<String>> {
+    let Some(question) = &model.own_data else {
         return Ok(None);
     };
     let limit = model

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use harness_core::manifest::{ExperimentSpec, Manifest, Model};
+use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::{Paper, Size, grid};
 use harness_scheduler::Datasets;
 
@@ -35,7 +35,7 @@ fn targets(project: &Project, request: &RunRequest, text: &str) -> Result<BTreeS
     for mut selected in project.load_requested(request)? {
         if let Some(with) = &request.with {
             let whole = with.apply_to(project, &selected.paper, request)?;
-            selected.manifest = whole.requested(&request.named_experiments(&whole));
+            selected.manifest = whole.requested(&request.named_experiments(&whole)).into();
         }
 
         let mut names = candidates(&selected, request);
@@ -119,7 +119,7 @@ pub(crate) fn reads_any(
 
 /// Returns the dataset of `[own-data]`, unless the request selects a claim or another experiment.
 pub(crate) fn own_dataset(manifest: &Manifest, request: &RunRequest) -> Option<String> {
-    let question = Model::new(manifest).annotations().own_data.clone()?;
+    let question = manifest.own_data.clone()?;
     let only = request.experiment.as_ref();
     let is_selected =
         request.claim.is_none() && only.is_none_or(|only| *only == question.experiment);

@@ -246,8 +246,9 @@ impl Project {
 
     /// Returns whether `race` can run the entries of the `other` race.
     fn accepts_entries_of(&self, race: &str, other: &str) -> Result<bool> {
-        let settings = self.load_one(race)?.manifest.race().unwrap_or_default();
-        Ok(settings.accepts.iter().any(|accepted| accepted == other))
+        let manifest = self.load_one(race)?.manifest;
+        let mut accepted = manifest.race().into_iter().flat_map(|race| &race.accepts);
+        Ok(accepted.any(|accepted| accepted == other))
     }
 
     /// Returns the command that repeats a race.

@@ -213,7 +213,11 @@ impl<'a> Prober<'a> {
         workload: &mut Arc<Entry>,
         entrants: &mut Entrants,
     ) -> Result<()> {
-        entrants.reference = self.race.manifest.race().and_then(|race| race.reference);
+        entrants.reference = self
+            .race
+            .manifest
+            .race()
+            .and_then(|race| race.reference.clone());
         let all = crate::optional::race::entries::manifest::baselines(
             &self.race.manifest,
             self.request.size,

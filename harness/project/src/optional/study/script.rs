@@ -50,12 +50,11 @@ fn list_runs(
 ) -> Option<Vec<u8>> {
     let source = source(project, selected.paper.slug)?;
     let experiment = selected.manifest.experiments.first()?;
-    let model = project.model_of(&selected.manifest);
     let store = project.store();
 
     let runs = table.runs().iter().map(|run| {
         let mut task = Task::new(&run.cell, experiment, &store, root_seed);
-        task.study = model.study();
+        task.study = selected.manifest.study();
         (task, run)
     });
     source.list(&runs.collect::<Vec<_>>())
@@ -116,11 +115,10 @@ fn map_tasks<T>(
     };
 
     let store = project.store();
-    let model = project.model_of(work.manifest);
     let mut answers = Vec::new();
     for cell in &work.cells {
         let mut task = Task::new(cell, experiment, &store, work.root_seed);
-        task.study = model.study();
+        task.study = work.manifest.study();
         answers.push(ask(source, &task));
     }
     answers

@@ -1,18 +1,14 @@
 //! Passes axis values from the command line to a study's script as they were typed, since `1.0` and `1` may mean
 //! different things to it. A value that is pasted from our output must still find its runs.
 
-use harness_core::manifest::{Manifest, Study};
+use harness_core::manifest::{Manifest, ManifestKind, Study};
 use harness_core::{Size, Value};
 
 /// Parses a value of `--set`, and records its spelling if the manifest is a study.
 pub(crate) fn replace_value(manifest: &mut Manifest, size: Size, axis: &str, text: &str) -> Value {
     let value = parse(&known_values(manifest, size, axis), text);
-    if manifest.worker.is_some() {
-        manifest.edit(|_, annotations| {
-            if let Some(study) = &mut annotations.study {
-                record_spelling(study, axis, &value, text);
-            }
-        });
+    if let ManifestKind::Study(study) = &mut manifest.kind {
+        record_spelling(study, axis, &value, text);
     }
     value
 }

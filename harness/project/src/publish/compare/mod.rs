@@ -107,9 +107,9 @@ impl Project {
                 (&side.verdicts, report.map(|report| &report.cells))
             });
             if was != is
-                && let Ok(paper) = self.parsed_one(&slug)
+                && let Ok(paper) = self.load_one(&slug)
             {
-                paths.extend(edits::of_paper(self, &paper.model));
+                paths.extend(edits::of_paper(self, &paper.manifest));
             }
         }
 

@@ -16,11 +16,13 @@ use crate::workspace::Project;
 /// Records the durations of every paper whose quick cells are all cached. Returns the slugs of the
 /// other papers, which keep their earlier rows. A demo that is not cached keeps its row too.
 pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
-    let papers = project.parsed(&[])?;
+    let own = project.load(&[])?;
+    let whole = own.iter().map(|paper| project.load_whole(paper.slug()));
+    let papers = whole.collect::<Result<Vec<_>>>()?;
     let engine = project.engine(project.store(), project.datasets())?;
     let work = papers
         .iter()
-        .map(|paper| Work::whole(&paper.paper, &paper.whole, Size::Quick, ROOT_SEED));
+        .map(|paper| Work::whole(&paper.paper, &paper.manifest, Size::Quick, ROOT_SEED));
     let plan = engine.plan(work)?;
 
     let folder = project.performance_folder();
@@ -32,7 +34,7 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
     for paper in &papers {
         let slug = paper.slug();
         let jobs = plan.of_paper(slug);
-        let is_optional = |job: &Job| paper.whole.is_on_request(&job.cell.experiment);
+        let is_optional = |job: &Job| paper.manifest.is_on_request(&job.cell.experiment);
         if !jobs.iter().all(|job| job.is_hit() || is_optional(job)) {
             missing.push(slug);
             rows.extend(earlier_rows.iter().filter(|row| row.paper == slug).cloned());

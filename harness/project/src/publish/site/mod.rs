@@ -21,7 +21,7 @@ use crate::publish::performance;
 use crate::run::variant;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
-use crate::workspace::{ParsedPaper, Project, experiment};
+use crate::workspace::{LoadedPaper, Project, experiment};
 
 impl Project {
     /// Builds the website in a folder and returns the number of files.
@@ -112,7 +112,7 @@ fn build(
     let papers = if kept.contains("index.html") {
         Vec::new()
     } else {
-        project.parsed(&[])?
+        project.load(&[])?
     };
     let installed = project.installed.as_ref();
     let merged = installed
@@ -151,7 +151,7 @@ fn build(
 fn load<'a>(
     project: &Project,
     root: &Path,
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     is_built: bool,
 ) -> Result<(Paper<'a>, Pictures)> {
     let report = |size: Size| format!("reports/{size}/{}", paper.slug());
@@ -187,13 +187,10 @@ fn folder_in_site(project: &Project, folder: &Path) -> Option<String> {
 fn paper_page(project: &Project, target: &str) -> Result<String> {
     let (slug, page) = match target.split_once('/') {
         Some((slug, name)) => {
-            experiment(&project.parsed_one(slug)?.whole, name)?;
+            experiment(&project.load_whole(slug)?.manifest, name)?;
             (slug, format!("experiments/{name}.md"))
         }
-        None => (
-            project.parsed_one(target)?.paper.slug,
-            "README.md".to_owned(),
-        ),
+        None => (project.load_one(target)?.paper.slug, "README.md".to_owned()),
     };
     let sizes = || COMMITTED.into_iter().rev();
     // The user's own runs take precedence over the release's.

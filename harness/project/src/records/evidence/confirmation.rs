@@ -8,19 +8,18 @@
 //! The table stores measurements, which are judged again whenever the paper is loaded, and each [`failure`].
 //! `maintenance/confirm.rs` writes it, and `docs/methodology.md` explains how it enters the answer.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::claims::{Measured, Measurement, Verdict};
+use harness_core::claims::{Confirmation, Measured, Measurement, Verdict};
 use harness_core::encoding::Encode as _;
-use harness_core::manifest::{Manifest, Model};
+use harness_core::manifest::Manifest;
 use harness_core::{Axes, Size};
-use harness_report::{Context, Report, Results, Stability};
+use harness_report::Stability;
 
 use crate::publish::committed::measurements;
 use crate::records::evidence::digest::{digest, without_controls};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The folder of the confirmations' tables, relative to the project's root.
 pub(crate) const FOLDER: &str = "reports/stability/confirmation";
@@ -32,25 +31,24 @@ pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
 
 /// Returns a digest of what is frozen: the seed, the claims of each statement and their criteria. Wording and order
 /// are not part of it. `None` if the manifest has no `confirmation-seed`.
-pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
-    let annotations = model.annotations();
-    let seed = annotations.confirmation_seed?;
+pub(crate) fn frozen_digest(model: &Manifest) -> Option<String> {
+    let seed = model.paper.confirmation_seed?;
 
     let mut lines = Vec::new();
-    for statement in &annotations.statements {
+    for statement in &model.statements {
         let mut ids = statement.claims.clone();
         ids.sort();
         lines.push(format!("{} {}", statement.is_central, ids.join(" ")));
     }
 
-    let deciding = annotations.deciding_claims();
+    let deciding = model.deciding_claims();
     for claim in &model.claims {
         let id = claim.id.as_str();
         if !deciding.contains(id) {
             continue;
         }
-        let is_withdrawn = annotations.withdrawn.contains_key(id);
-        let lineage = annotations.lineage(id).join(" ");
+        let is_withdrawn = claim.withdrawn.is_some();
+        let lineage = model.lineage(id).join(" ");
         lines.push(format!("{lineage} {is_withdrawn}"));
         for test in &claim.tests {
             let criterion = test.criterion;
@@ -78,19 +76,19 @@ pub(crate) fn frozen_digest(model: &Model<'_>) -> Option<String> {
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their rows of a full-size report.
-pub(crate) fn deciding(model: &Model<'_>, rows: &[Measurement]) -> (Manifest, Vec<Measurement>) {
-    let ids = model.annotations().deciding_claims();
+pub(crate) fn deciding(model: &Manifest, rows: &[Measurement]) -> (Manifest, Vec<Measurement>) {
+    let ids = model.deciding_claims();
     let mut manifest = without_controls(model);
     manifest.claims.retain(|claim| ids.contains(&*claim.id));
     // It is part of a table's digest, but has no effect on a confirmation.
-    manifest.edit(|_, annotations| annotations.first_stability_seed = 0);
+    manifest.paper.first_stability_seed = 0;
 
     let is_deciding = |row: &&Measurement| row.affects_verdict() && ids.contains(&*row.claim);
     (manifest, rows.iter().filter(is_deciding).cloned().collect())
 }
 
 /// Identifies the criteria, cells and first results that a table confirms.
-pub(crate) fn table_digest(whole: &Model<'_>, deciding: &Manifest, rows: &[Measurement]) -> String {
+pub(crate) fn table_digest(whole: &Manifest, deciding: &Manifest, rows: &[Measurement]) -> String {
     let frozen = frozen_digest(whole).unwrap_or_default();
     format!("{frozen}-{}", digest(deciding, Size::Paper, rows))
 }
@@ -109,32 +107,20 @@ pub(crate) fn failure(claim: &str) -> Measurement {
 }
 
 /// Returns whether a table confirms the full-size measurements `first` under the present criteria.
-fn is_current(table: &Stability, model: &Model<'_>, first: &[Measurement]) -> bool {
+fn is_current(table: &Stability, model: &Manifest, first: &[Measurement]) -> bool {
     let (manifest, rows) = deciding(model, first);
     table.cells == table_digest(model, &manifest, &rows)
 }
 
-/// Returns the measurements of the second run, and whether they confirm the full-size measurements `first`; `None` if
-/// the table is missing or damaged.
-fn second_run(
-    root: &Path,
-    model: &Model<'_>,
-    first: &[Measurement],
-) -> Option<(Vec<Measurement>, bool)> {
-    let table = Stability::read(&table_path(root, &model.paper.slug)).ok()??;
-    let is_current = is_current(&table, model, first);
-    Some((table.seeds.into_iter().next()?, is_current))
-}
-
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.
-pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<String>> {
+pub(crate) fn problem(project: &Project, paper: &LoadedPaper) -> Result<Option<String>> {
     let slug = paper.slug();
     let Some(table) = Stability::read(&table_path(&project.root, slug))? else {
         return Ok(None);
     };
 
     let committed = measurements(project, Size::Paper, slug)?;
-    Ok((!is_current(&table, &paper.model, &committed)).then(|| {
+    Ok((!is_current(&table, &paper.manifest, &committed)).then(|| {
         format!(
             "{FOLDER}/{slug}.csv is out of date: a frozen statement, criterion or result has changed; undo that, \
              or commit a new `confirmation-seed` and run `{} stability {slug} --confirm`",
@@ -143,41 +129,33 @@ pub(crate) fn problem(project: &Project, paper: &ParsedPaper) -> Result<Option<S
     }))
 }
 
-/// Gives a model the verdicts and numbers that confirm the full-size measurements `first`, in place of any that it had.
-/// Only the failures of an outdated table count. `check` names such a table, and a damaged one.
-pub(super) fn attach(root: &Path, model: Model<'static>, first: &[Measurement]) -> Model<'static> {
-    let mut verdicts = BTreeMap::new();
-    let mut numbers = (BTreeMap::new(), Vec::new());
-    if let Some((rows, is_current)) = second_run(root, &model, first) {
-        let (failures, measurements): (Vec<_>, _) =
-            rows.into_iter().partition(|row| row.test.is_empty());
-        let report = Report {
-            measurements,
-            ..Report::default()
-        };
-        let results = Results::judge(&model, Size::Paper, report, &Context::default());
-        for finding in &results.claims {
-            if is_current || finding.verdict == Verdict::NotReproduced {
-                verdicts.insert(finding.claim.clone(), finding.verdict);
-            }
+/// Reads the confirmation of the full-size measurements `first`; `None` if none of its verdicts counts. Only the failures
+/// of an outdated table do. `check` names such a table, and a damaged one.
+pub(super) fn read(
+    root: &Path,
+    manifest: &Manifest,
+    first: &[Measurement],
+) -> Option<Confirmation> {
+    let table = Stability::read(&table_path(root, &manifest.paper.slug)).ok()??;
+    let is_current = is_current(&table, manifest, first);
+    let rows = table.seeds.into_iter().next()?.into_iter();
+    let (failures, measurements): (Vec<_>, Vec<_>) = rows.partition(|row| row.test.is_empty());
+
+    let mut confirmation = Confirmation::default();
+    let findings = manifest.judge(Size::Paper, &measurements);
+    for finding in &findings {
+        if is_current || finding.verdict == Verdict::NotReproduced {
+            confirmation
+                .verdicts
+                .insert(finding.claim.clone(), finding.verdict);
         }
-        if !verdicts.is_empty() {
-            numbers = results.typed(&model).numbers_as_text();
-        }
-        verdicts.extend(
-            failures
-                .into_iter()
-                .map(|row| (row.claim, Verdict::NotReproduced)),
-        );
     }
-
-    model.annotate(|annotations| {
-        annotations.second_run = verdicts;
-        annotations.second_numbers = numbers;
-    })
-}
-
-/// Removes the confirmation from a variant's manifest, because it repeated only the paper's own run.
-pub(crate) fn detach(manifest: &mut Manifest) {
-    manifest.edit(|_, annotations| annotations.second_run.clear());
+    if !confirmation.verdicts.is_empty() {
+        confirmation.findings = findings;
+    }
+    let failures = failures
+        .into_iter()
+        .map(|row| (row.claim, Verdict::NotReproduced));
+    confirmation.verdicts.extend(failures);
+    (!confirmation.verdicts.is_empty()).then_some(confirmation)
 }

@@ -95,5 +95,5 @@ fn encode_setup(experiment: &ExperimentSpec) -> String {
 }
 
 pub(crate) fn first_seed(manifest: &Manifest) -> u64 {
-    manifest.annotations().first_stability_seed.into()
+    manifest.paper.first_stability_seed.into()
 }

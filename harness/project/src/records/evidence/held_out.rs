@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use harness_core::claims::{Measured, Measurement};
 use harness_core::encoding::Encode;
 use harness_core::manifest::{
-    Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Model, Test,
+    Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Test,
 };
 use harness_core::model::Target;
 use harness_core::{Axes, Paper, Size, Value};
@@ -29,24 +29,24 @@ pub(crate) fn table_path(root: &Path, slug: &str) -> PathBuf {
     root.join(FOLDER).join(format!("{slug}.csv"))
 }
 
-/// Gives a model its recorded runs, compared with their declarations and data.
-pub(super) fn load(
+/// Reads the recorded runs, and compares them with their declarations and data.
+pub(super) fn read(
     project: &Project,
     paper: &Paper,
-    model: Model<'static>,
-) -> Result<Model<'static>, String> {
-    let path = table_path(&project.root, &model.paper.slug);
+    manifest: &Manifest,
+) -> Result<Vec<HeldOutRun>, String> {
+    let path = table_path(&project.root, &manifest.paper.slug);
     let mut runs = read_runs(&path).map_err(|error| damaged(project, &path, &error.to_string()))?;
     if runs.is_empty() {
-        return Ok(model);
+        return Ok(runs);
     }
 
     let datasets = Datasets::new(project.datasets());
-    let files = HeldOutFiles::new(project, paper, &model, &path);
+    let files = HeldOutFiles::new(project, paper, manifest, &path);
     for run in &mut runs {
-        run.changed = changes(&project.root, &datasets, &files, &model, run);
+        run.changed = changes(&project.root, &datasets, &files, manifest, run);
     }
-    Ok(model.annotate(|annotations| annotations.held_out.get_or_insert_default().runs = runs))
+    Ok(runs)
 }
 
 /// Says how to repair a table that cannot be read.
@@ -65,31 +65,18 @@ fn damaged(project: &Project, path: &Path, error: &str) -> String {
     }
 }
 
-/// Returns whether a model has recorded runs.
-pub(crate) fn has_runs(model: &Model<'_>) -> bool {
-    let held_out = model.annotations().held_out.as_ref();
-    held_out.is_some_and(|all| !all.runs.is_empty())
-}
-
 /// Notes for each run whether it belongs to these measurements of the full-size report.
-pub(crate) fn compare(model: Model<'static>, full_size: &[Measurement]) -> Model<'static> {
-    if !has_runs(&model) {
-        return model;
-    }
-    model.annotate(|annotations| {
-        let held_out = annotations.held_out.get_or_insert_default();
-        for problem in &held_out.problems {
-            let digest = measurements_digest(problem, full_size);
-            let runs = held_out.runs.iter_mut();
-            for run in runs.filter(|run| run.problem == problem.name) {
-                if run.digests.measurements == digest {
-                    run.changed.remove(&HeldOutChange::Measurements);
-                } else {
-                    run.changed.insert(HeldOutChange::Measurements);
-                }
+pub(crate) fn compare(manifest: &Manifest, runs: &mut [HeldOutRun], full_size: &[Measurement]) {
+    for problem in manifest.held_out.iter().flatten() {
+        let digest = measurements_digest(problem, full_size);
+        for run in runs.iter_mut().filter(|run| run.problem == problem.name) {
+            if run.digests.measurements == digest {
+                run.changed.remove(&HeldOutChange::Measurements);
+            } else {
+                run.changed.insert(HeldOutChange::Measurements);
             }
         }
-    })
+    }
 }
 
 /// Returns a digest of what the full-size report measured for a problem's tests.
@@ -109,11 +96,10 @@ fn changes(
     root: &Path,
     datasets: &Datasets,
     files: &HeldOutFiles<'_>,
-    model: &Model<'_>,
+    model: &Manifest,
     run: &HeldOutRun,
 ) -> BTreeSet<HeldOutChange> {
-    let declared = model.annotations().held_out.iter();
-    let mut problems = declared.flat_map(|all| &all.problems);
+    let mut problems = model.held_out.iter().flatten();
     let Some(problem) = problems.find(|problem| problem.name == run.problem) else {
         return [HeldOutChange::Undeclared].into();
     };
@@ -154,7 +140,7 @@ pub(crate) fn definition_digest(manifest: &Manifest, problem: &HeldOutProblem) -
                 .iter()
                 .any(|name| name.is(&claim.id, &test.name));
             let criterion = test.criterion;
-            let tuning = manifest.tuning(&spec.name);
+            let tuning = spec.tuning.as_ref();
             let parts = [
                 (&claim.id, &test.name, is_guard).encoded(),
                 (&test.statistic, &test.each, test.estimand).encoded(),
@@ -164,13 +150,12 @@ pub(crate) fn definition_digest(manifest: &Manifest, problem: &HeldOutProblem) -
                 grid_text(problem, spec, test),
             ];
             lines.insert(parts.join(" "));
-            let read = [
-                test.statistic.metric().map(str::to_owned),
-                manifest.tuning(&spec.name).map(|it| it.metric),
-            ];
-            let mut targets = manifest.targets(spec);
-            targets.retain(|target| read.contains(&Some(target.name.clone())));
-            lines.extend(targets.iter().map(Target::digest_text));
+            let read = [test.statistic.metric(), tuning.map(|it| it.metric.as_str())];
+            let targets = spec
+                .targets
+                .iter()
+                .filter(|target| read.contains(&Some(&target.name)));
+            lines.extend(targets.map(Target::digest_text));
         }
     }
     digest(&lines)

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, absolute};
 
-use harness_core::manifest::{HeldOutProblem, HeldOutRun, Model};
+use harness_core::manifest::{HeldOutProblem, HeldOutRun, Manifest};
 use harness_core::{Cell, Paper};
 use harness_study::is_code;
 use kit_files::axis::path_of;
@@ -31,7 +31,7 @@ const OTHER_CODE: [&str; 15] = [
 /// The files of one paper's problems.
 pub(crate) struct HeldOutFiles<'a> {
     project: &'a Project,
-    model: &'a Model<'static>,
+    model: &'a Manifest,
     /// `None` for a paper in Rust.
     program: Option<ProgramFiles<'a>>,
 }
@@ -41,7 +41,7 @@ impl<'a> HeldOutFiles<'a> {
     pub(crate) fn new(
         project: &'a Project,
         paper: &Paper,
-        model: &'a Model<'static>,
+        model: &'a Manifest,
         table: &Path,
     ) -> Self {
         let program = ProgramFiles::for_record(project, paper, model, table);
@@ -153,7 +153,7 @@ impl<'a> HeldOutFiles<'a> {
             // A table without digests still has the run's commit.
             let values = problem.set.iter().flat_map(|new| &new.values);
             let paths = values
-                .filter_map(|value| value.strip_prefix(PREFIX))
+                .filter_map(|value| value.as_text()?.strip_prefix(PREFIX))
                 .map(path_of);
             let root = &self.project.root;
             return paths

@@ -12,43 +12,45 @@ pub(crate) mod stability;
 #[cfg(test)]
 mod stored_digests;
 
-use harness_core::claims::Measurement;
-use harness_core::manifest::Model;
-use harness_core::{Paper, Size};
+use harness_core::Size;
+use harness_core::claims::{Evidence, Measurement};
+use harness_core::manifest::Manifest;
 
 use crate::publish::committed::measurements;
-use crate::workspace::Project;
+use crate::workspace::{LoadedPaper, Project};
 
-/// Gives a freshly parsed model its confirmation and its held-out runs, compared with the full-size report on disk.
-/// Fails if the table of those runs is damaged, since the pages would otherwise lose its results.
-pub(crate) fn attach(
+/// Reads a paper's evidence, and compares it with the full-size report on disk. `whole` also has the experiments that
+/// run only on request. Fails if the table of held-out runs is damaged, since the pages would otherwise lose its results.
+pub(crate) fn read(
     project: &Project,
-    paper: &Paper,
-    model: Model<'static>,
-) -> Result<Model<'static>, String> {
-    let model = held_out::load(project, paper, model)?;
-    Ok(compare_with_report(project, model))
+    paper: &LoadedPaper,
+    whole: &Manifest,
+) -> Result<Evidence, String> {
+    let mut evidence = Evidence {
+        held_out: held_out::read(project, &paper.paper, &paper.manifest)?,
+        on_request: on_request::read(&project.root, &paper.manifest, whole),
+        ..Evidence::default()
+    };
+    compare_with_report(project, &paper.manifest, &mut evidence);
+    Ok(evidence)
 }
 
 /// Like [`compare`], with the full-size report on disk. A damaged one is named by `check`.
-pub(crate) fn compare_with_report(project: &Project, model: Model<'static>) -> Model<'static> {
-    let has_second_run = confirmation::table_path(&project.root, &model.paper.slug).exists();
-    if !has_second_run && !held_out::has_runs(&model) {
-        return model;
+pub(crate) fn compare_with_report(project: &Project, manifest: &Manifest, evidence: &mut Evidence) {
+    let slug = &manifest.paper.slug;
+    if confirmation::table_path(&project.root, slug).exists() || !evidence.held_out.is_empty() {
+        let full_size = measurements(project, Size::Paper, slug).unwrap_or_default();
+        compare(project, manifest, evidence, &full_size);
     }
-    let full_size = measurements(project, Size::Paper, &model.paper.slug).unwrap_or_default();
-    compare(project, model, &full_size)
 }
 
-/// Decides whether a model's confirmation and each of its held-out runs belong to these full-size measurements.
+/// Decides whether the confirmation and each held-out run belong to these full-size measurements.
 pub(crate) fn compare(
     project: &Project,
-    model: Model<'static>,
+    manifest: &Manifest,
+    evidence: &mut Evidence,
     full_size: &[Measurement],
-) -> Model<'static> {
-    confirmation::attach(
-        &project.root,
-        held_out::compare(model, full_size),
-        full_size,
-    )
+) {
+    held_out::compare(manifest, &mut evidence.held_out, full_size);
+    evidence.confirmation = confirmation::read(&project.root, manifest, full_size);
 }

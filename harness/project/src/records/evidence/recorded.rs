@@ -9,10 +9,10 @@ use harness_scheduler::{Engine, Identity, Plan, Recorded, Work};
 use crate::publish::committed::committed_folder;
 use crate::records::staleness::change::Change;
 use crate::workspace::layout::{COMMITTED, recorded_file};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
-fn is_recorded(paper: &ParsedPaper, size: Size) -> bool {
-    COMMITTED.contains(&size) && paper.model.race().is_some_and(|race| race.is_recorded)
+fn is_recorded(paper: &LoadedPaper, size: Size) -> bool {
+    COMMITTED.contains(&size) && paper.manifest.race().is_some_and(|race| race.is_recorded)
 }
 
 /// Reads a race's recorded results, whatever sources they hold for.
@@ -21,9 +21,9 @@ pub(crate) fn read(project: &Project, slug: &str, size: Size) -> Option<Recorded
 }
 
 /// Reads a race's recorded results if they have exactly the manifest's cells.
-fn complete(project: &Project, paper: &ParsedPaper, size: Size) -> Option<Recorded> {
+fn complete(project: &Project, paper: &LoadedPaper, size: Size) -> Option<Recorded> {
     let recorded = read(project, paper.slug(), size)?;
-    let cells = grid::cells(&paper.model, size);
+    let cells = grid::cells(&paper.manifest, size);
     let durations = recorded.durations();
     let is_known = |cell| durations.contains_key(&Identity::from(cell));
     (durations.len() == cells.len() && cells.iter().all(is_known)).then_some(recorded)
@@ -50,7 +50,7 @@ fn is_valid(project: &Project, slug: &str, recorded: &Recorded) -> bool {
 
 /// Returns whether a race's smoke results have changed although its sources have not, as after the upgrade of a
 /// package. Its recorded results then only seem to be valid.
-pub(crate) fn is_contradicted(project: &Project, paper: &ParsedPaper, size: Size) -> bool {
+pub(crate) fn is_contradicted(project: &Project, paper: &LoadedPaper, size: Size) -> bool {
     let slug = paper.slug();
     is_recorded(paper, size)
         && provenance(project, slug)
@@ -78,7 +78,7 @@ impl Project {
 }
 
 /// Returns why a race's recorded results would not spare its users the run.
-pub(crate) fn problem(project: &Project, paper: &ParsedPaper, size: Size) -> Option<String> {
+pub(crate) fn problem(project: &Project, paper: &LoadedPaper, size: Size) -> Option<String> {
     let slug = paper.slug();
     let is_current = || {
         complete(project, paper, size).is_some_and(|recorded| is_valid(project, slug, &recorded))
@@ -96,7 +96,7 @@ pub(crate) fn problem(project: &Project, paper: &ParsedPaper, size: Size) -> Opt
 pub(crate) fn write(
     project: &Project,
     engine: &Engine,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
 ) -> Result<()> {
     if !is_recorded(paper, size) {
@@ -104,7 +104,7 @@ pub(crate) fn write(
     }
 
     let slug = paper.slug();
-    let work = Work::whole(&paper.paper, &paper.model, size, ROOT_SEED);
+    let work = Work::whole(&paper.paper, &paper.manifest, size, ROOT_SEED);
     let Some(mut fresh) = engine.record(&engine.plan([work])?, project.source_digest(slug)) else {
         return Ok(());
     };

@@ -11,15 +11,15 @@ use harness_report::{Stability, StabilityEntry, write_atomically};
 
 use super::digest::{digest, is_current, without_controls};
 use crate::publish::committed::{judged_seeds, measurements, stability_table};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Returns a paper's stability results; `None` if it has none or no report.
 pub(crate) fn stability_entry<'a>(
     project: &Project,
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     size: Size,
 ) -> Result<Option<StabilityEntry<'a>>> {
-    let manifest = &paper.model;
+    let manifest = &paper.manifest;
     let measurements = measurements(project, size, paper.slug())?;
     let Some(other_seeds) = judged_seeds(project, manifest, size)? else {
         return Ok(None);
@@ -48,7 +48,7 @@ pub(crate) enum TableState {
 /// Checks whether a paper's stability table matches its committed report.
 pub(crate) fn table_state(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
 ) -> Result<TableState> {
     let slug = paper.slug();
@@ -57,9 +57,9 @@ pub(crate) fn table_state(
     };
 
     let committed = measurements(project, size, slug)?;
-    let mut claims = paper.model.claims.iter();
+    let mut claims = paper.manifest.claims.iter();
     let has_headline = claims.any(|claim| claim.kind == Kind::Headline);
-    if !has_headline || is_current(&stability.cells, &paper.model, size, &committed) {
+    if !has_headline || is_current(&stability.cells, &paper.manifest, size, &committed) {
         return Ok(TableState::Current);
     }
 
@@ -73,7 +73,7 @@ pub(crate) fn table_state(
 /// Keeps a table current when claims leave its report. The earlier manifest and measurements still have those claims.
 pub(crate) fn narrow(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     earlier_manifest: &Manifest,
     earlier_measurements: &[claims::Measurement],
@@ -86,9 +86,15 @@ pub(crate) fn narrow(
         return Ok(());
     }
 
-    table.cells = digest(&without_controls(&paper.model), size, kept);
+    table.cells = digest(&without_controls(&paper.manifest), size, kept);
     for rows in &mut table.seeds {
-        rows.retain(|row| paper.model.claims.iter().any(|claim| claim.id == row.claim));
+        rows.retain(|row| {
+            paper
+                .manifest
+                .claims
+                .iter()
+                .any(|claim| claim.id == row.claim)
+        });
     }
     write_table(project, paper, size, &table)
 }
@@ -96,7 +102,7 @@ pub(crate) fn narrow(
 /// Writes a table and discards the cached verdicts of the previous one.
 pub(crate) fn write_table(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     table: &Stability,
 ) -> Result<()> {

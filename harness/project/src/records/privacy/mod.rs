@@ -11,7 +11,7 @@ mod repository;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_study::is_code;
 
 use crate::workspace::{Project, git};
@@ -48,7 +48,7 @@ pub(crate) struct PrivateNames {
 
 impl Privacy {
     /// Returns the rules for writing to the file `destination`; `None` for Rust code and for a table.
-    pub(crate) fn new(project: &Project, model: &Model<'_>, destination: &Path) -> Option<Self> {
+    pub(crate) fn new(project: &Project, model: &Manifest, destination: &Path) -> Option<Self> {
         let worker = model.worker.as_ref()?;
         if model.has_imported_runs() {
             return None;

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use harness_core::Outcome;
 use harness_core::claims::Measured;
-use harness_core::manifest::{Model, Study};
+use harness_core::manifest::{Manifest, Study};
 use harness_report::Report;
 use harness_study::is_code;
 
@@ -24,7 +24,7 @@ const ELLIPSIS: &str = "…/";
 /// Replaces the private paths in a report that belongs in `folder`, and returns them.
 pub(crate) fn redact(
     project: &Project,
-    model: &Model<'_>,
+    model: &Manifest,
     folder: &Path,
     report: &mut Report,
 ) -> PrivateNames {
@@ -112,8 +112,8 @@ pub(crate) fn redact_inputs(
     tracked: &mut BTreeMap<String, String>,
 ) {
     if !tracked.is_empty()
-        && let Ok(paper) = project.parsed_one(slug)
-        && let Some(privacy) = Privacy::new(project, &paper.model, &folder.join("README.md"))
+        && let Ok(paper) = project.load_one(slug)
+        && let Some(privacy) = Privacy::new(project, &paper.manifest, &folder.join("README.md"))
     {
         let private = private_spellings(&privacy, tracked.keys().cloned().collect());
         tracked.retain(|name, _| !private.names.contains(name) && !privacy.is_generated(name));

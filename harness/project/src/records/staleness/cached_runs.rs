@@ -28,12 +28,12 @@ use crate::publish::same_results::{keep_shared_measurements, keep_shared_summari
 use crate::records::evidence::smoke::has_result;
 use crate::records::privacy::redaction::remove_texts;
 use crate::run::execution::{read, with_saved_runs};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Adds what the runs show to the `changes` of a paper's own report, and removes the doubts that they settle.
 pub(super) fn add_changes(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     report: &Report,
     recorded: &Record,
@@ -45,7 +45,7 @@ pub(super) fn add_changes(
         size,
         report,
     };
-    if paper.model.has_imported_runs() {
+    if paper.manifest.has_imported_runs() {
         changes.extend(own.of_table()?);
         return Ok(());
     }
@@ -71,7 +71,7 @@ pub(super) fn add_changes(
 #[derive(Clone, Copy)]
 struct OwnReport<'a> {
     project: &'a Project,
-    paper: &'a ParsedPaper,
+    paper: &'a LoadedPaper,
     size: Size,
     report: &'a Report,
 }
@@ -131,7 +131,7 @@ impl OwnReport<'_> {
         let tables = tables_folder(self.project, &self.folder())?;
         let mut fresh = self.measure(&read_runs(&tables, self.paper.slug(), &self.report.cells)?);
         keep_shared_summaries(&mut fresh, self.report);
-        if self.paper.model.worker.is_some() {
+        if self.paper.manifest.worker.is_some() {
             remove_texts(&mut fresh);
         }
         self.other_results(fresh)
@@ -156,7 +156,7 @@ impl OwnReport<'_> {
     fn other_results(self, mut fresh: Report) -> Option<Change> {
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
-            let findings = self.paper.model.judge(self.size, &report.measurements);
+            let findings = self.paper.manifest.judge(self.size, &report.measurements);
             // As text, NaN equals itself.
             let text = |it: &Finding| format!("{:?} {:?}", it.verdict, it.parts);
             findings.iter().map(text).collect()
@@ -178,7 +178,7 @@ impl OwnReport<'_> {
     }
 
     fn measure(self, runs: &RunTable) -> Report {
-        let (model, checks) = (&self.paper.model, self.paper.paper.checks);
+        let (model, checks) = (&self.paper.manifest, self.paper.paper.checks);
         Results::measure(model, checks, self.size, runs, &Context::default()).report
     }
 }
@@ -199,11 +199,11 @@ fn has_same_code(project: &Project, slug: &str, inputs: &Inputs, recorded: &File
 }
 
 /// Returns whether a run started its program, and read the output, as the manifest does now.
-fn has_same_keys(paper: &ParsedPaper, inputs: &Inputs) -> bool {
+fn has_same_keys(paper: &LoadedPaper, inputs: &Inputs) -> bool {
     let keys = |definition: Option<Definition>| definition.map(|definition| definition.keys);
     let earlier = || Definition::parse(paper.slug(), &inputs.manifest, Size::Quick);
     inputs.manifest == paper.paper.manifest
-        || keys(earlier()) == keys(Definition::of(&paper.model, Size::Quick))
+        || keys(earlier()) == keys(Definition::of(&paper.manifest, Size::Quick))
 }
 
 /// Compares the rows of a run that had these inputs with the cache; `None` if the cache lacks some of them.
@@ -226,7 +226,7 @@ pub(super) fn of_cells(
 
     let cached = with_saved_runs(project, &mut engine, &work)?;
     if let Some(cause) = cached.cause() {
-        let is_study = project.model_of(work.manifest).study().is_some();
+        let is_study = work.manifest.study().is_some();
         return Ok(match has_only_other_variables(project, &work) {
             Some(true) => Some(vec![Change::Environment(cause)]),
             // No input of a run has changed. The cache only lacks something, such as the repetition of the first run.

@@ -10,23 +10,23 @@ use super::memo;
 use super::record::{FileDigests, Record, by_experiment};
 use crate::publish::committed::{committed_folder, expected_cells};
 use crate::records::evidence::smoke::SmokeDigests;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Returns the record that a new run would write, except for its results. It starts no cell and no script.
 ///
 /// The private entries of `recorded` are removed first, because each clone may have its own version of those files.
 pub(crate) fn describe(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     recorded: &mut Record,
     report: &Report,
 ) -> Record {
     let slug = paper.slug();
     let mut current = Record {
-        cells: by_experiment(expected_cells(&paper.model, size, &report.measurements)),
-        definition: Definition::of(&paper.model, size),
-        command: command_digest(&paper.model),
+        cells: by_experiment(expected_cells(&paper.manifest, size, &report.measurements)),
+        definition: Definition::of(&paper.manifest, size),
+        command: command_digest(&paper.manifest),
         versions: project.toolchain(slug),
         ..Record::default()
     };
@@ -50,12 +50,12 @@ pub(crate) fn describe(
 /// records them. They are computed once for each build.
 pub(crate) fn smoke_results(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
 ) -> Result<SmokeDigests> {
     let digests = memo::smoke_results(project, paper, Size::Paper, &RunTable::default())?;
     Ok(match size {
         Size::Paper => digests,
-        _ => digests.for_quick_report(&paper.model),
+        _ => digests.for_quick_report(&paper.manifest),
     })
 }

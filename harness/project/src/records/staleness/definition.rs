@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::Size;
 use harness_core::encoding::Encode;
-use harness_core::manifest::{ExperimentSpec, Field, Model};
+use harness_core::manifest::{ExperimentSpec, Field, Manifest};
 use serde::{Deserialize, Serialize};
 
 use super::manifest_copy;
@@ -36,7 +36,7 @@ pub(super) struct ExperimentDefinition {
 
 impl Definition {
     /// Returns the definition at one size. A study of a table has none, because its numbers are compared directly.
-    pub(crate) fn of(model: &Model<'_>, size: Size) -> Option<Self> {
+    pub(crate) fn of(model: &Manifest, size: Size) -> Option<Self> {
         if model.has_imported_runs() {
             return None;
         }
@@ -49,7 +49,7 @@ impl Definition {
             .filter(|spec| spec.waits_for(size).is_none())
         {
             let experiment = ExperimentDefinition {
-                setup: setup_digest(model, spec),
+                setup: setup_digest(spec),
                 streams: spec
                     .streams
                     .iter()
@@ -72,21 +72,21 @@ impl Definition {
     }
 }
 
-fn setup_digest(model: &Model<'_>, spec: &ExperimentSpec) -> String {
+fn setup_digest(spec: &ExperimentSpec) -> String {
     let metrics = spec.metrics.scalars.iter().chain(&spec.metrics.curves);
     let chance_levels: Vec<(&String, f64)> = metrics
-        .filter_map(|metric| Some((metric, model.annotations().chance(&spec.name, metric)?)))
+        .filter_map(|metric| Some((metric, spec.chance(metric)?)))
         .collect();
     let setup = digest(&(&spec.runs, &spec.record, chance_levels));
     // Records that predate targets stay current while there are none.
-    let targets = model.targets(spec);
+    let targets = &spec.targets;
     targets.iter().fold(setup, |setup, target| {
         digest(&(setup, target.digest_text()))
     })
 }
 
 /// Returns the digests of the tests, figures and tables, by experiment. All groups of a test share one digest.
-fn measurement_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, BTreeSet<String>> {
+fn measurement_digests(model: &Manifest, size: Size) -> BTreeMap<String, BTreeSet<String>> {
     let mut groups: BTreeMap<(&str, String), BTreeSet<String>> = BTreeMap::new();
     for part in parts(model, size) {
         let (name, group) = match &part.name {
@@ -118,7 +118,7 @@ fn measurement_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, BTreeS
 }
 
 /// Returns the digests of the keys that say how a program is started and how its output is read.
-fn key_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, String> {
+fn key_digests(model: &Manifest, size: Size) -> BTreeMap<String, String> {
     let mut keys = Vec::new();
 
     // The stamp of a full-size report covers its command.
@@ -152,7 +152,7 @@ fn key_digests(model: &Model<'_>, size: Size) -> BTreeMap<String, String> {
 }
 
 /// Returns the digest of a worker's or a script's command.
-pub(crate) fn command_digest(model: &Model<'_>) -> Option<String> {
+pub(crate) fn command_digest(model: &Manifest) -> Option<String> {
     let worker = model.worker.as_ref()?;
     Some(digest(
         model

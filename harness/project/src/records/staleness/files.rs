@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use harness_core::Paper;
-use harness_core::manifest::{Model, Worker, split_files};
+use harness_core::manifest::{Manifest, Worker, split_files};
 use harness_study::is_code;
 
 use super::file_state::{digest, is_edited_since};
 use super::record::{FOLDER_DIGEST, FileDigests, RECORD_FILE, UNAVAILABLE_DIGEST};
 use crate::records::privacy::{Privacy, PrivateNames};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Replaces the digest of code that was saved during the run, whose results come from the earlier version.
 const EDITED_DIGEST: &str = "edited during the run";
@@ -22,7 +22,7 @@ const GROUP_PREFIX: &str = "files ";
 /// The files of the program behind one report.
 pub(crate) struct ProgramFiles<'a> {
     project: &'a Project,
-    model: &'a Model<'static>,
+    model: &'a Manifest,
     privacy: Privacy,
     /// The canonical paths of the manifest's files. They get no digest, so that rewording them changes no record.
     manifest_files: Vec<PathBuf>,
@@ -43,13 +43,13 @@ impl<'a> ProgramFiles<'a> {
     /// Returns `None` for Rust code and for a table.
     pub(super) fn new(
         project: &'a Project,
-        paper: &'a ParsedPaper,
+        paper: &'a LoadedPaper,
         report_folder: &Path,
     ) -> Option<Self> {
         Self::for_record(
             project,
             &paper.paper,
-            &paper.model,
+            &paper.manifest,
             &report_folder.join(RECORD_FILE),
         )
     }
@@ -58,7 +58,7 @@ impl<'a> ProgramFiles<'a> {
     pub(crate) fn for_record(
         project: &'a Project,
         paper: &Paper,
-        model: &'a Model<'static>,
+        model: &'a Manifest,
         record: &Path,
     ) -> Option<Self> {
         let privacy = Privacy::new(project, model, record)?;

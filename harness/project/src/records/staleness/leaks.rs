@@ -12,10 +12,10 @@ use super::record::RecordFile;
 use super::recording::rewrite_report;
 use crate::publish::committed::committed_folder;
 use crate::records::privacy::redaction::redact;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Returns a warning if a paper's own report names private files, or if Git cannot tell.
-pub(crate) fn warning(project: &Project, paper: &ParsedPaper, size: Size) -> Option<String> {
+pub(crate) fn warning(project: &Project, paper: &LoadedPaper, size: Size) -> Option<String> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let files = ProgramFiles::new(project, paper, &folder)?;
@@ -24,7 +24,7 @@ pub(crate) fn warning(project: &Project, paper: &ParsedPaper, size: Size) -> Opt
     let in_record = files.private_entries(&record.files.unwrap_or_default());
     let in_texts = redact(
         project,
-        &paper.model,
+        &paper.manifest,
         &folder,
         &mut Report::read(&folder).ok()?,
     );
@@ -53,7 +53,7 @@ pub(crate) fn warning(project: &Project, paper: &ParsedPaper, size: Size) -> Opt
 
 /// Removes the private names from the data of a paper's own report, without a run. Returns whether there were
 /// any, in which case the caller must render its pages again.
-pub(crate) fn remove(project: &Project, paper: &ParsedPaper, size: Size) -> Result<bool> {
+pub(crate) fn remove(project: &Project, paper: &LoadedPaper, size: Size) -> Result<bool> {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let Some(files) = ProgramFiles::new(project, paper, &folder) else {
@@ -74,7 +74,7 @@ pub(crate) fn remove(project: &Project, paper: &ParsedPaper, size: Size) -> Resu
         is_changed = true;
     }
 
-    let in_texts = redact(project, &paper.model, &folder, &mut report);
+    let in_texts = redact(project, &paper.manifest, &folder, &mut report);
     if !in_texts.names.is_empty() && in_texts.failure.is_none() {
         rewrite_report(project, &report, &folder)?;
         is_changed = true;

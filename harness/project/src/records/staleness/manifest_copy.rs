@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
-use harness_core::manifest::Model;
+use harness_core::manifest::{self, Manifest};
 use harness_report::write_atomically;
 
 /// The name of the copy.
@@ -63,7 +63,7 @@ pub(crate) fn read_in(directory: &Path, folder: &Path) -> Option<String> {
 }
 
 /// Parses the text of an earlier manifest; `None` if it is invalid.
-pub(crate) fn parse(slug: &str, text: &str) -> Option<Model<'static>> {
+pub(crate) fn parse(slug: &str, text: &str) -> Option<Manifest> {
     // A manifest without a slug takes it from its folder.
-    Model::parse(&format!("{slug}/paper.toml"), text).ok()
+    manifest::parse(&format!("{slug}/paper.toml"), text).ok()
 }

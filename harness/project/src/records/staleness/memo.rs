@@ -19,10 +19,10 @@ use crate::publish::committed::committed_folder;
 use crate::records::evidence::smoke::SmokeDigests;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::processor::processor;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Discards the answers about a paper. `check` starts with this, so that it relies on no earlier command.
-pub(crate) fn forget(project: &Project, paper: &ParsedPaper) {
+pub(crate) fn forget(project: &Project, paper: &LoadedPaper) {
     full_size(project).remove(paper.slug());
     for size in COMMITTED {
         drop(fs::remove_file(smoke_path(project, paper, size)));
@@ -39,11 +39,11 @@ pub(super) fn full_size(project: &Project) -> MutexGuard<'_, BTreeMap<String, Ve
 }
 
 /// Returns whether this program has found no change since the same report, with the same manifest and datasets.
-pub(super) fn is_current(project: &Project, paper: &ParsedPaper, size: Size) -> bool {
+pub(super) fn is_current(project: &Project, paper: &LoadedPaper, size: Size) -> bool {
     has_known_code(project, paper) && current_path(project, paper, size).exists()
 }
 
-pub(super) fn mark_current(project: &Project, paper: &ParsedPaper, size: Size) {
+pub(super) fn mark_current(project: &Project, paper: &LoadedPaper, size: Size) {
     if has_known_code(project, paper) {
         drop(write_atomically(&current_path(project, paper, size), b""));
     }
@@ -52,7 +52,7 @@ pub(super) fn mark_current(project: &Project, paper: &ParsedPaper, size: Size) {
 /// Returns the results of [`SmokeDigests::compute_for`].
 pub(super) fn smoke_results(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     finished: &RunTable,
 ) -> Result<SmokeDigests> {
@@ -60,7 +60,7 @@ pub(super) fn smoke_results(
     if let Ok(bytes) = fs::read(&path)
         && let Ok(digests) = serde_json::from_slice::<SmokeDigests>(&bytes)
     {
-        return Ok(digests.with_tolerance_of(&paper.model));
+        return Ok(digests.with_tolerance_of(&paper.manifest));
     }
 
     let digests = SmokeDigests::compute_for(project, paper, size, finished)?;
@@ -71,17 +71,17 @@ pub(super) fn smoke_results(
 }
 
 /// Returns whether the build identifies a paper's code. A worker may read any file.
-fn has_known_code(project: &Project, paper: &ParsedPaper) -> bool {
-    paper.model.worker.is_none() && project.config.facts.of_paper(paper.slug()).is_some()
+fn has_known_code(project: &Project, paper: &LoadedPaper) -> bool {
+    paper.manifest.worker.is_none() && project.config.facts.of_paper(paper.slug()).is_some()
 }
 
-fn smoke_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
+fn smoke_path(project: &Project, paper: &LoadedPaper, size: Size) -> PathBuf {
     let mut hasher = hash_inputs(project, paper, size);
-    hasher.update(SmokeDigests::describe_inputs(&paper.model, size).as_bytes());
+    hasher.update(SmokeDigests::describe_inputs(&paper.manifest, size).as_bytes());
     path(project, "smoke-results", &hasher)
 }
 
-fn current_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
+fn current_path(project: &Project, paper: &LoadedPaper, size: Size) -> PathBuf {
     let slug = paper.slug();
     let folder = committed_folder(project, size, slug);
     let has_full_size = committed_folder(project, Size::Paper, slug).is_dir();
@@ -106,12 +106,12 @@ fn current_path(project: &Project, paper: &ParsedPaper, size: Size) -> PathBuf {
 }
 
 /// Hashes the build and the datasets.
-fn hash_inputs(project: &Project, paper: &ParsedPaper, size: Size) -> blake3::Hasher {
+fn hash_inputs(project: &Project, paper: &LoadedPaper, size: Size) -> blake3::Hasher {
     let facts = project.config.facts;
     let build = (facts.of_paper(paper.slug()), facts.toolchain, processor());
 
     let datasets: BTreeSet<&String> = paper
-        .model
+        .manifest
         .experiments
         .iter()
         .flat_map(|spec| &spec.datasets)

@@ -40,7 +40,7 @@ use self::compare::{changes, excuse_environment};
 use self::record::Record;
 use crate::publish::committed::committed_folder;
 use crate::records::evidence::smoke::SmokeDigests;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Whether a Rust paper's full-size report must have been run or stamped with the current sources. That of a worker or
 /// a study always must, because no smoke cell can vouch for it.
@@ -53,7 +53,7 @@ pub(crate) enum Stamp {
 /// Returns what has changed since a paper's own report was written; empty if there is no such report.
 pub(crate) fn report_changes(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     stamp: Stamp,
 ) -> Result<Vec<Change>> {
@@ -71,9 +71,9 @@ pub(crate) fn report_changes(
         Err(error) => return Ok(vec![record::conflict(&folder).ok_or(error)?]),
     };
     let mut recorded = match Record::read(&folder, paper.slug()) {
-        Ok(record) => record.with_cells(&paper.model, &report),
+        Ok(record) => record.with_cells(&paper.manifest, &report),
         // It is better to restore this record than to run a Rust paper for hours.
-        Err(error) if size == Size::Paper && paper.model.worker.is_none() => return Err(error),
+        Err(error) if size == Size::Paper && paper.manifest.worker.is_none() => return Err(error),
         Err(error) => return Ok(vec![record::damage(&folder, &error)]),
     };
     let mut current = current::describe(project, paper, size, &mut recorded, &report);
@@ -85,7 +85,7 @@ pub(crate) fn report_changes(
     }
 
     let mut changes = changes(&recorded, &current);
-    if stamp == Stamp::Optional && paper.model.worker.is_none() {
+    if stamp == Stamp::Optional && paper.manifest.worker.is_none() {
         changes.retain(|change| *change != Change::Sources);
     }
     excuse_environment(&recorded, &current, &mut changes);
@@ -108,7 +108,7 @@ impl Project {
             return Some(changes.clone());
         }
 
-        let paper = self.parsed_one(slug).ok()?;
+        let paper = self.load_one(slug).ok()?;
         let changes = report_changes(self, &paper, Size::Paper, Stamp::Optional).ok()?;
         memo::full_size(self).insert(slug.to_owned(), changes.clone());
         Some(changes)

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::{Cell, Size};
 use harness_report::{PROVENANCE_FILE, Provenance, Report, write_atomically};
 use serde::{Deserialize, Serialize};
@@ -108,7 +108,7 @@ impl Record {
     }
 
     /// Adds a report's cells, except those that have become `on-request`, which `report` removes without a run.
-    pub(crate) fn with_cells(mut self, model: &Model<'_>, report: &Report) -> Self {
+    pub(crate) fn with_cells(mut self, model: &Manifest, report: &Report) -> Self {
         self.cells = by_experiment(report.cells.iter().map(|row| row.cell(&model.paper.slug)));
         self.cells.retain(|name, _| !model.is_on_request(name));
         self

@@ -18,7 +18,7 @@ use crate::optional::study::script::{is_variable, traced_inputs};
 use crate::publish::committed::committed_folder;
 use crate::records::evidence::smoke::SmokeDigests;
 use crate::records::privacy::is_committable;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Writes `inputs.json` for the report that was just measured on the runs of `work`.
 pub(crate) fn record_run(
@@ -28,7 +28,7 @@ pub(crate) fn record_run(
     runs: &RunTable,
     folder: &Path,
 ) -> Result<()> {
-    let paper = &project.parsed_one(work.paper.slug)?;
+    let paper = &project.load_one(work.paper.slug)?;
     // If `claims.csv` and `cells.csv` are unchanged, the earlier record can be read. It keeps the files of runs whose
     // logs are gone, and the smoke results of another processor. A damaged one is replaced.
     let mut record = RecordFile::read(folder).ok().flatten().unwrap_or_default();
@@ -44,7 +44,7 @@ pub(crate) fn record_run(
         return Ok(());
     }
 
-    record.definition = Definition::of(&paper.model, size);
+    record.definition = Definition::of(&paper.manifest, size);
     let smoke = quick_smoke_results(project, paper, runs)?;
     if !smoke.confirms(&record.smoke) {
         record.smoke = smoke;
@@ -57,7 +57,7 @@ pub(crate) fn record_run(
 /// Puts the public files that the runs have read into `record`, and writes all of them into the cache's record.
 fn record_files(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     work: &Work<'_>,
     folder: &Path,
     record: &mut RecordFile,
@@ -66,7 +66,7 @@ fn record_files(
     let Some(files) = ProgramFiles::new(project, paper, folder) else {
         return;
     };
-    let names = if paper.model.runs_script() {
+    let names = if paper.manifest.runs_script() {
         read_by_script(project, work, &files)
     } else {
         read_by_worker(project, slug, folder, &files, record)
@@ -150,13 +150,13 @@ fn read_by_worker(
 /// Returns the smoke results for a quick report, with as few new runs as possible.
 fn quick_smoke_results(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     runs: &RunTable,
 ) -> Result<SmokeDigests> {
     if committed_folder(project, Size::Paper, paper.slug()).is_dir() {
         return current::smoke_results(project, paper, Size::Quick);
     }
-    Ok(memo::smoke_results(project, paper, Size::Quick, runs)?.for_quick_report(&paper.model))
+    Ok(memo::smoke_results(project, paper, Size::Quick, runs)?.for_quick_report(&paper.manifest))
 }
 
 /// Writes the smoke digests of a paper's full-size report.
@@ -170,7 +170,7 @@ pub(crate) fn record_smoke_results(
 }
 
 /// Records the current contents of a program's files, after a verification has shown that they give the same results.
-pub(crate) fn stamp_files(project: &Project, paper: &ParsedPaper, folder: &Path) -> Result<()> {
+pub(crate) fn stamp_files(project: &Project, paper: &LoadedPaper, folder: &Path) -> Result<()> {
     let Some(mut record) = RecordFile::read(folder)? else {
         return Ok(());
     };
@@ -179,7 +179,7 @@ pub(crate) fn stamp_files(project: &Project, paper: &ParsedPaper, folder: &Path)
     {
         record.omits_inputs |= files.remove_private(recorded);
         recorded.extend(files.present(recorded));
-        record.command = command_digest(&paper.model);
+        record.command = command_digest(&paper.manifest);
 
         if let Some(LocalRecord {
             public,

@@ -27,8 +27,8 @@ impl Project {
     #[doc(hidden)]
     pub fn warn_if_stale(&self, slugs: &[String]) {
         let _files = self.enter_file_scope();
-        for paper in self.parsed(slugs).unwrap_or_default() {
-            if !slugs.is_empty() || paper.model.worker.is_some() {
+        for paper in self.load(slugs).unwrap_or_default() {
+            if !slugs.is_empty() || paper.manifest.worker.is_some() {
                 for size in COMMITTED {
                     warn_of_report(self, paper.slug(), size);
                 }
@@ -71,7 +71,7 @@ impl Project {
 /// Warns if a paper's own report is stale, or was run with other variables. `check` names a damaged one.
 pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
     let changes = project
-        .parsed_one(slug)
+        .load_one(slug)
         .and_then(|paper| report_changes(project, &paper, size, Stamp::Optional));
     let mut changes = changes.unwrap_or_default();
     changes.retain(|change| !matches!(change, Change::Unknown(_)));

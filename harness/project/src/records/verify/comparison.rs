@@ -7,7 +7,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use harness_core::diagnostics::listed;
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
@@ -23,7 +23,7 @@ use crate::records::privacy::redaction::{is_redacted, redact};
 use crate::records::staleness::record;
 use crate::records::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
 use crate::text::count;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The number of files that one line names.
 const MAX_NAMES: usize = 3;
@@ -51,7 +51,7 @@ impl DifferenceLog {
     pub(super) fn cells(
         &mut self,
         project: &Project,
-        paper: &ParsedPaper,
+        paper: &LoadedPaper,
         size: Size,
         execution: &Execution,
     ) -> Result<()> {
@@ -62,9 +62,7 @@ impl DifferenceLog {
         let runs = execution.tables.get(slug).map_or(&[][..], RunTable::runs);
 
         let samples = Samples::read(&committed_folder(project, size, slug))?;
-        let native = samples
-            .as_ref()
-            .zip(paper.model.annotations().native_arithmetic);
+        let native = samples.as_ref().zip(paper.manifest.paper.native_arithmetic);
         if let Some((samples, _)) = native.filter(|(samples, _)| samples.is_foreign()) {
             let origin = samples.processor().to_owned();
             self.tolerated
@@ -127,7 +125,7 @@ impl DifferenceLog {
     fn numbers<'a>(
         &mut self,
         committed: &Report,
-        model: &'a Model<'_>,
+        model: &'a Manifest,
         fresh: Results<'a>,
         context: &Context,
     ) -> Option<Results<'a>> {
@@ -138,7 +136,7 @@ impl DifferenceLog {
         let has_skipped = self.skipped.keys().any(|(paper, ..)| paper == slug);
 
         // The tolerance applies only to a report from another processor.
-        let tolerance = match model.annotations().native_arithmetic {
+        let tolerance = match model.paper.native_arithmetic {
             Some(tolerance) if self.tolerated.contains_key(slug) => tolerance,
             _ => {
                 if !has_skipped {
@@ -201,7 +199,7 @@ impl DifferenceLog {
     pub(super) fn files(
         &mut self,
         project: &Project,
-        paper: &ParsedPaper,
+        paper: &LoadedPaper,
         size: Size,
         execution: &Execution,
         scratch: &Path,
@@ -209,9 +207,9 @@ impl DifferenceLog {
         let slug = paper.slug();
         let fresh = scratch.join("reports").join(slug);
         let empty = RunTable::default();
-        let manifest = &with_full_size(project, &paper.model, size);
+        let manifest = &*paper.manifest;
         let table = execution.tables.get(slug).unwrap_or(&empty);
-        let context = context(project, manifest, size)?;
+        let context = context(project, &with_full_size(project, paper, size), size)?;
         let committed = committed_folder(project, size, slug);
         let mut reported = Report::read(&committed)?;
 
@@ -220,11 +218,11 @@ impl DifferenceLog {
             redact(project, manifest, &committed, &mut results.report);
             results = Results::judge(manifest, size, results.report, &context);
         }
-        let Some(results) = self.numbers(&reported, manifest, results, &context) else {
+        let Some(mut results) = self.numbers(&reported, manifest, results, &context) else {
             return Ok(());
         };
 
-        write_committed(project, &results.typed(manifest), &committed, &fresh)?;
+        write_committed(project, &mut results, &committed, &fresh)?;
         let mut fresh = files_in(&fresh)?;
         let committed = files_in(&committed)?;
         if project.is_release() {

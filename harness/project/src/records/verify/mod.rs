@@ -16,7 +16,7 @@ use crate::run::execution::estimates::estimate;
 use crate::run::execution::{execute, threads};
 use crate::workspace::observer::Purpose;
 use crate::workspace::scratch::Scratch;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 use comparison::DifferenceLog;
 use sample::CellSample;
 use stamp::stamp;
@@ -151,7 +151,7 @@ fn verify(
 fn papers_with_reports(
     project: &Project,
     request: &VerifyRequest,
-) -> Result<(Vec<ParsedPaper>, Vec<&'static str>)> {
+) -> Result<(Vec<LoadedPaper>, Vec<&'static str>)> {
     let word = request.size.word();
     if !matches!(request.size, Size::Quick | Size::Paper) {
         return usage_error(format!(
@@ -160,10 +160,10 @@ fn papers_with_reports(
     }
 
     let (papers, others): (Vec<_>, Vec<_>) = project
-        .parsed(&request.papers)?
+        .load(&request.papers)?
         .into_iter()
         .partition(|paper| committed_folder(project, request.size, paper.slug()).is_dir());
-    let left_out: Vec<&str> = others.iter().map(ParsedPaper::slug).collect();
+    let left_out: Vec<&str> = others.iter().map(LoadedPaper::slug).collect();
     if !request.papers.is_empty() && !left_out.is_empty() {
         return usage_error(format!(
             "no report of size {word} for {}",

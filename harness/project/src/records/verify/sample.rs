@@ -11,7 +11,7 @@ use harness_scheduler::{Identity, Recorded, Work};
 
 use crate::publish::committed::committed_folder;
 use crate::records::evidence::recorded;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The assumed time of an experiment without a recorded one.
 const DEFAULT_EXPERIMENT_SECONDS: f64 = 1.0;
@@ -33,7 +33,7 @@ impl CellSample<'_> {
     pub(super) fn choose<'p>(
         &self,
         project: &Project,
-        papers: &'p [ParsedPaper],
+        papers: &'p [LoadedPaper],
         size: Size,
     ) -> Result<Vec<Work<'p>>> {
         let mut candidates = Vec::new();
@@ -58,7 +58,7 @@ impl CellSample<'_> {
 
         let work = papers.iter().zip(chosen).map(|(paper, cells)| Work {
             paper: &paper.paper,
-            manifest: &paper.model,
+            manifest: &paper.manifest,
             cells,
             root_seed: ROOT_SEED,
         });
@@ -74,7 +74,7 @@ impl CellSample<'_> {
 }
 
 /// Returns a paper's cells with their seconds: the time that a race records, or else the experiment's mean time.
-fn cell_costs(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<(Cell, f64)>> {
+fn cell_costs(project: &Project, paper: &LoadedPaper, size: Size) -> Result<Vec<(Cell, f64)>> {
     let folder = committed_folder(project, size, paper.slug());
     let mut experiment_seconds = BTreeMap::new();
     if folder.join(PROVENANCE_FILE).exists() {
@@ -90,7 +90,7 @@ fn cell_costs(project: &Project, paper: &ParsedPaper, size: Size) -> Result<Vec<
     }
 
     let mut costs = Vec::new();
-    for cells in grid::cells(&paper.model, size).chunk_by(|a, b| a.experiment == b.experiment) {
+    for cells in grid::cells(&paper.manifest, size).chunk_by(|a, b| a.experiment == b.experiment) {
         let total = experiment_seconds
             .get(cells[0].experiment.as_str())
             .unwrap_or(&DEFAULT_EXPERIMENT_SECONDS);

@@ -10,12 +10,12 @@ use crate::publish::committed::committed_folder;
 use crate::records::evidence::recorded;
 use crate::records::evidence::smoke::{SmokeDigests, has_result, listed};
 use crate::records::staleness::recording::{record_smoke_results, stamp_files};
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// Stamps a report from which none of these runs differs. Returns the reason if too little was compared.
 pub(super) fn stamp(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     size: Size,
     runs: &[Run],
 ) -> Result<Option<String>> {
@@ -48,7 +48,7 @@ pub(super) fn stamp(
 
     let fresh = SmokeDigests::compute(project, paper)?;
     let mut drift = fresh.drift_from(&SmokeDigests::read(&folder)?);
-    drift.clear_covered(&paper.model, runs);
+    drift.clear_covered(&paper.manifest, runs);
     if !drift.changed.is_empty() {
         return Ok(Some(format!(
             "the smoke results of `{}` have changed, so a sample is not enough; omit --minutes",

@@ -53,7 +53,7 @@ pub(crate) fn estimate_for(
     for (slug, experiments) in unknown {
         let manifest = match whole {
             Some(whole) => whole.clone(),
-            None => project.load_whole(&slug)?.manifest,
+            None => Manifest::clone(&project.load_whole(&slug)?.manifest),
         };
         let mut timings = [
             (Size::Quick, quick_seconds(&recorded, &slug)),

@@ -3,9 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{
-    Extends, Manifest, Model, check_extended, extends, parse_extended, study,
-};
+use harness_core::manifest::{Extends, Manifest, check_extended, extends, parse_extended, study};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
@@ -68,8 +66,7 @@ impl Extension {
         let manifest = check_extended(paper, &own, (&path, &self.text), set, &datasets);
         let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;
         project
-            .with_table(Model::new(&manifest), paper, Some((&path, &self.text)))
-            .map(Manifest::from)
+            .with_table(manifest, paper, Some((&path, &self.text)))
             .or_else(usage_error)
     }
 

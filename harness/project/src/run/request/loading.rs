@@ -37,7 +37,9 @@ impl Project {
                     *loaded = self.load_whole(loaded.paper.slug)?;
                 }
                 let manifest = &loaded.manifest;
-                loaded.manifest = manifest.requested(&request.named_experiments(manifest));
+                loaded.manifest = manifest
+                    .requested(&request.named_experiments(manifest))
+                    .into();
             }
         }
         Ok(papers)

@@ -2,16 +2,18 @@
 
 use std::collections::BTreeSet;
 use std::mem::take;
+use std::sync::Arc;
 
 use anyhow::Result;
-use harness_core::manifest::{Manifest, Model, leave_untested};
+use harness_core::claims::Evidence;
+use harness_core::manifest::{Manifest, leave_untested};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::error::{UsageError, usage_error};
 use crate::optional::own_data::{self, DataArgument};
-use crate::records::evidence::confirmation;
+
 use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;
@@ -32,6 +34,8 @@ pub struct Selected {
     pub paper: Paper,
     /// The manifest, restricted to what is selected.
     pub manifest: Manifest,
+    /// The results of the paper's other runs. A variant has none, because they belong to the paper's own cells.
+    pub evidence: Arc<Evidence>,
     /// The selected cells.
     pub cells: Vec<Cell>,
     /// Whether the axes, cases, experiments or claims differ from the paper's own.
@@ -63,7 +67,7 @@ impl Selected {
     /// Evaluates the claims and, if one is inconclusive and has a look left, doubles the replicates that it
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
-        let model = Model::new(&self.manifest);
+        let model = &self.manifest;
         let findings = model.judge(
             request.size,
             &model.measure(self.paper.checks, request.size, runs),
@@ -75,13 +79,8 @@ impl Selected {
 
     /// Fills [`Self::cells`] with the grid and the runs that confirm a script's tuned settings. Returns the number of
     /// the latter.
-    pub(crate) fn add_confirmations(
-        &mut self,
-        project: &Project,
-        request: &RunRequest,
-        runs: &RunTable,
-    ) -> usize {
-        let model = project.model_of(&self.manifest);
+    pub(crate) fn add_confirmations(&mut self, request: &RunRequest, runs: &RunTable) -> usize {
+        let model = &self.manifest;
         if !model.runs_script() {
             return 0;
         }
@@ -160,7 +159,7 @@ pub(crate) fn select_among(
     check_all_found(&selected, request, larger_size)?;
 
     if request.until_decided {
-        root_seed = declare_looks(project, &mut selected, root_seed);
+        root_seed = declare_looks(&mut selected, root_seed);
     }
     Ok(Selection {
         papers: selected,
@@ -218,12 +217,12 @@ fn check_all_found(
 }
 
 /// Gives looks to the experiments that declare none. Returns the root seed of the sequential run.
-fn declare_looks(project: &Project, papers: &mut [Selected], root_seed: u64) -> u64 {
+fn declare_looks(papers: &mut [Selected], root_seed: u64) -> u64 {
     let mut needs_new_streams = false;
     for paper in papers {
         // A script's runs are too costly to discard. Its further looks have an error rate of their own, as its
         // confirmations do.
-        let is_study = project.model_of(&paper.manifest).study().is_some();
+        let is_study = paper.manifest.study().is_some();
         let has_new_looks = paper.manifest.declare_looks(DEFAULT_LOOKS);
         needs_new_streams |= has_new_looks && !is_study;
     }
@@ -367,10 +366,7 @@ fn change_papers(
         if request.own_command().is_none() {
             mark_as_variant(project, &original.manifest, &mut manifest, request, data);
         }
-        changed_papers.push(LoadedPaper {
-            paper: original.paper,
-            manifest,
-        });
+        changed_papers.push(LoadedPaper::new(original.paper, manifest));
     }
 
     if let Some(index) = used.iter().position(|is_used| !is_used) {
@@ -388,12 +384,14 @@ fn filter(
 ) -> Result<Selected> {
     let LoadedPaper {
         paper,
-        mut manifest,
+        manifest,
+        mut evidence,
     } = loaded;
+    let mut manifest = Arc::unwrap_or_clone(manifest);
     let size = request.size;
     if request.is_variant() {
-        confirmation::detach(&mut manifest);
-        manifest.edit(|_, annotations| annotations.held_out = None);
+        evidence = Arc::default();
+        manifest.held_out = None;
     }
 
     // Applying changes has already restricted the manifest to the experiment.
@@ -431,6 +429,7 @@ fn filter(
     Ok(Selected {
         paper,
         manifest,
+        evidence,
         cells,
         is_changed,
     })

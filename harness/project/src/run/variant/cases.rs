@@ -19,7 +19,7 @@ pub(super) fn select(
 
     let mut free = manifest
         .tuning(experiment)
-        .map_or_else(Vec::new, |tuning| tuning.axes);
+        .map_or_else(Vec::new, |tuning| tuning.axes.clone());
     let has_own_grids = free
         .iter()
         .any(|name| cases.iter().any(|case| case.get(name).is_some()));

@@ -19,7 +19,7 @@ pub(crate) fn mark_as_variant(
     request: &RunRequest,
     data: &[DataArgument],
 ) {
-    let is_paper = project.model_of(original).is_paper();
+    let is_paper = original.is_paper();
     let title = &original.paper.title;
     let files: BTreeSet<String> = data
         .iter()
@@ -43,7 +43,7 @@ pub(crate) fn mark_as_variant(
     manifest.paper.summary = format!("**This is a variant** with other data or values: {command}.");
     manifest.paper.answers = None;
     manifest.paper.formula = None;
-    manifest.edit(|_, annotations| annotations.explanation.clear_prose());
+    manifest.paper.explanation.clear_prose();
 
     // A caption names the data. A run of the whole paper is read beside the paper's page.
     let is_alone = request.is_sweep() || request.experiment.is_some();
@@ -65,8 +65,7 @@ pub(crate) fn mark_as_variant(
     if is_paper {
         name_files(manifest, request.size, data);
         clear_history(manifest, original);
-        let has_other_settings = request.is_sweep() || !data.is_empty();
-        manifest.edit(|_, annotations| annotations.has_other_settings = has_other_settings);
+        manifest.has_other_settings = request.is_sweep() || !data.is_empty();
     }
 }
 
@@ -106,16 +105,16 @@ fn clear_history(manifest: &mut Manifest, original: &Manifest) {
             .all(|other| other.id != deviation.id)
     });
 
-    manifest.edit(|_, annotations| {
-        annotations.revised.clear();
-        annotations.reclassified.clear();
+    for claim in &mut manifest.claims {
+        claim.revisions.clear();
+        claim.reclassified = None;
         // Only the paper's own grid has statements, whose verdicts need these.
-        if annotations.statements.is_empty() {
-            annotations.superseded.clear();
-            annotations.withdrawn.clear();
-            annotations.detached.clear();
+        if manifest.statements.is_empty() {
+            claim.superseded_by = None;
+            claim.withdrawn = None;
+            claim.detached = None;
         }
-    });
+    }
 }
 
 fn clear_experiment(spec: &mut ExperimentSpec, original: &ExperimentSpec, has_data: bool) {

@@ -28,7 +28,7 @@ pub(crate) fn apply_changes(
     used: &mut [bool],
 ) -> Result<Option<Manifest>> {
     if changes.is_empty() && request.with.is_none() && !request.has_tuning() {
-        return Ok(Some(original.manifest.clone()));
+        return Ok(Some(Manifest::clone(&original.manifest)));
     }
 
     let mut editor = ManifestEditor::new(project, original, request, changes)?;
@@ -78,11 +78,11 @@ impl<'a> ManifestEditor<'a> {
                 let whole = with.apply_to(project, &original.paper, request)?;
                 whole.requested(&request.named_experiments(&whole))
             }
-            None => original.manifest.clone(),
+            None => Manifest::clone(&original.manifest),
         };
 
         // A race keeps its other problems, and a study has no datasets.
-        let is_paper = project.model_of(&base).is_paper();
+        let is_paper = base.is_paper();
         let mut datasets = Vec::new();
         if is_paper {
             datasets.extend(changes.iter().filter_map(ManifestChange::dataset));
@@ -189,7 +189,9 @@ impl<'a> ManifestEditor<'a> {
         // The figures of a race, a study or the question about a user's table are chosen by their own rules.
         if self.is_paper && request.is_sweep() && self.question.is_none() {
             for name in &touched {
-                let tuned = manifest.tuning(name).map_or_else(Vec::new, |it| it.axes);
+                let tuned = manifest
+                    .tuning(name)
+                    .map_or_else(Vec::new, |it| it.axes.clone());
                 let mut specs = manifest.experiments.iter_mut();
                 if let Some(spec) = specs.find(|spec| spec.name == *name) {
                     show_every_value(spec, request, &tuned);

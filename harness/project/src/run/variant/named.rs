@@ -39,8 +39,12 @@ pub(crate) fn tables_folder(project: &Project, request: &RunRequest) -> PathBuf 
 pub(crate) fn find(project: &Project, target: &str, size: Size) -> Result<Option<VariantRecord>> {
     let (name, slug) = target.split_once('/').unwrap_or((target, ""));
     if project.has_paper(name) {
-        let names_a_run =
-            project.has_paper(slug) && project.parsed_one(name)?.whole.experiment(slug).is_none();
+        let names_a_run = project.has_paper(slug)
+            && project
+                .load_whole(name)?
+                .manifest
+                .experiment(slug)
+                .is_none();
         if !names_a_run {
             return Ok(None);
         }
@@ -135,14 +139,13 @@ fn has_cells_of_report(project: &Project, request: &RunRequest) -> bool {
     select(project, request).is_ok_and(|selection| {
         selection.papers.iter().all(|selected| {
             let report = Report::read(&reports(project, request).join(selected.paper.slug));
-            report.is_ok_and(|report| has_reported_cells(project, request, selected, &report.cells))
+            report.is_ok_and(|report| has_reported_cells(request, selected, &report.cells))
         })
     })
 }
 
 /// Returns whether a paper's selected cells are those of a report's rows.
 pub(super) fn has_reported_cells(
-    project: &Project,
     request: &RunRequest,
     selected: &Selected,
     rows: &[CellRow],
@@ -150,8 +153,7 @@ pub(super) fn has_reported_cells(
     let slug = selected.paper.slug;
     let listed: BTreeSet<Cell> = rows.iter().map(|row| row.cell(slug)).collect();
     // A sequential run selects only its first look, and a study only its grid.
-    let may_list_more =
-        request.until_decided || project.model_of(&selected.manifest).study().is_some();
+    let may_list_more = request.until_decided || selected.manifest.study().is_some();
     (may_list_more || listed.len() == selected.cells.len())
         && selected.cells.iter().all(|cell| listed.contains(cell))
 }

@@ -30,7 +30,7 @@ pub(crate) fn describe(
     let Selected {
         paper, manifest, ..
     } = selected;
-    if request.own_command().is_some() || !project.model_of(manifest).is_paper() {
+    if request.own_command().is_some() || !manifest.is_paper() {
         return Ok(None);
     }
 
@@ -100,8 +100,8 @@ fn announce_changed_claims(
 
 /// Puts the experiments of the paper's front page first, and those without a figure last.
 fn sort_by_prominence(specs: &mut [&ExperimentSpec], original: &Manifest) {
-    let further_figures = original.annotations().explanation.figures;
-    let on_page: Vec<_> = original.paper.lead.iter().chain(&further_figures).collect();
+    let further_figures = &original.paper.explanation.figures;
+    let on_page: Vec<_> = original.paper.lead.iter().chain(further_figures).collect();
     specs.sort_by_key(|spec| {
         let rank = on_page.iter().position(|(name, _)| *name == spec.name);
         (rank.unwrap_or(usize::MAX), spec.figures.is_empty())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::Result;
-use harness_core::manifest::{DATA_CHECK, ExperimentSpec, Model, leave_untested};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, leave_untested};
 use harness_core::{Cell, Dataset, Paper, grid};
 use harness_scheduler::{DataChecks, Engine};
 
@@ -30,7 +30,7 @@ pub(crate) fn leave_out_refused(
     if !is_whole || paper.runner(DATA_CHECK).is_none() {
         return Ok(refused);
     }
-    let own_data = Model::new(manifest).annotations().own_data.clone();
+    let own_data = manifest.own_data.clone();
     let Some(own) = own_data.filter(|own| manifest.experiment(&own.experiment).is_some()) else {
         return Ok(refused);
     };

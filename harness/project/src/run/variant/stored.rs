@@ -5,6 +5,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::manifest::{Manifest, parse};
@@ -96,7 +97,7 @@ impl StoredRun {
             let has_more = if request.until_decided {
                 selected.next_look(request, &runs)
             } else {
-                selected.add_confirmations(project, request, &runs) > 0
+                selected.add_confirmations(request, &runs) > 0
                     && selected.cells.len() > runs.runs().len()
             };
             if !has_more {
@@ -119,9 +120,8 @@ impl StoredRun {
         runs: RunTable,
     ) -> Result<Self> {
         let request = &record.request;
-        let fits = |(selected, _): &(Selected, u64)| {
-            has_reported_cells(project, request, selected, &report.cells)
-        };
+        let fits =
+            |(selected, _): &(Selected, u64)| has_reported_cells(request, selected, &report.cells);
 
         let today = select_today(project, request, paper.slug).ok();
         let recorded = match &today {
@@ -269,7 +269,7 @@ fn select_recorded(
         paper.manifest = project.intern(inputs.manifest);
         let whole = parse(&format!("{}/paper.toml", paper.slug), paper.manifest).ok()?;
         let manifest = whole.requested(&request.named_experiments(&whole));
-        Some(LoadedPaper { paper, manifest })
+        Some(LoadedPaper::new(paper, manifest))
     });
 
     let mut selection = select_among(project, &request, papers.collect()).ok()?;
@@ -294,14 +294,14 @@ fn keep_measured_controls(manifest: &mut Manifest, report: &Report) {
 
 /// Returns a paper without experiments and claims.
 fn select_nothing(project: &Project, slug: &str) -> Result<Selected> {
-    let LoadedPaper {
-        paper,
-        mut manifest,
-    } = project.load_one(slug)?;
+    let loaded = project.load_one(slug)?;
+    let mut manifest = Manifest::clone(&loaded.manifest);
+    manifest.held_out = None;
     restrict(&mut manifest, |_| false);
     Ok(Selected {
-        paper,
+        paper: loaded.paper,
         manifest,
+        evidence: Arc::default(),
         cells: Vec::new(),
         is_changed: true,
     })

@@ -1,14 +1,14 @@
 //! The claims, figures and tables of a report as a LaTeX document.
 
 use harness_core::Size;
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model, TableSpec};
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
 
 use super::text::with_formulas;
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
 use crate::page::{costs, fill_in_caption, plots, spread, text, verdict_word};
 use crate::race::{self, Leaderboard};
-use crate::results::{Results, TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::study::StudySummary;
 use harness_formats::summaries::{Band, TableRows};
 
@@ -20,10 +20,9 @@ impl Document {
 
     /// Like [`Self::of_results`]. A race's leaderboard names the overrides in `command`.
     pub(crate) fn of_command(results: &Results<'_>, command: &str) -> Self {
-        let manifest = &Model::new(results.manifest);
-        let results = &results.typed(manifest);
+        let manifest = results.manifest;
         let mut document = Self::new(&with_formulas(&manifest.paper.title));
-        if let Some(leaderboard) = Leaderboard::of(results) {
+        if let Some(leaderboard) = Leaderboard::new(results) {
             document.race(results, &leaderboard, command);
             // Without further experiments, the claims only repeat the leaderboard.
             if !race::has_checks(manifest) {
@@ -31,7 +30,7 @@ impl Document {
             }
         }
 
-        let study = StudySummary::of(results);
+        let study = StudySummary::new(results);
         if !results.claims.is_empty() {
             for (name, mut table) in [("claims", claims(results)), ("tests", tests(results))] {
                 table.is_wide = study.is_some();
@@ -48,7 +47,7 @@ impl Document {
     }
 
     /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
-    fn experiments(&mut self, results: &TypedResults<'_>, note: &str) {
+    fn experiments(&mut self, results: &Results<'_>, note: &str) {
         let manifest = results.manifest;
         let mut plots = plots(manifest, &results.report);
         for experiment in &manifest.experiments {
@@ -78,7 +77,7 @@ pub(super) const fn smoke_warning(results: &Results<'_>) -> &'static str {
     }
 }
 
-fn claims(results: &TypedResults<'_>) -> Table {
+fn claims(results: &Results<'_>) -> Table {
     // The readers of a study's paper do not know its sizes.
     let size = match results.manifest.study() {
         Some(_) if results.size != Size::Smoke => String::new(),
@@ -108,7 +107,7 @@ fn claims(results: &TypedResults<'_>) -> Table {
             None => finding.reason.clone(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);
-        let says = if results.manifest.has_literal_statement(claim) {
+        let says = if claim.has_literal_statement() {
             claim.says.clone()
         } else {
             with_formulas(&claim.says)
@@ -118,7 +117,7 @@ fn claims(results: &TypedResults<'_>) -> Table {
     table
 }
 
-fn tests(results: &TypedResults<'_>) -> Table {
+fn tests(results: &Results<'_>) -> Table {
     let has_tasks = results
         .manifest
         .study()
@@ -203,7 +202,7 @@ fn summary_table(
         experiment.name
     );
 
-    let targets = manifest.targets(experiment);
+    let targets = &experiment.targets;
     let mut table = Table::new(&caption, header.chain(metrics));
     for rows in data.rows.chunk_by(|a, b| a.axes == b.axes) {
         let values = axes.iter().map(|name| {

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use harness_core::Size;
+use harness_core::claims::Evidence;
 use harness_core::claims::Verdict;
-use harness_core::manifest::{HeldOut, HeldOutChange, HeldOutProblem, HeldOutRun, Model, Scope};
+use harness_core::manifest::{HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Scope};
 
 use super::{LOOKS, miss, outcome_name, result_name};
-use crate::results::TypedResults;
+use crate::results::Results;
 
 /// The category in which a problem is counted, in the order in which they are listed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -179,7 +180,7 @@ impl Entry {
     }
 
     /// Gives the size of its failure and the origin of the limit; `None` unless it is counted as failed.
-    pub fn miss(&self, model: &Model<'_>) -> Option<String> {
+    pub fn miss(&self, model: &Manifest) -> Option<String> {
         let has_failed = self.outcome() == Some(Verdict::NotReproduced);
         let failure = self.failure().filter(|_| has_failed)?;
         Some(miss::describe(model, failure))
@@ -237,21 +238,28 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Returns a paper's problems; `None` if it lacks the key.
-    pub fn of(model: &Model<'_>) -> Option<Self> {
-        let held_out = model.annotations().held_out.clone()?;
-        Some(Self::new(held_out, model.scope(Size::Paper)))
+    /// Returns a paper's problems; `None` if it has neither the key nor any run.
+    pub fn of(manifest: &Manifest, evidence: &Evidence) -> Option<Self> {
+        let (problems, runs) = (manifest.held_out.as_deref(), &evidence.held_out);
+        let summary = || {
+            Self::new(
+                problems.unwrap_or_default(),
+                runs,
+                manifest.scope(Size::Paper),
+            )
+        };
+        (problems.is_some() || !runs.is_empty()).then(summary)
     }
 
     /// Joins the problems with their runs. `scope` is that of the full size.
-    pub fn new(held_out: HeldOut, scope: Option<&Scope>) -> Self {
-        let declared = held_out.problems.into_iter().map(|problem| Entry {
+    pub fn new(problems: &[HeldOutProblem], runs: &[HeldOutRun], scope: Option<&Scope>) -> Self {
+        let declared = problems.iter().map(|problem| Entry {
             name: problem.name.clone(),
-            declared: Some(problem),
+            declared: Some(problem.clone()),
             runs: Vec::new(),
         });
         let mut entries: Vec<Entry> = declared.collect();
-        for run in held_out.runs {
+        for run in runs.iter().cloned() {
             match entries.iter_mut().find(|entry| entry.name == run.problem) {
                 Some(entry) => entry.runs.push(run),
                 None => entries.push(Entry {
@@ -322,10 +330,11 @@ impl Summary {
     }
 }
 
-impl TypedResults<'_> {
+impl Results<'_> {
     /// Returns the paper's held-out problems; `None` if it lacks the key, or if this is not its own report.
     pub fn held_out(&self) -> Option<Summary> {
-        Summary::of(self.manifest).filter(|_| matches!(self.size, Size::Quick | Size::Paper))
+        Summary::of(self.manifest, &self.evidence)
+            .filter(|_| matches!(self.size, Size::Quick | Size::Paper))
     }
 }
 

@@ -34,21 +34,19 @@ fn run(problem: char, result: Verdict) -> HeldOutRun {
 
 /// Creates problems named A, B, … from the results of their runs. Those in `outdated` have changed since.
 fn summary(results: &[&[Verdict]], outdated: &str) -> Summary {
-    let mut held_out = HeldOut::default();
+    let (mut problems, mut runs) = (Vec::new(), Vec::new());
     for (name, results) in ('A'..).zip(results) {
-        held_out.problems.push(HeldOutProblem {
+        problems.push(HeldOutProblem {
             name: name.to_string(),
             ..HeldOutProblem::default()
         });
         let changed = outdated.contains(name).then_some(HeldOutChange::Data);
-        held_out
-            .runs
-            .extend(results.iter().map(|result| HeldOutRun {
-                changed: changed.into_iter().collect(),
-                ..run(name, *result)
-            }));
+        runs.extend(results.iter().map(|result| HeldOutRun {
+            changed: changed.into_iter().collect(),
+            ..run(name, *result)
+        }));
     }
-    Summary::new(held_out, None)
+    Summary::new(&problems, &runs, None)
 }
 
 #[test]

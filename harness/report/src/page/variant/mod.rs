@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use harness_core::claims::{Claim, Finding, Verdict};
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest, Model};
+use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
 use harness_core::run::{Outcome, RunTable};
 use harness_formats::error::ReportError;
 use minijinja::{Value, context};
@@ -18,12 +18,12 @@ use self::reference::{REFERENCE, claim_result, figure_table};
 pub use self::reference::{missing_number, wider_interval};
 use super::experiment::{figure_view, note};
 use super::plots::{styled_plots, styles};
-use super::text::{statement_of, symbol, verdict_word};
+use super::text::{statement, symbol, verdict_word};
 use super::words::measured_under_name;
 use super::{FRONT_PAGE, Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE, label_in};
 use crate::own_data::comparison::Comparison;
-use crate::results::{Results, TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 use crate::sweep::{Sweep, SweepTable};
 use crate::templates::{self, code, escape_markdown, escape_outside_code};
 
@@ -45,9 +45,6 @@ pub struct Variant {
     /// The experiments whose table and figure the page shows, in that order; it links to the others.
     #[doc(hidden)]
     pub sweeps: Vec<Sweep>,
-    /// The source file of each experiment's code, by the name in `runs`.
-    #[doc(hidden)]
-    pub source_files: BTreeMap<String, String>,
     /// The paper's answer in this run and in the reference run, if this run has all claims.
     #[doc(hidden)]
     pub holds: Option<(String, Option<String>)>,
@@ -85,7 +82,7 @@ impl Table {
 
 /// The inputs of the page.
 struct Page<'a> {
-    results: &'a TypedResults<'a>,
+    results: &'a Results<'a>,
     variant: &'a Variant,
     reference: Option<&'a Results<'a>>,
     comparison: Option<Comparison<'a>>,
@@ -105,18 +102,12 @@ impl Variant {
         origin: &Origin,
         folder: &Path,
     ) -> Result<Vec<String>, ReportError> {
-        let model = Model::new(results.manifest);
+        let model = results.manifest;
         // A method keeps the colour that it has on the paper's page.
-        let known = reference.map(|paper| {
-            styles(
-                &Model::new(paper.manifest),
-                &paper.report,
-                Styles::default(),
-            )
-        });
-        let typed = results.typed(&model);
+        let known = reference.map(|paper| styles(paper.manifest, &paper.report, Styles::default()));
+
         let page = Page {
-            results: &typed.with_source_files(&self.source_files),
+            results,
             variant: self,
             reference,
             comparison: Comparison::new(&model, results.size, runs),
@@ -137,7 +128,7 @@ impl Variant {
             let svg = figure::svg(environment, &page.plots[&stem], WIDE)?;
             files.insert(format!("figures/{stem}-wide.svg"), svg.into_bytes());
         }
-        let warnings = crate::tuning::Check::of(&typed).all();
+        let warnings = crate::tuning::Check::of(results).all();
         let tuning_warnings: Vec<_> = warnings.iter().map(|it| it.linked("claims")).collect();
         let text = templates::render(
             environment,
@@ -177,7 +168,7 @@ impl<'a> Page<'a> {
 
     /// Returns the paper's question with each answer to it.
     fn answers(&self) -> Vec<(&str, Paragraph)> {
-        let Some(own_data) = &self.results.manifest.annotations().own_data else {
+        let Some(own_data) = &self.results.manifest.own_data else {
             return Vec::new();
         };
 
@@ -237,7 +228,7 @@ impl<'a> Page<'a> {
         let common = context! {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
-            note => note(results.manifest, spec),
+            note => note(spec),
             figure => figure.map(|figure| figure_view(results, spec, figure)),
         };
 
@@ -293,7 +284,7 @@ impl<'a> Page<'a> {
         }
     }
 
-    fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Model<'_>>) -> Value {
+    fn claim(&self, claim: &Claim, finding: &Finding, reference: Option<&Manifest>) -> Value {
         let manifest = self.results.manifest;
         let part = finding.deciding(claim);
         let (measured, criterion) =
@@ -311,7 +302,7 @@ impl<'a> Page<'a> {
             id => &claim.id,
             sign => symbol(claim.kind, finding.verdict),
             verdict => verdict_word(claim.kind, finding.verdict),
-            says => statement_of(manifest, claim),
+            says => statement(claim),
             measured,
             criterion,
             notes,
@@ -326,7 +317,7 @@ impl<'a> Page<'a> {
         } = self;
         let manifest = results.manifest;
 
-        let reference = self.reference.map(|paper| Model::new(paper.manifest));
+        let reference = self.reference.map(|paper| paper.manifest);
         let mut claims = Vec::new();
         let mut untested = Vec::new();
         for (claim, finding) in results.judged() {
@@ -336,7 +327,7 @@ impl<'a> Page<'a> {
                     escape_outside_code(finding.cause().trim_end_matches('.')),
                 ));
             } else {
-                claims.push(self.claim(claim, finding, reference.as_ref()));
+                claims.push(self.claim(claim, finding, reference));
             }
         }
 
@@ -348,7 +339,7 @@ impl<'a> Page<'a> {
             }
         });
         // A refusal of the paper's question is already among the answers.
-        let own_data = manifest.annotations().own_data.as_ref();
+        let own_data = manifest.own_data.as_ref();
         let refused = variant
             .refused
             .iter()
@@ -378,7 +369,7 @@ impl<'a> Page<'a> {
             failed => failed.count(),
             files => files.collect::<Value>(),
             changes => changes.collect::<Value>(),
-            has_other_settings => manifest.annotations().has_other_settings,
+            has_other_settings => manifest.has_other_settings,
             holds => variant.holds.clone().map(|(own, reference)| context! { own => escape_markdown(&own), reference }),
             answers => answers.collect::<Value>(),
             setting => comparison.map(|comparison| escape_markdown(&comparison.own.setting)),

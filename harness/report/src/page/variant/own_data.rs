@@ -1,7 +1,7 @@
 //! Puts the comparison on a user's table into sentences and tables.
 
 use harness_core::axes::Axes;
-use harness_core::manifest::{Format, Model, Phrase};
+use harness_core::manifest::{Format, Manifest, Sentence};
 use harness_core::statistics::{Interval, median_is_bounded};
 use harness_core::value::Value;
 
@@ -20,7 +20,7 @@ pub(super) struct Paragraph {
 
 /// Formats a comparison as plain text.
 pub(super) struct Wording<'a> {
-    pub(super) manifest: &'a Model<'a>,
+    pub(super) manifest: &'a Manifest,
     pub(super) comparison: &'a Comparison<'a>,
 }
 
@@ -50,8 +50,8 @@ fn bracket(interval: Interval, number: impl Fn(f64) -> String) -> String {
     }
 }
 
-fn fill(phrase: &Phrase, value: f64) -> String {
-    with_number(&phrase.sentence(), |format| number(format, value))
+fn fill(phrase: &Sentence, value: f64) -> String {
+    with_number(phrase, |format| number(format, value))
 }
 
 /// Formats a ratio with enough digits to tell it from 1.
@@ -104,7 +104,7 @@ impl Wording<'_> {
                 }
             }
             Some(_) => sentences.push(format!("Every baseline {}.", own.never)),
-            None if own.criterion().is_none() => sentences.push("No baseline was run.".to_owned()),
+            None if own.within.is_none() => sentences.push("No baseline was run.".to_owned()),
             None => {}
         }
 
@@ -118,7 +118,7 @@ impl Wording<'_> {
 
         let (runs, failed) = method.counts();
         let is_undecided = group.answer(own) == Answer::Undecided;
-        let is_judged = own.criterion().is_some() || group.best_baseline().is_some();
+        let is_judged = own.within.is_some() || group.best_baseline().is_some();
         if is_undecided && is_judged && failed == 0 && median_is_bounded(runs, LEVEL) {
             sentences.push(format!(
                 "More runs may decide it, unless it is a tie: add `--replicates {}`.",
@@ -131,7 +131,7 @@ impl Wording<'_> {
     /// Returns the median of a further metric. The cost of a failed method means nothing, but without baselines
     /// such a metric can explain the failure.
     fn remark(&self, entry: &Entry<'_>, metric: &str) -> Option<f64> {
-        let is_shown = entry.value().is_finite() || self.comparison.own.criterion().is_some();
+        let is_shown = entry.value().is_finite() || self.comparison.own.within.is_some();
         let better = self.comparison.directions.at(&entry.point, metric);
         let value = entry.median_of(metric, better);
         (is_shown && value.is_finite()).then_some(value)
@@ -144,7 +144,7 @@ impl Wording<'_> {
     fn predicate(&self, entry: &Entry<'_>) -> String {
         let own = self.comparison.own;
         let (runs, failed) = entry.counts();
-        let result = || with_number(&own.result.sentence(), |_| self.value(entry));
+        let result = || with_number(&own.result, |_| self.value(entry));
         match failed {
             0 => result(),
             _ if failed == runs => own.never.clone(),
@@ -157,9 +157,9 @@ impl Wording<'_> {
 
     /// Formats an entry's median, with its interval if a criterion judges that.
     fn value(&self, entry: &Entry<'_>) -> String {
-        let sentence = self.comparison.own.result.sentence();
+        let sentence = &self.comparison.own.result;
         let number = |value| number(format_of(&sentence), value);
-        match self.comparison.own.criterion() {
+        match &self.comparison.own.within {
             Some(_) => number(entry.value()) + &bracket(entry.interval(), number),
             None => number(entry.value()),
         }
@@ -238,7 +238,7 @@ impl Wording<'_> {
 
         row.extend(self.comparison.own.remarks.iter().map(|(metric, phrase)| {
             let value = self.remark(entry, metric);
-            let sentence = phrase.sentence();
+            let sentence = phrase;
             value.map_or_else(String::new, |value| number(format_of(&sentence), value))
         }));
         row.push(if has_value {

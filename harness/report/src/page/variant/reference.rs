@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::claims::{Claim, Estimand, Finding, Part, PartState, Verdict};
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Model};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
 use harness_formats::axes_text::{decode, decode_value};
 use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 
@@ -12,7 +12,7 @@ use super::Table;
 use crate::number::significant;
 use crate::page::text::{self, symbol, verdict_word};
 use crate::page::words::measured_and_criterion;
-use crate::results::{Results, TypedResults, file_stem};
+use crate::results::{Results, file_stem};
 
 /// The header of the column with the reference's numbers.
 pub(super) const REFERENCE: &str = "Reference run";
@@ -63,7 +63,7 @@ fn describe_point(figure: &Figure, x: f64, y: &Summary) -> String {
 
 /// Returns the numbers of a figure, beside the reference's.
 pub(super) fn figure_table(
-    results: &TypedResults<'_>,
+    results: &Results<'_>,
     reference: Option<&Results<'_>>,
     spec: &ExperimentSpec,
     figure: &Figure,
@@ -102,7 +102,7 @@ pub(super) fn figure_table(
 /// or judged it by other criteria.
 pub(super) fn claim_result(
     reference: &Results<'_>,
-    model: &Model<'_>,
+    model: &Manifest,
     claim: &Claim,
     part: Option<&Part>,
 ) -> Option<String> {

@@ -1,7 +1,7 @@
 //! Describes one part of a claim as plain text, for the rows of statements and the terminal.
 
 use harness_core::claims::{Estimand, Part, Test};
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 
 use super::{
     MeasuredNumber, describe_bound, format_criterion, format_criterion_like, format_estimate,
@@ -13,7 +13,7 @@ const NOT_FINITE: &str = "no finite value, as when a run diverges or misses its 
 
 /// Returns what was measured and the criterion: in the test's own phrase, or else with its name and unit.
 pub(in crate::page) fn estimate_and_criterion(
-    manifest: &Model<'_>,
+    manifest: &Manifest,
     test: &Test,
     part: &Part,
 ) -> (String, String) {

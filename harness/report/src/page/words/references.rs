@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Criterion, Estimand, Part, PartState, Statistic, Test};
+use harness_core::claims::{Criterion, Estimand, Finding, Part, PartState, Statistic, Test};
 use harness_core::grid;
 use harness_core::manifest::{Format, OtherRun, Piece, Quantity, Sentence, Shown};
 
@@ -360,13 +360,13 @@ pub(super) fn declared_test<'a>(
 }
 
 /// Returns the only part of a test in these results that has the values of `group`.
-pub(super) fn own_part(
-    results: &Results<'_>,
-    claim: &str,
-    test: &str,
-    group: &Axes,
-) -> Option<Part> {
-    let parts = results.finding(claim)?.parts.iter();
+fn own_part(results: &Results<'_>, claim: &str, test: &str, group: &Axes) -> Option<Part> {
+    only_part(results.finding(claim)?, test, group)
+}
+
+/// Returns the part of a test that has these axis values, if there is exactly one.
+pub(super) fn only_part(finding: &Finding, test: &str, group: &Axes) -> Option<Part> {
+    let parts = finding.parts.iter();
     only(parts.filter(|part| part.test == test && has_values(&part.group, group))).cloned()
 }
 
@@ -378,7 +378,7 @@ fn part_of(results: &Results<'_>, quantity: &Quantity, format: &Format) -> Optio
     let test = declared_test(results, claim, test)?;
     let mut part = match OtherRun::of(group, &test.each) {
         None => own_part(results, claim, &test.name, group)?,
-        Some((run, group)) => other_part(results, &run, claim, test, group)?,
+        Some((run, group)) => other_part(results, &run, claim, test, &group)?,
     };
 
     let is_log_ratio =

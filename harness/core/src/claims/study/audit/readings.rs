@@ -9,7 +9,7 @@ use super::steps::UnclearSteps;
 use super::{CONFIRMATION, REMEDY, TUNING};
 use crate::claims::finding::{Finding, Measured, Measurement, PartState, Verdict};
 use crate::claims::reasons::with_notes;
-use crate::model::{Model, Study, Target, TypedClaim};
+use crate::model::{Claim, Manifest, Study, Target};
 use crate::run::RunTable;
 use crate::size::Size;
 
@@ -20,8 +20,8 @@ const READING: &str = "audit: reading ";
 
 /// Returns a claim's measurements under each reading that changes its `original` values.
 pub(in crate::claims) fn measure(
-    model: &Model<'_>,
-    claim: TypedClaim<'_>,
+    model: &Manifest,
+    claim: &Claim,
     size: Size,
     table: &RunTable,
     original: &[Measurement],
@@ -32,8 +32,8 @@ pub(in crate::claims) fn measure(
     let repeats = model.study().map(|study| with_other_rows(study, table));
     for test in &claim.tests {
         let target = model.target_of(test);
-        let unclear = UnclearSteps::find(model, claim, test, target.as_ref(), size, table);
-        let in_study = target.as_ref().filter(|_| model.study().is_some());
+        let unclear = UnclearSteps::find(model, claim, test, target, size, table);
+        let in_study = target.filter(|_| model.study().is_some());
         let shifted = in_study.and_then(|target| counted_from_one(target, table));
 
         for (altered, cause) in unclear

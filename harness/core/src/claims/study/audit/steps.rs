@@ -6,7 +6,7 @@ use super::REMEDY;
 use super::lengths::extremes;
 use crate::axes::Axes;
 use crate::claims::group::groups;
-use crate::model::{At, Checkpoint, Model, Statistic, StepLine, Study, Target, Test, TypedClaim};
+use crate::model::{At, Checkpoint, Claim, Manifest, Statistic, StepLine, Study, Target, Test};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::size::Size;
 
@@ -58,8 +58,8 @@ pub(super) struct UnclearSteps<'a> {
 impl<'a> UnclearSteps<'a> {
     /// Returns `None` unless a test depends on the steps of a script.
     pub(super) fn find(
-        model: &'a Model<'_>,
-        claim: TypedClaim<'a>,
+        model: &'a Manifest,
+        claim: &'a Claim,
         test: &'a Test,
         target: Option<&'a Target>,
         size: Size,

@@ -2,7 +2,7 @@
 
 use super::choice::{Candidate, choose};
 use crate::axes::Axes;
-use crate::model::{Field, Manifest, Model, Study};
+use crate::model::{Field, Manifest, Study};
 use crate::run::Run;
 
 /// How a study's report compares methods across tasks: as its first claim across tasks does, or else untuned on its first
@@ -21,13 +21,13 @@ pub struct Tuning {
 impl Tuning {
     /// Returns `None` for a paper that is no study.
     pub fn new(manifest: &Manifest) -> Option<Self> {
-        let model = Model::new(manifest);
-        let study = model.study()?;
-        let claim = model
-            .typed_claims()
+        let study = manifest.study()?;
+        let claim = manifest
+            .claims
+            .iter()
             .find(|claim| claim.rules.scale.is_some());
 
-        let name = claim.and_then(|claim| claim.claim.tests.first()?.statistic.metric());
+        let name = claim.and_then(|claim| claim.tests.first()?.statistic.metric());
         let metric = study
             .metrics
             .iter()

@@ -50,11 +50,11 @@ impl Names<'_> {
         let select = self.selection(table)?;
         let direction = self.direction(&metric, &subject, &select);
         let larger_is_better =
-            direction.unwrap_or_else(|| self.experiment.larger_is_better.contains(&metric));
+            direction.unwrap_or_else(|| self.experiment.spec.maximised.contains(&metric));
         let mut test =
             self.plain_test(table, &sentence, metric, larger_is_better, subject, select)?;
 
-        let tuned = match (&self.experiment.tuning, table.get("tune")) {
+        let tuned = match (&self.experiment.spec.tuning, table.get("tune")) {
             (Some(_), Some(node)) => {
                 let message = "the experiment has `tune` already; remove it from the claim";
                 return Err(Problem::new(node.key_span, message).into());
@@ -90,7 +90,7 @@ impl Names<'_> {
         mut select: Selection,
     ) -> Resolved<Test> {
         let label = match self.study {
-            Some(_) if !self.experiment.targets.contains(&metric) => {
+            Some(_) if !self.experiment.spec.is_target(&metric) => {
                 self.experiment.spec.descriptions[&metric].clone()
             }
             _ => metric.clone(),
@@ -139,7 +139,7 @@ impl Names<'_> {
     fn direction(&self, metric: &str, subject: &Axes, select: &Selection) -> Option<bool> {
         let fields = self.study.map_or(&[][..], |study| &study.metrics);
         let Some(field) = fields.iter().find(|field| field.name == metric) else {
-            return Some(self.experiment.larger_is_better.contains(metric));
+            return Some(self.experiment.spec.maximised.contains(metric));
         };
 
         let mut directions = self
@@ -304,7 +304,7 @@ impl Names<'_> {
             .collect();
         let fields = self.study.map_or(&[][..], |study| &study.metrics);
         let mut recorded = known.clone();
-        recorded.retain(|name| self.experiment.targets.iter().all(|target| target != name));
+        recorded.retain(|name| !self.experiment.spec.is_target(name));
         match (given, fields.first(), recorded.as_slice()) {
             (Some(given), ..) => resolve("metric", given, fields, &known, self.span),
             (None, Some(first), _) => Ok(first.name.clone()),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use harness_core::manifest::Model;
+use harness_core::manifest::Manifest;
 use harness_core::{Cell, Value};
 use harness_scheduler::Plan;
 use kit_race::names::RECIPE;
@@ -52,7 +52,7 @@ pub(crate) fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> 
 }
 
 /// Estimates the cells of users' methods and problems from their measured cost.
-pub(crate) fn estimate(entrants: &Entrants, race: &Model<'_>, plan: &mut Plan<'_>) {
+pub(crate) fn estimate(entrants: &Entrants, race: &Manifest, plan: &mut Plan<'_>) {
     let economy = race.race().and_then(|race| race.own_problem);
     let is_tuned_once = economy.is_some() && entrants.problem.is_some();
     // The store would estimate them from cells with other methods and problems.

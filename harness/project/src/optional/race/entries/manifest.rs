@@ -1,9 +1,11 @@
 //! Enters a user's methods and problem in a race's manifest.
 
+use std::sync::Arc;
+
 use anyhow::Result;
 use harness_core::manifest::{
-    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, Race, Reading, Selection,
-    Statistic, Test, override_axis,
+    At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, ManifestKind, Race, Reading,
+    Selection, Statistic, Test, override_axis,
 };
 use harness_core::{Axes, Size, Value};
 use harness_report::race::entry_claim;
@@ -19,8 +21,8 @@ impl Entrants {
     /// Adds the entrants to a race's leaderboard, and replaces the race's claims by one for each method:
     /// that it beats every baseline. `data` holds the `--data` options.
     pub(crate) fn enter(&self, race: &mut LoadedPaper, size: Size, data: &[String]) -> Result<()> {
-        let manifest = &mut race.manifest;
-        let Some(mut settings) = manifest.race() else {
+        let manifest = Arc::make_mut(&mut race.manifest);
+        let Some(mut settings) = manifest.race().cloned() else {
             return usage_error(format!("`{}` is not a race", race.paper.slug));
         };
 
@@ -55,7 +57,7 @@ impl Entrants {
         }
 
         manifest.claims = self.claims(&baselines);
-        replace_analyses(self, race, data, has_checks);
+        replace_analyses(self, manifest, data, has_checks);
         Ok(())
     }
 
@@ -175,6 +177,6 @@ fn replace_problems(
     }
 
     describe_problem(manifest, &mut race, problem);
-    manifest.edit(|_, annotations| annotations.race = Some(race));
+    manifest.kind = ManifestKind::Race(race.into());
     Ok(())
 }

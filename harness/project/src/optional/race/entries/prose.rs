@@ -5,7 +5,6 @@ use harness_report::code;
 use kit_race::names::METRIC;
 
 use super::entrants::{Entrant, Entrants};
-use crate::workspace::LoadedPaper;
 
 /// Replaces a race's summary, which describes its own problems and search.
 const WORKLOAD_RULES: &str = "Each method trains the model for a fixed number of gradients. It is tuned on one half of the \
@@ -41,7 +40,7 @@ pub(super) fn describe_problem(manifest: &mut Manifest, race: &mut Race, problem
 /// further experiments, which were left out.
 pub(super) fn replace_analyses(
     entrants: &Entrants,
-    race: &mut LoadedPaper,
+    manifest: &mut Manifest,
     data: &[String],
     has_checks: bool,
 ) {
@@ -52,8 +51,8 @@ pub(super) fn replace_analyses(
         .chain(entrants.warnings.iter().cloned())
         .collect();
 
-    let slug = race.paper.slug;
-    for spec in &mut race.manifest.experiments {
+    let slug = &manifest.paper.slug;
+    for spec in &mut manifest.experiments {
         spec.analysis = if spec.name == Race::LEADERBOARD {
             notes.join("\n\n")
         } else if has_checks {

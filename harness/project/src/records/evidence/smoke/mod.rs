@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Context as _, Result};
-use harness_core::manifest::{ExperimentSpec, Manifest, Model, NativeArithmetic};
+use harness_core::manifest::{ExperimentSpec, Manifest, NativeArithmetic};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Outcome, Run, RunTable, Size, grid};
 use harness_report::{Report, write_atomically};
@@ -19,7 +19,7 @@ use crate::records::verify::native::Samples;
 use crate::run::execution::{execute, threads};
 use crate::workspace::observer::Purpose;
 use crate::workspace::scratch::Scratch;
-use crate::workspace::{ParsedPaper, Project};
+use crate::workspace::{LoadedPaper, Project};
 
 /// The name of the file, beside a full-size report's provenance.
 pub(crate) const SMOKE_FILE: &str = "smoke.json";
@@ -81,7 +81,7 @@ impl SmokeDigests {
     }
 
     /// Runs the smoke cells that represent a paper's full-size report.
-    pub(crate) fn compute(project: &Project, paper: &ParsedPaper) -> Result<Self> {
+    pub(crate) fn compute(project: &Project, paper: &LoadedPaper) -> Result<Self> {
         Self::compute_for(project, paper, Size::Paper, &RunTable::default())
     }
 
@@ -90,11 +90,11 @@ impl SmokeDigests {
     /// across machines.
     pub(crate) fn compute_for(
         project: &Project,
-        paper: &ParsedPaper,
+        paper: &LoadedPaper,
         size: Size,
         finished: &RunTable,
     ) -> Result<Self> {
-        let manifest = &*paper.model;
+        let manifest = &*paper.manifest;
         if manifest.worker.is_some() {
             return Ok(Self::default());
         }
@@ -115,14 +115,15 @@ impl SmokeDigests {
             .runs()
             .iter()
             .chain(reused.iter().filter_map(|cell| finished.get(cell)));
-        Ok(Self::of_runs(&paper.model, chosen, runs))
+        Ok(Self::of_runs(&paper.manifest, chosen, runs))
     }
 
     /// Describes what [`Self::compute_for`] takes from a manifest. Wording, figures and criteria are no part of it.
-    pub(crate) fn describe_inputs(model: &Model<'_>, size: Size) -> String {
+    pub(crate) fn describe_inputs(model: &Manifest, size: Size) -> String {
         let bare = |spec: &ExperimentSpec| ExperimentSpec {
             question: String::new(),
             analysis: String::new(),
+            note: None,
             descriptions: BTreeMap::new(),
             figures: Vec::new(),
             tables: Vec::new(),
@@ -131,18 +132,18 @@ impl SmokeDigests {
         let experiments: Vec<_> = model.experiments.iter().map(bare).collect();
         // The cells include those of the claims' controls.
         let cells = cells::by_experiment(model, size);
-        let arithmetic = model.annotations().native_arithmetic;
+        let arithmetic = model.paper.native_arithmetic;
         format!("{:?}", (cells, experiments, arithmetic, model.race()))
     }
 
     /// Runs one quick cell for each method of each experiment. Returns their digests in the report, and the fresh ones.
     pub(crate) fn of_quick_sample(
         project: &Project,
-        paper: &ParsedPaper,
+        paper: &LoadedPaper,
         folder: &Path,
         report: &Report,
     ) -> Result<(Self, Self)> {
-        let manifest = &*paper.model;
+        let manifest = &*paper.manifest;
         if manifest.worker.is_some() {
             return Ok(Default::default());
         }
@@ -179,13 +180,13 @@ impl SmokeDigests {
         }
         Ok((
             reported,
-            Self::of_runs(&paper.model, chosen, table.runs().iter()),
+            Self::of_runs(&paper.manifest, chosen, table.runs().iter()),
         ))
     }
 
     /// Digests the runs of the cells that were chosen for each experiment.
     fn of_runs<'a>(
-        model: &Model<'_>,
+        model: &Manifest,
         chosen: BTreeMap<&str, Vec<Cell>>,
         runs: impl Iterator<Item = &'a Run>,
     ) -> Self {
@@ -212,8 +213,8 @@ impl SmokeDigests {
     }
 
     /// Marks digests as fresh ones, which are compared under the manifest's tolerance.
-    pub(crate) fn with_tolerance_of(mut self, model: &Model<'_>) -> Self {
-        self.tolerance = model.annotations().native_arithmetic;
+    pub(crate) fn with_tolerance_of(mut self, model: &Manifest) -> Self {
+        self.tolerance = model.paper.native_arithmetic;
         self
     }
 
@@ -338,7 +339,7 @@ fn combine<'a>(digests: impl Iterator<Item = &'a str>) -> String {
 /// Runs cells silently, without cached or recorded results.
 fn run_uncached(
     project: &Project,
-    paper: &ParsedPaper,
+    paper: &LoadedPaper,
     cells: Vec<Cell>,
     datasets: PathBuf,
 ) -> Result<RunTable> {
@@ -347,7 +348,7 @@ fn run_uncached(
     let engine = engine.with_recorded(Vec::new());
     let plan = engine.plan([Work {
         paper: &paper.paper,
-        manifest: &paper.model,
+        manifest: &paper.manifest,
         cells,
         root_seed: ROOT_SEED,
     }])?;

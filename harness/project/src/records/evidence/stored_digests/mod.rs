@@ -4,7 +4,8 @@
 //! A new key must change no digest while it is unset. Pin its digests with a new manifest.
 
 use harness_core::claims::{Measured, Measurement};
-use harness_core::manifest::Model;
+use harness_core::manifest;
+
 use harness_core::{Axes, Size};
 use serde_json::{Value, json};
 
@@ -44,7 +45,7 @@ fn measurements() -> Vec<Measurement> {
 
 fn assert_pinned(manifest: &str, pinned: &str) {
     let model =
-        Model::parse("pinned/paper.toml", manifest).unwrap_or_else(|error| panic!("{error}"));
+        manifest::parse("pinned/paper.toml", manifest).unwrap_or_else(|error| panic!("{error}"));
     let stripped = without_controls(&model);
     let digests = json!({
         "quick": Definition::of(&model, Size::Quick),

@@ -32,7 +32,7 @@ impl Gap {
             return Self::intolerable(format!("{name} is not in the report"));
         }
 
-        let (relative, absolute) = tolerance.map_or((1.0, 0.0), |t| (t.relative(), t.absolute()));
+        let (relative, absolute) = tolerance.map_or((1.0, 0.0), |t| (t.relative, t.absolute));
         let mut largest = Self::default();
         for (name, &before) in committed {
             let Some(&now) = fresh.get(name) else {
@@ -191,7 +191,10 @@ mod tests {
 
     fn gap(before: f64, now: f64) -> Gap {
         let numbers = |x| Numbers::from([("x".to_owned(), x), ("y".to_owned(), 5.0)]);
-        let tolerance = NativeArithmetic::new(1e-6, 1e-12);
+        let tolerance = NativeArithmetic {
+            relative: 1e-6,
+            absolute: 1e-12,
+        };
         Gap::between(&numbers(before), &numbers(now), Some(tolerance))
     }
 

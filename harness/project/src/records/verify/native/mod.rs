@@ -10,7 +10,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use harness_core::RunTable;
-use harness_core::manifest::{Model, NativeArithmetic};
+use harness_core::manifest::{Manifest, NativeArithmetic};
 use harness_report::{Context, Report, Results};
 
 pub(crate) use self::gap::Gap;
@@ -40,14 +40,14 @@ pub(crate) fn report_gap(
 /// collaborators and continuous integration a change in the last digits of every file.
 pub(crate) fn equivalent_report<'a>(
     project: &Project,
-    model: &'a Model<'_>,
+    model: &'a Manifest,
     fresh: &Results<'_>,
     runs: &RunTable,
     folder: &Path,
     context: &Context,
 ) -> Option<Results<'a>> {
     let slug = &model.paper.slug;
-    let tolerance = model.annotations().native_arithmetic?;
+    let tolerance = model.paper.native_arithmetic?;
     let samples = Samples::read(folder).ok()?.filter(Samples::is_foreign)?;
     let committed = Results::judge(model, fresh.size, Report::read(folder).ok()?, context);
 

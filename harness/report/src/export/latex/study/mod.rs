@@ -8,7 +8,7 @@ use self::fitted::Fitted;
 use super::text::{escape, escape_with_code_spans};
 use super::{Document, LinePlot, caption};
 use crate::figure::{Mark, Sketch, Stroke};
-use crate::results::TypedResults;
+use crate::results::Results;
 use crate::study::{Content, StudySummary};
 
 /// The size of a pixel in points, at which the SVG file's text is as large as `\footnotesize`.
@@ -16,7 +16,7 @@ const PIXEL: f64 = 0.56;
 
 impl Document {
     /// Appends a study's tables and figures, apart from its curves.
-    pub(super) fn study(&mut self, results: &TypedResults<'_>, summary: &StudySummary) {
+    pub(super) fn study(&mut self, results: &Results<'_>, summary: &StudySummary) {
         for exhibit in summary.exhibits(results) {
             let id = exhibit.id;
             let text = &exhibit.caption;

@@ -1,0 +1,129 @@
+//! The results that are recorded beside a paper's reports, and that its answer and pages take into account.
+
+use std::collections::BTreeMap;
+
+use super::finding::{Finding, Verdict};
+use crate::model::HeldOutRun;
+
+/// The results of a paper's other runs. The default has none.
+#[derive(Clone, Debug, Default)]
+pub struct Evidence {
+    /// The second full-size run, on a new root seed.
+    pub confirmation: Option<Confirmation>,
+    /// The runs of held-out problems, oldest first. A problem may have several, and need no longer be declared.
+    pub held_out: Vec<HeldOutRun>,
+    /// The committed full-size report, if a smaller run may quote it.
+    pub full_size: Option<FullSizeReport>,
+    /// Whether a smaller run cannot quote that report because it is stale.
+    pub is_full_size_stale: bool,
+    /// The full-size results of the claims that run only on request.
+    pub on_request: Vec<RecordedClaim>,
+}
+
+impl Evidence {
+    /// Returns a claim's verdict in the confirmation, if it counts.
+    pub fn second_verdict(&self, claim: &str) -> Option<Verdict> {
+        self.confirmation.as_ref()?.verdicts.get(claim).copied()
+    }
+
+    /// Returns a claim's finding in the confirmation, if it was tested there.
+    pub fn second_finding(&self, claim: &str) -> Option<&Finding> {
+        let mut findings = self.confirmation.as_ref()?.findings.iter();
+        findings.find(|finding| finding.claim == claim && finding.verdict != Verdict::Untested)
+    }
+
+    /// Returns the full-size result of the statement with this index, if it may be quoted.
+    pub fn at_full_size(&self, statement: usize) -> Option<&FullSizeStatement> {
+        self.full_size.as_ref()?.statements.get(statement)
+    }
+}
+
+/// The run that repeats the claims of the statements on new random numbers.
+#[derive(Clone, Debug, Default)]
+pub struct Confirmation {
+    /// The verdicts that count, by claim id. Of an outdated run, these are only the failures.
+    pub verdicts: BTreeMap<String, Verdict>,
+    /// The finding of each claim, in the order of the manifest; empty if its measurements give no verdict that counts.
+    pub findings: Vec<Finding>,
+}
+
+/// The recorded result of a claim that runs only on request.
+#[derive(Clone, Debug)]
+pub struct RecordedClaim {
+    /// The claim's id.
+    pub id: String,
+    /// The claim in a sentence.
+    pub says: String,
+    /// Its verdict.
+    pub verdict: Verdict,
+    /// The measurement that decides it, in words.
+    pub measured: String,
+}
+
+/// The parts of a full-size report that a smaller run quotes, in the words of that report's page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FullSizeReport {
+    /// The sign of the answer.
+    pub sign: String,
+    /// The answer with its scope.
+    pub answer: String,
+    /// The answer's reservations.
+    pub reservations: Reservations,
+    /// Sentences on its replaced tests and held-out problems.
+    pub track_record: String,
+    /// The ids of the claims that did not pass in a statement that failed.
+    pub failed: Vec<String>,
+    /// The result of each statement, in the order of the manifest.
+    pub statements: Vec<FullSizeStatement>,
+}
+
+/// A statement's result in the full-size report.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FullSizeStatement {
+    /// Its verdict.
+    pub verdict: Verdict,
+    /// Whether it held although some of its claims did not run.
+    pub is_partial: bool,
+    /// Whether it failed only because the successors of its failed claims are inconclusive.
+    pub is_retest_open: bool,
+    /// Its verdicts in that report and in the confirmation, if both tested it.
+    pub runs: Option<[Verdict; 2]>,
+    /// Its numbers, or the reason that there are none.
+    pub measured: String,
+    /// Each phrase of its key `measured`; `None` where the numbers were not measured.
+    pub phrases: Vec<Option<String>>,
+    /// Its sign and numbers, in Markdown.
+    pub row: String,
+}
+
+/// The reasons why a Yes is shown with reservations. JSON files list them as `{"kind": …, "name": …}`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reservations {
+    /// The ids of the failed claims that have a successor.
+    pub replaced: Vec<String>,
+    /// The ids of the other failed claims that no longer count.
+    pub removed: Vec<String>,
+    /// The ids of the claims that failed, and were then changed in place.
+    pub changed: Vec<String>,
+    /// The names of the held-out problems that failed.
+    pub failed_problems: Vec<String>,
+}
+
+impl Reservations {
+    /// Returns the kind and the name of each.
+    pub fn iter(&self) -> impl Iterator<Item = (&'static str, &String)> {
+        let kinds = [
+            ("replaced-test", &self.replaced),
+            ("removed-test", &self.removed),
+            ("changed-test", &self.changed),
+            ("failed-problem", &self.failed_problems),
+        ];
+        let kinds = kinds.into_iter();
+        kinds.flat_map(|(kind, names)| names.iter().map(move |name| (kind, name)))
+    }
+
+    /// Returns whether there are none.
+    pub fn is_empty(&self) -> bool {
+        self.iter().next().is_none()
+    }
+}

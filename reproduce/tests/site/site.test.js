@@ -9,6 +9,7 @@ const { chromium } = require("playwright-core");
 
 const SITE = resolve(process.env.SITE);
 const FRONT = "index.html";
+const CLAIMS = "site-claims.html";
 const PAPER = "reports/paper/sparsified-sgd/index.html";
 const EVIDENCE = "reports/paper/sparsified-sgd/evidence.html";
 const CLAIM = "reports/paper/sparsified-sgd/claims/C1.html";
@@ -37,40 +38,63 @@ async function open(path, options = {}) {
   return page;
 }
 
-/** How many claims the list says that it has found. */
-const found = async page => Number((await page.locator("#count").textContent()).split(" ")[0]);
+/** How many claims or papers the page says that it has found. */
+const found = async page => Number((await page.locator(".count").textContent()).split(" ")[0]);
+
+/** The slugs of the visible cards, in order. */
+const shownPapers = page => page.locator(".cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
+
+test("a filtered list of claims shows every one of them on request", async () => {
+  const page = await open(PAPER);
+  await page.getByRole("navigation").getByRole("link", { name: "Claims" }).click();
+  await page.getByLabel("Verdict").selectOption("not reproduced");
+  const rows = page.locator(".claims > li:visible");
+  const failed = await page.locator(".claims > li:has([data-verdict='not reproduced'])").count();
+  assert.ok(failed > 25, `${failed} claims failed`);
+  assert.equal(await found(page), failed);
+  assert.equal(await rows.count(), 25);
+  const [filters, first] = await tops(page, [".filters", ".claims > li:visible"]);
+  assert.ok(filters < first && first < DESK.height, "the filters and the list share a screen");
+
+  await page.getByRole("button", { name: `Show all ${failed}` }).click();
+  assert.equal(await rows.count(), failed);
+  assert.equal(await page.locator(".more").isVisible(), false);
+
+  const texts = await rows.allTextContents();
+  assert.ok(texts.some(text => /d-ladmm[^]*D7 Withdrawn\./.test(text)));
+  assert.ok(texts.some(text => /sparsified-sgd[^]*N9 Superseded by R4\./.test(text)));
+  const isReplaced = texts.map(text => /Withdrawn\.|Superseded by/.test(text));
+  assert.deepEqual(isReplaced, [...isReplaced].sort(), "the standing failures come first");
+});
 
 test("claims are searched and filtered, and the address keeps the choice", async () => {
-  const page = await open(FRONT);
+  const page = await open(CLAIMS);
   const all = await found(page);
   assert.ok(all > 100, `${all} claims`);
   await page.keyboard.press("/");
   await page.keyboard.type("sparse text TopK");
   const some = await found(page);
   assert.ok(some > 0 && some < all, `${some} of ${all}`);
-  for (const claim of await page.locator("#list > li:visible").allTextContents()) assert.match(claim, /top-?k/i);
-  const papers = await page.locator("#cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
-  assert.ok(papers.includes("sparsified-sgd") && !papers.includes("bn-gd-ols"), papers.join(" "));
-  await page.locator("#filters summary").click();
+  for (const claim of await page.locator(".claims > li:visible").allTextContents()) assert.match(claim, /top-?k/i);
   await page.getByRole("button", { name: "Clear" }).click();
-  await page.waitForFunction(all => document.getElementById("count").textContent.startsWith(`${all} of`), all);
+  await page.waitForFunction(all => document.querySelector(".count").textContent.startsWith(`${all} of`), all);
   await page.getByLabel("Verdict").selectOption("not reproduced");
   await page.getByLabel("At size").selectOption("paper");
   const failed = await found(page);
   assert.ok(failed > 0 && failed < all, `${failed} of ${all}`);
-  const verdicts = await page.locator("#list [data-verdict]:visible").evaluateAll(list => list.map(own => own.dataset));
+  const verdicts = await page.locator(".claims [data-verdict]:visible").evaluateAll(list => list.map(own => own.dataset));
   assert.ok(verdicts.every(own => own.verdict === "not reproduced" && own.size === "paper"));
   await page.reload();
   assert.equal(await found(page), failed);
   await page.getByLabel("Sorted by").selectOption("paper");
-  const sorted = await page.locator("#list > li:visible").evaluateAll(list => list.map(row => row.dataset.paper));
+  const sorted = await page.locator(".claims > li:visible").evaluateAll(list => list.map(row => row.dataset.paper));
   assert.deepEqual(sorted, [...sorted].sort());
 });
 
 test("a search needs no accents and no Greek keyboard", async () => {
-  const page = await open(FRONT);
+  const page = await open(CLAIMS);
   const search = async text => {
-    await page.locator("#filters input[name=text]").fill(text);
+    await page.getByRole("searchbox").fill(text);
     return found(page);
   };
   const all = await found(page);
@@ -81,26 +105,39 @@ test("a search needs no accents and no Greek keyboard", async () => {
   }
 });
 
-test("papers are found by keyword and author, in either spelling", async () => {
+test("papers are found by keyword, author and claim, in either spelling", async () => {
   const page = await open(FRONT);
   for (const [slug, queries] of [
-    ["sparsified-sgd", ["communication", "top-k", "error feedback", "quantization", "quantisation", "Alistarh"]],
+    ["sparsified-sgd", ["communication", "top-k", "error feedback", "quantization", "quantisation", "Alistarh", "sparse text TopK"]],
     ["adagrad-norm", ["learning rate", "parameter-free"]],
   ]) {
     for (const query of queries) {
-      await page.locator("#filters input[name=text]").fill(query);
-      const shown = await page.locator("#cards li:visible").evaluateAll(list => list.map(card => card.dataset.paper));
+      await page.getByRole("searchbox").fill(query);
+      const shown = await shownPapers(page);
       assert.ok(shown.includes(slug) && !shown.includes("gnn-scm"), `${query}: ${shown}`);
     }
   }
 });
 
-test("every page leads to the claims that it is asked for", async () => {
+test("every page's search leads to the best paper first, and on to the claims", async () => {
   const page = await open(PAPER);
   await page.getByRole("searchbox").fill("momentum");
   await page.keyboard.press("Enter");
   await page.waitForURL(/index\.html\?text=momentum/);
-  assert.ok(await found(page) > 0);
+  const shown = await shownPapers(page);
+  assert.deepEqual([shown[0], shown.length], ["nag-deep-linear", await found(page)]);
+
+  const link = page.locator(".count a");
+  const [, claims] = (await link.textContent()).match(/^List (\d+) matching claims$/);
+  await link.click();
+  await page.waitForURL(/claims\.html\?text=momentum/);
+  assert.equal(await found(page), Number(claims));
+});
+
+test("an inconclusive row leads to an inconclusive test", async () => {
+  const page = await open("reports/paper/resnet-scaling/index.html");
+  await page.locator("tr", { hasText: "Inconclusive." }).getByRole("link", { name: "1", exact: true }).click();
+  assert.match(await page.title(), /inconclusive in the second/);
 });
 
 test("a claim's numbers: methods, scales, values, the other size, a file", async () => {
@@ -126,13 +163,15 @@ test("a claim's numbers: methods, scales, values, the other size, a file", async
   await view.getByLabel(/beside size quick/).check();
   await page.waitForFunction(own => document.querySelectorAll("svg.chart path[transform]").length > own, own);
   const [download] = await Promise.all([page.waitForEvent("download"), view.getByRole("button").click()]);
-  assert.match(readFileSync(await download.path(), "utf8"), /^<svg xmlns=/);
+  const saved = readFileSync(await download.path(), "utf8");
+  assert.match(saved, /^<svg xmlns=[^]*>as claimed<[^]*>pale: size quick</, "the file has a legend");
+  assert.equal(download.suggestedFilename(), "C1-view.svg");
   const csv = await view.getByRole("link", { name: "CSV" }).getAttribute("href");
   assert.match(readFileSync(join(SITE, dirname(CLAIM), csv), "utf8"), /^claim,.*\nC1,/);
 });
 
 test("pages fit a phone and a desk, light and dark", async () => {
-  for (const path of [FRONT, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
+  for (const path of [FRONT, CLAIMS, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
     for (const viewport of [PHONE, DESK]) {
       for (const [colorScheme, expected] of [["light", "rgb(255, 255, 255)"], ["dark", "rgb(13, 17, 23)"]]) {
         const page = await open(path, { viewport, colorScheme });
@@ -150,27 +189,27 @@ test("pages fit a phone and a desk, light and dark", async () => {
 const tops = (page, selectors) => Promise.all(selectors.map(async part => (await page.locator(part).first().boundingBox()).y));
 
 /** All papers' pages at their largest size. */
-const papers = async page => page.locator("#cards a").evaluateAll(links => links.map(link => link.getAttribute("href")));
+const papers = async page => page.locator(".topic a").evaluateAll(links => links.map(link => link.getAttribute("href")));
 
 test("the start page opens with the papers, and the rest of the README follows", async () => {
   const page = await open(FRONT);
-  const cards = page.locator("#cards li");
+  const cards = page.locator(".cards li");
   assert.ok(await cards.count() >= 13);
   for (const card of await cards.all()) {
     assert.match(await card.textContent(), /The paper says: [^]*Does it hold\? [a-z ]+ (Yes|Partly|No|Undecided)/);
   }
-  const figures = await page.locator("#cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
+  const figures = await page.locator(".cards img").evaluateAll(all => all.map(image => image.naturalWidth > 0 || !image.complete));
   assert.deepEqual(figures, Array(5).fill(true), "each core paper has a figure");
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight) < 10_000);
-  const order = await tops(page, ["pre.commands", "#results", "#filters", "#cards", "#an-example", "#design", "#claims"]);
+  const order = await tops(page, ["pre.commands", "#results", ".filters", ".cards", "#an-example", "#design"]);
   assert.deepEqual(order, [...order].sort((a, b) => a - b));
-  for (const card of await page.locator("#cards .featured li").all()) {
+  for (const card of await page.locator(".cards .featured li").all()) {
     const numbers = await card.locator(".measured").boundingBox();
     const summary = await card.locator(".says").boundingBox();
     assert.ok(summary.y < Math.min(numbers.y, DESK.height), `a core paper's summary starts at ${summary.y} px`);
     assert.equal(await card.locator(".sign").count(), 1);
   }
-  assert.match(await page.locator("#shortcuts").textContent(), /compression, decentralised, networks, optimisers/);
+  assert.match(await page.locator(".shortcuts").textContent(), /compression, decentralised, networks, optimisers/);
   await page.getByRole("navigation").getByRole("link", { name: "Performance" }).click();
   await page.waitForURL(/reports\/performance/);
 });
@@ -214,7 +253,7 @@ test("nothing is cut off on a phone", async () => {
   const summaries = await papers(await open(FRONT));
   const races = ["compression", "decentralised", "networks", "optimisers"].map(race => `reports/paper/${race}/index.html`);
   const evidence = summaries.map(path => path.replace("index.html", "evidence.html"));
-  const others = [FRONT, CLAIM, EXPERIMENT, "reports/index.html", "reports/performance/index.html", "reports/performance/history.html"];
+  const others = [FRONT, CLAIMS, CLAIM, EXPERIMENT, "reports/index.html", "reports/performance/index.html", "reports/performance/history.html"];
   const page = await open(PAPER, { viewport: PHONE });
   const cut = [];
   for (const path of [...summaries, ...evidence, ...races, ...others]) {
@@ -238,6 +277,13 @@ test("formulas are typeset with the font of the site", async () => {
   assert.ok(await page.evaluate(() => document.fonts.check("16px 'Latin Modern Math'") && document.fonts.size > 0));
 });
 
+test("a bracket with an exponent is as tall as its partner", async () => {
+  const page = await open(PAPER);
+  await page.evaluate(() => document.fonts.ready);
+  const heights = await page.locator("mo[minsize]").evaluateAll(list => list.map(bracket => bracket.getBoundingClientRect().height));
+  assert.deepEqual(heights, [heights[0], heights[0]]);
+});
+
 test("exponents are superscripts", async () => {
   const page = await open("reports/paper/mspd/index.html");
   assert.ok(await page.locator("main table sup").count() > 0);
@@ -248,17 +294,18 @@ test("without scripts everything can be read", async () => {
   const context = await browser.newContext({ javaScriptEnabled: false });
   const page = await context.newPage();
   await page.goto(pathToFileURL(join(SITE, FRONT)).href);
-  assert.ok(await page.locator("#list > li:visible").count() > 100);
-  assert.equal(await page.locator("#filters").isVisible(), false);
-  assert.ok(await page.locator("#cards li:visible").count() > 10);
-  await page.locator("#list [data-verdict] a").first().click();
+  assert.ok(await page.locator(".cards li:visible").count() > 10);
+  await page.getByRole("navigation").getByRole("link", { name: "Claims" }).click();
+  assert.ok(await page.locator(".claims > li:visible").count() > 100);
+  assert.equal(await page.locator(".filters").isVisible(), false);
+  await page.locator(".claims a[href*='/claims/']").first().click();
   assert.ok(await page.locator("main img").first().isVisible());
   await context.close();
 });
 
 test("no barrier of WCAG level A or AA", async () => {
   const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
-  for (const path of [FRONT, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
+  for (const path of [FRONT, CLAIMS, PAPER, EVIDENCE, CLAIM, EXPERIMENT]) {
     for (const [colorScheme, viewport] of [["light", DESK], ["dark", PHONE]]) {
       const page = await open(path, { colorScheme, viewport });
       if (path === CLAIM) await page.locator("details.numbers > summary").first().click();
@@ -279,7 +326,7 @@ test("no link is dead", () => {
   let links = 0;
   const dead = [];
   for (const [page, text] of texts) {
-    for (const [, written] of text.matchAll(/ (?:href|src|srcset|data-picture|data-also)="([^"]+)"/g)) {
+    for (const [, written] of text.matchAll(/ (?:href|src|srcset)="([^"]+)"/g)) {
       const link = written.replaceAll("&#x2f;", "/");
       if (/^(https?|data|mailto):/.test(link)) continue;
       links += 1;

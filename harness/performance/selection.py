@@ -8,6 +8,7 @@ from pathlib import Path
 from executables import git, paper_folder
 
 RELEASES = Path(".ci/releases.txt")
+CITATION = "CITATION.cff"
 
 
 def benchmarked_papers(root: Path) -> list[str]:
@@ -41,6 +42,15 @@ def releases(root: Path) -> list[tuple[str, str]]:
     """Returns the revision and the name of each release, oldest first."""
     text = (root / RELEASES).read_text(encoding="utf-8") if (root / RELEASES).exists() else ""
     return [(words[0], words[-1]) for line in text.splitlines() if (words := line.partition("#")[0].split())]
+
+
+def upcoming_release(root: Path) -> str | None:
+    """Returns the version that HEAD's citation file gives, if the project lists its releases and not yet this one."""
+    names = [name for _, name in releases(root)]
+    if not names or not git(root, "ls-tree", "HEAD", CITATION):
+        return None
+    version = re.search(r"""(?m)^version: *["']?([^\s"']+)""", git(root, "show", f"HEAD:./{CITATION}"))
+    return version[1] if version and version[1] not in names else None
 
 
 def find_commit(root: Path, revision: str) -> str | None:

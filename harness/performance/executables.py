@@ -270,6 +270,8 @@ def build(root: Path, commit: str | None, heads: list[str], target: Path, keep: 
     for library in unused_libraries(packages, {package for package, _ in selected}):
         library.unlink()
         library.write_text("//! Not used by these benchmarks.\n")
+        # A new time would make Cargo compile it, and link the benchmarks, on every call.
+        os.utime(library, (1, 1))
     options = separate_builds(source, packages)
     print(f"building {commit or 'the working tree'}", file=sys.stderr)
     built = compile_targets(source, selected, f"--target-dir={target}", *options)

@@ -2,7 +2,8 @@
 
 Each round runs both executables at once on one core, so that a change in the machine's speed affects both alike, and
 times each by its own CPU clock. Benchmarks that use threads or wait, and all benchmarks outside Linux, take turns on
-the wall clock instead. Rounds continue until the confidence interval lies on one side of the threshold.
+the wall clock instead. Rounds continue until the confidence interval lies on one side of the threshold, and further
+rounds confirm a slowdown that exceeds it only narrowly.
 """
 
 from __future__ import annotations
@@ -25,6 +26,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 SLOWER, UNDECIDED = "SLOWER", "undecided"
+CONFIRMATION = 4
+"""A narrow slowdown needs this many times the minimum number of rounds."""
 MEASUREMENT = re.compile(r"Benchmarking .*: (Collecting \d+ samples|Analyzing)")
 """The lines that criterion prints before and after it measures."""
 
@@ -167,6 +170,12 @@ def rounds(before: Benchmark, after: Benchmark, seconds: float) -> Iterator[tupl
             yield times[before], times[after]
 
 
+def is_decided(low: float, high: float, bar: float, is_confirmed: bool) -> bool:
+    """Returns whether the interval of a ratio needs no more rounds."""
+    # A disturbance can last for several rounds, which then agree with each other and give too narrow an interval.
+    return high <= 1 + bar or low > 1 + (bar if is_confirmed else 2 * bar)
+
+
 @functools.lru_cache(maxsize=None)
 def compare(before: Benchmark, after: Benchmark, bar: float, budget: Budget) -> Comparison:
     """Times two benchmarks until it is known whether `after` takes over 1 + `bar` times as long, or the budget ends."""
@@ -179,7 +188,7 @@ def compare(before: Benchmark, after: Benchmark, bar: float, budget: Budget) -> 
             pairs.append((old, new))
         if len(pairs) >= budget.rounds:
             ratio = interval([new / old for old, new in pairs])
-            if not ratio[1] <= 1 + bar < ratio[2]:
+            if is_decided(*ratio[1:], bar, is_confirmed=len(pairs) >= CONFIRMATION * budget.rounds):
                 break
     if ratio is None:
         raise BenchmarkError(f"the machine is too busy to time `{after.id}`; raise --seconds")

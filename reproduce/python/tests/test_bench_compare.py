@@ -163,7 +163,14 @@ def test_symbolic_links_reach_the_build() -> None:
 
 @pytest.mark.parametrize(
     ("ratios", "rounds", "verdict"),
-    [([1.0], 6, ""), ([1.15], 6, "SLOWER"), ([0.85, 1.15], 9, ""), ([0.9, 1.3], 30, "undecided")],
+    [
+        ([1.0], 6, ""),
+        ([1.25], 6, "SLOWER"),
+        ([1.15], 24, "SLOWER"),
+        ([1.15] * 6 + [1.0] * 24, 15, ""),
+        ([0.85, 1.15], 9, ""),
+        ([0.9, 1.3], 30, "undecided"),
+    ],
 )
 def test_rounds_continue_until_the_interval_decides(
     ratios: list[float], rounds: int, verdict: str, monkeypatch: pytest.MonkeyPatch
@@ -228,6 +235,29 @@ def test_help_builds_nothing_and_repeats_the_users_command(command, monkeypatch)
     assert re.match(rf"usage: (bash|python3) .*/{command.split()[0]}\s", run(f"{command} --help"))
     monkeypatch.setenv("REPRODUCE_CALL", "just reproduce")
     assert run(f"{command} --help").startswith("usage: just bench")
+
+
+@pytest.mark.usefixtures("released")
+def test_an_uncommitted_paper_is_refused_before_any_build() -> None:
+    shutil.copytree("papers/p", "papers/mine")
+    for name in ["mine", "mine/kernel"]:
+        remedy = "commit them, or choose a later revision"
+        assert run(f"compare.py HEAD {name}", 128) == f"error: the benchmarks of mine are not committed in HEAD; {remedy}\n"
+    assert not Path("target").exists()
+    assert "No: 0 of" in run("compare.py HEAD all")
+
+
+@pytest.mark.usefixtures("released")
+def test_the_newest_commit_of_an_upcoming_release_has_its_name() -> None:
+    Path("CITATION.cff").write_text("version: 1.1\n")
+    commit("101")
+    run("history.py p")
+    assert recorded("version") == ["1.0", "1.1"]
+
+    commit("102")
+    run("history.py p")
+    assert recorded("version") == ["1.0", git("rev-parse HEAD~")[:7], "1.1"]
+    assert recorded("baseline")[-1] == recorded("revision")[0]
 
 
 @pytest.mark.usefixtures("released")

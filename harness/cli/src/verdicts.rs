@@ -38,7 +38,7 @@ impl Shown {
         is_selected: impl Fn(&Claim, &Finding) -> bool,
     ) -> Vec<Vec<String>> {
         let claims = select(paper, |claim, finding| {
-            is_selected(claim, finding) || !finding.note().is_empty()
+            is_selected(claim, finding) || !finding.notes.is_empty()
         });
         for (claim, _) in &claims {
             self.add_claim(paper, claim);
@@ -125,7 +125,7 @@ fn describe_like_statement(
     claim: &Claim,
     finding: &Finding,
 ) -> Option<Vec<String>> {
-    if !finding.reason.is_empty() {
+    if !finding.reason().is_empty() {
         return None;
     }
     let test = deciding_test(&paper.manifest, claim, finding)?;
@@ -147,13 +147,13 @@ pub(crate) const fn colour(verdict: Verdict) -> Colour {
 fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: bool) -> Vec<String> {
     let statement = output::one_line(&claim.says);
     let overall = match paper.manifest.shown_part(claim, finding) {
-        Some(part) if finding.cause().is_empty() => part,
+        Some(part) if finding.cause.is_empty() => part,
         part => {
             let number = part.map(|part| format!("Measured: {}.", measured(paper, part, None)));
             let reason = match finding.verdict {
                 _ if !has_reasons => "The reason is below.".to_owned(),
-                Verdict::Inconclusive => format!("Not decided: {}", finding.reason),
-                _ => format!("Untested: {}", finding.reason),
+                Verdict::Inconclusive => format!("Not decided: {}", finding.reason()),
+                _ => format!("Untested: {}", finding.reason()),
             };
             return [statement]
                 .into_iter()
@@ -191,7 +191,7 @@ fn describe(paper: &PaperRun, claim: &Claim, finding: &Finding, has_reasons: boo
     if part.state != overall.state {
         sentences.push("The verdict comes from another dataset.".to_owned());
     }
-    if has_reasons && !finding.note().is_empty() {
+    if has_reasons && !finding.notes.is_empty() {
         sentences.push(format!("Note: {}.", finding.note()));
     }
     sentences

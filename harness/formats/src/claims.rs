@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use harness_core::claims::{Estimand, Finding, Measured, Measurement, Part};
+use harness_core::claims::{Estimand, Finding, Measured, Measurement, Part, Reason, RowKind};
 use harness_core::manifest::Manifest;
 use polars::prelude::DataFrame;
 
@@ -11,7 +11,7 @@ use crate::axes_text::{ColumnDecoder, encode, encode_all};
 use crate::csv::{self, Row, rows};
 use crate::error::ReportError;
 use crate::frame::{FrameBuilder, INTERVAL, RANGE};
-use crate::{column, table, text};
+use crate::{column, table};
 
 /// The header of `claims.csv`.
 pub const COLUMNS: [&str; 8] = [
@@ -25,13 +25,13 @@ pub const COLUMNS: [&str; 8] = [
     "reason",
 ];
 
-/// Returns a measurement's `state`, `value` and `reason` columns.
-fn state_columns(value: &Measured) -> (&'static str, Option<f64>, &str) {
+/// Returns a measurement's `state` and `value` columns.
+const fn state_columns(value: &Measured) -> (&'static str, Option<f64>) {
     match value {
-        Measured::Number(value) => ("number", Some(*value), ""),
-        Measured::Worst(reason) | Measured::OutOfBudget(reason) => ("worst", None, reason),
-        Measured::Absent(reason) => ("absent", None, reason),
-        Measured::Failed(reason) | Measured::NotComputable(reason) => ("failed", None, reason),
+        Measured::Number(value) => ("number", Some(*value)),
+        Measured::Worst(_) | Measured::OutOfBudget(_) => ("worst", None),
+        Measured::Absent(_) => ("absent", None),
+        Measured::Failed(_) | Measured::NotComputable(_) => ("failed", None),
     }
 }
 
@@ -40,13 +40,13 @@ pub fn frame(measurements: &[Measurement]) -> DataFrame {
     let all = || measurements.iter();
     table(vec![
         column("claim", all().map(|row| row.claim.as_str())),
-        column("ablation", all().map(|row| text(row.control.as_deref()))),
+        column("ablation", all().map(|row| row.kind.to_string())),
         column("test", all().map(|row| row.test.as_str())),
         column("group", encode_all(all().map(|row| &row.group))),
         column("replicate", all().map(|row| row.replicate)),
         column("state", all().map(|row| state_columns(&row.value).0)),
         column("value", all().map(|row| state_columns(&row.value).1)),
-        column("reason", all().map(|row| state_columns(&row.value).2)),
+        column("reason", all().map(|row| row.value.reason())),
     ])
 }
 
@@ -54,30 +54,30 @@ pub fn frame(measurements: &[Measurement]) -> DataFrame {
 pub fn write(measurements: &[Measurement]) -> Vec<u8> {
     let groups = encode_all(measurements.iter().map(|row| &row.group));
     let rows = measurements.iter().zip(groups).map(|(row, group)| {
-        let (state, value, reason) = state_columns(&row.value);
+        let (state, value) = state_columns(&row.value);
         [
             row.claim.as_str().into(),
-            text(row.control.as_deref()).into(),
+            row.kind.to_string().into(),
             row.test.as_str().into(),
             group.into(),
             row.replicate.to_string().into(),
             state.into(),
             value.map_or_else(String::new, csv::number).into(),
-            reason.into(),
+            row.value.reason().into(),
         ]
     });
     csv::write_rows(COLUMNS, rows)
 }
 
-/// Decodes the columns of [`state_columns`].
+/// Decodes the columns `state`, `value` and `reason`.
 fn read_state(row: &Row<'_>) -> Result<Measured, ReportError> {
     let reason = row.text("reason")?.to_owned();
     Ok(match row.text("state")? {
         "number" => Measured::Number(row.value("value")?),
         // Both have the state `worst`; the reason starts with the cell's outcome.
         "worst" if reason.starts_with("out-of-budget ") => Measured::OutOfBudget(reason),
-        "worst" => Measured::Worst(reason),
-        "absent" => Measured::Absent(reason),
+        "worst" => Measured::Worst(Reason::parse(&reason)),
+        "absent" => Measured::Absent(Reason::parse(&reason)),
         "failed" => Measured::Failed(reason),
         other => {
             let message =
@@ -94,12 +94,11 @@ pub fn read(path: &Path, bytes: &[u8]) -> Result<Vec<Measurement>, ReportError> 
         .iter()
         .map(|row| {
             let value = read_state(row)?;
-            let control = row.text("ablation")?;
             Ok(Measurement {
                 claim: row.text("claim")?.to_owned(),
                 test: row.text("test")?.to_owned(),
                 group: groups.decode(row, "group")?,
-                control: (!control.is_empty()).then(|| control.to_owned()),
+                kind: RowKind::parse(row.text("ablation")?),
                 replicate: row.value("replicate")?,
                 value,
             })
@@ -112,7 +111,10 @@ pub fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measureme
     rows.sort_by_cached_key(|row| {
         let claim = manifest.claims.iter().position(|c| c.id == row.claim);
         let spec = claim.map(|index| &manifest.claims[index]);
-        let control = row.control.as_ref().map(|name| {
+        let control = (!row.is_claim()).then(|| {
+            let RowKind::Control(name) = &row.kind else {
+                return None;
+            };
             spec?
                 .controls
                 .iter()
@@ -129,13 +131,13 @@ pub fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measureme
 pub fn typed_frame(measurements: &[Measurement]) -> DataFrame {
     FrameBuilder::new(measurements)
         .text("claim", |row| row.claim.as_str())
-        .text("ablation", |row| text(row.control.as_deref()))
+        .string("ablation", |row| row.kind.to_string())
         .text("test", |row| row.test.as_str())
         .axes(|row| &row.group)
         .count("replicate", |row| row.replicate as usize)
         .text("state", |row| state_columns(&row.value).0)
         .float("value", |row| state_columns(&row.value).1)
-        .text("reason", |row| state_columns(&row.value).2)
+        .string("reason", |row| row.value.reason())
         .finish()
 }
 

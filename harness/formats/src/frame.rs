@@ -47,6 +47,12 @@ impl<'a, Row> FrameBuilder<'a, Row> {
         self.with(texts(name, values))
     }
 
+    /// Adds a column of text that is formatted for each row.
+    pub fn string(self, name: &str, value: impl Fn(&'a Row) -> String) -> Self {
+        let values: Vec<String> = self.rows.iter().map(value).collect();
+        self.with(texts(name, values.iter().map(|it| Some(&**it)).collect()))
+    }
+
     /// Adds a column of text with a line for each element of a list.
     pub fn lines<'t>(self, name: &str, lines: impl Fn(&'a Row) -> Option<&'t Vec<String>>) -> Self {
         let values = self.rows.iter().map(|row| Some(lines(row)?.join("\n")));

@@ -223,7 +223,7 @@ fn experiment_names(side: &Compared) -> BTreeSet<String> {
 /// Groups the numbers of all replicates by claim, test and group, omitting controls.
 fn parts(measurements: &[Measurement]) -> BTreeMap<(&str, &str, &Axes), BTreeMap<u32, f64>> {
     let mut parts: BTreeMap<_, BTreeMap<u32, f64>> = BTreeMap::new();
-    for row in measurements.iter().filter(|row| row.control.is_none()) {
+    for row in measurements.iter().filter(|row| row.is_claim()) {
         if let Measured::Number(number) = row.value {
             let part = (&*row.claim, &*row.test, &row.group);
             parts.entry(part).or_default().insert(row.replicate, number);

@@ -1,7 +1,7 @@
 //! The verdicts as JSON: `claims.json`, which `claims.schema.json` describes, and `conclusion.json`.
 
 use harness_core::claims::{
-    Basis, Claim, Control, Controlled, Counts, Criterion, Estimand, Part, Tested, Verdict,
+    Basis, Claim, Control, Controlled, Counts, Criterion, Estimand, Finding, Part, Tested, Verdict,
 };
 use harness_core::manifest::Setting;
 use harness_core::size::Size;
@@ -210,7 +210,7 @@ fn control_object(declared: &Control, finding: &JudgedClaim, size: Size) -> Valu
         set => encode(&declared.set),
         judged => declared.is_judged_at(size),
         state,
-        reason => control.map_or("", |control| &control.reason),
+        reason => control.map(Finding::reason).unwrap_or_default(),
         finding => declared.finding.as_ref(),
         parts => part_objects(control.map_or(&[], |control| &control.parts)),
     }
@@ -236,7 +236,7 @@ fn claim_object(
         says => &claim.says,
         source => &claim.source,
         verdict => finding.verdict.name(),
-        reason => &finding.reason,
+        reason => finding.reason(),
         warnings,
         // Its index among the parts.
         deciding_part => deciding

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, PartState, Verdict};
+use harness_core::claims::{Finding, Measured, Measurement, PartState, RowKind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -155,7 +155,7 @@ impl Stability {
             let claim = row.text("claim")?;
             let test = row.text("test")?;
             let group = row.decoded("group", decode)?;
-            let audit = if has_audit { row.text("audit")? } else { "" };
+            let kind = RowKind::parse(if has_audit { row.text("audit")? } else { "" });
             for (position, word) in (0_u32..).zip(row.text("values")?.split(' ')) {
                 let numbered = word
                     .split_once('=')
@@ -165,7 +165,7 @@ impl Stability {
                     claim: claim.to_owned(),
                     test: test.to_owned(),
                     group: group.clone(),
-                    control: (!audit.is_empty()).then(|| audit.to_owned()),
+                    kind: kind.clone(),
                     replicate,
                     value: decode_measured(word).map_err(|message| row.damaged(message))?,
                 });
@@ -181,7 +181,7 @@ impl Stability {
         for (seed, measurements) in (0..).zip(&self.seeds) {
             let claim_rows: Vec<&Measurement> = measurements
                 .iter()
-                .filter(|row| row.affects_verdict())
+                .filter(|row| row.kind.affects_verdict())
                 .collect();
             for replicates in claim_rows.chunk_by(|a, b| is_same_part(a, b)) {
                 lines.push((seed, replicates[0], encode_replicates(replicates)));
@@ -198,11 +198,8 @@ impl Stability {
             column("group", rows().map(|row| encode(&row.group))),
             column("values", lines.iter().map(|(.., values)| values.as_str())),
         ];
-        if rows().any(|row| row.control.is_some()) {
-            columns.push(column(
-                "audit",
-                rows().map(|row| row.control.as_deref().unwrap_or_default()),
-            ));
+        if rows().any(|row| !row.is_claim()) {
+            columns.push(column("audit", rows().map(|row| row.kind.to_string())));
         }
         csv::write([table(columns)], Audience::Report)
     }
@@ -259,7 +256,7 @@ impl JudgedSeeds {
 }
 
 fn is_same_part(a: &Measurement, b: &Measurement) -> bool {
-    a.claim == b.claim && a.test == b.test && a.group == b.group && a.control == b.control
+    a.claim == b.claim && a.test == b.test && a.group == b.group && a.kind == b.kind
 }
 
 /// Encodes the replicates of one part as a field of the column `values`.
@@ -292,8 +289,8 @@ fn encode_measured(value: &Measured) -> String {
 pub(crate) fn decode_measured(word: &str) -> Result<Measured, String> {
     const REASON: &str = "under another seed";
     Ok(match word {
-        "worst" => Measured::Worst(REASON.to_owned()),
-        "absent" => Measured::Absent(REASON.to_owned()),
+        "worst" => Measured::Worst(REASON.into()),
+        "absent" => Measured::Absent(REASON.into()),
         "failed" => Measured::Failed(REASON.to_owned()),
         _ => {
             let number = word.parse();

@@ -69,7 +69,7 @@ pub(crate) fn notes(paper: &PaperRun, results: &Results<'_>) -> Vec<String> {
                 Verdict::Untested => "untested",
                 _ => "not decided",
             };
-            (&*finding.claim, (state, finding.cause().to_owned()))
+            (&*finding.claim, (state, finding.cause.clone()))
         })
         .filter(|(_, (_, cause))| !cause.is_empty());
     let mut notes = Vec::new();

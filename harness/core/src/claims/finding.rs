@@ -1,27 +1,18 @@
 //! Measurements and the results of judging them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::reason::Reason;
+use super::row_kind::RowKind;
 use crate::axes::Axes;
 use crate::model::{Claim, Criterion, Estimand, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
 
-/// The control name of measurements in which the metric is held at its first value, as for a method that
-/// does nothing.
-pub const DOING_NOTHING: &str = "doing nothing";
-
-/// The control name of a measurement that marks a part whose replicates are copies of one run.
-pub(super) const IDENTICAL: &str = "identical replicates";
 pub(super) const IDENTICAL_CAUSE: &str = "the likely cause is a fixed seed in the script, such as seed(42), or else a metric at its limit";
 
-/// The start of the reason given when a statistic of finished cells is NaN.
-pub(super) const NOT_A_NUMBER: &str = "not a number";
-/// Introduces the note in [`Finding::reason`].
-pub(super) const NOTE: &str = "Note: ";
-
-/// Receives a row of `claims.csv`: its control name, grid point, replicate and value.
-pub(super) type Sink<'s> = &'s mut dyn FnMut(Option<&str>, &Axes, u32, Measured);
+/// Receives a row of `claims.csv`: its kind, grid point, replicate and value.
+pub(super) type Sink<'s> = &'s mut dyn FnMut(RowKind, &Axes, u32, Measured);
 
 /// One measured number: a row of `claims.csv`.
 #[derive(Clone, Debug, PartialEq)]
@@ -32,12 +23,19 @@ pub struct Measurement {
     pub test: String,
     /// The values of the test's `each` axes.
     pub group: Axes,
-    /// The control's name, or [`DOING_NOTHING`]; `None` for the claim itself.
-    pub control: Option<String>,
+    /// What is measured: the claim itself, a control, or a fact for the audit.
+    pub kind: RowKind,
     /// The replicate.
     pub replicate: u32,
     /// The number, or why there is none.
     pub value: Measured,
+}
+
+impl Measurement {
+    /// Returns whether this row measures the claim itself.
+    pub const fn is_claim(&self) -> bool {
+        matches!(self.kind, RowKind::Claim)
+    }
 }
 
 /// The number of one replicate, or why there is none.
@@ -46,11 +44,11 @@ pub enum Measured {
     /// A number. An infinite one is used as it is, and NaN counts as the worst value.
     Number(f64),
     /// A cell diverged, or the statistic is NaN: the worst value.
-    Worst(String),
+    Worst(Reason),
     /// A cell ran out of budget: the worst value for a claim, while a control is untested.
     OutOfBudget(String),
     /// A cell was skipped or is absent: the claim is untested.
-    Absent(String),
+    Absent(Reason),
     /// A cell failed: the claim is untested and the run is in error.
     Failed(String),
     /// The statistic cannot be computed. This counts as a failed cell on the paper's own grid, and as an
@@ -59,6 +57,17 @@ pub enum Measured {
 }
 
 impl Measured {
+    /// Says why there is no number; empty if there is one.
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Number(_) => String::new(),
+            Self::Worst(reason) | Self::Absent(reason) => reason.to_string(),
+            Self::OutOfBudget(text) | Self::Failed(text) | Self::NotComputable(text) => {
+                text.clone()
+            }
+        }
+    }
+
     /// Returns whether this is a number or the worst value.
     pub const fn is_usable(&self) -> bool {
         matches!(
@@ -75,8 +84,10 @@ pub struct Finding {
     pub claim: String,
     /// The judgement.
     pub verdict: Verdict,
-    /// Its [cause](Self::cause) and its [note](Self::note); empty if it has neither.
-    pub reason: String,
+    /// Why it is untested, or inconclusive whatever its interval says; empty otherwise.
+    pub cause: String,
+    /// The irregularities of its runs that do not decide the verdict.
+    pub notes: Vec<String>,
     /// Whether it is untested because a cell failed or its statistic cannot be computed.
     pub has_failed: bool,
     /// One for each test and combination of its `each` values, in that order.
@@ -192,6 +203,15 @@ pub enum PartState {
     Undecided,
 }
 
+impl Part {
+    /// Leaves the part undecided, whatever its interval says.
+    pub(super) const fn withhold(&mut self) {
+        self.state = PartState::Undecided;
+        self.margin = 0.0;
+        self.needed = None;
+    }
+}
+
 impl PartState {
     /// Returns the name used in reports and `claims.json`.
     pub const fn name(self) -> &'static str {
@@ -204,24 +224,26 @@ impl PartState {
 }
 
 impl Finding {
-    /// Returns the reason it is untested, or inconclusive whatever its interval says; empty otherwise.
-    pub fn cause(&self) -> &str {
-        self.cause_and_note().0
+    /// Joins the first few different notes; empty if there are none.
+    pub fn note(&self) -> String {
+        const SHOWN: usize = 3;
+
+        let mut seen = BTreeSet::new();
+        let mut notes = self.notes.clone();
+        notes.retain(|note| seen.insert(note.clone()));
+        if notes.len() > SHOWN + 1 {
+            let rest = notes.split_off(SHOWN).len();
+            notes.push(format!("and {rest} more"));
+        }
+        notes.join("; ")
     }
 
-    /// Returns the irregularities of a study's runs that do not decide the verdict; empty if there are none.
-    pub fn note(&self) -> &str {
-        self.cause_and_note().1
-    }
-
-    fn cause_and_note(&self) -> (&str, &str) {
-        // The reason of an untested claim may be anyone's text.
-        if self.verdict != Verdict::Untested
-            && let Some((cause, note)) = self.reason.split_once(NOTE)
-        {
-            (cause.trim_end_matches(". "), note)
-        } else {
-            (&self.reason, "")
+    /// Joins the cause and the notes; empty if there is neither.
+    pub fn reason(&self) -> String {
+        match (self.cause.as_str(), self.note().as_str()) {
+            (cause, "") => cause.to_owned(),
+            ("", note) => format!("Note: {note}"),
+            (cause, note) => format!("{cause}. Note: {note}"),
         }
     }
 
@@ -397,5 +419,5 @@ fn claim_rows<'a>(
     rows: &'a [Measurement],
 ) -> impl Iterator<Item = &'a Measurement> {
     rows.iter()
-        .filter(move |row| row.claim == claim && row.control.is_none())
+        .filter(move |row| row.claim == claim && row.is_claim())
 }

@@ -22,7 +22,10 @@ impl Manifest {
             return None;
         }
         let rows = measurements.iter().filter(|row| row.claim == claim.id);
-        let mut rows: Vec<_> = rows.filter(|row| row.affects_verdict()).cloned().collect();
+        let mut rows: Vec<_> = rows
+            .filter(|row| row.kind.affects_verdict())
+            .cloned()
+            .collect();
 
         let mut logarithmic = claim.clone();
         logarithmic.controls.clear();
@@ -33,8 +36,9 @@ impl Manifest {
         {
             let mut numbers: Vec<(bool, &mut f64)> = Vec::new();
             for row in rows.iter_mut().filter(|row| row.test == test.name) {
+                let is_own = row.is_claim();
                 if let Measured::Number(number) = &mut row.value {
-                    numbers.push((row.control.is_none(), number));
+                    numbers.push((is_own, number));
                 }
             }
             // Only a target's ratio of 0 has a meaning on this scale: its baseline never arrived.

@@ -1,8 +1,8 @@
 //! The inputs of each measurement, for deciding whether an earlier one can be reused.
 
-use super::finding::DOING_NOTHING;
 use super::group::{Group, groups};
 use super::measure::with_controls;
+use super::row_kind::DOING_NOTHING;
 use crate::axes::Axes;
 use crate::encoding::Encode as _;
 use crate::model::{Claim, Criterion, ExperimentSpec, Manifest, Test};

@@ -27,7 +27,7 @@ impl Manifest {
     #[doc(hidden)]
     pub fn shown_part<'f>(&self, claim: &Claim, finding: &'f Finding) -> Option<&'f Part> {
         let part = finding.deciding(claim)?;
-        if finding.cause().is_empty() {
+        if finding.cause.is_empty() {
             return Some(part);
         }
         self.target_of(claim.tests.iter().find(|test| test.name == part.test)?)?;
@@ -50,7 +50,7 @@ impl Manifest {
         findings.iter().map(Borrow::borrow).any(|entry| {
             entry.claim == claim.id
                 && entry.verdict == Verdict::Inconclusive
-                && (entry.cause().is_empty() || entry.parts.iter().any(lacks_runs))
+                && (entry.cause.is_empty() || entry.parts.iter().any(lacks_runs))
         })
     }
 }

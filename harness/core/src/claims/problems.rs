@@ -124,7 +124,7 @@ fn control_problem(
         }
         Verdict::Inconclusive if size == Size::Paper => Some(describe_undecided(controlled)),
         Verdict::Untested if size == Size::Paper && is_tested && !controlled.parts.is_empty() => {
-            Some(format!("could not be judged: {}", controlled.reason))
+            Some(format!("could not be judged: {}", controlled.cause))
         }
         _ => None,
     }

@@ -13,6 +13,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::finding::Measured;
 use super::floor::{self, TINY};
+use super::reason::Reason;
 use crate::axes::Axes;
 use crate::model::{At, Combine, Comparison, ENDED, Manifest, Reading, Statistic, Test};
 use crate::paper::{Check, CheckView};
@@ -44,10 +45,10 @@ pub(crate) fn number(
         } => {
             let points = values_along(axis, runs, |runs| read_all(reading, runs))?;
             fit(&points, *x_log, *y_log).ok_or_else(|| {
-                Measured::Absent(format!(
+                Measured::Absent(Reason::Other(format!(
                     "the {} reads a value of 0 or less, which has no logarithm; narrow `where`, or use a linear scale",
                     describe(statistic)
-                ))
+                )))
             })
         }
         Statistic::Compare {
@@ -118,11 +119,11 @@ pub(super) fn check_sides(
     let needs_sign = test.criterion.holds(-floor) != test.criterion.holds(floor);
     let are_tiny = method <= floor && baseline <= floor && method + baseline > 0.0;
     if are_tiny && (needs_sign || *comparison == Comparison::Ratio) {
-        return Err(Measured::Absent(format!(
+        return Err(Measured::Absent(Reason::Other(format!(
             "both values of `{}` are within {floor:e} of 0, so they may be rounding errors; compare them at an \
              earlier step, or lower `absolute` in `paper.native-arithmetic`",
             reading.metric
-        )));
+        ))));
     }
     Ok(())
 }
@@ -332,15 +333,15 @@ fn slope(statistic: &Statistic, run: &Run) -> Result<f64, Measured> {
     if *y_log && let Some(end) = floor::first_step(values) {
         points.truncate(steps.partition_point(|step| *step < end));
         if points.len() < 2 {
-            return Err(Measured::Absent(format!(
+            return Err(Measured::Absent(Reason::Other(format!(
                 "`{metric}` converges to 0 too early to fit its slope; start `window` earlier, or record more steps"
-            )));
+            ))));
         }
     }
     fit(&points, *x_log, *y_log).ok_or_else(|| {
-        Measured::Absent(format!(
+        Measured::Absent(Reason::Other(format!(
             "the slope of `{metric}` reads a value of 0 or less, which has no logarithm; narrow `window`, or use a linear scale"
-        ))
+        )))
     })
 }
 

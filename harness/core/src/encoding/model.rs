@@ -238,8 +238,9 @@ impl Encode for Measured {
         // The first release had only these four kinds.
         match self {
             Self::Number(number) => tuple(out, "Number", &[number]),
-            Self::Worst(reason) | Self::OutOfBudget(reason) => tuple(out, "Worst", &[reason]),
-            Self::Absent(reason) => tuple(out, "Absent", &[reason]),
+            Self::Worst(reason) => tuple(out, "Worst", &[&reason.to_string()]),
+            Self::OutOfBudget(reason) => tuple(out, "Worst", &[reason]),
+            Self::Absent(reason) => tuple(out, "Absent", &[&reason.to_string()]),
             Self::Failed(reason) | Self::NotComputable(reason) => tuple(out, "Failed", &[reason]),
         }
     }
@@ -251,7 +252,7 @@ impl Encode for Measurement {
             claim,
             test,
             group,
-            control,
+            kind,
             replicate,
             value,
         } = self;
@@ -262,7 +263,7 @@ impl Encode for Measurement {
                 ("claim", claim),
                 ("test", test),
                 ("group", group),
-                ("ablation", control),
+                ("ablation", &kind.name()),
                 ("replicate", replicate),
                 ("value", value),
             ],

@@ -82,7 +82,7 @@ pub(crate) fn assert_finds(found: &Finding, verdict: Verdict, cause: &str, note:
     let matches =
         |text: &str, part: &str| text.contains(part) && text.is_empty() == part.is_empty();
     assert!(
-        found.verdict == verdict && matches(found.cause(), cause) && matches(found.note(), note),
+        found.verdict == verdict && matches(&found.cause, cause) && matches(&found.note(), note),
         "{found:?}"
     );
 }

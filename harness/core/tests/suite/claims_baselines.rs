@@ -107,10 +107,10 @@ fn an_experiment_waits_for_its_data() {
     let finding = found(&manifest, |_| scalars(&[("x", 1.0)]));
     assert_verdict(&finding, Verdict::Untested);
     assert!(
-        finding.reason.starts_with(
+        finding.reason().starts_with(
             "it needs `--size full` and the dataset `images`; `cargo reproduce data fetch images`"
         ),
         "{}",
-        finding.reason
+        finding.reason()
     );
 }

@@ -2,7 +2,7 @@
 
 use crate::claims::*;
 use harness_core::claims::{
-    Control, Estimand, Finding, Measured, Statistic, Test, Verdict, judge, problems,
+    Control, Estimand, Finding, Measured, RowKind, Statistic, Test, Verdict, judge, problems,
 };
 use harness_core::run::Records;
 use harness_core::{Axes, Cell, Outcome, Size};
@@ -59,7 +59,7 @@ fn a_control_counts_only_if_its_cells_ended_done_or_diverged() {
     let spent = control_with(ending(&Outcome::OutOfBudget { step: 3 }));
     assert_eq!(spent.verdict, Verdict::Untested);
     assert_eq!(
-        spent.reason,
+        spent.reason(),
         "out-of-budget at step 3: p/e method=b n=1 replicate=0"
     );
     let skipped = control_with(ending(&Outcome::Skipped {
@@ -70,7 +70,7 @@ fn a_control_counts_only_if_its_cells_ended_done_or_diverged() {
         message: "a bug".into(),
     }));
     assert_eq!(failed.verdict, Verdict::Untested);
-    assert!(failed.reason.starts_with("failed: "));
+    assert!(failed.reason().starts_with("failed: "));
 }
 
 #[test]
@@ -124,19 +124,19 @@ fn a_control_changes_the_runs_and_not_the_labels() {
         let offset = if method(cell) == "a" { 1e6 } else { 0.0 };
         scalars(&[("x", offset + n(cell) + 0.25 * f64::from(cell.replicate))])
     });
-    let numbers: Vec<(Option<&str>, u32, &Measured)> = rows
+    let numbers: Vec<(&RowKind, u32, &Measured)> = rows
         .iter()
-        .map(|row| (row.control.as_deref(), row.replicate, &row.value))
+        .map(|row| (&row.kind, row.replicate, &row.value))
         .collect();
     let own = Measured::Number(1e6);
     let other = Measured::Number(1e6 + 10.0 - 1000.0);
-    let name = Some("other n");
+    let name = &RowKind::Control("other n".into());
     assert_eq!(
         numbers,
         [
-            (None, 0, &own),
-            (None, 1, &own),
-            (None, 2, &own),
+            (&RowKind::Claim, 0, &own),
+            (&RowKind::Claim, 1, &own),
+            (&RowKind::Claim, 2, &own),
             (name, 0, &other),
             (name, 1, &other),
             (name, 2, &other),

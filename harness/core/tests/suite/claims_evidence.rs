@@ -2,8 +2,8 @@
 
 use crate::claims::*;
 use harness_core::claims::{
-    Claim, Comparison, Control, Controlled, Criterion, DOING_NOTHING, Estimand, Finding, Idle,
-    Kind, Measured, Statistic, Test, is_same, judge, problems,
+    Claim, Comparison, Control, Controlled, Criterion, Estimand, Finding, Idle, Kind, Measured,
+    RowKind, Statistic, Test, is_same, judge, problems,
 };
 use harness_core::manifest::{Declared, Manifest};
 use harness_core::{Axes, Cell, Size};
@@ -127,7 +127,7 @@ fn a_control_that_a_report_does_not_hold_is_not_judged_and_no_error() {
         two(x, x)(cell)
     });
     // Simulate a report written when the manifest had one control, for one test.
-    rows.retain(|row| row.control.is_none() || row.test == "t");
+    rows.retain(|row| row.is_claim() || row.test == "t");
     let finding = &judge(&manifest, &rows)[0];
     let tests = finding.tests(&claim, Size::Paper);
     assert!(matches!(tests[0].controlled, Controlled::By { .. }));
@@ -212,11 +212,9 @@ fn a_test_must_not_be_met_by_doing_nothing() {
 fn measurements_missing_from_an_old_report_are_not_judged() {
     let manifest = falling(Statistic::Value(reading("loss")));
     let mut rows = measured(&manifest, loss_from(0.05));
-    let idle = rows
-        .iter()
-        .filter(|row| row.control.as_deref() == Some(DOING_NOTHING));
+    let idle = rows.iter().filter(|row| row.kind == RowKind::DoingNothing);
     assert_eq!(idle.count(), 1);
-    rows.retain(|row| row.control.is_none());
+    rows.retain(|row| row.is_claim());
     let finding = &judge(&manifest, &rows)[0];
     assert_eq!(
         finding.tests(&manifest.claims[0], Size::Paper)[0].idle,
@@ -244,7 +242,7 @@ fn only_the_same_numbers_are_as_at_quick() {
     assert!(!is_same("C2", &fixed, &fixed), "nothing is no sameness");
     let mut controlled = fixed.clone();
     controlled.extend(fixed.iter().map(|row| harness_core::claims::Measurement {
-        control: Some("other".into()),
+        kind: RowKind::Control("other".into()),
         group: Axes::new(),
         value: Measured::Number(7.0),
         ..row.clone()

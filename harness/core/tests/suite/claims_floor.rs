@@ -53,7 +53,7 @@ fn a_curve_without_a_rate_in_its_window_is_untested() {
     ] {
         let finding = linear_rate(&values, (start, 1.0));
         assert_verdict(&finding, Verdict::Untested);
-        assert!(finding.reason.contains("`window`") && !finding.has_failed);
+        assert!(finding.reason().contains("`window`") && !finding.has_failed);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::claims::*;
 use harness_core::claims::{
-    Criterion, Estimand, Finding, Measured, Measurement, PartState, Test, Verdict,
+    Criterion, Estimand, Finding, Measured, Measurement, PartState, RowKind, Test, Verdict,
     irrefutable_tests, judge, validate_replicates,
 };
 use harness_core::run::Records;
@@ -313,7 +313,7 @@ fn an_undecided_part_says_how_many_replicates_would_settle_it() {
 fn untested_reason(make: impl Fn(&Cell) -> Made) -> String {
     let finding = found_by(test(at_most(1.0), Estimand::Mean), 4, make);
     assert_verdict(&finding, Verdict::Untested);
-    finding.reason
+    finding.reason()
 }
 
 #[test]
@@ -371,7 +371,7 @@ fn a_table_with_lost_or_doubled_rows_is_not_judged() {
     assert_verdict(&judge(&manifest, &doubled)[0], Verdict::Untested);
     let finding = &judge(&manifest, &[])[0];
     assert_verdict(finding, Verdict::Untested);
-    assert_eq!(finding.reason, "test `t` has no measurements");
+    assert_eq!(finding.reason(), "test `t` has no measurements");
 }
 
 #[test]
@@ -381,7 +381,7 @@ fn a_claim_that_the_sheet_does_not_attempt_says_why() {
     let manifest = manifest(6, vec![untested]);
     let finding = &judge(&manifest, &[])[0];
     assert_verdict(finding, Verdict::Untested);
-    assert_eq!(finding.reason, "the data are not public");
+    assert_eq!(finding.reason(), "the data are not public");
     assert!(
         harness_core::claims::problems(&manifest, &judge(&manifest, &[]), Size::Paper).is_empty()
     );
@@ -400,7 +400,7 @@ fn nan_in_a_table_counts_as_the_worst_value() {
         claim: "C1".into(),
         test: "t".into(),
         group: Axes::new(),
-        control: None,
+        kind: RowKind::Claim,
         replicate,
         value: Measured::Number(if replicate == 0 { f64::NAN } else { 0.0 }),
     };

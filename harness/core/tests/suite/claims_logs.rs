@@ -286,7 +286,7 @@ fn a_run_that_converges_between_checkpoints_is_not_ranked_last() {
         found.parts[0].estimate.to_bits(),
         (200.0_f64 / 101.0).to_bits()
     );
-    assert!(found.cause().contains("stopped as converged"), "{found:?}");
+    assert!(found.cause.contains("stopped as converged"), "{found:?}");
     assert_finds(&judge(true), NotReproduced, "", "");
 }
 
@@ -295,7 +295,7 @@ fn advice_names_a_level_that_is_too_easy_and_a_log_of_improvements() {
     let beats = manifest(STUDY, TARGET, BEATS);
     let found = finding(&beats, |side, seed| arriving(1, 12, 0, seed + side as u32));
     assert_finds(&found, Inconclusive, "choose a harder level", "");
-    assert!(!found.cause().contains("more often"), "{found:?}");
+    assert!(!found.cause.contains("more often"), "{found:?}");
 
     let found = finding(&beats, |side, seed| {
         let every = 7 + u64::from(seed);

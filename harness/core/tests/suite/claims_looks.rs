@@ -1,7 +1,7 @@
 //! Sequential testing with declared looks.
 
 use harness_core::claims::{
-    Finding, Measured, Measurement, Verdict, judge_at, next_look, undecided,
+    Finding, Measured, Measurement, RowKind, Verdict, judge_at, next_look, undecided,
 };
 use harness_core::manifest::{Manifest, parse};
 use harness_core::statistics::student_t_quantile;
@@ -38,7 +38,7 @@ fn rows(control: Option<&str>, values: &[f64]) -> Vec<Measurement> {
         claim: "C1".into(),
         test: "x".into(),
         group: Axes::new(),
-        control: control.map(str::to_owned),
+        kind: RowKind::under(control),
         replicate,
         value: Measured::Number(*value),
     };

@@ -1,7 +1,7 @@
 //! One-line claims: their grammar, their intervals and their error rates.
 
 use harness_core::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, Verdict, judge};
+use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge};
 use harness_core::manifest::{Manifest, parse};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -38,7 +38,7 @@ fn judged(manifest: &Manifest, sides: [&[&[f64]]; 2], offset: u32) -> Finding {
                         claim: "C1".to_owned(),
                         test: manifest.claims[0].tests[0].name.clone(),
                         group: group.clone(),
-                        control: None,
+                        kind: RowKind::Claim,
                         replicate,
                         value: Measured::Number(*value),
                     }),
@@ -159,7 +159,7 @@ fn weak_evidence_is_inconclusive_and_says_why() {
         ),
     ] {
         assert_eq!(found.verdict, Verdict::Inconclusive);
-        assert!(found.reason.contains(reason), "{found:?}");
+        assert!(found.reason().contains(reason), "{found:?}");
     }
     // The differences have mean 0.86 and deviation 0.279, and t·s/√n falls below 0.16 at n = 15.
     assert_eq!(

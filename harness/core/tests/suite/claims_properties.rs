@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::claims::*;
 use crate::statistics_coverage::Draws;
 use harness_core::claims::{
-    Criterion, Estimand, Measured, Measurement, PartState, Test, Verdict, judge, measure,
+    Criterion, Estimand, Measured, Measurement, PartState, RowKind, Test, Verdict, judge, measure,
 };
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Run, RunTable, Size};
@@ -32,7 +32,7 @@ fn rows(numbers: &[Option<f64>]) -> Vec<Measurement> {
         claim: "C1".into(),
         test: "t".into(),
         group: Axes::new(),
-        control: None,
+        kind: RowKind::Claim,
         replicate: replicate as u32,
         value: match number {
             Some(number) => Measured::Number(*number),
@@ -84,10 +84,9 @@ fn there_is_one_measurement_for_everything_planned_in_order() {
     let keys: Vec<String> = rows
         .iter()
         .map(|row| {
-            let control = row.control.as_deref().unwrap_or("-");
             format!(
                 "{} {} [{}] {} {}",
-                row.claim, row.test, row.group, control, row.replicate
+                row.claim, row.test, row.group, row.kind, row.replicate
             )
         })
         .collect();
@@ -239,7 +238,7 @@ fn rate(verdict: Verdict, estimand: Estimand, n: u32, means: [f64; 3], seed: u64
                 claim: "C1".into(),
                 test: "t".into(),
                 group: Axes::new().with("n", index as i32),
-                control: None,
+                kind: RowKind::Claim,
                 replicate,
                 value: Measured::Number(mean + draws.normal()),
             }));

@@ -80,7 +80,7 @@ fn validation_chooses_the_setting_and_the_step() {
             (found.parts[0].estimate - estimate).abs() < 0.01,
             "{keys} {claim}: {found:?}"
         );
-        assert_eq!(found.reason, "");
+        assert_eq!(found.reason(), "");
     }
     let says = &study("at.best = \"val\"", TUNED).unwrap().claims[0].says;
     assert_eq!(

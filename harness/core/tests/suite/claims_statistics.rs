@@ -426,10 +426,14 @@ fn an_undefined_statistic_gives_the_worst_value_with_a_reason() {
     // Step 0 is in the window but not on a logarithmic axis.
     assert_number(&slope(1.0), 0.0);
     for y in [0.0, -1.0] {
-        assert!(matches!(slope(y), Measured::Absent(why) if why.contains("no logarithm")));
+        assert!(
+            matches!(slope(y), Measured::Absent(why) if why.to_string().contains("no logarithm"))
+        );
     }
     for y in [f64::INFINITY, f64::NAN] {
-        assert!(matches!(slope(y), Measured::Worst(why) if why.contains("slope of `y`")));
+        assert!(
+            matches!(slope(y), Measured::Worst(why) if why.to_string().contains("slope of `y`"))
+        );
     }
     let extreme = |at| {
         measure_one(of(Statistic::Value(Reading { at, ..reading("y") })), |_| {
@@ -450,7 +454,9 @@ fn an_undefined_statistic_gives_the_worst_value_with_a_reason() {
             |_| scalars(&[("x", 1.0)]),
         )
     };
-    assert!(matches!(custom("none"), Measured::Worst(why) if why.contains("check `none`")));
+    assert!(
+        matches!(custom("none"), Measured::Worst(why) if why.to_string().contains("check `none`"))
+    );
     assert!(matches!(custom("unknown"), Measured::NotComputable(_)));
     let infinite = measure_one(of(Statistic::Value(reading("x"))), |_| {
         scalars(&[("x", f64::INFINITY)])

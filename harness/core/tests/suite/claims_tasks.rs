@@ -1,7 +1,7 @@
 //! One-line claims across tasks and folds.
 
 use harness_core::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, Verdict, judge};
+use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge};
 use harness_core::manifest::{Manifest, parse};
 
 /// A run: method (0 is a), learning rate, task and seed.
@@ -41,7 +41,7 @@ fn judged(role: &str, claim: &str, value: impl Fn(Run) -> Option<f64>) -> Findin
             group: group
                 .with("lr", i64::from(lr))
                 .with("part", i64::from(task)),
-            control: None,
+            kind: RowKind::Claim,
             replicate,
             value: Measured::Number(value(run)?),
         })
@@ -117,7 +117,7 @@ fn only_shared_tasks_count_and_ties_are_dropped() {
         (missing.verdict, missing.parts[0].n),
         (Verdict::Reproduced, 19)
     );
-    assert!(missing.reason.contains("1 of 20 tasks"), "{missing:?}");
+    assert!(missing.reason().contains("1 of 20 tasks"), "{missing:?}");
     for (differing, verdict) in [(6, Verdict::Reproduced), (5, Verdict::Inconclusive)] {
         let tied = |run: Run| score(run, differing).or((run[1] == 0).then_some(1.0));
         assert_eq!(finding("tasks", "a beats b", tied).verdict, verdict);
@@ -135,7 +135,7 @@ fn a_diverged_run_loses_its_task() {
         let value = |run| Some(if diverges(run) { f64::NAN } else { 1.0 } * score(run, tasks)?);
         let found = finding("tasks", "a beats b", value);
         assert_eq!(found.verdict, verdict);
-        assert!(found.reason.contains("diverged"), "{found:?}");
+        assert!(found.reason().contains("diverged"), "{found:?}");
     }
 }
 
@@ -165,11 +165,14 @@ fn the_luckiest_of_five_settings_wins_nothing() {
 #[test]
 fn few_tasks_need_seeds_and_say_what_is_covered() {
     let few = finding("tasks", "a beats b", |run| score(run, 4));
-    assert!(few.reason.contains("new seeds on these 4 tasks"), "{few:?}");
+    assert!(
+        few.reason().contains("new seeds on these 4 tasks"),
+        "{few:?}"
+    );
     let single = finding("tasks", "a beats b", |run| {
         score(run, 4).filter(|_| run[3] == 0)
     });
-    assert!(single.reason.contains("add tasks up to 6"), "{single:?}");
+    assert!(single.reason().contains("add tasks up to 6"), "{single:?}");
 }
 
 #[test]
@@ -200,7 +203,7 @@ fn an_undeclared_scale_must_not_decide() {
     };
     let both = on_error("");
     assert_eq!(both.verdict, Verdict::Inconclusive);
-    assert!(both.reason.contains("depends on the scale"), "{both:?}");
+    assert!(both.reason().contains("depends on the scale"), "{both:?}");
     assert_eq!(
         on_error("differences = \"relative\"").verdict,
         Verdict::Reproduced
@@ -221,7 +224,7 @@ fn scores_of_both_signs_have_no_relative_differences() {
     let centred = |run| Some(score(run, 12)? - 1.15);
     let relative = finding("tasks", "a beats b by 5%", centred);
     assert_eq!(relative.verdict, Verdict::Inconclusive);
-    assert!(relative.reason.contains("one sign"), "{relative:?}");
+    assert!(relative.reason().contains("one sign"), "{relative:?}");
     for test in ["a beats b", "a beats b by 0"] {
         assert_eq!(finding("tasks", test, centred).verdict, Verdict::Reproduced);
     }
@@ -238,7 +241,7 @@ fn tasks_that_a_side_lacks_count_as_its_worst() {
     };
     let found = finding("tasks", "a beats b", value(0));
     assert_eq!(found.verdict, Verdict::Inconclusive);
-    assert!(found.cause().contains("missing 5 of 17 tasks"), "{found:?}");
+    assert!(found.cause.contains("missing 5 of 17 tasks"), "{found:?}");
     let accepted = judged(
         "tasks",
         "test = \"a beats b\"\naccept = \"missing-runs\"",

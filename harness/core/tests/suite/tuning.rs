@@ -244,7 +244,7 @@ fn a_one_line_claim_compares_the_chosen_values() {
     let rows = measured(&manifest, valley);
     let mut settings: Vec<String> = rows
         .iter()
-        .filter(|row| row.claim == "C2" && row.control.is_none())
+        .filter(|row| row.claim == "C2" && row.is_claim())
         .map(|row| row.group.to_string())
         .collect();
     settings.dedup();

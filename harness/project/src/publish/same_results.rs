@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::claims::{Measured, Measurement, is_audit};
+use harness_core::claims::{Measured, Measurement};
 use harness_core::tuning::CANDIDATES;
 use harness_report::{Report, Summary};
 use serde_json::Value;
@@ -131,16 +131,13 @@ fn differs_only_in_numbers(stored: &str, fresh: &str) -> bool {
 
 /// Removes the wording of reasons, and the kinds of a claim's audit rows that `other` lacks.
 pub(crate) fn keep_shared_measurements(rows: &mut Vec<Measurement>, other: &[Measurement]) {
-    let kinds: BTreeSet<_> = other.iter().map(|row| (&row.claim, &row.control)).collect();
-    rows.retain(|row| {
-        !row.control.as_deref().is_some_and(is_audit) || kinds.contains(&(&row.claim, &row.control))
-    });
+    let kinds: BTreeSet<_> = other.iter().map(|row| (&row.claim, &row.kind)).collect();
+    rows.retain(|row| !row.kind.is_audit() || kinds.contains(&(&row.claim, &row.kind)));
     for row in rows {
         match &mut row.value {
             Measured::Number(_) => {}
-            Measured::Worst(reason)
-            | Measured::OutOfBudget(reason)
-            | Measured::Absent(reason)
+            Measured::Worst(reason) | Measured::Absent(reason) => *reason = "".into(),
+            Measured::OutOfBudget(reason)
             | Measured::Failed(reason)
             | Measured::NotComputable(reason) => reason.clear(),
         }

@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 
-use harness_core::claims::{Measured, Measurement, Verdict};
+use harness_core::claims::{Measured, Measurement, RowKind, Verdict};
 use harness_core::manifest::{HeldOutDigests, held_out_manifests, parse};
 use harness_core::{Axes, Paper};
 use harness_numerics::random::standard_normal;
@@ -46,7 +46,7 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
                             claim: "C1".into(),
                             test: test.name.clone(),
                             group: Axes::new(),
-                            control: None,
+                            kind: RowKind::Claim,
                             replicate,
                             value: Measured::Number(*value),
                         }
@@ -248,10 +248,10 @@ fn a_table_keeps_the_cause_beside_replicates_without_a_number() {
         first_setting: String::new(),
     };
     let mut judged = looks_of("tests = 'C1.upper'", "mean")(&around(1.0), &[]).remove(0);
-    judged.measurements[0].value = Measured::Worst("diverged. See the log".to_owned());
+    judged.measurements[0].value = Measured::Worst("diverged. See the log".into());
 
     for cause in ["", "the baseline diverged"] {
-        cause.clone_into(&mut judged.tests[0].reason);
+        cause.clone_into(&mut judged.tests[0].cause);
         let folder = tempdir().expect("a folder");
         let table = folder.path().join("table.csv");
         append_look(&table, &labels, 1, &judged).expect("written");

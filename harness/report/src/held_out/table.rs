@@ -103,7 +103,7 @@ impl Judged {
     fn replicates(&self, finding: &Finding, part: &Part) -> Vec<&Measurement> {
         self.measurements
             .iter()
-            .filter(|row| row.control.is_none() && row.claim == finding.claim)
+            .filter(|row| row.is_claim() && row.claim == finding.claim)
             .filter(|row| row.test == part.test && row.group == part.group)
             .collect()
     }
@@ -148,12 +148,12 @@ fn values_digest(rows: impl Iterator<Item = [String; 4]>) -> String {
 /// Says why a part is undecided, and why replicates have the worst value, which refutes as a wrong number does.
 fn reason(finding: &Finding, part: &Part, replicates: &[&Measurement]) -> String {
     let mut sentences = Vec::new();
-    if part.state == PartState::Undecided && !finding.cause().is_empty() {
-        sentences.push(finding.cause().to_owned());
+    if part.state == PartState::Undecided && !finding.cause.is_empty() {
+        sentences.push(finding.cause.clone());
     }
 
     let causes = replicates.iter().filter_map(|row| match &row.value {
-        Measured::Worst(cause) | Measured::OutOfBudget(cause) => Some(cause),
+        Measured::Worst(_) | Measured::OutOfBudget(_) => Some(row.value.reason()),
         _ => None,
     });
     if let Some(first) = causes.clone().next() {

@@ -247,7 +247,7 @@ fn control_result(declared: &Control, control: &Finding, size: Size) -> String {
         }
         (Verdict::Inconclusive, _) => "**Inconclusive.**".to_owned(),
         (Verdict::Untested, _) => {
-            let reason = escape_markdown(control.reason.trim_end_matches('.'));
+            let reason = escape_markdown(control.cause.trim_end_matches('.'));
             format!("Not measured: {reason}.")
         }
     }
@@ -354,8 +354,8 @@ fn notes(
         return notes;
     }
 
-    if !finding.note().is_empty() {
-        notes.push(format!("Note: {}.", escape_outside_code(finding.note())));
+    if !finding.notes.is_empty() {
+        notes.push(format!("Note: {}.", escape_outside_code(&finding.note())));
     }
     if is_recalled(claim) {
         notes.push("Recalled; not checked against the paper.".to_owned());
@@ -391,7 +391,7 @@ fn is_recalled(claim: &Claim) -> bool {
 pub fn seen(manifest: &Manifest, claim: &Claim, finding: &Finding) -> String {
     let (measured, criterion) = measured_and_criterion(manifest, claim, finding);
     let part = match finding.deciding(claim) {
-        Some(part) if finding.cause().is_empty() => part,
+        Some(part) if finding.cause.is_empty() => part,
         _ => return format!("This was {measured}."),
     };
 

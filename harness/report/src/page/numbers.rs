@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Claim, Finding, Measured, Measurement, Part};
+use harness_core::claims::{Claim, Finding, Measured, Measurement, Part, RowKind};
 use harness_core::manifest::Manifest;
 
 use super::{named_figure, plots, text};
@@ -88,10 +88,11 @@ pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, Repor
 
 /// Plots every replicate of a claim and its controls, with a panel for each part, worst first.
 fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Measurement]) -> Plot {
-    let mut controls: BTreeSet<&str> = rows.iter().filter_map(|r| r.control.as_deref()).collect();
-    controls.retain(|name| !harness_core::claims::is_audit(name));
-    let mut series = vec![None];
-    series.extend(controls.into_iter().map(Some));
+    let kinds = rows.iter().map(|row| &row.kind);
+    let mut kinds: BTreeSet<&RowKind> = kinds.filter(|kind| !kind.is_audit()).collect();
+    kinds.insert(&RowKind::Claim);
+    let mut series = Vec::from_iter(kinds);
+    series.sort_by_key(ToString::to_string);
 
     let panels = worst_parts(claim, finding).into_iter().map(|part| Panel {
         title: text::part_name(manifest, part, str::to_owned),
@@ -106,11 +107,11 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
         series: series
             .iter()
             .enumerate()
-            .map(|(look, control)| Series {
-                name: control.map_or_else(
-                    || "as claimed".to_owned(),
-                    |name| format!("control: {name}"),
-                ),
+            .map(|(look, kind)| Series {
+                name: match kind {
+                    RowKind::Claim => "as claimed".to_owned(),
+                    control => format!("control: {control}"),
+                },
                 look,
                 axes: Axes::new(),
             })
@@ -122,18 +123,13 @@ fn replicates(manifest: &Manifest, claim: &Claim, finding: &Finding, rows: &[Mea
     }
 }
 
-/// Returns a part's replicates under each of these controls, and the limits of its criterion. The first control is
-/// `None`, which stands for the claim itself.
-fn part_curves(part: &Part, controls: &[Option<&str>], rows: &[Measurement]) -> Vec<Curve> {
+/// Returns a part's replicates of each of these kinds, and the limits of its criterion. The first kind is the claim itself.
+fn part_curves(part: &Part, kinds: &[&RowKind], rows: &[Measurement]) -> Vec<Curve> {
     let mut curves = Vec::new();
-    for (index, control) in controls.iter().enumerate() {
+    for (index, kind) in kinds.iter().enumerate() {
         let points = rows
             .iter()
-            .filter(|row| {
-                row.control.as_deref() == *control
-                    && row.test == part.test
-                    && row.group == part.group
-            })
+            .filter(|row| row.kind == **kind && row.test == part.test && row.group == part.group)
             .filter_map(|row| match row.value {
                 Measured::Number(value) => {
                     Some((f64::from(row.replicate + 1), Summary::of_one(value)))

@@ -57,7 +57,7 @@ pub(super) fn measured_under_name(
         escape_markdown
     };
 
-    let reason = escape(finding.cause().trim_end_matches('.'));
+    let reason = escape(finding.cause.trim_end_matches('.'));
     let part = manifest.shown_part(claim, finding);
     let test = part.and_then(|part| claim.tests.iter().find(|test| test.name == part.test));
     let Some((part, test)) = part.zip(test) else {

@@ -10,7 +10,7 @@ mod values;
 use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Test};
+use harness_core::claims::{self, Claim, Estimand, Inputs, Measured, Reason, Test};
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
@@ -112,7 +112,7 @@ pub fn find_suspects(manifest: &Manifest, size: Size, report: &Report) -> Vec<Su
     let has_diverged = report
         .measurements
         .iter()
-        .any(|row| row.control.is_none() && is_divergence(&row.value));
+        .any(|row| row.is_claim() && is_divergence(&row.value));
     if !has_diverged && failures.values().all(Vec::is_empty) {
         return Vec::new();
     }
@@ -281,8 +281,8 @@ fn failures(
     failures
 }
 
-fn is_divergence(value: &Measured) -> bool {
-    matches!(value, Measured::Worst(reason) if reason.starts_with(Outcome::Diverged { step: 0 }.name()))
+const fn is_divergence(value: &Measured) -> bool {
+    matches!(value, Measured::Worst(Reason::Diverged { .. }))
 }
 
 /// Describes the runs that reported their own divergence, if that gave a measurement the worst value.
@@ -293,7 +293,7 @@ fn describe_divergences<'a>(
 ) -> Vec<(&'a Axes, String)> {
     let is_affected = report.measurements.iter().any(|row| {
         is_divergence(&row.value)
-            && row.control.is_none()
+            && row.is_claim()
             && (&row.claim, &row.test, &row.group) == (&inputs.claim, &inputs.test, &inputs.group)
     });
     if !is_affected {

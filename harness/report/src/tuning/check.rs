@@ -114,7 +114,7 @@ impl<'a> Check<'a> {
 
         // A claim stays refuted unless every missed part could change. One with a cause is open for another reason.
         let is_refuted = finding.verdict == Verdict::NotReproduced;
-        let mut could_change = finding.cause().is_empty();
+        let mut could_change = finding.cause.is_empty();
         let mut remarks = Vec::new();
         let mut doubts = Vec::new();
         for test in &claim.tests {
@@ -155,7 +155,7 @@ impl<'a> Check<'a> {
             remarks.extend(doubts);
         }
         let mut warnings = sentences(self.model, Some(&claim.id), &remarks);
-        if finding.cause().is_empty()
+        if finding.cause.is_empty()
             && let Some(verdict) =
                 self.model
                     .geometric_verdict(self.size, claim, &self.report.measurements)

@@ -61,10 +61,7 @@ pub(super) fn deciding_value(claim: &str, part: &Part, measurements: &[Measureme
         _ => return part.estimate,
     };
     let is_of_part = |row: &&Measurement| {
-        row.claim == claim
-            && row.control.is_none()
-            && row.test == part.test
-            && row.group == part.group
+        row.claim == claim && row.is_claim() && row.test == part.test && row.group == part.group
     };
     let margin = |value: f64| (value - part.criterion.low).min(part.criterion.high - value);
 

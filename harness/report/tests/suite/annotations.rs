@@ -1,6 +1,6 @@
 //! Pages with scope, revisions and published numbers, and pages of a manifest that documents nothing.
 
-use harness_core::claims::{Measured, Measurement, judge_at};
+use harness_core::claims::{Measured, Measurement, RowKind, judge_at};
 use harness_core::manifest::{Manifest, parse};
 use harness_core::{Axes, RunTable};
 use harness_report::{
@@ -136,7 +136,7 @@ all = [{{ experiment = "e", each = "n", metric = "loss", estimand = "mean", at-m
             claim: "C1".into(),
             test: manifest.claims[0].tests[0].name.clone(),
             group: Axes::new().with("n", n),
-            control: None,
+            kind: RowKind::Claim,
             replicate,
             value: Measured::Number(*value),
         });

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Measured, Measurement};
+use harness_core::claims::{Measured, Measurement, Reason, RowKind};
 use harness_core::run::Outcome;
 use harness_core::value::Value;
 use harness_formats::axes_text::encode_value;
@@ -61,8 +61,8 @@ fn summary() -> impl Strategy<Value = Summary> {
 fn measurement() -> impl Strategy<Value = Measurement> {
     let value = prop_oneof![
         number().prop_map(Measured::Number),
-        word().prop_map(Measured::Worst),
-        word().prop_map(Measured::Absent),
+        word().prop_map(|text| Measured::Worst(Reason::parse(&text))),
+        word().prop_map(|text| Measured::Absent(Reason::parse(&text))),
         word().prop_map(Measured::Failed),
     ];
     (
@@ -78,7 +78,7 @@ fn measurement() -> impl Strategy<Value = Measurement> {
                 claim,
                 test,
                 group,
-                control,
+                kind: RowKind::parse(&control.unwrap_or_default()),
                 replicate,
                 value,
             },

@@ -74,7 +74,7 @@ fn findings(text: &str, templates: [&str; 2]) -> Vec<Finding> {
 #[track_caller]
 fn assert_withheld(finding: &Finding, cause: &str) {
     assert!(
-        finding.verdict == Verdict::Inconclusive && finding.cause().contains(cause),
+        finding.verdict == Verdict::Inconclusive && finding.cause.contains(cause),
         "{finding:?}"
     );
 }
@@ -93,7 +93,7 @@ fn an_unclear_step_withholds_only_the_verdicts_that_depend_on_it() {
     );
     for finding in &found[1..] {
         assert_eq!(
-            (finding.verdict, finding.reason.as_str()),
+            (finding.verdict, finding.reason().as_str()),
             (Verdict::Reproduced, "")
         );
     }
@@ -101,7 +101,7 @@ fn an_unclear_step_withholds_only_the_verdicts_that_depend_on_it() {
     // At this step, both readings give the same difference, unless one value changes.
     let found = findings(&manifest_text("", 3), FOOTERS);
     assert_eq!(
-        (found[0].verdict, found[0].note()),
+        (found[0].verdict, found[0].note().as_str()),
         (Verdict::Reproduced, "")
     );
     let other = FOOTERS[1].replace("acc 7~", "acc 6~");

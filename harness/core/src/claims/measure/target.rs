@@ -1,13 +1,12 @@
-//! Measures a test of a target at the two ends of its costs; see [`bracket`].
+//! Measures a test of a target at the two ends of its costs; see [`bracket`](crate::claims::bracket).
 
 use std::collections::BTreeMap;
 
 use super::{Group, Source, with_controls};
 use crate::axes::Axes;
-use crate::claims::bracket::{self, Kind};
 use crate::claims::finding::{Measured, Sink};
 use crate::claims::looks::Design;
-use crate::claims::study::audit::{CONFIRMATION, CURVE};
+use crate::claims::row_kind::{CostBound, CostKind, RowKind};
 use crate::model::{Arrival, Claim, Comparison, Control, Doubt, HeadStart, Statistic, Target};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::statistics::mean;
@@ -43,17 +42,19 @@ impl Source<'_> {
             let confirms = claim.is_one_line && design.confirms(self.test);
             let members = self.members(&group, control, replicates, confirms);
             let costs = Costs::new(target, &self.test.statistic, &members);
-            let control_name = control.map(|control| control.name.as_str());
-            costs.record_counts(control_name, self.model.study().is_some(), sink);
+            let own = RowKind::under(control.map(|control| control.name.as_str()));
+            costs.record_counts(&own, self.model.study().is_some(), sink);
             if claim.is_one_line {
                 costs.record_curves(sink);
             }
 
-            let ends = bracket::ENDS.into_iter().zip(EXTREMES);
-            let ends = ends.map(|(name, extreme)| (name, extreme, None));
+            let ends = [CostBound::Lowest, CostBound::Highest]
+                .into_iter()
+                .zip(EXTREMES);
+            let ends = ends.map(|(bound, extreme)| (bound, extreme, None));
             let outlasted = costs.lost_side(&group).filter(|_| claim.is_one_line);
-            let outlasted = outlasted.map(|(end, cost)| (bracket::OUTLASTED, end, Some(cost)));
-            for (name, extreme, lost) in ends.chain(outlasted) {
+            let outlasted = outlasted.map(|(end, cost)| (CostBound::Outlasted, end, Some(cost)));
+            for (bound, extreme, lost) in ends.chain(outlasted) {
                 let source = Source {
                     table: &costs.table(&self.test.statistic, &group, extreme > 0.0, lost),
                     tuner: None,
@@ -62,9 +63,9 @@ impl Source<'_> {
                     ..*self
                 };
                 // The audit's other facts do not depend on the costs.
-                let mut renamed = |row: Option<&str>, axes: &Axes, replicate, value| {
-                    if row == control_name || row == Some(CONFIRMATION) {
-                        sink(Some(&bracket::row_name(name, row)), axes, replicate, value);
+                let mut renamed = |kind: RowKind, axes: &Axes, replicate, value| {
+                    if kind == own || kind == RowKind::Confirmation {
+                        sink(RowKind::Bound(bound, kind.into()), axes, replicate, value);
                     }
                 };
                 if claim.is_one_line {
@@ -245,33 +246,33 @@ impl<'a> Costs<'a> {
         })
     }
 
-    fn kind(&self, arrival: Arrival) -> Kind {
+    fn kind(&self, arrival: Arrival) -> CostKind {
         match arrival.value {
-            value if value.is_nan() => Kind::Diverged,
-            _ if arrival.doubt == Some(Doubt::Stopped) => Kind::Stopped,
-            _ if arrival.doubt == Some(Doubt::Rounded) => Kind::Rounded,
-            f64::INFINITY => Kind::Unreached,
-            value if value < arrival.latest && !self.is_even => Kind::Uneven,
-            value if value < arrival.latest => Kind::Left,
-            value if value <= 0.0 => Kind::AtStart,
-            _ if arrival.doubt == Some(Doubt::First) => Kind::AtFirst,
-            value if value > arrival.earliest => Kind::Between,
-            _ => Kind::Exact,
+            value if value.is_nan() => CostKind::Diverged,
+            _ if arrival.doubt == Some(Doubt::Stopped) => CostKind::Stopped,
+            _ if arrival.doubt == Some(Doubt::Rounded) => CostKind::Rounded,
+            f64::INFINITY => CostKind::Unreached,
+            value if value < arrival.latest && !self.is_even => CostKind::Uneven,
+            value if value < arrival.latest => CostKind::Left,
+            value if value <= 0.0 => CostKind::AtStart,
+            _ if arrival.doubt == Some(Doubt::First) => CostKind::AtFirst,
+            value if value > arrival.earliest => CostKind::Between,
+            _ => CostKind::Exact,
         }
     }
 
-    fn record_counts(&self, control: Option<&str>, is_study: bool, sink: Sink<'_>) {
-        let improving = (is_study && self.hold_only_improvements()).then_some(Kind::Improving);
+    fn record_counts(&self, own: &RowKind, is_study: bool, sink: Sink<'_>) {
+        let improving = (is_study && self.hold_only_improvements()).then_some(CostKind::Improving);
         // Steps that start together are beyond doubt, but another cost may still be that of one step.
         let is_start_clear = self.target.cost.is_none() && !self.common_starts.is_empty();
-        let mut counts: BTreeMap<(Kind, &Axes), f64> = BTreeMap::new();
+        let mut counts: BTreeMap<(CostKind, &Axes), f64> = BTreeMap::new();
         for &Member { label, run } in self.members {
             if let Some(mut arrival) = self.arrival(run) {
                 // The range that a clock adds is no gap between checkpoints.
                 let logged = self.target.arrival(&run.outcome, &run.records, self.stays);
                 arrival.earliest = logged.unwrap_or(arrival).earliest;
                 let has_head_start = self.target.head_start(&run.records).is_some();
-                let head_start = (has_head_start && !is_start_clear).then_some(Kind::HeadStart);
+                let head_start = (has_head_start && !is_start_clear).then_some(CostKind::HeadStart);
                 for kind in [self.kind(arrival)]
                     .into_iter()
                     .chain(head_start)
@@ -282,8 +283,8 @@ impl<'a> Costs<'a> {
             }
         }
         for ((kind, label), count) in counts {
-            let name = kind.row_name(control);
-            sink(Some(&name), label, 0, Measured::Number(count));
+            let row = RowKind::Count(kind, own.clone().into());
+            sink(row, label, 0, Measured::Number(count));
         }
     }
 
@@ -294,7 +295,7 @@ impl<'a> Costs<'a> {
                 && let Some(curve) = run.records.curves.get(&self.target.metric)
             {
                 let value = Measured::Number(weighted_mean(curve));
-                sink(Some(CURVE), label, run.cell.replicate, value);
+                sink(RowKind::Curve, label, run.cell.replicate, value);
             }
         }
     }

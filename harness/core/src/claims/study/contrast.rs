@@ -1,8 +1,9 @@
 //! Compares the best settings of two sides on one problem.
 
-use super::audit::{Comparison, Question, REMEDY, SettingRuns, remedy};
+use super::audit::{Comparison, Question, SettingRuns, remedy};
 use crate::claims::finding::{IDENTICAL_CAUSE, Part, PartState};
 use crate::claims::part::{self, Levels};
+use crate::claims::reason::REMEDY;
 use crate::model::{Concern, Criterion};
 use crate::statistics::best::{MIN_RUNS, Method, Side};
 

@@ -132,7 +132,7 @@ pub(super) fn parts_of<'a>(
     let (mut rows, facts): (Vec<_>, Vec<_>) = measurements
         .iter()
         .filter(|row| row.claim == claim.id)
-        .partition(|row| row.control.is_none());
+        .partition(|row| row.is_claim());
     rows.sort_by_key(|row| (&row.group, row.replicate));
     let settings: Vec<_> = rows.chunk_by(|a, b| a.group == b.group).collect();
     let facts = Facts::new(facts.into_iter());

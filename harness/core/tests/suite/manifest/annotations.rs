@@ -1,8 +1,8 @@
 //! Optional keys, and the conclusion that is computed from them.
 
 use harness_core::claims::{
-    Conclusion, Evidence, Finding, Holds, Measured, Measurement, Verdict, excuse_changed_grid,
-    judge,
+    Conclusion, Evidence, Finding, Holds, Measured, Measurement, Reason, RowKind, Verdict,
+    excuse_changed_grid, judge,
 };
 use harness_core::manifest::{
     Manifest, judge_apart, leave_untested, override_axis, parse, parse_documented,
@@ -197,9 +197,9 @@ fn a_custom_statistic_is_untested_without_its_cells() {
             claim: "C2".into(),
             test: "fit".into(),
             group: Axes::new(),
-            control: None,
+            kind: RowKind::Claim,
             replicate,
-            value: Measured::Worst(reason.to_owned()),
+            value: Measured::Worst(Reason::parse(reason)),
         };
         let mut rows = [0, 1, 2, 3].map(row);
         excuse_changed_grid(&own, &mut rows);

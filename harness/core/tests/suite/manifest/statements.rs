@@ -5,7 +5,7 @@ use harness_core::claims::Verdict::{
 };
 use harness_core::claims::{
     Conclusion, Confirmation, Evidence, Finding, FullSizeReport, FullSizeStatement, Holds, Kind,
-    Measured, Measurement, Verdict, judge,
+    Measured, Measurement, RowKind, Verdict, judge,
 };
 use harness_core::manifest::{Manifest, evidence, leave_untested, override_axis, parse};
 use harness_core::{Axes, Paper, Size, Value};
@@ -294,7 +294,7 @@ fn only_c1(manifest: &Manifest, value: f64) -> Vec<Finding> {
         claim: "C1".into(),
         test: "x".into(),
         group: Axes::new(),
-        control: None,
+        kind: RowKind::Claim,
         replicate,
         value: Measured::Number(value),
     });

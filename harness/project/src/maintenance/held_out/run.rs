@@ -117,7 +117,7 @@ fn require_judged(judged: &Judged) -> Result<()> {
         Some(finding) => bail!(
             "claim {} cannot be judged: {}",
             finding.claim,
-            finding.reason
+            finding.cause
         ),
         None => Ok(()),
     }

@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::claims::Measurement;
+use harness_core::claims::{Measurement, RowKind};
 use harness_core::final_value::Directions;
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{FIRST_PILOT, Tuner};
@@ -199,8 +199,8 @@ impl ReusePlan {
 }
 
 fn series(row: &Measurement) -> MeasurementSeries {
-    let row = row.clone();
-    (row.claim, row.test, row.group, row.control)
+    let name = row.kind.name();
+    (row.claim.clone(), row.test.clone(), row.group.clone(), name)
 }
 
 /// Returns whether a series needs the rows of its target's two ends, which are not kept.
@@ -216,7 +216,7 @@ fn renamed(row: &Measurement, to: &MeasurementSeries) -> Measurement {
         claim,
         test,
         group,
-        control,
+        kind: control.map_or(RowKind::Claim, |name| RowKind::parse(&name)),
         ..row.clone()
     }
 }

@@ -11,7 +11,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::claims::{Confirmation, Measured, Measurement, Verdict};
+use harness_core::claims::{Confirmation, Measured, Measurement, RowKind, Verdict};
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Size};
@@ -83,7 +83,7 @@ pub(crate) fn deciding(model: &Manifest, rows: &[Measurement]) -> (Manifest, Vec
     // It is part of a table's digest, but has no effect on a confirmation.
     manifest.paper.first_stability_seed = 0;
 
-    let is_deciding = |row: &&Measurement| row.affects_verdict() && ids.contains(&*row.claim);
+    let is_deciding = |row: &&Measurement| row.kind.affects_verdict() && ids.contains(&*row.claim);
     (manifest, rows.iter().filter(is_deciding).cloned().collect())
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn failure(claim: &str) -> Measurement {
         claim: claim.to_owned(),
         test: String::new(),
         group: Axes::new(),
-        control: None,
+        kind: RowKind::Claim,
         replicate: 0,
         value: Measured::Failed(String::new()),
     }

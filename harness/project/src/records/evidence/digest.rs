@@ -41,8 +41,7 @@ pub(crate) fn digest(stripped: &Manifest, size: Size, committed: &[Measurement])
             hasher.update(&cell.id().0);
         }
     }
-    let exists =
-        |row: &&Measurement| row.control.is_none() && !matches!(row.value, Measured::Absent(_));
+    let exists = |row: &&Measurement| row.is_claim() && !matches!(row.value, Measured::Absent(_));
     // Sorted, so that claims can be reordered.
     let rows: BTreeSet<String> = committed
         .iter()
@@ -80,7 +79,7 @@ pub(super) fn legacy_digest(stripped: &Manifest, size: Size, committed: &[Measur
     for cell in cells(stripped, size) {
         hasher.update(&cell.id().0);
     }
-    for row in committed.iter().filter(|row| row.control.is_none()) {
+    for row in committed.iter().filter(|row| row.is_claim()) {
         hasher.update(row.encoded().as_bytes());
     }
     hasher.finalize().to_hex()[..32].to_owned()

@@ -82,7 +82,7 @@ pub(crate) fn compare(manifest: &Manifest, runs: &mut [HeldOutRun], full_size: &
 /// Returns a digest of what the full-size report measured for a problem's tests.
 pub(crate) fn measurements_digest(problem: &HeldOutProblem, full_size: &[Measurement]) -> String {
     let own = full_size.iter().filter(|row| {
-        row.control.is_none()
+        row.is_claim()
             && !matches!(row.value, Measured::Absent(_))
             && problem.reads(&row.claim, &row.test)
     });

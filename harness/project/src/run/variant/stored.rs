@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Result;
+use harness_core::claims::RowKind;
 use harness_core::manifest::{Manifest, parse};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Paper, RunTable};
@@ -286,8 +287,9 @@ fn select_recorded(
 fn keep_measured_controls(manifest: &mut Manifest, report: &Report) {
     for claim in &mut manifest.claims {
         claim.controls.retain(|control| {
+            let kind = RowKind::Control(control.name.clone());
             let mut rows = report.measurements.iter();
-            rows.any(|row| row.claim == claim.id && row.control.as_ref() == Some(&control.name))
+            rows.any(|row| row.claim == claim.id && row.kind == kind)
         });
     }
 }

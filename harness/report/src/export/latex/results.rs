@@ -99,12 +99,12 @@ fn claims(results: &Results<'_>) -> Table {
     for (claim, finding) in results.judged() {
         let estimate = |part| text::measured_or_bound(results.manifest, claim, part, str::to_owned);
         let measured = match finding.deciding(claim) {
-            Some(part) if finding.reason.is_empty() || results.manifest.study().is_none() => {
+            Some(part) if finding.reason().is_empty() || results.manifest.study().is_none() => {
                 format!("{}: {}", part.test, estimate(part))
             }
-            Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason),
-            None if claim.untested.is_some() => with_formulas(&finding.reason),
-            None => finding.reason.clone(),
+            Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason()),
+            None if claim.untested.is_some() => with_formulas(&finding.cause),
+            None => finding.reason(),
         };
         let verdict = verdict_word(claim.kind, finding.verdict);
         let says = if claim.has_literal_statement() {

@@ -324,7 +324,7 @@ impl<'a> Page<'a> {
             if finding.verdict == Verdict::Untested {
                 untested.push((
                     &claim.id,
-                    escape_outside_code(finding.cause().trim_end_matches('.')),
+                    escape_outside_code(finding.cause.trim_end_matches('.')),
                 ));
             } else {
                 claims.push(self.claim(claim, finding, reference));

@@ -79,12 +79,7 @@ impl Case {
     }
 
     fn describe(&self, finding: &Finding) -> String {
-        let Finding {
-            claim,
-            verdict,
-            reason,
-            ..
-        } = finding;
+        let (claim, verdict, reason) = (&finding.claim, finding.verdict, finding.reason());
         format!(
             "{claim} {verdict:?} {reason}\nstep {} {}{:?}\n{:?}",
             self.step, self.keys, self.script, self.logs[0]
@@ -107,7 +102,7 @@ fn clean_logs_are_decided_without_a_warning() {
         assert!(warnings.is_empty(), "{warnings:?}");
         for (finding, truth) in findings.iter().zip(case.truth) {
             assert!(
-                finding.verdict == truth && finding.reason.is_empty(),
+                finding.verdict == truth && finding.reason().is_empty(),
                 "{}",
                 case.describe(finding)
             );
@@ -141,7 +136,7 @@ fn no_verdict_is_wrong_and_the_remedy_decides_the_rest() {
                 "above"
             };
             let known = format!("step-line = \"{line}\"");
-            let suggested = finding.cause().split('`').find(|text| {
+            let suggested = finding.cause.split('`').find(|text| {
                 text.starts_with("step-line") && (text.contains(line) || text.contains("same"))
             });
             let remedied = &case.judge(suggested.unwrap_or(&known)).0[index];

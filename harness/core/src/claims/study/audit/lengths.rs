@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{IN_COUNTER, PRINTED, STEP};
+use crate::claims::row_kind::RowKind;
 use crate::claims::study::score::best_step;
 use crate::model::Study;
 use crate::run::{Curve, Run};
@@ -36,21 +36,22 @@ pub(in crate::claims) enum Unit<'a> {
 }
 
 impl<'a> Unit<'a> {
-    /// Returns the control name of lengths in this unit.
-    pub(super) fn control(self) -> String {
+    /// Returns the kind of the rows that hold lengths in this unit.
+    pub(super) fn row_kind(self) -> RowKind {
         match self {
-            Self::Step => STEP.to_owned(),
-            Self::Counter(name) => format!("{IN_COUNTER}{name}"),
-            Self::Printed => PRINTED.to_owned(),
+            Self::Step => RowKind::Steps,
+            Self::Counter(name) => RowKind::InCounter(name.to_owned()),
+            Self::Printed => RowKind::Printed,
         }
     }
 
-    /// Inverts [`Self::control`]; `None` for any other control name.
-    pub(super) fn of(control: &'a str) -> Option<Self> {
-        match control {
-            STEP => Some(Self::Step),
-            PRINTED => Some(Self::Printed),
-            _ => control.strip_prefix(IN_COUNTER).map(Self::Counter),
+    /// Inverts [`Self::row_kind`]; `None` for any other kind.
+    pub(super) fn of(kind: &'a RowKind) -> Option<Self> {
+        match kind {
+            RowKind::Steps => Some(Self::Step),
+            RowKind::InCounter(name) => Some(Self::Counter(name)),
+            RowKind::Printed => Some(Self::Printed),
+            _ => None,
         }
     }
 

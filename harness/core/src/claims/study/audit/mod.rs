@@ -17,33 +17,10 @@ pub(in crate::claims) use self::runs::Facts;
 pub(super) use self::runs::{Observation, Question, SettingRuns};
 use crate::axes::Axes;
 use crate::claims::finding::{Part, PartState};
+use crate::claims::reason::REMEDY;
 use crate::model::{At, Concern, Rules, Study, Test};
 
-// The control names of the audit's rows in `claims.csv`.
-const MISSING: &str = "audit: missing run";
-const STEP: &str = "audit: step read";
-const IN_COUNTER: &str = "audit: length in ";
-const PRINTED: &str = "audit: values printed";
-const PATIENCE: &str = "audit: values after the best";
-const FLAT: &str = "audit: ends on a plateau";
-const COMPLETE: &str = "audit: complete";
-const AT_COMMON_STEP: &str = "audit: at the common step";
-const OFF_PEAK: &str = "audit: at another run's peak";
-const DIVERGED_LATER: &str = "audit: diverged later";
-const TUNING: &str = "audit: tuning metric";
-pub(in crate::claims) const CONFIRMATION: &str = "audit: confirmation";
-/// The start of the names of the rows that count a target's runs by what is known about their costs.
-pub(in crate::claims) const COUNT: &str = "audit: runs that ";
-pub(in crate::claims) const CURVE: &str = "audit: weighted mean of the curve";
-
-/// The start of every remedy.
-pub(in crate::claims) const REMEDY: &str = "; to resolve this, ";
 const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
-
-/// Returns whether a control name marks a row of the audit.
-pub fn is_audit(control: &str) -> bool {
-    control.starts_with("audit: ")
-}
 
 /// Returns the ways to read a run that do not depend on its own peak, followed by "or". `place` says where `at` goes.
 fn peak_remedy(study: Option<&Study>, test: &Test, place: &str) -> String {
@@ -107,9 +84,7 @@ impl Comparison {
 
     fn leave_undecided(&mut self, cause: String) {
         self.cause = Some(cause);
-        self.part.state = PartState::Undecided;
-        self.part.margin = 0.0;
-        self.part.needed = None;
+        self.part.withhold();
     }
 
     /// Records an irregularity. `survives` returns whether the given result holds without its possible effect.

@@ -1,22 +1,16 @@
 //! Audits a claim whose runs have unclear steps, by judging it under each possible reading of their logs.
 //!
 //! Another reading can change which runs have a value and which setting is best. It therefore gets a complete set of
-//! measurements, whose control names have a prefix, instead of one further value for each run.
+//! measurements, of the kind [`RowKind::Reading`], instead of one further value for each run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::steps::UnclearSteps;
-use super::{CONFIRMATION, REMEDY, TUNING};
-use crate::claims::finding::{Finding, Measured, Measurement, PartState, Verdict};
-use crate::claims::reasons::with_notes;
+use crate::claims::finding::{Finding, Measured, Measurement, Verdict};
+use crate::claims::{Reason, RowKind};
 use crate::model::{Claim, Manifest, Study, Target};
 use crate::run::RunTable;
 use crate::size::Size;
-
-/// The control name of the row whose reason says what is unclear.
-const UNCLEAR: &str = "audit: unclear steps";
-/// The start of the control names under another reading. Its number and the original name follow.
-const READING: &str = "audit: reading ";
 
 /// Returns a claim's measurements under each reading that changes its `original` values.
 pub(in crate::claims) fn measure(
@@ -49,23 +43,19 @@ pub(in crate::claims) fn measure(
                 Some(target) => measure_claim(&with_costs(target, &altered)),
                 None => measure_claim(&altered),
             };
-            rows.retain(Measurement::affects_verdict);
+            rows.retain(|row| row.kind.affects_verdict());
             let values = values(rows.iter());
             if seen.contains(&values) {
                 continue;
             }
 
             let cause = rows.first().map(|row| Measurement {
-                control: Some(UNCLEAR.to_owned()),
+                kind: RowKind::Unclear,
                 value: Measured::Absent(cause),
                 ..row.clone()
             });
             for mut row in cause.into_iter().chain(rows) {
-                let control = row
-                    .control
-                    .map(|name| format!(", {name}"))
-                    .unwrap_or_default();
-                row.control = Some(format!("{READING}{}{control}", seen.len()));
+                row.kind = RowKind::Reading(seen.len(), row.kind.into());
                 added.push(row);
             }
             seen.push(values);
@@ -75,7 +65,7 @@ pub(in crate::claims) fn measure(
 }
 
 /// Returns a table's runs under each other reading of their repeated rows, with what is unclear.
-fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, String)> {
+fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, Reason)> {
     let records = table.runs().iter().map(|run| &run.records);
     let names = records.flat_map(|it| it.curves.keys().chain(it.scalars.keys()));
     let readings: BTreeSet<&str> = names
@@ -97,17 +87,21 @@ fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, String)> {
             }
         }
         let cause = match (reading.rsplit_once(':'), &study.step) {
-            (Some((column, _)), _) => format!(
-                "a run's rows differ in `{column}`, which the study does not name{REMEDY}add `{column}` to `axes`, or \
-                 keep only the rows of one `{column}`"
+            (Some((column, _)), _) => Reason::unsettled(
+                format!("a run's rows differ in `{column}`, which the study does not name"),
+                format!("add `{column}` to `axes`, or keep only the rows of one `{column}`"),
             ),
-            (None, Some(step)) => format!(
-                "rows that repeat a run's `{step}` are averaged, although the later one may replace the others{REMEDY}keep \
-                 one row for each `{step}`, or name the column that tells them apart in `axes` or `step`"
+            (None, Some(step)) => Reason::unsettled(
+                format!(
+                    "rows that repeat a run's `{step}` are averaged, although the later one may replace the others"
+                ),
+                format!(
+                    "keep one row for each `{step}`, or name the column that tells them apart in `axes` or `step`"
+                ),
             ),
-            (None, None) => format!(
-                "a run's rows are averaged, although the last one may replace the others{REMEDY}keep one row for each \
-                 run, or name the column that tells them apart in `axes` or `step`"
+            (None, None) => Reason::unsettled(
+                "a run's rows are averaged, although the last one may replace the others",
+                "keep one row for each run, or name the column that tells them apart in `axes` or `step`",
             ),
         };
         (RunTable::new(runs), cause)
@@ -117,7 +111,7 @@ fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, String)> {
 }
 
 /// Returns the runs as if work had preceded a cost of 0, with what is unclear; `None` if no run counts from 0.
-fn counted_from_one(target: &Target, table: &RunTable) -> Option<(RunTable, String)> {
+fn counted_from_one(target: &Target, table: &RunTable) -> Option<(RunTable, Reason)> {
     let mut runs = table.runs().to_vec();
     let mut has_any = false;
     for run in &mut runs {
@@ -137,8 +131,8 @@ fn counted_from_one(target: &Target, table: &RunTable) -> Option<(RunTable, Stri
             format!("log the number of completed {unit}"),
         ),
     };
-    let cause = format!("{fact}{REMEDY}{remedy}, and leave out any evaluation before training");
-    has_any.then(|| (RunTable::new(runs), cause))
+    let remedy = format!("{remedy}, and leave out any evaluation before training");
+    has_any.then(|| (RunTable::new(runs), Reason::unsettled(fact, remedy)))
 }
 
 /// Returns runs whose target is derived again from their curves.
@@ -153,43 +147,48 @@ fn with_costs(target: &Target, table: &RunTable) -> RunTable {
 
 /// Returns the bits of the values that are compared or that choose settings.
 fn values<'a>(rows: impl Iterator<Item = &'a Measurement>) -> Vec<Option<u64>> {
-    rows.filter(|row| matches!(row.control.as_deref(), None | Some(TUNING | CONFIRMATION)))
-        .map(|row| match row.value {
-            Measured::Number(number) => Some(number.to_bits()),
-            _ => None,
-        })
-        .collect()
+    rows.filter(|row| {
+        matches!(
+            row.kind,
+            RowKind::Claim | RowKind::Tuning | RowKind::Confirmation
+        )
+    })
+    .map(|row| match row.value {
+        Measured::Number(number) => Some(number.to_bits()),
+        _ => None,
+    })
+    .collect()
 }
 
 /// A claim's measurements under one other reading.
-#[derive(Default)]
 struct Reading<'a> {
-    cause: &'a str,
+    cause: &'a Reason,
     rows: Vec<Measurement>,
 }
 
 /// Recovers the readings that [`measure`] recorded for a claim.
 fn recorded<'a>(claim: &str, measurements: &'a [Measurement]) -> Vec<Reading<'a>> {
-    let mut readings: BTreeMap<&str, Reading<'a>> = BTreeMap::new();
-    for row in measurements {
-        if let Some(name) = row
-            .control
-            .as_deref()
-            .and_then(|name| name.strip_prefix(READING))
-            && row.claim == claim
-        {
-            let (number, control) = name.split_once(", ").unzip();
-            let reading = readings.entry(number.unwrap_or(name)).or_default();
-            match (control, &row.value) {
-                (Some(UNCLEAR), Measured::Absent(cause)) => reading.cause = cause,
-                _ => reading.rows.push(Measurement {
-                    control: control.map(str::to_owned),
-                    ..row.clone()
-                }),
-            }
+    let mut causes = BTreeMap::new();
+    let mut rows: BTreeMap<usize, Vec<Measurement>> = BTreeMap::new();
+    for row in measurements.iter().filter(|row| row.claim == claim) {
+        let RowKind::Reading(number, kind) = &row.kind else {
+            continue;
+        };
+        if let (RowKind::Unclear, Measured::Absent(cause)) = (&**kind, &row.value) {
+            causes.insert(*number, cause);
+        } else {
+            rows.entry(*number).or_default().push(Measurement {
+                kind: RowKind::clone(kind),
+                ..row.clone()
+            });
         }
     }
-    readings.into_values().collect()
+
+    let readings = causes.into_iter().map(|(number, cause)| Reading {
+        cause,
+        rows: rows.remove(&number).unwrap_or_default(),
+    });
+    readings.collect()
 }
 
 /// Returns whether the estimates and intervals agree up to rounding, as those of a difference do when both sides shift.
@@ -217,11 +216,6 @@ pub(in crate::claims) fn audit(
     judge_claim: impl Fn(&[Measurement]) -> Finding,
 ) {
     let readings = recorded(&finding.claim, measurements);
-    let earlier_notes = match finding.note() {
-        "" => Vec::new(),
-        note => vec![note.to_owned()],
-    };
-
     let mut with_other_numbers = None;
     for reading in &readings {
         let other = judge_claim(&reading.rows);
@@ -238,31 +232,21 @@ pub(in crate::claims) fn audit(
             finding.has_failed = false;
         }
         for part in &mut finding.parts {
-            part.state = PartState::Undecided;
-            part.margin = 0.0;
-            part.needed = None;
+            part.withhold();
         }
-        let cause = reading.cause.replacen(
-            REMEDY,
-            &format!(", and that could decide the claim{REMEDY}"),
-            1,
-        );
         finding.verdict = Verdict::Inconclusive;
-        finding.reason = with_notes(cause, earlier_notes);
+        finding.cause = reading
+            .cause
+            .with_consequence("and that could decide the claim");
         return;
     }
 
     if let Some(reading) = with_other_numbers
         && finding.verdict != Verdict::Untested
     {
-        let note = reading.cause.replacen(
-            REMEDY,
-            &format!(", which changes the numbers but not the verdict{REMEDY}"),
-            1,
-        );
-        finding.reason = with_notes(
-            finding.cause().to_owned(),
-            [earlier_notes, vec![note]].concat(),
-        );
+        let consequence = "which changes the numbers but not the verdict";
+        finding
+            .notes
+            .push(reading.cause.with_consequence(consequence));
     }
 }

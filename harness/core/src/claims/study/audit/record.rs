@@ -4,19 +4,13 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::lengths::{Ending, Lengths, Unit, extremes, is_axis, is_by_design};
-use super::{
-    AT_COMMON_STEP, COMPLETE, CONFIRMATION, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK, PATIENCE,
-    TUNING,
-};
 use crate::axes::Axes;
-use crate::claims::finding::{Measured, NOT_A_NUMBER, Sink};
+use crate::claims::finding::{Measured, Sink};
 use crate::claims::reduce::recorded;
 use crate::claims::study::score::{best_step, truncated, value_at};
+use crate::claims::{Reason, RowKind};
 use crate::model::{At, Checkpoint, Field, Scoring, Study};
 use crate::run::{Curve, Run, RunTable};
-
-/// The reason that a run has no value at a claim's `step`.
-const ENDS_EARLY: &str = "no value at that step";
 
 /// A run that a one-line claim reads.
 pub(in crate::claims) struct Entry<'a> {
@@ -34,8 +28,8 @@ impl Entry<'_> {
     }
 
     /// Passes a row about this run to `sink`.
-    fn record(&self, control: Option<&str>, value: Result<f64, Measured>, sink: Sink<'_>) {
-        sink(control, self.point, self.replicate, to_measured(value));
+    fn record(&self, kind: RowKind, value: Result<f64, Measured>, sink: Sink<'_>) {
+        sink(kind, self.point, self.replicate, to_measured(value));
     }
 }
 
@@ -50,7 +44,7 @@ pub(in crate::claims) struct Reader<'a> {
 
 fn to_measured(value: Result<f64, Measured>) -> Measured {
     match value {
-        Ok(number) if number.is_nan() => Measured::Worst(NOT_A_NUMBER.to_owned()),
+        Ok(number) if number.is_nan() => Measured::Worst(Reason::NotANumber(None)),
         Ok(number) => Measured::Number(number),
         Err(reason) => reason,
     }
@@ -139,8 +133,8 @@ impl Reader<'_> {
                 None => present.push(entry),
                 Some(_) if entry.is_confirmation => {}
                 Some(reason) => {
-                    let absent = Measured::Absent(reason.to_owned());
-                    entry.record(Some(MISSING), Err(absent), sink);
+                    let absent = Measured::Absent(reason);
+                    entry.record(RowKind::Missing, Err(absent), sink);
                 }
             }
         }
@@ -169,10 +163,10 @@ impl Reader<'_> {
     }
 
     /// Explains why a run that exists has no value; `None` for any other run.
-    fn missing_reason(&self, entry: &Entry<'_>) -> Option<&'static str> {
+    fn missing_reason(&self, entry: &Entry<'_>) -> Option<Reason> {
         match &entry.run {
-            Ok(run) if self.is_blank(run) => Some("no value"),
-            Err(Measured::Absent(reason)) if reason == ENDS_EARLY => Some(ENDS_EARLY),
+            Ok(run) if self.is_blank(run) => Some("no value".into()),
+            Err(Measured::Absent(Reason::EndsEarly)) => Some(Reason::EndsEarly),
             _ => None,
         }
     }
@@ -184,16 +178,21 @@ impl Reader<'_> {
             Err(reason) => Err(reason.clone()),
         };
         let is_finite = value.as_ref().is_ok_and(|value| value.is_finite());
-        entry.record(entry.is_confirmation.then_some(CONFIRMATION), value, sink);
+        let kind = if entry.is_confirmation {
+            RowKind::Confirmation
+        } else {
+            RowKind::Claim
+        };
+        entry.record(kind, value, sink);
 
         let Ok(run) = &entry.run else { return };
         if let Some(value) = self.tuning(run) {
-            entry.record(Some(TUNING), Ok(value), sink);
+            entry.record(RowKind::Tuning, Ok(value), sink);
         }
 
         let last = recorded(run, self.metric).last();
         if is_finite && last.is_some_and(|last| !last.is_finite()) {
-            entry.record(Some(DIVERGED_LATER), Ok(f64::NAN), sink);
+            entry.record(RowKind::DivergedLater, Ok(f64::NAN), sink);
         }
     }
 
@@ -207,7 +206,7 @@ impl Reader<'_> {
         let runs: Vec<&Run> = setting.iter().filter_map(Entry::usable_run).collect();
         for (run, value) in self.off_peak(&runs) {
             let value = to_measured(Ok(value));
-            sink(Some(OFF_PEAK), point, run.cell.replicate, value);
+            sink(RowKind::OffPeak, point, run.cell.replicate, value);
         }
     }
 
@@ -231,7 +230,7 @@ impl Reader<'_> {
             entry.run = if is_covered || !value_at(curve, step).is_finite() {
                 Ok(Cow::Owned(truncated(run, step)))
             } else {
-                Err(Measured::Absent(ENDS_EARLY.to_owned()))
+                Err(Measured::Absent(Reason::EndsEarly))
             };
         }
         self.at = At::Last;
@@ -295,22 +294,21 @@ impl Reader<'_> {
             .zip(self.endings(&runs, &lengths))
             .collect();
         let common = common_length(&endings);
-        let length_control = lengths.unit.control();
 
         for ((entry, ending), (run, end)) in endings.iter().zip(runs) {
-            entry.record(Some(&length_control), Ok(ending.length), sink);
-            for (control, value) in [
-                (PATIENCE, ending.patience as f64),
-                (FLAT, f64::from(ending.is_flat)),
-                (COMPLETE, f64::from(ending.is_complete)),
+            entry.record(lengths.unit.row_kind(), Ok(ending.length), sink);
+            for (kind, value) in [
+                (RowKind::Patience, ending.patience as f64),
+                (RowKind::Flat, f64::from(ending.is_flat)),
+                (RowKind::Complete, f64::from(ending.is_complete)),
             ] {
                 if value > 0.0 {
-                    entry.record(Some(control), Ok(value), sink);
+                    entry.record(kind, Ok(value), sink);
                 }
             }
             if ending.length > common {
                 let value = self.read(&shorten(run, end, ending.length, common));
-                entry.record(Some(AT_COMMON_STEP), value, sink);
+                entry.record(RowKind::AtCommonStep, value, sink);
             }
         }
     }
@@ -342,9 +340,9 @@ impl Reader<'_> {
         evaluate: impl Fn(&RunTable, bool) -> Vec<Measured>,
         sink: Sink<'_>,
     ) {
-        let mut push = |control: &str, values: Vec<Measured>| {
+        let mut push = |kind: RowKind, values: Vec<Measured>| {
             for (replicate, value) in (0..).zip(values) {
-                sink(Some(control), group, replicate, value);
+                sink(kind.clone(), group, replicate, value);
             }
         };
 
@@ -367,10 +365,10 @@ impl Reader<'_> {
                 table = self.score_runs(table.runs().iter());
             }
             push(
-                &lengths.unit.control(),
+                lengths.unit.row_kind(),
                 [common, longest].map(Measured::Number).to_vec(),
             );
-            push(AT_COMMON_STEP, evaluate(&table, false));
+            push(RowKind::AtCommonStep, evaluate(&table, false));
         }
 
         let off_peak: Vec<Run> = runs
@@ -379,7 +377,10 @@ impl Reader<'_> {
             .map(|(run, value)| self.with_last(run, value))
             .collect();
         if !off_peak.is_empty() {
-            push(OFF_PEAK, evaluate(&replace_runs(runs, off_peak), true));
+            push(
+                RowKind::OffPeak,
+                evaluate(&replace_runs(runs, off_peak), true),
+            );
         }
     }
 

@@ -1,53 +1,50 @@
 //! The runs of a one-line claim, with the facts that were recorded about them.
 
+use super::contains_any;
 use super::lengths::{Ending, Unit};
-use super::{
-    AT_COMMON_STEP, COMPLETE, CONFIRMATION, CURVE, DIVERGED_LATER, FLAT, MISSING, OFF_PEAK,
-    PATIENCE, TUNING, contains_any,
-};
 use crate::axes::Axes;
 use crate::claims::finding::{Measured, Measurement, Part};
 use crate::claims::part::{self, Levels};
+use crate::claims::row_kind::RowKind;
 use crate::grid;
 use crate::model::{Combine, Concern, Rules, Statistic, Study, Test};
 use crate::statistics::best::{Sample, Side};
 
-/// The audit's rows for one test, ordered by control name, grid point and replicate.
+/// The audit's rows for one test, ordered by kind, grid point and replicate.
 pub(in crate::claims) struct Facts<'a>(Vec<&'a Measurement>);
 
 impl<'a> Facts<'a> {
     pub(in crate::claims) fn new(rows: impl Iterator<Item = &'a Measurement>) -> Self {
-        let mut rows: Vec<_> = rows.filter(|row| row.control.is_some()).collect();
-        rows.sort_by_key(|row| (&row.control, &row.group, row.replicate));
+        let mut rows: Vec<_> = rows.filter(|row| !row.is_claim()).collect();
+        rows.sort_by_key(|row| (&row.kind, &row.group, row.replicate));
         Self(rows)
     }
 
-    pub(super) fn rows(&self, control: &str, point: &Axes) -> &[&'a Measurement] {
-        let order =
-            |row: &&Measurement| (row.control.as_deref(), &row.group).cmp(&(Some(control), point));
+    pub(super) fn rows(&self, kind: &RowKind, point: &Axes) -> &[&'a Measurement] {
+        let order = |row: &&Measurement| (&row.kind, &row.group).cmp(&(kind, point));
         let rows = &self.0[self.0.partition_point(|row| order(row).is_lt())..];
         &rows[..rows.partition_point(|row| order(row).is_eq())]
     }
 
     /// Returns whether the test reads a target.
     pub(in crate::claims) fn reads_target(&self) -> bool {
-        let mut names = self.0.iter().filter_map(|row| row.control.as_deref());
-        names.any(|name| name.starts_with(super::COUNT))
+        self.0
+            .iter()
+            .any(|row| matches!(row.kind, RowKind::Count(..)))
     }
 
     /// Returns the lengths that were recorded for a grid point, with their unit.
     pub(super) fn lengths(&self, point: &Axes) -> (Unit<'a>, &[&'a Measurement]) {
-        // The unit is part of the control name, so each distinct name is tried.
+        // The unit is part of the kind, so each distinct kind is tried.
         let mut rest = self.0.as_slice();
         while let Some(&first) = rest.first() {
-            let control = first.control.as_deref().unwrap_or_default();
-            let rows = self.rows(control, point);
-            if let Some(unit) = Unit::of(control)
+            let rows = self.rows(&first.kind, point);
+            if let Some(unit) = Unit::of(&first.kind)
                 && !rows.is_empty()
             {
                 return (unit, rows);
             }
-            rest = &rest[rest.partition_point(|row| row.control == first.control)..];
+            rest = &rest[rest.partition_point(|row| row.kind == first.kind)..];
         }
         (Unit::Step, &[])
     }
@@ -55,8 +52,8 @@ impl<'a> Facts<'a> {
     /// Returns the grid points that lack a run, each once.
     pub(in crate::claims) fn incomplete(&self) -> impl Iterator<Item = &'a Axes> + '_ {
         self.0
-            .chunk_by(|a, b| a.control == b.control && a.group == b.group)
-            .filter(|rows| rows[0].control.as_deref() == Some(MISSING))
+            .chunk_by(|a, b| a.kind == b.kind && a.group == b.group)
+            .filter(|rows| rows[0].kind == RowKind::Missing)
             .map(|rows| &rows[0].group)
     }
 }
@@ -94,7 +91,7 @@ impl Observation {
     }
 }
 
-/// The audit's rows for one grid point, by control name. Each list is ordered by replicate.
+/// The audit's rows for one grid point, by kind. Each list is ordered by replicate.
 struct PointFacts<'a> {
     lengths: &'a [&'a Measurement],
     tuning: &'a [&'a Measurement],
@@ -161,14 +158,14 @@ impl<'a> SettingRuns<'a> {
         let (unit, lengths) = facts.lengths(point);
         let point_facts = PointFacts {
             lengths,
-            tuning: facts.rows(TUNING, point),
-            at_common_step: facts.rows(AT_COMMON_STEP, point),
-            off_peak: facts.rows(OFF_PEAK, point),
-            curve: facts.rows(CURVE, point),
-            diverged_later: facts.rows(DIVERGED_LATER, point),
-            patience: facts.rows(PATIENCE, point),
-            flat: facts.rows(FLAT, point),
-            complete: facts.rows(COMPLETE, point),
+            tuning: facts.rows(&RowKind::Tuning, point),
+            at_common_step: facts.rows(&RowKind::AtCommonStep, point),
+            off_peak: facts.rows(&RowKind::OffPeak, point),
+            curve: facts.rows(&RowKind::Curve, point),
+            diverged_later: facts.rows(&RowKind::DivergedLater, point),
+            patience: facts.rows(&RowKind::Patience, point),
+            flat: facts.rows(&RowKind::Flat, point),
+            complete: facts.rows(&RowKind::Complete, point),
         };
 
         Some(Self {
@@ -178,12 +175,12 @@ impl<'a> SettingRuns<'a> {
                 .map(|row| point_facts.observe(row))
                 .collect::<Option<_>>()?,
             confirmation: facts
-                .rows(CONFIRMATION, point)
+                .rows(&RowKind::Confirmation, point)
                 .iter()
                 .filter_map(|row| point_facts.observe(row))
                 .collect(),
             missing: facts
-                .rows(MISSING, point)
+                .rows(&RowKind::Missing, point)
                 .iter()
                 .map(|row| row.replicate)
                 .collect(),

@@ -2,17 +2,16 @@
 
 use super::lengths::{PRINTED_NOTE, Unit};
 use super::runs::number;
-use super::{AT_COMMON_STEP, Comparison, Facts, OFF_PEAK, PEAK, peak_remedy, range};
+use super::{Comparison, Facts, PEAK, peak_remedy, range};
 use crate::claims::finding::{Measured, Measurement, Part, PartState};
 use crate::claims::part::{self, Levels};
+use crate::claims::{Reason, RowKind};
 use crate::model::{self, Concern, Estimand, Rules, Statistic, Study, Test};
 use crate::statistics::best::MIN_RUNS;
 
-/// The start of the reason that a replicate has no number because a table lacks one of its runs.
-pub(in crate::claims) const MISSING_RUN: &str = "the table has no value for ";
-
-pub(in crate::claims) fn is_missing(row: &Measurement) -> bool {
-    matches!(&row.value, Measured::Absent(reason) if reason.starts_with(MISSING_RUN))
+/// Returns whether a replicate has no number because a table lacks one of its runs.
+pub(in crate::claims) const fn is_missing(row: &Measurement) -> bool {
+    matches!(row.value, Measured::Absent(Reason::MissingRun(_)))
 }
 
 /// Returns whether enough replicates are complete to judge a part without the others.
@@ -81,9 +80,9 @@ impl Audit<'_> {
         }
     }
 
-    /// Returns the result for the values that the audit recorded under a control name.
-    fn state_under(&self, control: &str) -> PartState {
-        let values = self.facts.rows(control, &self.rows[0].group);
+    /// Returns the result for the values in the rows of one kind.
+    fn state_under(&self, kind: &RowKind) -> PartState {
+        let values = self.facts.rows(kind, &self.rows[0].group);
         self.judge(values, self.rules.accepts(Concern::DivergedRuns))
             .state
     }
@@ -146,13 +145,17 @@ impl Audit<'_> {
             );
             let remedy = unit.remedy(common, " in the test");
             result.raise(self.rules, Concern::UnequalSteps, fact, &remedy, |state| {
-                self.state_under(AT_COMMON_STEP) == state
+                self.state_under(&RowKind::AtCommonStep) == state
             });
         }
     }
 
     fn check_peak(&self, study: &Study, result: &mut Comparison) {
-        if self.facts.rows(OFF_PEAK, &self.rows[0].group).is_empty() {
+        if self
+            .facts
+            .rows(&RowKind::OffPeak, &self.rows[0].group)
+            .is_empty()
+        {
             return;
         }
 
@@ -162,7 +165,7 @@ impl Audit<'_> {
             Concern::Peak,
             PEAK.to_owned(),
             &remedy,
-            |state| self.state_under(OFF_PEAK) == state,
+            |state| self.state_under(&RowKind::OffPeak) == state,
         );
     }
 

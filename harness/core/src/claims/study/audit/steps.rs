@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::REMEDY;
 use super::lengths::extremes;
 use crate::axes::Axes;
 use crate::claims::group::groups;
+use crate::claims::reason::Reason;
 use crate::model::{At, Checkpoint, Claim, Manifest, Statistic, StepLine, Study, Target, Test};
 use crate::run::{Curve, Outcome, Run, RunTable};
 use crate::size::Size;
@@ -103,7 +103,7 @@ impl<'a> UnclearSteps<'a> {
     }
 
     /// Returns the runs under each other reading, with a description of what is unclear.
-    pub(super) fn readings(&self) -> impl Iterator<Item = (RunTable, String)> {
+    pub(super) fn readings(&self) -> impl Iterator<Item = (RunTable, Reason)> {
         let counts = self.runs.iter().flat_map(|(run, _)| {
             self.study
                 .metrics
@@ -129,7 +129,7 @@ impl<'a> UnclearSteps<'a> {
         &self,
         judged: Option<usize>,
         others: Option<usize>,
-    ) -> Option<(RunTable, String)> {
+    ) -> Option<(RunTable, Reason)> {
         let mut causes = Vec::new();
         let mut runs = Vec::new();
         for run in self.table.runs() {
@@ -158,7 +158,7 @@ impl<'a> UnclearSteps<'a> {
         }
 
         let (_, cause) = causes.into_iter().min_by_key(|cause| cause.0)?;
-        Some((self.replacing(runs), cause.to_owned()))
+        Some((self.replacing(runs), Reason::parse(cause)))
     }
 
     /// Ranks a metric by how directly the test reads it.
@@ -171,7 +171,7 @@ impl<'a> UnclearSteps<'a> {
     }
 
     /// Gives each run whose steps are unknown its highest or lowest value, and a baseline's run the opposite one.
-    fn with_extremes(&self, is_high: bool) -> Option<(RunTable, String)> {
+    fn with_extremes(&self, is_high: bool) -> Option<(RunTable, Reason)> {
         let counted: Counted<'_> = self
             .runs
             .iter()
@@ -203,7 +203,7 @@ impl<'a> UnclearSteps<'a> {
     }
 
     /// Explains why any of a run's values could be the one that the test means; `None` if that is not so.
-    fn unknown_cause(&self, run: &Run, counted: &Counted<'_>) -> Option<String> {
+    fn unknown_cause(&self, run: &Run, counted: &Counted<'_>) -> Option<Reason> {
         let field = self
             .study
             .metrics
@@ -222,26 +222,28 @@ impl<'a> UnclearSteps<'a> {
             if !is_unpaired && other > 1 {
                 return self.other_counter(run, best);
             }
-            return is_unpaired.then(|| format!(
-                "a run of {setting} reports `{}` and `{best}` a different number of times, without a common counter{REMEDY}{NAME_A_COUNTER}",
+            let fact = format!(
+                "a run of {setting} reports `{}` and `{best}` a different number of times, without a common counter",
                 self.metric
-            ));
+            );
+            return is_unpaired.then(|| Reason::unsettled(fact, NAME_A_COUNTER));
         }
         if has_unknown_steps(run, self.metric) {
-            return doubt(run, self.metric).map(str::to_owned);
+            return doubt(run, self.metric).map(Reason::parse);
         }
 
         if self.is_numbered(run) {
             let other = &counted.values().next()?.cell.axes;
-            return Some(format!(
-                "a run of {setting} has no counter and is numbered from 1, but one of {other} has steps{REMEDY}{NAME_A_COUNTER}"
-            ));
+            let fact = format!(
+                "a run of {setting} has no counter and is numbered from 1, but one of {other} has steps"
+            );
+            return Some(Reason::unsettled(fact, NAME_A_COUNTER));
         }
         self.other_unit(run, counted)
     }
 
     /// Says that a run counts the metric that chooses the step in another unit than the judged one.
-    fn other_counter(&self, run: &Run, best: &str) -> Option<String> {
+    fn other_counter(&self, run: &Run, best: &str) -> Option<Reason> {
         let [own, other] = [self.metric, best].map(|metric| Study::counter_of(run, metric));
         let length = |name: Option<&str>| {
             let key = format!("{}{}", Study::LENGTH, name?);
@@ -250,17 +252,16 @@ impl<'a> UnclearSteps<'a> {
         if self.study.step.is_some() || length(own) == length(other) {
             return None;
         }
-        Some(format!(
-            "a run of {} reports `{}` and `{best}` by different counters{REMEDY}add `step = {:?}` to [study]",
-            run.cell.axes,
-            self.metric,
-            other.or(own)?
-        ))
+        let fact = format!(
+            "a run of {} reports `{}` and `{best}` by different counters",
+            run.cell.axes, self.metric
+        );
+        Some(Reason::unsettled(fact, name_the_step(other.or(own)?)))
     }
 
     /// Says that another run is counted in a different unit. Two libraries may call one unit `iter` and `step`, but a
     /// run that logs both shows that they differ.
-    fn other_unit(&self, run: &Run, counted: &Counted<'_>) -> Option<String> {
+    fn other_unit(&self, run: &Run, counted: &Counted<'_>) -> Option<Reason> {
         if self.study.step.is_some() {
             return None;
         }
@@ -269,11 +270,15 @@ impl<'a> UnclearSteps<'a> {
         let length = |name| run.records.scalars.get(&format!("{}{name}", Study::LENGTH));
         counted.iter().find_map(|(other, example)| {
             let other = (*other)?;
-            let differs = !own.eq_ignore_ascii_case(other) && length(own)?.total_cmp(length(other)?).is_ne();
-            differs.then(|| format!(
-                "a run of {} is counted by `{own}`, but one of {} by `{other}`{REMEDY}add `step = {other:?}` to [study]",
-                run.cell.axes, example.cell.axes
-            ))
+            let differs =
+                !own.eq_ignore_ascii_case(other) && length(own)?.total_cmp(length(other)?).is_ne();
+            differs.then(|| {
+                let fact = format!(
+                    "a run of {} is counted by `{own}`, but one of {} by `{other}`",
+                    run.cell.axes, example.cell.axes
+                );
+                Reason::unsettled(fact, name_the_step(other))
+            })
         })
     }
 
@@ -290,7 +295,11 @@ impl<'a> UnclearSteps<'a> {
     }
 }
 
-/// Returns a run's description of what is unclear about a metric's steps.
+fn name_the_step(counter: &str) -> String {
+    format!("add `step = {counter:?}` to [study]")
+}
+
+/// Returns a run's stored description of what is unclear about a metric's steps.
 fn doubt<'a>(run: &'a Run, metric: &str) -> Option<&'a str> {
     let prefix = format!("{}{metric}:", Study::UNCLEAR);
     run.records

@@ -10,8 +10,9 @@ use self::limits::Unit;
 use self::on_scale::Lacking;
 use self::scores::Score;
 pub use self::tuning::Tuning;
-use super::audit::{Comparison, Question, REMEDY, SettingRuns};
+use super::audit::{Comparison, Question, SettingRuns};
 use crate::claims::finding::PartState;
+use crate::claims::reason::REMEDY;
 use crate::model::Scale;
 use crate::statistics::mean;
 

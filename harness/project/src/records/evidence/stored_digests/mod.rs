@@ -3,7 +3,7 @@
 //! A failure here means that their reports would become stale, so fix the code and leave the JSON files as they are.
 //! A new key must change no digest while it is unset. Pin its digests with a new manifest.
 
-use harness_core::claims::{Measured, Measurement};
+use harness_core::claims::{Measured, Measurement, RowKind};
 use harness_core::manifest;
 
 use harness_core::{Axes, Size};
@@ -21,14 +21,14 @@ fn measurements() -> Vec<Measurement> {
         .with("shift", -2)
         .with("warm", true);
     let numbers = [1.0, -0.0, 0.1, 1e-4, 9e-5, 1e16, f64::INFINITY, f64::NAN].map(Measured::Number);
+    let reason = "it's\ta\nreason: x̄";
     let others = [
-        Measured::Worst,
-        Measured::OutOfBudget,
-        Measured::Absent,
-        Measured::Failed,
-        Measured::NotComputable,
-    ]
-    .map(|kind| kind("it's\ta\nreason: x̄".to_owned()));
+        Measured::Worst(reason.into()),
+        Measured::OutOfBudget(reason.into()),
+        Measured::Absent(reason.into()),
+        Measured::Failed(reason.into()),
+        Measured::NotComputable(reason.into()),
+    ];
 
     (0..)
         .zip(numbers.into_iter().chain(others))
@@ -36,7 +36,7 @@ fn measurements() -> Vec<Measurement> {
             claim: "C1".to_owned(),
             test: "last".to_owned(),
             group: group.clone(),
-            control: None,
+            kind: RowKind::Claim,
             replicate,
             value,
         })

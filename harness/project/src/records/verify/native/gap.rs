@@ -136,7 +136,7 @@ pub(super) fn of_run(run: &Run) -> Numbers {
 fn of_report(report: &Report) -> Numbers {
     let mut numbers = Numbers::new();
     for row in &report.measurements {
-        let control = row.control.as_ref().map(|name| format!("control `{name}`"));
+        let control = row.kind.name().map(|name| format!("control `{name}`"));
         let parts = [
             format!("`{}` of claim {}", row.test, row.claim),
             control.unwrap_or_default(),

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::finding::NOTE;
+use super::finding::Measured;
+use super::looks::Design;
 use crate::model::{Manifest, Test};
 use crate::size::Size;
 
@@ -18,25 +19,44 @@ pub(super) fn summary(reasons: &[String]) -> String {
     }
 }
 
-/// Appends the first few different notes to a cause, which may be empty.
-pub(super) fn with_notes(cause: String, mut notes: Vec<String>) -> String {
-    const SHOWN: usize = 3;
-    if notes.is_empty() {
-        return cause;
+/// The reasons why measurements of one look have no number.
+#[derive(Default)]
+pub(super) struct Gaps<'a> {
+    pub(super) failed: Vec<String>,
+    pub(super) absent: Vec<String>,
+    /// The first cell that ran out of budget.
+    pub(super) out_of_budget: Option<String>,
+    /// The cause of the first absence, if it is that an experiment needs a larger size.
+    deferral: Option<Deferral<'a>>,
+}
+
+impl<'a> Gaps<'a> {
+    pub(super) fn record(&mut self, design: &Design<'a>, test: &Test, value: &Measured) {
+        match value {
+            Measured::Failed(message) | Measured::NotComputable(message) => {
+                self.failed.push(format!("failed: {message}"));
+            }
+            Measured::Absent(reason) => {
+                if self.absent.is_empty() {
+                    self.deferral = design
+                        .size
+                        .and_then(|size| Deferral::of(design.model, test, size));
+                }
+                self.absent.push(reason.to_string());
+            }
+            Measured::OutOfBudget(reason) => {
+                self.out_of_budget.get_or_insert_with(|| reason.clone());
+            }
+            Measured::Worst(_) | Measured::Number(_) => {}
+        }
     }
 
-    let mut seen = BTreeSet::new();
-    notes.retain(|note| seen.insert(note.clone()));
-    if notes.len() > SHOWN + 1 {
-        let rest = notes.split_off(SHOWN).len();
-        notes.push(format!("and {rest} more"));
-    }
-
-    let notes = notes.join("; ");
-    if cause.is_empty() {
-        format!("{NOTE}{notes}")
-    } else {
-        format!("{cause}. {NOTE}{notes}")
+    /// Explains why the claim is untested. Failures come first.
+    pub(super) fn reason(&self) -> String {
+        match &self.deferral {
+            Some(deferral) if self.failed.is_empty() => deferral.sentence(),
+            _ => summary(&[self.failed.as_slice(), &self.absent].concat()),
+        }
     }
 }
 
@@ -60,23 +80,7 @@ impl<'a> Deferral<'a> {
         })
     }
 
-    /// Returns the deferral behind an absent measurement. If the size is unknown, only the stored reason tells.
-    pub(super) fn behind(
-        manifest: &'a Manifest,
-        test: &Test,
-        size: Option<Size>,
-        reason: &str,
-    ) -> Option<Self> {
-        match size {
-            Some(size) => Self::of(manifest, test, size),
-            None => Size::ALL
-                .into_iter()
-                .filter_map(|size| Self::of(manifest, test, size))
-                .find(|deferral| deferral.stored() == reason),
-        }
-    }
-
-    /// Returns the reason in `claims.csv`. Its wording cannot change, because stability tables hold its digest.
+    /// Returns the reason in `claims.csv`. Its wording cannot change, because the stability tables of older releases hold its digest.
     pub(super) fn stored(&self) -> String {
         let Self {
             experiment, from, ..
@@ -94,7 +98,7 @@ impl<'a> Deferral<'a> {
     }
 
     /// Returns the reason that readers see.
-    pub(super) fn sentence(&self) -> String {
+    fn sentence(&self) -> String {
         let experiment = self.experiment;
         let size = self.from.word();
         match self.dataset {

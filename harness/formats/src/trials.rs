@@ -13,6 +13,9 @@ use crate::error::ReportError;
 use crate::summaries::{Summary, TableRow, TableRows};
 use crate::{column, table};
 
+/// The name of the table in a report.
+pub const TRIALS: &str = "leaderboard-trials";
+
 /// The last axis of the table, whose values head the file's last columns.
 pub const TRIAL: &str = "trial";
 

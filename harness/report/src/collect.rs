@@ -8,7 +8,7 @@ use harness_formats::claims::ordered;
 use harness_formats::outcomes::CellRow;
 use harness_formats::reduce::ExperimentRuns;
 
-use crate::race;
+use crate::kind::ReportKind;
 use crate::results::{Report, file_stem};
 
 /// Reduces the runs of a paper to what its report shows. Pure; the order of runs and measurements
@@ -18,6 +18,7 @@ use crate::results::{Report, file_stem};
 /// worst value after it diverges; skipped and failed runs have no numbers.
 pub fn collect(
     manifest: &Manifest,
+    kind: &dyn ReportKind,
     size: Size,
     table: &RunTable,
     measurements: Vec<Measurement>,
@@ -61,7 +62,6 @@ pub fn collect(
     crate::tuning::collect(manifest, size, table, &mut report);
     crate::own_data::comparison::collect(manifest, size, table, &mut report);
     crate::suspect::collect(manifest, size, &sources, &mut report);
-    crate::study::collect(manifest, size, table, &mut report);
-    race::collect(manifest, size, table, &mut report);
+    kind.collect(manifest, size, table, &mut report);
     report
 }

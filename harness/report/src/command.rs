@@ -4,11 +4,12 @@
 const NEUTRAL: [&str; 3] = ["--size", "--name", "--out"];
 
 /// A command, as words that keep their shell quoting.
-pub(crate) struct Command<'a>(Vec<&'a str>);
+#[derive(Debug)]
+pub struct Command<'a>(Vec<&'a str>);
 
 impl<'a> Command<'a> {
     /// Splits a command whose words are plain or in single quotes.
-    pub(crate) fn parse(text: &'a str) -> Self {
+    pub fn parse(text: &'a str) -> Self {
         let mut is_quoted = false;
         let mut is_escaped = false;
         let words = text.split(|c: char| {
@@ -34,7 +35,7 @@ impl<'a> Command<'a> {
     }
 
     /// Returns whether the command runs one claim or single cells.
-    pub(crate) fn is_partial(&self) -> bool {
+    pub fn is_partial(&self) -> bool {
         self.0.contains(&"--claim") || self.0.contains(&"--cell")
     }
 
@@ -44,7 +45,7 @@ impl<'a> Command<'a> {
     }
 
     /// Returns the options that change results, each with its value.
-    pub(crate) fn overrides(&self) -> Vec<String> {
+    pub fn overrides(&self) -> Vec<String> {
         let arguments = &self.0[self.verb().unwrap_or_default()..];
         let options = arguments.chunk_by(|_, word| !word.starts_with("--"));
         options

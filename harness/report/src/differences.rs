@@ -10,7 +10,6 @@ use harness_core::value::Value;
 use polars::prelude::{AnyValue, DataFrame, NamedFrom, Series};
 
 use crate::json::json_number;
-use crate::race::ScoreChanges;
 use crate::results::Report;
 use harness_formats::outcomes::CellRow;
 use harness_formats::{column, table};
@@ -42,7 +41,8 @@ pub struct Pair<'a> {
 pub struct Differences {
     /// The title.
     pub title: &'static str,
-    table: DataFrame,
+    /// The rows.
+    pub table: DataFrame,
 }
 
 impl Differences {
@@ -85,20 +85,10 @@ pub fn differences(pairs: &[Pair<'_>]) -> Vec<Differences> {
         add("Inputs that differ", inputs(pairs));
         add("Cells", cells(pairs));
     }
-    if pairs.iter().any(|pair| pair.scores().is_some()) {
-        add("Scores", scores(pairs));
-    }
     tables
 }
 
 impl<'a> Pair<'a> {
-    /// Returns the changes of a race's scores; `None` for a paper or an unreadable earlier report.
-    pub fn scores(&self) -> Option<ScoreChanges> {
-        let unreadable = Report::default();
-        let is = self.is.report.as_ref().unwrap_or(&unreadable);
-        ScoreChanges::new(self.was.report.as_ref()?, is)
-    }
-
     fn has_variant(&self) -> bool {
         self.was.is_variant || self.is.is_variant
     }
@@ -340,31 +330,6 @@ fn changes(pairs: &[Pair<'_>]) -> DataFrame {
             "shared replicates",
             rows.iter().map(|row| row.replicates as u64),
         ),
-    ])
-}
-
-/// Lists the paired changes of races' scores.
-fn scores(pairs: &[Pair<'_>]) -> DataFrame {
-    let mut names = Vec::new();
-    let mut rows = Vec::new();
-    for pair in pairs {
-        for change in pair.scores().unwrap_or_default().changes {
-            names.push(format!("{} {}", pair.paper, change.method));
-            rows.push(change);
-        }
-    }
-
-    let intervals = rows
-        .iter()
-        .map(|row| Series::new("".into(), [row.low, row.high]));
-    let replicates = rows.iter().map(|row| row.replicates as u64);
-    table(vec![
-        column("method", names.iter().map(String::as_str)),
-        column("was", rows.iter().map(|row| row.was)),
-        column("is", rows.iter().map(|row| row.is)),
-        column("change", rows.iter().map(|row| row.is - row.was)),
-        column("confidence interval", intervals),
-        column("shared replicates", replicates),
     ])
 }
 

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::figure::is_drawing;
-use crate::race;
 pub use harness_formats::Files;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, outcomes, summaries, trials};
@@ -189,6 +188,9 @@ fn remove_generated(
     Ok(removed)
 }
 
+/// The figures that are drawn from a leaderboard's tables, and so have no CSV file of their own.
+const DERIVED_FIGURES: [&str; 3] = ["leaderboard", "leaderboard-profile", "leaderboard-tuning"];
+
 /// Returns whether a file's header shows that this program wrote it.
 fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
@@ -198,7 +200,7 @@ fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
         ("figures", "svg") => {
             let figure = stem.trim_end_matches("-wide");
             is_drawing(&read(name))
-                && (race::DERIVED_FIGURES.contains(&figure)
+                && (DERIVED_FIGURES.contains(&figure)
                     || summaries::is_figure(&read(&format!("{figure}.csv"))))
         }
         ("tables", "csv") => summaries::is_table(&read(name)) || trials::is_trials(&read(name)),

@@ -5,31 +5,32 @@
 //! `claims.json` are rendered from those and the manifest alone, so a committed report can be regenerated without
 //! running anything. Only [`Provenance`] depends on the clock or the machine, and nothing depends on the order of
 //! the runs.
+//!
+//! This crate renders papers. `harness-race` and `harness-study-report` replace parts of a report through
+//! [`ReportKind`], and draw with [`figure`], [`number`] and [`latex`].
 
 mod citation;
 mod collect;
 mod command;
-mod compat;
 mod differences;
 mod export;
-mod figure;
+pub mod figure;
 mod files;
-mod frames;
+pub mod frames;
 #[doc(hidden)]
 pub mod held_out;
 mod index;
 mod json;
-mod number;
+mod kind;
+pub mod number;
 mod own_data;
 mod page;
 mod provenance;
-pub mod race;
 mod reservations;
 mod results;
 mod search;
 mod splice;
 mod stability;
-mod study;
 mod suspect;
 mod sweep;
 mod tally;
@@ -39,8 +40,7 @@ mod warnings;
 
 pub use citation::citation;
 pub use collect::collect;
-#[expect(deprecated, reason = "released names")]
-pub use compat::{CLAIMS_SCHEMA, Crate, file_stem};
+pub use command::Command;
 pub use differences::{Compared, Differences, Pair, differences};
 #[doc(hidden)]
 pub use export::write_runs_parquet;
@@ -68,21 +68,22 @@ pub use index::{
     overview_with_seeds, topics,
 };
 pub use json::json_number;
+pub use kind::{PaperReport, ReportKind};
+pub use page::text::list;
 pub use page::{
-    Numbers, Origin, StatementRow, Variant, kind_word, measured_and_criterion, missing_number,
-    numbers, seen, statement, symbol, verdict_word,
+    Chart, Numbers, Origin, PlotSource, Renderer, StatementRow, Variant, kind_word,
+    measured_and_criterion, missing_number, numbers, seen, statement, symbol, verdict_word,
 };
 #[doc(hidden)]
 pub use page::{deciding_test, describe_bound, join_phrases, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
-pub use results::{Context, JudgedClaim, Report, Results};
+pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
 pub use stability::{
     Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page,
     stability_page_with_seeds,
 };
-pub use study::StudySummary;
 pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};

@@ -14,12 +14,12 @@ fn superscript(exponent: i32) -> String {
 }
 
 /// Returns the exponent of the leading decimal digit.
-pub(crate) fn magnitude(value: f64) -> i32 {
+pub fn magnitude(value: f64) -> i32 {
     libm::floor(libm::log10(value.abs())) as i32
 }
 
 /// Rounds a number to a decimal place (−2 for hundredths).
-pub(crate) fn rounded(value: f64, decimal_place: i32) -> String {
+pub fn rounded(value: f64, decimal_place: i32) -> String {
     if value.is_nan() {
         return "not a number".into();
     }
@@ -60,7 +60,7 @@ fn signed(text: &str) -> String {
 }
 
 /// Rounds a number to `digits` significant digits and removes trailing zeros.
-pub(crate) fn significant(value: f64, digits: i32) -> String {
+pub fn significant(value: f64, digits: i32) -> String {
     if !value.is_finite() || value == 0.0 {
         return rounded(value, 0);
     }
@@ -99,7 +99,7 @@ pub(crate) fn supported_digits(value: f64, half_width: f64, max_digits: i32) -> 
 }
 
 /// Returns a key for natural sorting, in which `C2` precedes `C10` and 0.5 precedes 1e2.
-pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
+pub fn natural_order(text: &str) -> Vec<(String, u64)> {
     let mut key = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {
@@ -124,7 +124,7 @@ pub(crate) fn natural_order(text: &str) -> Vec<(String, u64)> {
 
 /// Returns the decimal place to which an estimate and its interval are rounded. It shows two digits of the half
 /// width and on which side of the criterion's limit the estimate lies, with three to nine significant digits.
-pub(crate) fn decimal_place_for(estimate: f64, low: f64, high: f64, limits: [f64; 2]) -> i32 {
+pub fn decimal_place_for(estimate: f64, low: f64, high: f64, limits: [f64; 2]) -> i32 {
     let has_magnitude = |value: &f64| value.is_finite() && *value != 0.0;
     let half_width = (high - low) / 2.0;
     // An estimate near 0 takes its precision from the interval.
@@ -178,7 +178,7 @@ pub(crate) fn alike<const N: usize>(
 }
 
 /// Like [`alike`], with a given power of ten or none. With `pads_zero`, 0 has as many decimals as other numbers.
-pub(crate) fn with_power<const N: usize>(
+pub fn with_power<const N: usize>(
     values: [f64; N],
     place: i32,
     power: Option<i32>,

@@ -18,13 +18,13 @@ use harness_core::size::Size;
 
 use crate::collect::collect;
 use crate::files::{Files, Synced, file_names, sync};
+use crate::kind::ReportKind;
 use crate::page::{Origin, render};
-use crate::race::TRIALS;
 use crate::stability::{JudgedSeeds, OtherSeeds};
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{FigureRow, TableRows};
-use harness_formats::trials::{self, TRIAL};
+use harness_formats::trials::{self, TRIAL, TRIALS};
 use harness_formats::{outcomes, summaries};
 
 /// The data of a report. Pages and figures depend only on this and the manifest.
@@ -41,7 +41,7 @@ pub struct Report {
 }
 
 /// Returns the file name of a figure or table, without folder and extension.
-pub(crate) fn file_stem(experiment: &str, id: &str) -> String {
+pub fn file_stem(experiment: &str, id: &str) -> String {
     format!("{experiment}-{id}")
 }
 
@@ -227,6 +227,7 @@ impl<'a> Results<'a> {
     /// Computes the measurements from completed runs and evaluates the claims.
     pub fn measure(
         manifest: &'a Manifest,
+        kind: &dyn ReportKind,
         checks: &[Check],
         size: Size,
         runs: &RunTable,
@@ -236,7 +237,7 @@ impl<'a> Results<'a> {
         if context.is_changed_grid {
             claims::excuse_changed_grid(manifest, &mut measurements);
         }
-        let report = collect(manifest, size, runs, measurements);
+        let report = collect(manifest, kind, size, runs, measurements);
         Self::judge(manifest, size, report, context)
     }
 
@@ -339,10 +340,11 @@ impl<'a> Results<'a> {
     /// [`ReportError::Template`], which is a bug.
     pub fn render(
         &self,
+        kind: &dyn ReportKind,
         origin: &Origin,
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Files, ReportError> {
-        render(self, origin, seeds)
+        render(self, kind, origin, seeds)
     }
 
     /// Writes the whole report into its folder.
@@ -351,10 +353,12 @@ impl<'a> Results<'a> {
     /// The file or folder that cannot be written.
     pub fn write(
         &self,
+        kind: &dyn ReportKind,
         folder: &Path,
         origin: &Origin,
         seeds: Option<&JudgedSeeds>,
     ) -> Result<Synced, ReportError> {
-        self.report.write_with(folder, &self.render(origin, seeds)?)
+        self.report
+            .write_with(folder, &self.render(kind, origin, seeds)?)
     }
 }

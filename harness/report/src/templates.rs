@@ -1,7 +1,7 @@
 //! The embedded templates of pages and figures.
 
 use minijinja::syntax::SyntaxConfig;
-use minijinja::{AutoEscape, Environment, UndefinedBehavior, Value};
+use minijinja::{AutoEscape, Environment, Template, UndefinedBehavior, Value};
 
 use std::fmt::Display;
 use std::sync::LazyLock;
@@ -49,9 +49,7 @@ const TEMPLATES: &[(&str, &str)] = &[
         ),
     ),
     ("folders.md", include_str!("../templates/folders.md.j2")),
-    ("study.md", include_str!("../templates/study.md.j2")),
     ("variant.md", include_str!("../templates/variant.md.j2")),
-    ("race.md", include_str!("../templates/race.md.j2")),
     ("figure.svg", include_str!("../templates/figure.svg.j2")),
     (
         "paper.md",
@@ -131,8 +129,22 @@ pub(crate) fn render(
     values: impl Into<Value>,
 ) -> Result<String, ReportError> {
     let template = environment.get_template(name).map_err(error)?;
+    fill(&template, values)
+}
+
+/// Like [`render`], for the template of a page that another crate supplies.
+pub(crate) fn render_source(
+    environment: &Environment<'_>,
+    source: &str,
+    values: Value,
+) -> Result<String, ReportError> {
+    let template = environment.template_from_named_str("page.md", source);
+    fill(&template.map_err(error)?, values)
+}
+
+fn fill(template: &Template<'_, '_>, values: impl Into<Value>) -> Result<String, ReportError> {
     let text = template.render(values).map_err(error)?;
-    Ok(match name.rsplit_once('.') {
+    Ok(match template.name().rsplit_once('.') {
         Some((_, "md")) => text.replace("cargo reproduce", "just reproduce"),
         _ => text,
     })

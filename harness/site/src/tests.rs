@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use harness_core::manifest::parse;
 use harness_core::markdown::parser;
 use harness_core::{RunTable, Size};
+use harness_report::PaperReport;
 use harness_report::{Context, Origin, Results};
 use harness_testkit::proptest::prelude::*;
 use harness_testkit::proptest::sample::select;
@@ -119,13 +120,14 @@ fn page(key: &str, text: &str) -> Result<String, String> {
     let manifest = parse("small/paper.toml", &manifest).map_err(|problems| problems.to_string())?;
     let results = Results::measure(
         &manifest,
+        &PaperReport,
         &[],
         Size::Quick,
         &RunTable::default(),
         &Context::default(),
     );
     let files = results
-        .render(&Origin::committed("small", Size::Quick), None)
+        .render(&PaperReport, &Origin::committed("small", Size::Quick), None)
         .unwrap();
     Ok(String::from_utf8_lossy(&files["README.md"]).into_owned())
 }

@@ -1,9 +1,10 @@
-//! Re-exports the tools for benchmarks and snapshot tests, which a paper's tests do not need.
+//! Re-exports the tools for benchmarks and snapshot tests, and checks figures. A paper's tests need neither.
 //!
 //! They are ordinary dependencies of this crate, so that building the command and building the
 //! benchmarks resolve to the same features and nothing is compiled twice.
 
 mod origin;
+pub mod svg;
 
 pub use {gungraun, insta};
 

@@ -4,7 +4,7 @@ use anyhow::{Result, bail};
 use harness_project::race::{Leaderboard, curves};
 use harness_project::text::approximate_time;
 use harness_project::{PaperRun, Project, RunRequest, Size};
-use harness_report::race::{Standing, StepTimes, settings, trials};
+use harness_race::{Standing, StepTimes, settings, trials};
 use serde_json::{Value, json};
 
 use super::plan::print_plan;

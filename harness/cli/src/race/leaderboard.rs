@@ -1,7 +1,7 @@
 //! A race's leaderboard in the terminal.
 
+use harness_race::{Leaderboard, Standing};
 use harness_report::Results;
-use harness_report::race::{Leaderboard, Standing};
 
 use crate::output;
 

@@ -4,7 +4,8 @@ pub(crate) mod new;
 
 use harness_core::claims::Verdict;
 use harness_project::PaperRun;
-use harness_report::{Results, StudySummary};
+use harness_report::Results;
+use harness_study_report::StudySummary;
 
 use crate::output;
 

@@ -14,6 +14,7 @@ use harness_report::{
 };
 use harness_scheduler::Work;
 
+use crate::optional::report_kind;
 use crate::records::evidence::digest::is_current;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -188,7 +189,12 @@ pub(crate) fn write_committed(
     let origin = committed_origin(project, committed, slug, results.size);
     let seeds = other_seeds(project, results)?;
     results.source_files = project.source_files(results.manifest);
-    Ok(results.write(folder, &origin, seeds.as_deref())?)
+    Ok(results.write(
+        report_kind(results.manifest),
+        folder,
+        &origin,
+        seeds.as_deref(),
+    )?)
 }
 
 /// Returns the command, seed and links that the report of a paper's own cells shows.

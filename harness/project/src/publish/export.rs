@@ -16,6 +16,7 @@ use harness_report::{
 use harness_scheduler::Work;
 
 use crate::error::usage_error;
+use crate::optional::report_kind;
 use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, context, methodology_link, reported_work,
 };
@@ -125,7 +126,14 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
 
     let table = stored(project, &work, &origin.command)?;
     let context = context(project, &with_full_size(project, &paper, *size), *size)?;
-    let results = Results::measure(&paper.manifest, paper.paper.checks, *size, &table, &context);
+    let results = Results::measure(
+        &paper.manifest,
+        report_kind(&paper.manifest),
+        paper.paper.checks,
+        *size,
+        &table,
+        &context,
+    );
 
     let metadata = metadata(
         project,
@@ -135,7 +143,13 @@ fn export_paper(project: &Project, request: &ExportRequest) -> Result<Exported> 
         &context,
         paper.paper.manifest,
     )?;
-    let mut files = export_as(&results, &table, *format, &metadata)?;
+    let mut files = export_as(
+        &results,
+        report_kind(results.manifest),
+        &table,
+        *format,
+        &metadata,
+    )?;
     if let (true, ExportFormat::Data(format)) = (has_frames, format) {
         files.extend(results.frame_files(*format)?);
     }
@@ -182,7 +196,13 @@ fn export_committed(
                 command,
                 ..RoCrate::default()
             };
-            export_as(&results, &RunTable::default(), format, &about)?
+            export_as(
+                &results,
+                report_kind(results.manifest),
+                &RunTable::default(),
+                format,
+                &about,
+            )?
         }
     };
     let cells = results.report.cells.iter();
@@ -223,7 +243,14 @@ fn export_variant(
     };
     let needs_claims = [ExportFormat::Latex, Format::Junit.into()].contains(&request.format);
     let results = match definition {
-        Definition::Current => Results::measure(manifest, paper.checks, run.size, &table, &context),
+        Definition::Current => Results::measure(
+            manifest,
+            report_kind(manifest),
+            paper.checks,
+            run.size,
+            &table,
+            &context,
+        ),
         Definition::Lost(_) if needs_claims => {
             return usage_error(format!(
                 "this format needs the manifest of `{target}`; allowed: parquet, csv, json"
@@ -247,7 +274,13 @@ fn export_variant(
     });
     let text: String = generated.unwrap_or_else(|| paper.manifest.to_owned());
     let metadata = metadata(project, request, &results, origin, &context, &text)?;
-    let files = export_as(&results, &table, request.format, &metadata)?;
+    let files = export_as(
+        &results,
+        report_kind(results.manifest),
+        &table,
+        request.format,
+        &metadata,
+    )?;
     write(&request.folder, &files, exported_cells(&table))
 }
 
@@ -270,7 +303,8 @@ fn metadata(
         metadata.toolchain = project.toolchain(&results.manifest.paper.slug);
         metadata.files = documents(project, manifest)?;
         let report = results.report.files().into_iter();
-        let report = report.chain(results.render(&origin, context.other_seeds.as_deref())?);
+        let kind = report_kind(results.manifest);
+        let report = report.chain(results.render(kind, &origin, context.other_seeds.as_deref())?);
         let report = report.map(|(name, bytes)| (format!("report/{name}"), bytes));
         metadata.files.extend(report);
     }

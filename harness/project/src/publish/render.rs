@@ -7,6 +7,7 @@ use harness_core::Size;
 use harness_scheduler::par_map;
 
 use crate::error::usage_error;
+use crate::optional::report_kind;
 use crate::publish::committed::{
     committed_folder, committed_origin, committed_results, other_seeds, write_committed,
     write_or_check,
@@ -103,7 +104,7 @@ pub(crate) fn render_report(
     let origin = committed_origin(project, folder, slug, size);
     let seeds = other_seeds(project, &results)?;
     results.source_files = project.source_files(&paper.manifest);
-    files.extend(results.render(&origin, seeds.as_deref())?);
+    files.extend(results.render(report_kind(&paper.manifest), &origin, seeds.as_deref())?);
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)
 }

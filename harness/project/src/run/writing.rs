@@ -14,6 +14,7 @@ use harness_scheduler::{Execution, join};
 
 use super::destination::Destination;
 use super::outcome::Reference;
+use crate::optional::report_kind;
 use crate::optional::study::script::write_runs;
 use crate::publish::committed::{committed_origin, context_of, methodology_link};
 use crate::publish::full_size::with_full_size;
@@ -96,6 +97,7 @@ impl ReportWriter<'_> {
         };
         let mut results = Results::measure(
             manifest,
+            report_kind(manifest),
             paper.checks,
             destination.request.size,
             runs,
@@ -135,7 +137,12 @@ impl ReportWriter<'_> {
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
-            results.write(folder, &self.origin(), context.other_seeds.as_deref())?;
+            results.write(
+                report_kind(manifest),
+                folder,
+                &self.origin(),
+                context.other_seeds.as_deref(),
+            )?;
             (Vec::new(), None)
         };
         if is_own && !is_kept {
@@ -148,7 +155,7 @@ impl ReportWriter<'_> {
         }
 
         // By now the texts are redacted, and a variant's report has its sweeps.
-        let tables = results.write_frames(runs, &self.tables_folder());
+        let tables = results.write_frames(report_kind(manifest), runs, &self.tables_folder());
         Ok(WrittenReport {
             folder: folder.to_owned(),
             report: results.report,
@@ -245,6 +252,7 @@ impl ReportWriter<'_> {
             variant.holds = Some((results.answer(), committed_answer));
         }
         let answer = variant.write(
+            report_kind(results.manifest),
             (results, self.runs),
             committed.as_ref(),
             &self.origin(),

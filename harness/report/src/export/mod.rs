@@ -21,9 +21,9 @@ use polars::prelude::DataFrame;
 pub use self::folder::write_export;
 pub use self::ro_crate::RoCrate;
 use crate::files::{Files, write_atomically};
+use crate::kind::ReportKind;
 use crate::own_data::comparison::{Comparison, Group};
 use crate::page::seen;
-use crate::race;
 use crate::results::Results;
 use crate::templates;
 use harness_formats::error::ReportError;
@@ -97,21 +97,22 @@ impl FromStr for ExportFormat {
     }
 }
 
-/// Returns the files of a run in any format. An RO-Crate uses all of `about`, and a race its command.
+/// Returns the files of a run in any format. An RO-Crate uses all of `about`, and other formats at most its command.
 ///
 /// # Errors
 /// A table cannot be encoded.
 pub fn export_as(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     table: &RunTable,
     format: ExportFormat,
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     match format {
-        ExportFormat::Data(format) => export(results, table, format, about),
+        ExportFormat::Data(format) => export(results, kind, table, format, about),
         ExportFormat::Latex => {
-            let mut files = latex::Document::of_command(results, &about.command).files();
-            files.extend(race_files(results, about));
+            let mut files = kind.latex(results, &about.command).files();
+            files.extend(kind.export_notes(&about.command));
             Ok(files)
         }
     }
@@ -123,6 +124,7 @@ pub fn export_as(
 /// A table cannot be encoded.
 pub fn export(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     table: &RunTable,
     format: Format,
     about: &RoCrate,
@@ -153,7 +155,7 @@ pub fn export(
     }
 
     if format != Format::Junit {
-        files.extend(race_files(results, about));
+        files.extend(kind.export_notes(&about.command));
     }
     if is_crate {
         files.extend(about.files.clone());
@@ -161,15 +163,6 @@ pub fn export(
         files.insert(ro_crate::FILE.into(), description);
     }
     Ok(files)
-}
-
-/// Returns the version, the overrides and the citation of a race; nothing for a paper.
-fn race_files(results: &Results<'_>, about: &RoCrate) -> Files {
-    if race::is_race(results.manifest) {
-        race::about(&about.command)
-    } else {
-        Files::new()
-    }
 }
 
 /// Returns the measurements of the claims, and their evaluated parts.

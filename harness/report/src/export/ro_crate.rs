@@ -3,7 +3,6 @@
 use serde_json::{Value, json};
 
 use crate::files::Files;
-use crate::race::is_race;
 use crate::results::Results;
 use harness_formats::error::ReportError;
 
@@ -57,7 +56,7 @@ fn root(results: &Results<'_>, about: &RoCrate, files: &Files) -> Value {
     if !licences.is_empty() {
         root["license"] = licences.into();
     }
-    if is_race(results.manifest) {
+    if results.manifest.has_leaderboard() {
         root["name"] = format!("{}, size {}", paper.title, results.size.word()).into();
     }
     root
@@ -75,7 +74,7 @@ fn article(results: &Results<'_>) -> Value {
         "name": paper.title,
         "author": author_ids,
     });
-    if is_race(results.manifest) {
+    if results.manifest.has_leaderboard() {
         article["@type"] = "CreativeWork".into();
     }
     // A manifest without a year has 0.

@@ -23,7 +23,7 @@ const MAX_STEP_TICKS: usize = 8;
 
 impl Plot {
     /// Arranges the rows of a figure's CSV file.
-    pub(crate) fn new(
+    pub fn new(
         manifest: &Manifest,
         experiment: &ExperimentSpec,
         figure: &Figure,
@@ -222,7 +222,7 @@ fn preferred_ticks(figure: &Figure, rows: &[FigureRow]) -> Vec<f64> {
 }
 
 /// Returns the names by which a figure's series get their styles. Both options of a method share its name.
-pub(crate) fn series_names(
+pub fn series_names(
     manifest: &Manifest,
     experiment: &str,
     figure: &Figure,
@@ -298,7 +298,8 @@ pub(crate) fn label_in(manifest: &Manifest, experiment: &str, axes: &Axes) -> St
     parts.join(", ")
 }
 
-pub(crate) fn value_label(manifest: &Manifest, axis: &str, value: &Value) -> String {
+/// Returns the text that stands for an axis value in a legend.
+pub fn value_label(manifest: &Manifest, axis: &str, value: &Value) -> String {
     let name = display_name(manifest, axis);
     format!("{name} = {}", value_text(manifest, axis, value))
 }

@@ -133,7 +133,7 @@ impl Layout {
         let name_top = if plot.has_equal_scales() { top } else { 0.0 };
         top += below_legend + 12.0;
 
-        // A study's last tick label can be a long step count.
+        // The last tick label can be a long step count.
         let right_margin = match label_width {
             Some(label_width) => label_width,
             None if is_legend_beside => width / 2.0,
@@ -303,7 +303,7 @@ impl Plot {
     }
 
     /// Returns the width of the figure's file: wider than usual if a legend above would take more than three lines.
-    pub(crate) fn width(&self) -> f64 {
+    pub fn width(&self) -> f64 {
         if !self.has_legend_above {
             return WIDTH;
         }

@@ -5,7 +5,6 @@
 //! sub-pixel positions and colours that follow the page's theme.
 
 mod arrange;
-mod bars;
 mod criterion;
 mod default_scale;
 mod draw;
@@ -21,7 +20,6 @@ mod scale;
 mod scene;
 mod simplify;
 mod spacing;
-mod study;
 mod style;
 mod sweep;
 mod values;
@@ -30,19 +28,20 @@ use minijinja::Environment;
 
 use harness_formats::error::ReportError;
 
-pub(crate) use arrange::{axes_label, label_in, series_names, value_label};
-pub(crate) use bars::{Bar, BarChart, Role};
+pub(crate) use arrange::{axes_label, label_in};
+pub use arrange::{series_names, value_label};
 pub(crate) use forest::{forest, worst_parts};
 pub use history::history_chart;
 pub(crate) use omitted::thinning;
-pub(crate) use plot::{Curve, Panel, Plot, Series, Weight};
+pub(crate) use plot::Weight;
+pub use plot::{Curve, Panel, Plot, Series};
+pub use range::{Range, extent, padded};
 pub(crate) use range::{horizontal, vertical};
-pub(crate) use scale::{Label, Scale, coordinate};
-pub(crate) use scene::{Scene, WIDE, WIDTH};
-pub(crate) use study::dots::{Dot, DotChart};
-pub(crate) use study::ranks::rank_diagram;
-pub(crate) use study::sketch::{Mark, Sketch, Stroke};
-pub(crate) use style::Styles;
+pub use scale::{Label, Scale, Tick, coordinate};
+pub use scene::{
+    LINE_HEIGHT, Rectangle, STRETCH, Scene, Text, WIDE, WIDTH, elided, line, widest, wrapped,
+};
+pub use style::{Styles, disc, pointer};
 pub(crate) use values::values;
 
 /// The maximum size of a figure in bytes.

@@ -4,7 +4,7 @@ use super::plot::{Curve, Panel, Plot};
 use super::scale::{MIN_RANGE, coordinate};
 
 /// A range of coordinates (logarithms on a logarithmic axis).
-pub(crate) type Range = (f64, f64);
+pub type Range = (f64, f64);
 
 /// A panel that would use less than this fraction of a shared linear range gets its own range.
 const MIN_SHARED_FRACTION: f64 = 0.2;
@@ -134,7 +134,7 @@ fn arrange(
 }
 
 /// Extends a range at both ends by a fraction of its length.
-pub(super) fn padded((low, high): Range, fraction: f64) -> Range {
+pub fn padded((low, high): Range, fraction: f64) -> Range {
     let length = high - low;
     if length <= MIN_RANGE.max(1e-12 * (low.abs() + high.abs())) {
         // Pad a range that holds a single value.
@@ -144,7 +144,8 @@ pub(super) fn padded((low, high): Range, fraction: f64) -> Range {
     (low - fraction * length, high + fraction * length)
 }
 
-pub(super) fn extent(values: impl IntoIterator<Item = f64>) -> Option<Range> {
+/// Returns the smallest and the largest value; `None` if there are none.
+pub fn extent(values: impl IntoIterator<Item = f64>) -> Option<Range> {
     union(values.into_iter().map(|value| (value, value)))
 }
 

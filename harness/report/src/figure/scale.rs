@@ -4,13 +4,13 @@ use super::scene::{Text, text_width};
 
 /// One axis of one panel: a range of numbers and the pixels that it covers.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Scale {
+pub struct Scale {
     /// Whether the axis is logarithmic.
-    pub(crate) log: bool,
+    pub log: bool,
     /// The ends of the range, as logarithms if the axis is logarithmic.
-    pub(crate) range: (f64, f64),
+    pub range: (f64, f64),
     /// The pixel positions of the ends.
-    pub(crate) pixels: (f64, f64),
+    pub pixels: (f64, f64),
 }
 
 /// A logarithmic axis that spans fewer decades than this gets linearly spaced ticks.
@@ -27,14 +27,14 @@ pub(super) const MIN_RANGE: f64 = 1e-290;
 
 /// Returns a value's axis coordinate, which is its decimal logarithm or the value itself. `None` if the scale
 /// cannot represent it.
-pub(crate) fn coordinate(value: f64, log: bool) -> Option<f64> {
+pub fn coordinate(value: f64, log: bool) -> Option<f64> {
     let position = if log { libm::log10(value) } else { value };
     (position.abs() <= MAX_MAGNITUDE).then_some(position)
 }
 
 impl Scale {
     /// Returns a value's pixel position; `None` if the scale cannot represent it.
-    pub(crate) fn pixel_of(&self, value: f64) -> Option<f64> {
+    pub fn pixel_of(&self, value: f64) -> Option<f64> {
         coordinate(value, self.log).map(|position| self.pixel(position))
     }
 
@@ -44,7 +44,7 @@ impl Scale {
     }
 
     /// Returns the pixel position of a band's limit, clamped to the panel.
-    pub(crate) fn clamped_pixel(&self, value: f64) -> f64 {
+    pub fn clamped_pixel(&self, value: f64) -> f64 {
         let (low, high) = self.range;
         let position = match coordinate(value, self.log) {
             Some(position) => position.clamp(low, high),
@@ -55,13 +55,13 @@ impl Scale {
     }
 
     /// Returns whether a pixel position is inside the panel, up to rounding.
-    pub(crate) fn contains_pixel(&self, pixel: f64) -> bool {
+    pub fn contains_pixel(&self, pixel: f64) -> bool {
         let (a, b) = self.pixels;
         (a.min(b) - 0.5..=a.max(b) + 0.5).contains(&pixel)
     }
 
     /// Returns the ticks, of which at most about `max_labels` have labels.
-    pub(crate) fn ticks(&self, max_labels: usize) -> Vec<Tick> {
+    pub fn ticks(&self, max_labels: usize) -> Vec<Tick> {
         let max_labels = max_labels.max(2);
         let mut ticks = if self.log {
             self.log_ticks(max_labels)
@@ -73,7 +73,7 @@ impl Scale {
     }
 
     /// Returns ticks at these increasing values if their labels fit, and [`Self::ticks`] otherwise.
-    pub(crate) fn ticks_or(&self, values: &[f64], max_labels: usize) -> Vec<Tick> {
+    pub fn ticks_or(&self, values: &[f64], max_labels: usize) -> Vec<Tick> {
         let is_scientific = needs_exponents(values.iter().copied());
         let given: Vec<Tick> = values
             .iter()
@@ -202,16 +202,16 @@ fn decade(exponent: i32) -> f64 {
 
 /// One tick on an axis.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Tick {
+pub struct Tick {
     /// Its pixel position.
-    pub(crate) pixel: f64,
+    pub pixel: f64,
     /// Its label; `None` for a minor tick.
-    pub(crate) label: Option<Label>,
+    pub label: Option<Label>,
 }
 
 impl Tick {
     /// Estimates the width of the label.
-    pub(crate) fn width(&self) -> f64 {
+    pub fn width(&self) -> f64 {
         self.label.as_ref().map_or(0.0, |label| {
             text_width(&label.base) + 0.8 * text_width(&label.exponent)
         })
@@ -220,16 +220,16 @@ impl Tick {
 
 /// A tick label: a number with an optional exponent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Label {
+pub struct Label {
     /// The text on the baseline.
-    pub(crate) base: String,
+    pub base: String,
     /// The superscript; may be empty.
-    pub(crate) exponent: String,
+    pub exponent: String,
 }
 
 impl Label {
     /// Returns the label as positioned text.
-    pub(crate) fn text(&self, x: f64, y: f64, anchor: &'static str) -> Text {
+    pub fn text(&self, x: f64, y: f64, anchor: &'static str) -> Text {
         let mut text = Text::new(x, y, anchor, &self.base);
         text.superscript.clone_from(&self.exponent);
         text

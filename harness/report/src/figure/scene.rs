@@ -11,53 +11,55 @@ use harness_formats::error::ReportError;
 /// pixels.
 pub(crate) const FONT_SIZE: f64 = 15.0;
 /// Width of a drawing that can be read on a phone.
-pub(crate) const WIDTH: f64 = 480.0;
+pub const WIDTH: f64 = 480.0;
 /// Width of a drawing that fills the page of a large screen.
-pub(crate) const WIDE: f64 = 900.0;
+pub const WIDE: f64 = 900.0;
 /// The line height.
-pub(crate) const LINE_HEIGHT: f64 = 20.0;
+pub const LINE_HEIGHT: f64 = 20.0;
 /// Bold text, or a wide font such as `DejaVu Sans`, exceeds its estimated width by up to this factor.
-pub(crate) const STRETCH: f64 = 1.1;
+pub const STRETCH: f64 = 1.1;
 
 /// A drawing under construction.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Scene {
+pub struct Scene {
     /// In pixels.
-    pub(crate) width: f64,
+    pub width: f64,
     /// In pixels.
-    pub(crate) height: f64,
+    pub height: f64,
     /// The title, for screen readers.
-    pub(crate) title: String,
+    pub title: String,
     /// A longer form of the title.
-    pub(crate) description: String,
+    pub description: String,
     /// SVG elements, back to front.
-    pub(crate) marks: String,
+    pub marks: String,
 }
 
 /// A rectangle in pixels.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Rectangle {
+pub struct Rectangle {
     /// Left edge.
-    pub(crate) x: f64,
+    pub x: f64,
     /// Upper edge.
-    pub(crate) y: f64,
+    pub y: f64,
     /// Extent to the right.
-    pub(crate) width: f64,
+    pub width: f64,
     /// Extent downwards.
-    pub(crate) height: f64,
+    pub height: f64,
 }
 
 impl Rectangle {
-    pub(crate) fn right(&self) -> f64 {
+    /// Returns the position of the right edge.
+    pub fn right(&self) -> f64 {
         self.x + self.width
     }
 
-    pub(crate) fn bottom(&self) -> f64 {
+    /// Returns the position of the lower edge.
+    pub fn bottom(&self) -> f64 {
         self.y + self.height
     }
 
     /// Returns the path data of the strip between two horizontal positions.
-    pub(crate) fn strip(&self, left: f64, right: f64) -> String {
+    pub fn strip(&self, left: f64, right: f64) -> String {
         let (top, bottom) = (self.y, self.bottom());
         line([(left, top), (right, top), (right, bottom), (left, bottom)]) + "Z"
     }
@@ -65,26 +67,26 @@ impl Rectangle {
 
 /// A line of text.
 #[derive(Clone, Debug)]
-pub(crate) struct Text {
+pub struct Text {
     /// The horizontal position of its anchor.
-    pub(crate) x: f64,
+    pub x: f64,
     /// The vertical position of its baseline.
-    pub(crate) y: f64,
+    pub y: f64,
     /// `start`, `middle` or `end`.
-    pub(crate) anchor: &'static str,
+    pub anchor: &'static str,
     /// Whether it is set in bold.
-    pub(crate) bold: bool,
+    pub bold: bool,
     /// The text.
-    pub(crate) words: String,
+    pub words: String,
     /// An exponent after it.
-    pub(crate) superscript: String,
+    pub superscript: String,
     /// The link target, for figures embedded in a page; may be empty.
-    pub(crate) link: String,
+    pub link: String,
 }
 
 impl Text {
     /// Creates plain text.
-    pub(crate) fn new(x: f64, y: f64, anchor: &'static str, words: impl Into<String>) -> Self {
+    pub fn new(x: f64, y: f64, anchor: &'static str, words: impl Into<String>) -> Self {
         Self {
             x: round_to_tenth(x),
             y: round_to_tenth(y),
@@ -103,7 +105,7 @@ pub(crate) fn round_to_tenth(value: f64) -> f64 {
 }
 
 /// Returns the path data of a polyline through points in pixels.
-pub(crate) fn line(points: impl IntoIterator<Item = (f64, f64)>) -> String {
+pub fn line(points: impl IntoIterator<Item = (f64, f64)>) -> String {
     let mut text = String::new();
     for (index, (x, y)) in points.into_iter().enumerate() {
         let command = if index == 0 { 'M' } else { 'L' };
@@ -116,7 +118,7 @@ pub(crate) fn line(points: impl IntoIterator<Item = (f64, f64)>) -> String {
 impl Scene {
     /// Adds a path on top, unless its data are empty. `class` names one or more classes of the template's style
     /// sheet.
-    pub(crate) fn path(&mut self, class: impl Display, d: String) {
+    pub fn path(&mut self, class: impl Display, d: String) {
         if !d.is_empty() {
             let begin = format!("<path class=\"{class}\" d=\"");
             self.marks.extend([begin, d, "\"/>\n".to_owned()]);
@@ -124,7 +126,7 @@ impl Scene {
     }
 
     /// Like [`Self::path`], with CSS declarations that override the classes; they may be empty.
-    pub(crate) fn styled_path(&mut self, class: impl Display, style: &str, d: String) {
+    pub fn styled_path(&mut self, class: impl Display, style: &str, d: String) {
         match style {
             "" => self.path(class, d),
             _ => self.path(format_args!("{class}\" style=\"{style}"), d),
@@ -132,7 +134,7 @@ impl Scene {
     }
 
     /// Adds text on top.
-    pub(crate) fn text(&mut self, text: Text) {
+    pub fn text(&mut self, text: Text) {
         let Text {
             x,
             y,
@@ -166,7 +168,7 @@ impl Scene {
     }
 
     /// Adds lines of text, the first at this baseline.
-    pub(crate) fn lines(&mut self, x: f64, y: f64, anchor: &'static str, lines: &[String]) {
+    pub fn lines(&mut self, x: f64, y: f64, anchor: &'static str, lines: &[String]) {
         for (index, words) in lines.iter().enumerate() {
             self.text(Text::new(x, y + LINE_HEIGHT * index as f64, anchor, words));
         }
@@ -191,7 +193,7 @@ pub(crate) fn text_width(text: &str) -> f64 {
 }
 
 /// Estimates the width of the widest text; 0 if there is none.
-pub(crate) fn widest(texts: impl IntoIterator<Item = impl AsRef<str>>) -> f64 {
+pub fn widest(texts: impl IntoIterator<Item = impl AsRef<str>>) -> f64 {
     texts
         .into_iter()
         .map(|text| text_width(text.as_ref()))
@@ -214,7 +216,7 @@ fn add_ems(mut ems: f64, text: &str) -> f64 {
 }
 
 /// Wraps a text to a width, breaking only between words.
-pub(crate) fn wrapped(text: &str, width: f64) -> Vec<String> {
+pub fn wrapped(text: &str, width: f64) -> Vec<String> {
     // `size = 1` is one word.
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
@@ -249,4 +251,18 @@ pub(crate) fn shortened(text: &str, width: f64) -> String {
     let words =
         first.trim_end_matches(|c: char| c.is_whitespace() || matches!(c, ',' | ';' | ':' | '('));
     format!("{words}…")
+}
+
+/// Shortens a name in its middle, since variants of a method often differ at the end.
+pub fn elided(name: &str, width: f64) -> String {
+    let characters: Vec<char> = name.chars().collect();
+    let shorter = (1..=characters.len() / 2).rev().map(|kept| {
+        let start = &characters[..kept];
+        let end = &characters[characters.len() - kept..];
+        start.iter().chain(&['…']).chain(end).collect()
+    });
+    std::iter::once(name.to_owned())
+        .chain(shorter)
+        .find(|text: &String| text_width(text) <= width)
+        .unwrap_or_default()
 }

@@ -29,11 +29,11 @@ const PLUS: [(f64, f64); 12] = [
 
 /// The style index (colour and marker) of each series name, which is the same throughout a paper.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Styles(BTreeMap<String, usize>);
+pub struct Styles(BTreeMap<String, usize>);
 
 impl Styles {
     /// Assigns styles so that names in the same figure always differ. All names differ if there are enough colours.
-    pub(crate) fn new(figures: &[BTreeSet<String>]) -> Self {
+    pub fn new(figures: &[BTreeSet<String>]) -> Self {
         Self::default().extended(figures)
     }
 
@@ -132,7 +132,7 @@ pub(crate) fn marker(style: usize, x: f64, y: f64) -> String {
 }
 
 /// Returns a disc centred on a point.
-pub(crate) fn disc(x: f64, y: f64) -> String {
+pub fn disc(x: f64, y: f64) -> String {
     let (left, middle) = (round_to_tenth(x - 3.5), round_to_tenth(y));
     format!("M{left} {middle}a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0Z")
 }
@@ -148,7 +148,7 @@ pub(crate) fn diamond(x: f64, y: f64) -> String {
 }
 
 /// Returns a triangle at the edge of a panel that points to an off-scale value.
-pub(crate) fn pointer(x: f64, y: f64, to_right: bool) -> String {
+pub fn pointer(x: f64, y: f64, to_right: bool) -> String {
     let tip = if to_right { 5.0 } else { -5.0 };
     polygon(x, y, &[(tip, 0.0), (-tip / 2.0, 4.5), (-tip / 2.0, -4.5)])
 }

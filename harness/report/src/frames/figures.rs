@@ -7,17 +7,21 @@ use harness_formats::frame::{DECILES, FrameBuilder, RANGE};
 use harness_formats::summaries::{Band, FigureRow};
 use polars::prelude::DataFrame;
 
-use crate::race;
 use crate::results::{Results, file_stem};
 
 /// One point of a figure.
-pub(crate) struct FigurePoint<'a> {
-    pub(crate) experiment: &'a str,
-    pub(crate) figure: &'a str,
-    pub(crate) axes: Axes,
+#[derive(Debug)]
+pub struct FigurePoint<'a> {
+    /// The name of the experiment.
+    pub experiment: &'a str,
+    /// The id of the figure.
+    pub figure: &'a str,
+    /// The axis values of its series and its panel.
+    pub axes: Axes,
     /// The meaning of the row's `low` and `high`.
-    pub(crate) band: Band,
-    pub(crate) row: &'a FigureRow,
+    pub band: Band,
+    /// Its numbers.
+    pub row: &'a FigureRow,
 }
 
 impl FigurePoint<'_> {
@@ -27,7 +31,7 @@ impl FigurePoint<'_> {
 }
 
 /// Decodes a point's series and panel. `panels` names the axis of the panels.
-pub(crate) fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
+pub fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
     let mut axes = decode(&row.series).unwrap_or_default();
     if let (Some(axis), Ok(value)) = (panels, decode_value(&row.panel)) {
         axes.set(axis, value);
@@ -35,8 +39,8 @@ pub(crate) fn row_axes(row: &FigureRow, panels: Option<&str>) -> Axes {
     axes
 }
 
-pub(super) fn frame(results: &Results<'_>) -> DataFrame {
-    let mut points = race::frames::curve_points(results);
+/// Returns the frame of the given points, followed by those of the declared figures.
+pub fn figures_frame<'a>(results: &'a Results<'_>, mut points: Vec<FigurePoint<'a>>) -> DataFrame {
     for spec in &results.manifest.experiments {
         for figure in &spec.figures {
             add_points(results, spec, figure, &mut points);

@@ -5,6 +5,7 @@
 
 mod figures;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
@@ -14,20 +15,50 @@ use harness_formats::frame::{FrameBuilder, RANGE, with_real_axes};
 use harness_formats::{claims, parquet};
 use polars::prelude::DataFrame;
 
-pub(crate) use self::figures::{FigurePoint, row_axes};
+pub use self::figures::{FigurePoint, figures_frame, row_axes};
 use crate::files::write_atomically;
+use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
-use crate::{own_data, race, study, sweep, tuning};
+use crate::{own_data, sweep, tuning};
+
+/// The frames of a run, by name.
+pub type Frames = BTreeMap<&'static str, DataFrame>;
+
+/// The name of every frame that a run of any kind can have. Only these are written and removed.
+const NAMES: [&str; 14] = [
+    "claims",
+    "parts",
+    "figures",
+    "tables",
+    "sweep",
+    "tuning",
+    "methods",
+    "means",
+    "tasks",
+    "ranks",
+    "profiles",
+    "leaderboard",
+    "problems",
+    "comparisons",
+];
 
 impl Results<'_> {
     /// Writes the report's frames into a folder, and removes those that only an earlier run had.
     ///
     /// # Errors
     /// A file that cannot be written or removed.
-    pub fn write_frames(&self, runs: &RunTable, folder: &Path) -> Result<(), ReportError> {
-        for (name, frame) in self.run_frames(runs) {
+    pub fn write_frames(
+        &self,
+        kind: &dyn ReportKind,
+        runs: &RunTable,
+        folder: &Path,
+    ) -> Result<(), ReportError> {
+        let mut frames = self.run_frames(runs);
+        kind.add_frames(self, runs, &mut frames);
+
+        for name in NAMES {
             let path = folder.join(format!("{name}.parquet"));
-            if let Some(frame) = frame {
+            if let Some(frame) = frames.remove(name) {
                 let frame = with_real_axes(frame, &self.manifest.real_axes);
                 write_atomically(&path, &parquet::write([frame])?)?;
             } else if path.is_file() {
@@ -37,27 +68,18 @@ impl Results<'_> {
         Ok(())
     }
 
-    /// Returns the name of every frame that any run can have, with the frame if this run has it.
-    fn run_frames(&self, runs: &RunTable) -> Vec<(&'static str, Option<DataFrame>)> {
+    /// Returns the frames that do not depend on the kind of report.
+    fn run_frames(&self, runs: &RunTable) -> Frames {
         let findings = self.claims.iter().map(|claim| &claim.finding);
-        let measurements = &self.report.measurements;
-        // A race tunes inside its cells, so its experiments cannot declare `tune`.
-        let tuning = tuning::frame(self).or_else(|| race::frames::trials(self, runs));
-
-        let mut frames = vec![
-            ("claims", Some(claims::typed_frame(measurements))),
-            (
-                "parts",
-                Some(claims::typed_parts(findings, &self.warnings())),
-            ),
-            ("figures", Some(figures::frame(self))),
-            ("tables", Some(self.declared_tables())),
-            ("sweep", sweep::frame(&self.report)),
-            ("tuning", tuning),
-            ("methods", own_data::frame(self, runs)),
-        ];
-        frames.extend(study::frames(self));
-        frames.extend(race::frames::standings(self));
+        let mut frames = Frames::from([
+            ("claims", claims::typed_frame(&self.report.measurements)),
+            ("parts", claims::typed_parts(findings, &self.warnings())),
+            ("figures", figures_frame(self, Vec::new())),
+            ("tables", self.declared_tables()),
+        ]);
+        frames.extend(Some("sweep").zip(sweep::frame(&self.report)));
+        frames.extend(Some("tuning").zip(tuning::frame(self)));
+        frames.extend(Some("methods").zip(own_data::frame(self, runs)));
         frames
     }
 

@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::grid;
-use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest, TableSpec, pooled};
+use harness_core::manifest::{ExperimentSpec, Figure, TableSpec, pooled};
 use harness_core::run::Outcome;
 use harness_core::size::Size;
 use harness_core::tuning::is_pilot;
 use minijinja::{Value, context};
 
-use crate::figure::{Plot, Styles};
+use super::plots::PlotSource;
+use crate::figure::Styles;
+use crate::kind::ReportKind;
 use crate::number::{join_interval, significant};
-use crate::results::{Report, Results, file_stem};
-use crate::study;
+use crate::results::{Results, file_stem};
 use crate::templates::{code, escape_literal, escape_markdown};
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
@@ -22,7 +23,11 @@ use harness_formats::summaries::{Band, FigureKind, FigureRow, Summary};
 const LONG_TABLE: usize = 16;
 
 /// Returns the template data of an experiment; every text is Markdown.
-pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec) -> Value {
+pub(super) fn experiment_view(
+    results: &Results<'_>,
+    kind: &dyn ReportKind,
+    experiment: &ExperimentSpec,
+) -> Value {
     let size = results.size;
     let mut fixed = Axes::new();
     let mut axes = Vec::new();
@@ -45,7 +50,7 @@ pub(super) fn experiment_view(results: &Results<'_>, experiment: &ExperimentSpec
     let figures = experiment
         .figures
         .iter()
-        .map(|figure| figure_view(results, experiment, figure));
+        .map(|figure| figure_view(results, kind, experiment, figure));
     let tables = experiment
         .tables
         .iter()
@@ -175,6 +180,7 @@ pub(super) fn outcomes<'a>(cells: impl Iterator<Item = &'a CellRow>) -> String {
 /// Returns the template data of a figure and its caption.
 pub(super) fn figure_view(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     experiment: &ExperimentSpec,
     figure: &Figure,
 ) -> Value {
@@ -184,14 +190,14 @@ pub(super) fn figure_view(
         .figures
         .get(&stem)
         .map_or(&[][..], Vec::as_slice);
-    let plot = plot(
-        results.manifest,
-        &results.report,
+    let source = PlotSource {
+        manifest: results.manifest,
+        report: &results.report,
         experiment,
         figure,
         rows,
-        &Styles::default(),
-    );
+    };
+    let plot = source.plot(kind, &Styles::default());
 
     let caption = super::fill_in_caption(results, &figure.caption);
     let explanation = explain_lines(results, experiment, figure, rows);
@@ -286,29 +292,6 @@ fn describe_pooling(results: &Results<'_>, experiment: &ExperimentSpec, figure: 
         }
     }
     text
-}
-
-/// Returns the plot of a figure's rows.
-pub(super) fn plot(
-    manifest: &Manifest,
-    report: &Report,
-    experiment: &ExperimentSpec,
-    figure: &Figure,
-    rows: &[FigureRow],
-    styles: &Styles,
-) -> Plot {
-    let mut plot = Plot::new(manifest, experiment, figure, rows, styles);
-    if let Some(study) = manifest.study() {
-        study::adapt(manifest, study, figure, rows, &mut plot);
-        study::name_counter(study, report, figure, &mut plot);
-    } else if report.has_sweep(&experiment.name) && !plot.is_of_target {
-        let is_over_axis = matches!(figure.x, FigureX::Axis(_));
-        plot.cut_explosions(is_over_axis);
-        if is_over_axis && figure.lines.is_empty() {
-            plot.spread_crowded_values();
-        }
-    }
-    plot
 }
 
 /// Returns the template data of a table; `None` if the report was written without it.

@@ -34,8 +34,9 @@ pub use self::claim::seen;
 pub(crate) use self::experiment::{costs, spread};
 pub(crate) use self::exponents::typeset;
 pub use self::failures::deciding_test;
-pub use self::numbers::{Numbers, numbers};
+pub use self::numbers::{Chart, Numbers, numbers};
 pub(crate) use self::paper::{answer, describe_sources, sources};
+pub use self::plots::PlotSource;
 pub(crate) use self::plots::plots;
 pub(crate) use self::statements::is_matched;
 pub use self::statements::{StatementRow, join_phrases};
@@ -51,10 +52,9 @@ use crate::command::Command;
 use crate::figure::{self, Plot, Scene, WIDE, WIDTH, forest, values};
 use crate::files::{EVIDENCE_PAGE, Files};
 use crate::json;
-use crate::race::{self, Leaderboard};
+use crate::kind::ReportKind;
 use crate::results::{JudgedClaim, Results, file_stem};
 use crate::stability::JudgedSeeds;
-use crate::study::{Content, StudySummary};
 use crate::templates;
 use harness_formats::error::ReportError;
 
@@ -98,22 +98,25 @@ fn size_view(size: Size) -> Value {
 /// [`ReportError::Template`], which is a bug.
 pub(crate) fn render(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
 ) -> Result<Files, ReportError> {
-    let plots = plots(results.manifest, &results.report);
-    // The title of a race may name the user's problem.
-    let escape = match results.manifest.race() {
-        Some(_) => templates::escape_link_text,
-        None => templates::escape_markdown,
+    let plots = plots(results.manifest, kind, &results.report);
+    // The title of a leaderboard may name the user's problem.
+    let escape = if results.manifest.has_leaderboard() {
+        templates::escape_link_text
+    } else {
+        templates::escape_markdown
     };
     let title = escape(&results.manifest.paper.title);
-    render_plots(results, origin, seeds, &plots, &title)
+    render_plots(results, kind, origin, seeds, &plots, &title)
 }
 
 /// Like [`render`], with the given plots and title, which is Markdown.
 fn render_plots(
     results: &Results<'_>,
+    kind: &dyn ReportKind,
     origin: &Origin,
     seeds: Option<&JudgedSeeds>,
     plots: &BTreeMap<String, Plot>,
@@ -132,7 +135,7 @@ fn render_plots(
     let experiments: Vec<Value> = manifest
         .experiments
         .iter()
-        .map(|experiment| experiment_view(results, experiment))
+        .map(|experiment| experiment_view(results, kind, experiment))
         .collect();
 
     let command = Command::parse(&origin.command);
@@ -154,6 +157,8 @@ fn render_plots(
     };
     let mut renderer = Renderer {
         results,
+        origin,
+        kind,
         plots,
         environment: templates::environment()?,
         common,
@@ -164,7 +169,8 @@ fn render_plots(
     for (stem, plot) in plots {
         renderer.add_plot(&format!("figures/{stem}.svg"), plot, plot.width())?;
     }
-    renderer.add_front_page(origin)?;
+    renderer.add_wide_figures()?;
+    kind.front_page(&mut renderer)?;
     if !manifest.deviations.is_empty() {
         renderer.add_page("deviations.md", "deviations.md", context! {})?;
     }
@@ -184,8 +190,12 @@ fn render_plots(
 }
 
 /// A report whose files are being rendered.
-struct Renderer<'a> {
-    results: &'a Results<'a>,
+pub struct Renderer<'a> {
+    /// The results that it shows.
+    pub results: &'a Results<'a>,
+    /// The command and context that produced them.
+    pub origin: &'a Origin,
+    kind: &'a dyn ReportKind,
     plots: &'a BTreeMap<String, Plot>,
     environment: &'static Environment<'static>,
     /// The template data that all pages share.
@@ -201,41 +211,50 @@ impl Renderer<'_> {
 
     fn add_page(&mut self, path: &str, template: &str, data: Value) -> Result<(), ReportError> {
         let data = context! { ..data, ..self.common.clone() };
-        let mut text = templates::render(self.environment, template, data)?;
+        let text = templates::render(self.environment, template, data)?;
+        self.add_markdown(path, text);
+        Ok(())
+    }
+
+    /// Adds the first page from the source of a template, which also sees the data that all pages share.
+    pub fn add_front_page(&mut self, template: &str, data: Value) -> Result<(), ReportError> {
+        let data = context! { ..data, ..self.common.clone() };
+        let text = templates::render_source(self.environment, template, data)?;
+        self.add_markdown(FRONT_PAGE, text);
+        Ok(())
+    }
+
+    fn add_markdown(&mut self, path: &str, mut text: String) {
         // Typesetting comes with statements, so that a caret in any other manifest stays a caret.
         if self.has_statements {
             text = typeset(&text);
         }
         self.add(path, text);
-        Ok(())
     }
 
-    fn add_plot(&mut self, path: &str, plot: &Plot, width: f64) -> Result<(), ReportError> {
+    /// Adds a plot as an SVG file of this width in pixels.
+    pub fn add_plot(&mut self, path: &str, plot: &Plot, width: f64) -> Result<(), ReportError> {
         self.add(path, figure::svg(self.environment, plot, width)?);
         Ok(())
     }
 
-    fn add_scene(&mut self, path: &str, scene: &Scene) -> Result<(), ReportError> {
+    /// Adds a drawing as an SVG file.
+    pub fn add_scene(&mut self, path: &str, scene: &Scene) -> Result<(), ReportError> {
         self.add(path, scene.svg(self.environment)?);
         Ok(())
     }
 
-    /// Adds the first page of a race, a study, a draft or a paper.
-    fn add_front_page(&mut self, origin: &Origin) -> Result<(), ReportError> {
-        let results = self.results;
-        let command = &origin.command;
+    /// Adds the first page of a paper or a draft.
+    pub fn add_paper_front_page(&mut self) -> Result<(), ReportError> {
+        let (results, origin) = (self.results, self.origin);
         let has_prose = results.manifest.paper.explanation.has_prose();
         let is_beside_full_size = results.size == Size::Quick && origin.also == Some(Size::Paper);
-        let figures = self.add_front_figures()?;
+        let figures: Vec<Value> = front_figures(results.manifest)
+            .into_iter()
+            .map(|(experiment, figure)| figure_view(results, self.kind, experiment, figure))
+            .collect();
 
-        // The cells of one claim are no leaderboard.
-        if !Command::parse(command).is_partial()
-            && let Some(board) = Leaderboard::new(results)
-        {
-            self.add_race(&board, command)
-        } else if let Some(study) = StudySummary::new(results) {
-            self.add_study(&study)
-        } else if results.manifest.is_draft() {
+        if results.manifest.is_draft() {
             self.add_page(FRONT_PAGE, "draft.md", context! { figures })
         } else if results.has_full_size() || (self.has_statements && is_beside_full_size) {
             let page = sheet::sheet_view(results);
@@ -254,17 +273,15 @@ impl Renderer<'_> {
         }
     }
 
-    /// Adds the wide versions of the front page's figures, and returns the template data of those figures.
-    fn add_front_figures(&mut self) -> Result<Vec<Value>, ReportError> {
-        let mut views = Vec::new();
+    /// Adds the wide versions of the front page's figures.
+    fn add_wide_figures(&mut self) -> Result<(), ReportError> {
         for (experiment, figure) in front_figures(self.results.manifest) {
             let stem = file_stem(&experiment.name, &figure.id);
             if let Some(plot) = self.plots.get(&stem) {
                 self.add_plot(&format!("figures/{stem}-wide.svg"), plot, WIDE)?;
             }
-            views.push(figure_view(self.results, experiment, figure));
         }
-        Ok(views)
+        Ok(())
     }
 
     /// Adds the page and the figures of a claim, whose template data is `view`.
@@ -293,7 +310,7 @@ impl Renderer<'_> {
         else {
             return Ok(None);
         };
-        let view = figure_view(self.results, experiment, figure);
+        let view = figure_view(self.results, self.kind, experiment, figure);
 
         let plot = self.plots.get(&file_stem(&experiment.name, &figure.id));
         let Some(plot) = plot.and_then(|plot| plot.with_criterion(claim, figure)) else {
@@ -302,51 +319,6 @@ impl Renderer<'_> {
         let file = format!("claims/{}-figure.svg", claim.id);
         self.add_plot(&file, &plot, WIDTH)?;
         Ok(Some(context! { file, ..view }))
-    }
-
-    /// Adds the page and the figures of a study.
-    fn add_study(&mut self, study: &StudySummary) -> Result<(), ReportError> {
-        let exhibits = study.exhibits(self.results);
-        for exhibit in &exhibits {
-            let path = format!("figures/{}.svg", exhibit.id);
-            match &exhibit.content {
-                Content::Table { .. } => {}
-                Content::Sketch(sketch) => {
-                    self.add_scene(&path, &sketch.scene(&exhibit.caption))?;
-                }
-                Content::Plot(plot) => self.add_plot(&path, plot, plot.width())?,
-            }
-        }
-
-        let study = study.view(self.results, &exhibits);
-        self.add_page(FRONT_PAGE, "study.md", context! { study })
-    }
-
-    /// Adds the page, the chart and the figures of a leaderboard.
-    fn add_race(&mut self, board: &Leaderboard<'_>, command: &str) -> Result<(), ReportError> {
-        let chart = race::chart(board);
-        for (suffix, width) in [("", WIDTH), ("-wide", WIDE)] {
-            self.add_scene(
-                &format!("figures/{}{suffix}.svg", race::CHART),
-                &chart.scene(width),
-            )?;
-        }
-
-        let figures = race::figures(self.results, board);
-        for figure in &figures {
-            self.add_plot(&format!("figures/{}.svg", figure.stem), &figure.plot, WIDTH)?;
-            // The site draws wide versions for the race's own reports, which keeps those small.
-            if board.standings.iter().any(|row| row.is_entry) {
-                self.add_plot(
-                    &format!("figures/{}-wide.svg", figure.stem),
-                    &figure.plot,
-                    WIDE,
-                )?;
-            }
-        }
-
-        let view = race::view(self.results, board, &chart, &figures, command);
-        self.add_page(FRONT_PAGE, "race.md", view)
     }
 }
 

@@ -8,12 +8,23 @@ use harness_core::manifest::Manifest;
 
 use super::{named_figure, plots, text};
 use crate::figure::{self, Curve, Panel, Plot, Series, WIDE, values, worst_parts};
-use crate::race::{self, Leaderboard};
+use crate::kind::ReportKind;
 use crate::results::{Results, file_stem};
 use crate::templates;
 use harness_formats::error::ReportError;
-use harness_formats::summaries::Summary;
+use harness_formats::summaries::{FigureRow, Summary};
 use harness_formats::{claims, summaries};
+
+/// A figure that the manifest does not declare.
+#[derive(Clone, Debug)]
+pub struct Chart {
+    /// The name of its file, without folder and extension.
+    pub stem: String,
+    /// The numbers that it shows.
+    pub rows: Vec<FigureRow>,
+    /// Their arrangement.
+    pub plot: Plot,
+}
 
 /// The data of one figure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,25 +49,27 @@ impl Numbers {
 ///
 /// # Errors
 /// None in practice, since every plot can be serialised.
-pub fn numbers(results: &Results<'_>) -> Result<BTreeMap<String, Numbers>, ReportError> {
+pub fn numbers(
+    results: &Results<'_>,
+    kind: &dyn ReportKind,
+) -> Result<BTreeMap<String, Numbers>, ReportError> {
     let manifest = results.manifest;
     let report = &results.report;
     let mut all = BTreeMap::new();
     let templates = templates::environment()?;
     let wide = |plot: &Plot| figure::svg(templates, plot, WIDE);
 
-    let plots = plots(manifest, report);
+    let plots = plots(manifest, kind, report);
     let csv = |stem: &String| summaries::write_figure(&report.figures[stem]);
     for (stem, plot) in &plots {
         let numbers = Numbers::new(plot, csv(stem), wide(plot)?)?;
         all.insert(format!("figures/{stem}"), numbers);
     }
 
-    let board = Leaderboard::new(results);
-    for figure in board.iter().flat_map(|board| race::figures(results, board)) {
-        let csv = summaries::write_figure(&figure.rows);
-        let numbers = Numbers::new(&figure.plot, csv, wide(&figure.plot)?)?;
-        all.insert(format!("figures/{}", figure.stem), numbers);
+    for chart in kind.charts(results) {
+        let csv = summaries::write_figure(&chart.rows);
+        let numbers = Numbers::new(&chart.plot, csv, wide(&chart.plot)?)?;
+        all.insert(format!("figures/{}", chart.stem), numbers);
     }
 
     for (claim, finding) in results.judged() {

@@ -2,13 +2,54 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
+use harness_core::manifest::{ExperimentSpec, Figure, FigureX, Manifest};
 use harness_formats::summaries::FigureRow;
 
-use super::experiment::plot;
 use crate::figure::{Plot, Styles, series_names};
+use crate::kind::ReportKind;
 use crate::own_data::comparison::name_series;
 use crate::results::{Report, file_stem};
+
+/// What the plot of a declared figure is made from.
+#[derive(Debug)]
+pub struct PlotSource<'a> {
+    /// The manifest.
+    pub manifest: &'a Manifest,
+    /// The whole report.
+    pub report: &'a Report,
+    /// The experiment that declares the figure.
+    pub experiment: &'a ExperimentSpec,
+    /// The figure's declaration.
+    pub figure: &'a Figure,
+    /// The figure's rows in the report.
+    pub rows: &'a [FigureRow],
+}
+
+impl PlotSource<'_> {
+    pub(super) fn plot(&self, kind: &dyn ReportKind, styles: &Styles) -> Plot {
+        let mut plot = Plot::new(
+            self.manifest,
+            self.experiment,
+            self.figure,
+            self.rows,
+            styles,
+        );
+        kind.adjust_plot(self, &mut plot);
+        plot
+    }
+
+    /// Keeps the plot of a sweep readable. Other plots stay as they are.
+    pub(crate) fn adjust_to_sweep(&self, plot: &mut Plot) {
+        if !self.report.has_sweep(&self.experiment.name) || plot.is_of_target {
+            return;
+        }
+        let is_over_axis = matches!(self.figure.x, FigureX::Axis(_));
+        plot.cut_explosions(is_over_axis);
+        if is_over_axis && self.figure.lines.is_empty() {
+            plot.spread_crowded_values();
+        }
+    }
+}
 
 /// Returns each figure that has rows, with its experiment.
 fn figures<'a>(
@@ -46,19 +87,31 @@ pub(super) fn styles(manifest: &Manifest, report: &Report, known: Styles) -> Sty
 }
 
 /// Returns the figures that have data, by file name.
-pub(crate) fn plots(manifest: &Manifest, report: &Report) -> BTreeMap<String, Plot> {
-    styled_plots(manifest, report, Styles::default())
+pub(crate) fn plots(
+    manifest: &Manifest,
+    kind: &dyn ReportKind,
+    report: &Report,
+) -> BTreeMap<String, Plot> {
+    styled_plots(manifest, kind, report, Styles::default())
 }
 
 /// Like [`plots`], but series with a known style keep it.
 pub(super) fn styled_plots(
     manifest: &Manifest,
+    kind: &dyn ReportKind,
     report: &Report,
     known: Styles,
 ) -> BTreeMap<String, Plot> {
     let styles = styles(manifest, report, known);
     let plots = figures(manifest, report).map(|(experiment, figure, rows)| {
-        let mut plot = plot(manifest, report, experiment, figure, rows, &styles);
+        let source = PlotSource {
+            manifest,
+            report,
+            experiment,
+            figure,
+            rows,
+        };
+        let mut plot = source.plot(kind, &styles);
         name_series(manifest, &experiment.name, &mut plot);
         (file_stem(&experiment.name, &figure.id), plot)
     });

@@ -13,6 +13,7 @@ use super::front_figures;
 use super::row::{describe, test_links};
 use super::statements::{StatementRow, phrases};
 use super::text::{self, list, symbol};
+use crate::kind::PaperReport;
 use crate::results::{Results, file_stem};
 use crate::templates::escape_markdown;
 
@@ -185,7 +186,7 @@ fn figures_view(results: &Results<'_>, failures: &[&Claim]) -> Value {
     let failed = [failed_self_tests(results).as_slice(), failures].concat();
     let figures = front_figures(manifest).into_iter();
     let views = figures.filter_map(|(experiment, figure)| {
-        let view = figure_view(results, experiment, figure);
+        let view = figure_view(results, &PaperReport, experiment, figure);
         let is_drawn = |name: &String| *name == experiment.name || figure.with.contains(name);
         let mut drawn = manifest.experiments.iter().filter(|it| is_drawn(&it.name));
         let is_complete = !view.get_attr("is_empty").ok()?.is_true()

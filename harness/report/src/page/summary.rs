@@ -12,6 +12,7 @@ use super::row::row_view;
 use super::trust::trust;
 use super::{Origin, front_figures};
 use crate::command::Command;
+use crate::kind::PaperReport;
 use crate::results::{Results, file_stem};
 use crate::templates::escape_markdown;
 use crate::tuning::Check;
@@ -87,7 +88,7 @@ fn figure_views(results: &Results<'_>, unconfirmed: &[&Claim]) -> Vec<(Placement
     let failed = [failed_self_tests(results).as_slice(), unconfirmed].concat();
     let figures = front_figures(results.manifest).into_iter();
     let views = figures.filter_map(|(experiment, figure)| {
-        let view = figure_view(results, experiment, figure);
+        let view = figure_view(results, &PaperReport, experiment, figure);
         let is_empty = view.get_attr("is_empty").ok()?.is_true();
         let is_drawn = |name: &String| *name == experiment.name || figure.with.contains(name);
         let mut tests = failed.iter().flat_map(|claim| &claim.tests);

@@ -234,7 +234,7 @@ pub(crate) fn part_name(manifest: &Manifest, part: &Part, escape: Escape) -> Str
 }
 
 /// Joins words as in `a, b and c`.
-pub(crate) fn list(words: impl IntoIterator<Item = impl ToString>) -> String {
+pub fn list(words: impl IntoIterator<Item = impl ToString>) -> String {
     let words: Vec<String> = words.into_iter().map(|word| word.to_string()).collect();
     match words.as_slice() {
         [rest @ .., last] if !rest.is_empty() => format!("{} and {last}", rest.join(", ")),

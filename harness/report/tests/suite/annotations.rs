@@ -4,7 +4,7 @@ use harness_core::claims::{Measured, Measurement, RowKind, judge_at};
 use harness_core::manifest::{Manifest, parse};
 use harness_core::{Axes, RunTable};
 use harness_report::{
-    Context, Files, IndexEntry, Origin, Overview, Report, Results, overview, search,
+    Context, Files, IndexEntry, Origin, Overview, PaperReport, Report, Results, overview, search,
 };
 use harness_tools::insta;
 
@@ -41,7 +41,14 @@ ours = "{C1.slope[method=sgd, data=iris]}"
 
 fn results(manifest: &Manifest) -> Results<'_> {
     let table = RunTable::new(runs(manifest));
-    Results::measure(manifest, &[], SIZE, &table, &Context::default())
+    Results::measure(
+        manifest,
+        &PaperReport,
+        &[],
+        SIZE,
+        &table,
+        &Context::default(),
+    )
 }
 
 fn text<'a>(files: &'a Files, name: &str) -> &'a str {
@@ -54,7 +61,7 @@ fn every_output_gives_the_same_answer_and_marks_revisions() {
     manifest.paper.example = "Call `descend`.".into();
     let results = results(&manifest);
     let files = results
-        .render(&Origin::committed("descent", SIZE), None)
+        .render(&PaperReport, &Origin::committed("descent", SIZE), None)
         .expect("the templates fit");
     let answer =
         "Yes, on smaller problems, with reservations: we removed a failed test. Formulas stand in";

@@ -2,12 +2,18 @@
 
 use harness_core::axes::Axes;
 use harness_core::run::{Outcome, Run, RunTable};
-use harness_report::{FigureKind, FigureRow, Report, collect};
+use harness_report::{FigureKind, FigureRow, PaperReport, Report, collect};
 
 use crate::synthetic::{SIZE, paper, runs};
 
 fn collected(runs: Vec<Run>) -> Report {
-    collect(&paper(), SIZE, &RunTable::new(runs), Vec::new())
+    collect(
+        &paper(),
+        &PaperReport,
+        SIZE,
+        &RunTable::new(runs),
+        Vec::new(),
+    )
 }
 
 fn line<'a>(report: &'a Report, panel: &str, series: &str, metric: &str) -> Vec<&'a FigureRow> {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::drawing::{assert_clear, assert_legible};
+use harness_tools::svg::{assert_clear, assert_legible};
 
 /// All files under a folder with one of these extensions.
 fn files_below(folder: &Path, extension: &str, found: &mut Vec<PathBuf>) {

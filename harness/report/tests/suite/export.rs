@@ -3,15 +3,22 @@
 use harness_core::grid;
 use harness_core::manifest::{self, Manifest};
 use harness_core::run::RunTable;
-use harness_report::{Context, Files, Results, RoCrate, export_as};
+use harness_report::{Context, Files, PaperReport, Results, RoCrate, export_as};
 
 use crate::synthetic::{SIZE, made, paper, runs};
 
 fn exported(manifest: &Manifest, format: &str) -> Files {
     let table = RunTable::new(runs(manifest));
-    let results = Results::measure(manifest, &[], SIZE, &table, &Context::default());
+    let results = Results::measure(
+        manifest,
+        &PaperReport,
+        &[],
+        SIZE,
+        &table,
+        &Context::default(),
+    );
     let format = format.parse().expect("a format");
-    export_as(&results, &table, format, &RoCrate::default()).expect("an export")
+    export_as(&results, &PaperReport, &table, format, &RoCrate::default()).expect("an export")
 }
 
 #[test]

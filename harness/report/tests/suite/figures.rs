@@ -1,12 +1,13 @@
 //! Tests that figures are small, well-formed, reproducible and correct for extreme values.
 
 use harness_core::manifest::{FigureX, Manifest, ReferenceLine};
+use harness_report::PaperReport;
 use harness_report::{FigureKind, FigureRow, LARGEST_SVG, Report, Summary};
 use harness_testkit::proptest::prelude::*;
 use harness_tools::insta;
 
-use crate::drawing::{assert_inside, assert_legible, assert_well_formed};
 use crate::synthetic::{SIZE, made, not_measured, paper, rendered};
+use harness_tools::svg::{assert_inside, assert_legible, assert_well_formed};
 
 /// The figure `rates/loss` drawn from these rows.
 fn drawn(manifest: &Manifest, rows: Vec<FigureRow>) -> String {
@@ -214,7 +215,7 @@ fn a_figure_over_several_experiments_tells_them_apart() {
     twin.figures[0].with = vec!["rates".into()];
     twin.figures[0].series = vec!["experiment".into(), "method".into()];
     manifest.experiments.push(twin);
-    let report = harness_report::collect(&manifest, SIZE, &table, Vec::new());
+    let report = harness_report::collect(&manifest, &PaperReport, SIZE, &table, Vec::new());
     let rows = &report.figures["twin-loss"];
     // The twin has no runs.
     assert_eq!(rows.len(), report.figures["rates-loss"].len());

@@ -8,12 +8,12 @@ use harness_core::run::{Outcome, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
 use harness_report::{
-    Context, IndexEntry, JudgedClaim, Origin, Overview, PaperList, Report, Results, SeedsByPaper,
-    collect, numbers, overview,
+    Context, IndexEntry, JudgedClaim, Origin, Overview, PaperList, PaperReport, Report, Results,
+    SeedsByPaper, collect, numbers, overview,
 };
 use harness_tools::insta;
+use harness_tools::svg::{assert_clear, assert_legible};
 
-use crate::drawing::{assert_clear, assert_legible};
 use crate::synthetic::{
     Made, SIZE, made, made_from, not_measured, paper, rendered, rendered_by, runs,
 };
@@ -54,7 +54,7 @@ fn pages_of_a_paper() {
 #[test]
 fn every_picture_has_its_numbers() {
     let made = made();
-    let all = numbers(&results(&made, SIZE, &made.findings)).expect("numbers");
+    let all = numbers(&results(&made, SIZE, &made.findings), &PaperReport).expect("numbers");
     let drawn = made
         .files
         .keys()
@@ -175,7 +175,13 @@ fn failed_cells_are_said_first_and_make_their_claims_untested() {
 #[test]
 fn a_report_without_runs_still_renders() {
     let manifest = paper();
-    let report = collect(&manifest, SIZE, &RunTable::default(), Vec::new());
+    let report = collect(
+        &manifest,
+        &PaperReport,
+        SIZE,
+        &RunTable::default(),
+        Vec::new(),
+    );
     let findings = judge(&manifest, &report.measurements);
     let files = rendered(&manifest, SIZE, &report, &findings);
     let page = text(&files["README.md"]);
@@ -216,7 +222,7 @@ fn a_file_name_does_not_break_a_page() {
     let data = vec![Value::Text("asym".into()), own];
     override_axis(&mut manifest, SIZE, "rates", "data", data).expect("an axis");
     let table = RunTable::new(runs(&manifest));
-    let report = collect(&manifest, SIZE, &table, Vec::new());
+    let report = collect(&manifest, &PaperReport, SIZE, &table, Vec::new());
     let origin = Origin {
         command: "reproduce run descent --set 'data=file:a`b-->c.csv'".into(),
         root_seed: 0,

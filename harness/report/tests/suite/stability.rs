@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use harness_core::claims::{Measured, Measurement, Verdict};
 use harness_report::{
-    IndexEntry, Origin, Overview, Stability, StabilityEntry, overview_with_seeds,
+    IndexEntry, Origin, Overview, PaperReport, Stability, StabilityEntry, overview_with_seeds,
     stability_page_with_seeds,
 };
 use harness_testkit::tempfile::tempdir;
@@ -85,7 +85,7 @@ fn pages_count_the_verdicts_and_tables_repeat_those_that_depart() {
     let results = results(&made, SIZE, &made.findings);
     let origin = Origin::committed("descent", SIZE);
     let files = results
-        .render(&origin, Some(&seeds))
+        .render(&PaperReport, &origin, Some(&seeds))
         .expect("the templates fit");
     let page = |name: &str| String::from_utf8_lossy(&files[name]).replace('\u{a0}', " ");
     let under_seeds = format!("Under 20 other seeds at size {}:", SIZE.word());

@@ -6,7 +6,7 @@ use harness_core::claims::{Confirmation, Evidence};
 use harness_core::claims::{Kind, PartState, Verdict};
 use harness_core::manifest::{Manifest, parse};
 use harness_core::{RunTable, Size};
-use harness_report::{Context, Origin, Results};
+use harness_report::{Context, Origin, PaperReport, Results};
 
 use crate::synthetic::runs;
 
@@ -29,12 +29,20 @@ fn manifest(keys: &str) -> Manifest {
 
 fn results(manifest: &Manifest, size: Size) -> Results<'_> {
     let table = RunTable::new(runs(manifest));
-    Results::measure(manifest, &[], size, &table, &Context::default())
+    Results::measure(
+        manifest,
+        &PaperReport,
+        &[],
+        size,
+        &table,
+        &Context::default(),
+    )
 }
 
 fn without_runs(manifest: &Manifest) -> Results<'_> {
     Results::measure(
         manifest,
+        &PaperReport,
         &[],
         Size::Quick,
         &RunTable::default(),
@@ -48,7 +56,9 @@ fn pages(results: &Results<'_>, also: Option<Size>) -> [String; 2] {
         also,
         ..Origin::committed("descent", results.size)
     };
-    let files = results.render(&origin, None).expect("the templates fit");
+    let files = results
+        .render(&PaperReport, &origin, None)
+        .expect("the templates fit");
     ["README.md", "evidence.md"].map(|name| String::from_utf8_lossy(&files[name]).into_owned())
 }
 
@@ -168,7 +178,7 @@ fn a_series_of_points_has_no_line_in_the_figure_or_its_legend() {
     let count = |keys: &str, class: &str| {
         let manifest = with_keys(keys).expect("a valid manifest");
         let origin = Origin::committed("descent", Size::Quick);
-        let files = results(&manifest, Size::Quick).render(&origin, None);
+        let files = results(&manifest, Size::Quick).render(&PaperReport, &origin, None);
         let files = files.expect("the templates fit");
         let svg = String::from_utf8_lossy(&files["figures/batches-rate.svg"]).into_owned();
         svg.matches(&format!("<path class=\"{class} ")).count()
@@ -525,8 +535,11 @@ fn no_section_precedes_the_first_table_of_claims() {
     for claim in &mut manifest.claims {
         claim.kind = Kind::Secondary;
     }
-    let files =
-        results(&manifest, Size::Quick).render(&Origin::committed("descent", Size::Quick), None);
+    let files = results(&manifest, Size::Quick).render(
+        &PaperReport,
+        &Origin::committed("descent", Size::Quick),
+        None,
+    );
     let files = files.expect("the templates fit");
     let page = String::from_utf8_lossy(&files["README.md"]);
     let (before, _) = page.split_once("| | Claim |").expect("a table");

@@ -2,10 +2,9 @@
 
 use harness_core::RunTable;
 use harness_core::manifest::parse;
-use harness_report::latex::Document;
-use harness_report::{Context, Origin, Results, Sweep};
+use harness_report::{Context, Origin, PaperReport, ReportKind, Results, Sweep};
+use harness_tools::svg::assert_legible;
 
-use crate::drawing::assert_legible;
 use crate::synthetic::{SIZE, runs};
 
 /// Returns the SVG and the LaTeX source of the figure of a sweep over these batches.
@@ -15,13 +14,22 @@ fn figure(batches: &str, scale: &str) -> [String; 2] {
         .replace("y-scale", &format!("x-scale = \"{scale}\", y-scale"));
     let manifest = parse("descent.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
     let table = RunTable::new(runs(&manifest));
-    let mut results = Results::measure(&manifest, &[], SIZE, &table, &Context::default());
+    let mut results = Results::measure(
+        &manifest,
+        &PaperReport,
+        &[],
+        SIZE,
+        &table,
+        &Context::default(),
+    );
     let spec = manifest.experiment("batches").expect("an experiment");
     Sweep::default().collect(&manifest, spec, SIZE, &table, &mut results.report);
 
     let origin = Origin::committed("descent", SIZE);
-    let mut files = results.render(&origin, None).expect("the templates fit");
-    files.extend(Document::of_results(&results).files());
+    let mut files = results
+        .render(&PaperReport, &origin, None)
+        .expect("the templates fit");
+    files.extend(PaperReport.latex(&results, "").files());
     ["svg", "tex"].map(|extension| {
         String::from_utf8_lossy(&files[&format!("figures/batches-rate.{extension}")]).into_owned()
     })

@@ -11,7 +11,7 @@ use harness_core::manifest::{self, Manifest};
 use harness_core::run::{Curve, Outcome, Records, Run, RunTable};
 use harness_core::size::Size;
 use harness_core::value::Value;
-use harness_report::{Context, Files, JudgedClaim, Origin, Report, Results};
+use harness_report::{Context, Files, JudgedClaim, Origin, PaperReport, Report, Results};
 
 pub(crate) const SIZE: Size = Size::Quick;
 
@@ -169,16 +169,27 @@ pub(crate) fn rendered_by(
         evidence: std::sync::Arc::default(),
         source_files: BTreeMap::new(),
     };
-    results.render(origin, None).expect("the templates fit")
+    results
+        .render(&PaperReport, origin, None)
+        .expect("the templates fit")
 }
 
 /// The report made from runs in this order.
 pub(crate) fn made_from(runs: Vec<Run>) -> Made {
     let manifest = paper();
     let table = RunTable::new(runs);
-    let results = Results::measure(&manifest, &[], SIZE, &table, &Context::default());
+    let results = Results::measure(
+        &manifest,
+        &PaperReport,
+        &[],
+        SIZE,
+        &table,
+        &Context::default(),
+    );
     let origin = Origin::committed(&manifest.paper.slug, SIZE);
-    let files = results.render(&origin, None).expect("the templates fit");
+    let files = results
+        .render(&PaperReport, &origin, None)
+        .expect("the templates fit");
     let (report, findings) = (results.report, results.claims);
     Made {
         manifest,

@@ -3,7 +3,7 @@
 use harness_core::manifest::parse;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, Value, grid};
-use harness_report::{Context, Origin, Results, tuning_warnings};
+use harness_report::{Context, Origin, PaperReport, Results, tuning_warnings};
 use libm::{exp, log10};
 
 const RATIO: &str = r#"ratio = "loss", numerator = { method = "new" }, denominator = { method = "old" }, below = 1"#;
@@ -101,11 +101,18 @@ fn check(body: &str, old: Loss) -> String {
     let manifest = parse("tuned/paper.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
     let cells = grid::cells(&manifest, Size::Quick).into_iter();
     let runs = RunTable::new(cells.map(|cell| run(cell, old)).collect());
-    let results = Results::measure(&manifest, &[], Size::Quick, &runs, &Context::default());
+    let results = Results::measure(
+        &manifest,
+        &PaperReport,
+        &[],
+        Size::Quick,
+        &runs,
+        &Context::default(),
+    );
 
     let mut lines = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
     let files = results
-        .render(&Origin::committed("tuned", Size::Quick), None)
+        .render(&PaperReport, &Origin::committed("tuned", Size::Quick), None)
         .expect("the templates fit");
     let page = String::from_utf8_lossy(&files["README.md"]);
     let page = page.replace("of [C1](claims/C1.md)", "of C1");

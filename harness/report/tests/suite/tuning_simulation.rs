@@ -11,7 +11,7 @@ use harness_core::manifest::parse;
 use harness_core::run::Records;
 use harness_core::{Axes, Outcome, Run, RunTable, Size, Value, grid};
 use harness_numerics::random::{standard_normal, uniform, uniform_below, unit};
-use harness_report::{Context, Results, tuning_warnings};
+use harness_report::{Context, PaperReport, Results, tuning_warnings};
 use libm::{exp, log, pow};
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
@@ -280,7 +280,14 @@ impl Trial {
         });
 
         let runs = RunTable::new(runs.collect());
-        let results = Results::measure(&manifest, &[], Size::Quick, &runs, &Context::default());
+        let results = Results::measure(
+            &manifest,
+            &PaperReport,
+            &[],
+            Size::Quick,
+            &runs,
+            &Context::default(),
+        );
         let warnings = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
         (results.claims[0].verdict, !warnings.is_empty())
     }

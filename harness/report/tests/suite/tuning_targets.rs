@@ -3,7 +3,7 @@
 use harness_core::manifest::parse;
 use harness_core::run::{Curve, Records};
 use harness_core::{Cell, Outcome, Run, RunTable, Size, Value, grid};
-use harness_report::{Context, Origin, Results, tuning_warnings};
+use harness_report::{Context, Origin, PaperReport, Results, tuning_warnings};
 
 const PAPER: &str = r#"[[experiment]]
 name = "runs"
@@ -92,11 +92,18 @@ fn check(body: &str, old: Loss) -> (String, String) {
         run
     });
     let runs = RunTable::new(runs.collect());
-    let results = Results::measure(&manifest, &[], Size::Quick, &runs, &Context::default());
+    let results = Results::measure(
+        &manifest,
+        &PaperReport,
+        &[],
+        Size::Quick,
+        &runs,
+        &Context::default(),
+    );
 
     let mut lines = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
     lines.insert(0, results.claims[0].verdict.name().to_owned());
-    let files = results.render(&Origin::committed("tuned", Size::Quick), None);
+    let files = results.render(&PaperReport, &Origin::committed("tuned", Size::Quick), None);
     let page =
         String::from_utf8_lossy(&files.expect("the templates fit")["README.md"]).into_owned();
     (lines.join(". "), page)

@@ -17,6 +17,7 @@ use harness_scheduler::{Engine, Plan, Work};
 use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
+use crate::optional::report_kind;
 use crate::publish::committed::{context_of, write_committed};
 use crate::publish::overview::overview;
 use crate::publish::render::render_report;
@@ -242,7 +243,14 @@ impl Update {
         let folder = project.reports(SIZE).join(slug);
 
         let local = LocalRecord::read(project, &folder);
-        let partial = Results::measure(model, paper.paper.checks, SIZE, runs, &Context::default());
+        let partial = Results::measure(
+            model,
+            report_kind(model),
+            paper.paper.checks,
+            SIZE,
+            runs,
+            &Context::default(),
+        );
         let report = reuse.complete(slug, partial.report);
         let mut evidence = Arc::clone(&paper.evidence);
         evidence::compare(

@@ -16,7 +16,7 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::{Race, declares_race};
 use harness_core::{Size, grid};
-pub use harness_report::race::{Comparison, CurvePoint, Leaderboard, Standing, curves, is_race};
+pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves, is_race};
 pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};

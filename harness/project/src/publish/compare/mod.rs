@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use harness_core::Size;
 use harness_core::diagnostics::listed;
+use harness_race::score_differences;
 use harness_report::{Differences, Pair, SweepTable, code, differences};
 
 pub use self::estimates::ChangedEstimate;
@@ -147,12 +148,14 @@ fn compare(one: &ReportSet, other: &ReportSet) -> Comparison {
         }
     }
 
+    let mut tables = differences(&pairs);
+    tables.extend(score_differences(&pairs));
     let only_was = one.papers_missing_from(other);
     Comparison {
         was: one.label.clone(),
         is: other.label.clone(),
         reports: pairs.len(),
-        tables: differences(&pairs),
+        tables,
         answers,
         conclusions,
         claims,

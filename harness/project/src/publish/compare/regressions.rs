@@ -1,8 +1,8 @@
 //! Finds what got worse between two sets of reports.
 
 use harness_core::claims::Verdict;
+use harness_race::ScoreChanges;
 use harness_report::Pair;
-use harness_report::race::ScoreChanges;
 
 /// The result of a search for regressions.
 #[derive(Clone, Debug, Default)]
@@ -21,7 +21,7 @@ impl Regressions {
     pub(super) fn new(pairs: &[Pair<'_>], missing_reports: &[String]) -> Self {
         let mut regressions = Self::default();
         for pair in pairs {
-            let scores = pair.scores();
+            let scores = ScoreChanges::of_pair(pair);
             regressions.add_verdicts(pair, scores.is_some());
             regressions.add_scores(&pair.paper, &scores.unwrap_or_default());
         }

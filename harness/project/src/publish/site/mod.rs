@@ -14,6 +14,7 @@ use harness_site::{Paper, Pictures};
 
 use self::stamp::{Inputs, SHARED, section, source};
 use crate::error::usage_error;
+use crate::optional::report_kind;
 use crate::publish::committed::committed_folder;
 use crate::publish::latest;
 use crate::publish::overview::{documents, entry, listed as listed_papers};
@@ -162,7 +163,11 @@ fn load<'a>(
     let mut pictures = Pictures::new();
     for (&size, results) in entry.results.iter().filter(|(size, _)| is_drawn(**size)) {
         let with_path = |(name, numbers)| (format!("{}/{name}", report(size)), numbers);
-        pictures.extend(numbers(results)?.into_iter().map(with_path));
+        pictures.extend(
+            numbers(results, report_kind(&paper.manifest))?
+                .into_iter()
+                .map(with_path),
+        );
     }
     Ok((Paper::new(root, &entry), pictures))
 }

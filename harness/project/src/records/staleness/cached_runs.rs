@@ -19,6 +19,7 @@ use super::definition::Definition;
 use super::files::ProgramFiles;
 use super::local::LocalRecord;
 use super::record::{FileDigests, Record, RecordFile};
+use crate::optional::report_kind;
 use crate::optional::study::script::{
     has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
 };
@@ -179,7 +180,15 @@ impl OwnReport<'_> {
 
     fn measure(self, runs: &RunTable) -> Report {
         let (model, checks) = (&self.paper.manifest, self.paper.paper.checks);
-        Results::measure(model, checks, self.size, runs, &Context::default()).report
+        Results::measure(
+            model,
+            report_kind(model),
+            checks,
+            self.size,
+            runs,
+            &Context::default(),
+        )
+        .report
     }
 }
 

@@ -16,6 +16,7 @@ use harness_report::{Context, Report, Results};
 use harness_scheduler::Execution;
 use walkdir::WalkDir;
 
+use crate::optional::report_kind;
 use crate::publish::committed::{committed_folder, context, with_line_feeds, write_committed};
 use crate::publish::full_size::with_full_size;
 use crate::publish::same_results::{comparable, differing_tables, is_damaged_page, is_same_json};
@@ -213,7 +214,14 @@ impl DifferenceLog {
         let committed = committed_folder(project, size, slug);
         let mut reported = Report::read(&committed)?;
 
-        let mut results = Results::measure(manifest, paper.paper.checks, size, table, &context);
+        let mut results = Results::measure(
+            manifest,
+            report_kind(manifest),
+            paper.paper.checks,
+            size,
+            table,
+            &context,
+        );
         if is_redacted(&mut reported) {
             redact(project, manifest, &committed, &mut results.report);
             results = Results::judge(manifest, size, results.report, &context);

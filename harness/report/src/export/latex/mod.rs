@@ -1,36 +1,20 @@
 //! LaTeX export: booktabs tables and pgfplots figures that compile with pdfLaTeX.
 //!
-//! [`Document::of_results`] covers a whole report. [`Table`] and [`LinePlot`] build further parts. All
-//! text passed to them is plain text and is escaped, apart from code spans, and formulas such as ``$`x^2`$``.
-//!
-//! ```
-//! use harness_report::latex::{Column, Document, LinePlot, Table};
-//!
-//! let mut table = Table::new("Scores", [("Method", Column::Left), ("Score", Column::Right)]);
-//! table.row(["top_k", "1.90 [1.85, 1.95]"]);
-//! let mut plot = LinePlot::new("Convergence", "gradients", "error").log_y();
-//! plot.line("top_k", [(1.0, 1.0), (64.0, 0.01)]);
-//!
-//! let mut document = Document::new("My race");
-//! document.table("scores", &table);
-//! document.plot("convergence", &plot);
-//! let files = document.files();
-//! assert!(String::from_utf8_lossy(&files["tables/scores.tex"]).contains(r"top\_k & 1.90"));
-//! assert!(files.contains_key("main.tex") && files.contains_key("figures/convergence.tex"));
-//! ```
+//! A [`Document`] is a list of parts, such as a [`Table`] or a [`LinePlot`]. All text passed to them is plain text
+//! and is escaped, apart from code spans, and formulas such as ``$`x^2`$``.
 
 mod axis;
 mod plot;
-mod race;
 mod results;
-mod study;
 mod table;
 mod text;
 
 use std::fmt::Write as _;
 
 pub use self::plot::LinePlot;
+pub use self::results::{ClaimsLayout, smoke_warning};
 pub use self::table::{Column, Table};
+pub use self::text::{escape, escape_with_code_spans};
 use crate::files::Files;
 
 /// Packages, colours and styles that the tables and figures need.
@@ -47,10 +31,10 @@ pub struct Document {
 }
 
 impl Document {
-    /// Creates an empty document.
+    /// Creates an empty document with a manifest's title.
     pub fn new(title: &str) -> Self {
         Self {
-            title: title.to_owned(),
+            title: text::with_formulas(title),
             parts: Vec::new(),
         }
     }
@@ -69,9 +53,9 @@ impl Document {
         self.parts.push((format!("figures/{name}"), source));
     }
 
-    /// Appends the tables and figures of another document.
-    pub fn append(&mut self, other: Self) {
-        self.parts.extend(other.parts);
+    /// Appends `PATH.tex` with this LaTeX source.
+    pub fn part(&mut self, path: String, source: String) {
+        self.parts.push((path, source));
     }
 
     /// Returns all files, by their paths relative to the export folder.
@@ -96,7 +80,7 @@ impl Document {
              \\section*{{{}}}\n\
              {inputs}\
              \\end{{document}}\n",
-            text::escape_with_code_spans(&self.title)
+            escape_with_code_spans(&self.title)
         );
         files.insert("main.tex".to_owned(), main.into_bytes());
         files
@@ -110,15 +94,15 @@ fn file_name(name: &str) -> String {
 
 /// Returns the caption and label of a float. LaTeX cannot break a float across pages, so long content
 /// takes several, of which only the first has the full caption.
-fn caption(text: &str, label: &str, float_index: usize) -> String {
+pub fn caption(text: &str, label: &str, float_index: usize) -> String {
     if float_index == 0 {
         format!(
             "\\caption{{{}}}\n\\label{{{label}}}\n",
-            text::escape_with_code_spans(text)
+            escape_with_code_spans(text)
         )
     } else {
         let title = text.split_once(". ").map_or(text, |(title, _)| title);
-        let title = text::escape_with_code_spans(title.trim_end_matches('.'));
+        let title = escape_with_code_spans(title.trim_end_matches('.'));
         format!("\\caption{{{title} (continued).}}\n")
     }
 }

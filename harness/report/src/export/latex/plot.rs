@@ -37,7 +37,8 @@ impl LinePlot {
         Self::of_figure(caption, plot)
     }
 
-    pub(super) fn of_figure(caption: &str, plot: Plot) -> Self {
+    /// Creates the LaTeX form of a plot.
+    pub fn of_figure(caption: &str, plot: Plot) -> Self {
         let caption = caption.to_owned();
         Self { caption, plot }
     }

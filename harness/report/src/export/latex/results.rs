@@ -6,50 +6,62 @@ use harness_core::manifest::{ExperimentSpec, Figure, Manifest, TableSpec};
 use super::text::with_formulas;
 use super::{Column, Document, LinePlot, Table};
 use crate::figure::Plot;
+use crate::kind::{PaperReport, ReportKind};
 use crate::page::{costs, fill_in_caption, plots, spread, text, verdict_word};
-use crate::race::{self, Leaderboard};
 use crate::results::{Results, file_stem};
-use crate::study::StudySummary;
 use harness_formats::summaries::{Band, TableRows};
 
+/// The wording and width of the tables of claims and of tests.
+#[derive(Clone, Copy, Debug)]
+pub struct ClaimsLayout {
+    /// Whether the caption of the claims names the size.
+    pub names_size: bool,
+    /// Whether a finding's reason follows the estimate of its deciding test.
+    pub has_reasons: bool,
+    /// Whether the tables span both columns of a two-column paper.
+    pub is_wide: bool,
+    /// The caption of the tests.
+    pub tests_caption: &'static str,
+}
+
+impl ClaimsLayout {
+    /// The layout for a paper.
+    pub const PAPER: Self = Self {
+        names_size: true,
+        has_reasons: false,
+        is_wide: false,
+        tests_caption: "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates.",
+    };
+}
+
 impl Document {
-    /// Creates a document with the claims, figures and tables of a report.
-    pub fn of_results(results: &Results<'_>) -> Self {
-        Self::of_command(results, "")
-    }
-
-    /// Like [`Self::of_results`]. A race's leaderboard names the overrides in `command`.
-    pub(crate) fn of_command(results: &Results<'_>, command: &str) -> Self {
-        let manifest = results.manifest;
-        let mut document = Self::new(&with_formulas(&manifest.paper.title));
-        if let Some(leaderboard) = Leaderboard::new(results) {
-            document.race(results, &leaderboard, command);
-            // Without further experiments, the claims only repeat the leaderboard.
-            if !race::has_checks(manifest) {
-                return document;
-            }
-        }
-
-        let study = StudySummary::new(results);
-        if !results.claims.is_empty() {
-            for (name, mut table) in [("claims", claims(results)), ("tests", tests(results))] {
-                table.is_wide = study.is_some();
-                document.table(name, &table);
-            }
-        }
-        if let Some(study) = &study {
-            document.study(results, study);
-        }
-
-        let note = study.map(|study| study.curves_note()).unwrap_or_default();
-        document.experiments(results, &note);
+    /// Creates a document with the claims, figures and tables of a paper.
+    pub(crate) fn of_paper(results: &Results<'_>) -> Self {
+        let mut document = Self::new(&results.manifest.paper.title);
+        document.claims(results, ClaimsLayout::PAPER);
+        document.experiments(results, &PaperReport, "");
         document
     }
 
+    /// Appends a table of the claims and one of their tests, if there are claims.
+    pub fn claims(&mut self, results: &Results<'_>, layout: ClaimsLayout) {
+        if results.claims.is_empty() {
+            return;
+        }
+        let tables = [
+            ("claims", claims(results, layout)),
+            ("tests", tests(results, layout.tests_caption)),
+        ];
+        for (name, mut table) in tables {
+            table.is_wide = layout.is_wide;
+            self.table(name, &table);
+        }
+    }
+
     /// Appends the figures and tables that the manifest declares. `note` ends each figure's caption.
-    fn experiments(&mut self, results: &Results<'_>, note: &str) {
+    pub fn experiments(&mut self, results: &Results<'_>, kind: &dyn ReportKind, note: &str) {
         let manifest = results.manifest;
-        let mut plots = plots(manifest, &results.report);
+        let mut plots = plots(manifest, kind, &results.report);
         for experiment in &manifest.experiments {
             let replicates = *experiment.replicates.at(results.size);
             for figure in &experiment.figures {
@@ -70,18 +82,19 @@ impl Document {
     }
 }
 
-pub(super) const fn smoke_warning(results: &Results<'_>) -> &'static str {
+/// Returns a sentence for the captions of a smoke run, after a space; empty at other sizes.
+pub const fn smoke_warning(results: &Results<'_>) -> &'static str {
     match results.size {
         Size::Smoke => " This size only checks that the code runs; its results are not meaningful.",
         _ => "",
     }
 }
 
-fn claims(results: &Results<'_>) -> Table {
-    // The readers of a study's paper do not know its sizes.
-    let size = match results.manifest.study() {
-        Some(_) if results.size != Size::Smoke => String::new(),
-        _ => format!(" at size {}", results.size.word()),
+fn claims(results: &Results<'_>, layout: ClaimsLayout) -> Table {
+    let size = if layout.names_size {
+        format!(" at size {}", results.size.word())
+    } else {
+        String::new()
     };
     let caption = format!(
         "Claims and verdicts{size}.{} The last column gives the deciding test and its estimate, \
@@ -99,7 +112,7 @@ fn claims(results: &Results<'_>) -> Table {
     for (claim, finding) in results.judged() {
         let estimate = |part| text::measured_or_bound(results.manifest, claim, part, str::to_owned);
         let measured = match finding.deciding(claim) {
-            Some(part) if finding.reason().is_empty() || results.manifest.study().is_none() => {
+            Some(part) if finding.reason().is_empty() || !layout.has_reasons => {
                 format!("{}: {}", part.test, estimate(part))
             }
             Some(part) => format!("{}: {}; {}", part.test, estimate(part), finding.reason()),
@@ -117,16 +130,7 @@ fn claims(results: &Results<'_>) -> Table {
     table
 }
 
-fn tests(results: &Results<'_>) -> Table {
-    let has_tasks = results
-        .manifest
-        .study()
-        .is_some_and(|study| study.tasks.is_some());
-    let caption = if has_tasks {
-        "Tests of each claim. Brackets give confidence intervals (95 % or higher). Across tasks, n counts the tasks."
-    } else {
-        "Tests of each claim. Brackets give confidence intervals (95 % or higher) over n replicates."
-    };
+fn tests(results: &Results<'_>, caption: &str) -> Table {
     let header = [
         ("Claim", Column::Left),
         ("Test", Column::Wrapped(0.28)),

@@ -35,7 +35,7 @@ const COMMANDS: &str = "Big Bigg Bigl Bigr Leftrightarrow Pr aligned arg array a
 const MISSING_LETTERS: &str = "ĦħĸĿŀŉŦŧ";
 
 /// Escapes plain text. A character that pdfLaTeX cannot set appears as its code point, `[U+4E2D]`.
-pub(super) fn escape(text: &str) -> String {
+pub fn escape(text: &str) -> String {
     let mut source = String::new();
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
@@ -81,7 +81,7 @@ pub(super) fn with_formulas(text: &str) -> String {
 }
 
 /// Escapes text from a manifest. Code spans are set in typewriter type, and those between dollar signs as formulas.
-pub(super) fn escape_with_code_spans(text: &str) -> String {
+pub fn escape_with_code_spans(text: &str) -> String {
     let mut source = String::new();
     let mut done = 0;
     for (span, range) in markdown::spans(text) {

@@ -22,6 +22,7 @@ use super::text::{statement, symbol, verdict_word};
 use super::words::measured_under_name;
 use super::{FRONT_PAGE, Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE, label_in};
+use crate::kind::ReportKind;
 use crate::own_data::comparison::Comparison;
 use crate::results::{Results, file_stem};
 use crate::sweep::{Sweep, SweepTable};
@@ -83,6 +84,7 @@ impl Table {
 /// The inputs of the page.
 struct Page<'a> {
     results: &'a Results<'a>,
+    kind: &'a dyn ReportKind,
     variant: &'a Variant,
     reference: Option<&'a Results<'a>>,
     comparison: Option<Comparison<'a>>,
@@ -97,6 +99,7 @@ impl Variant {
     /// The file or folder that cannot be written.
     pub fn write(
         &self,
+        kind: &dyn ReportKind,
         (results, runs): (&Results<'_>, &RunTable),
         reference: Option<&Results<'_>>,
         origin: &Origin,
@@ -108,11 +111,13 @@ impl Variant {
 
         let page = Page {
             results,
+            kind,
             variant: self,
             reference,
             comparison: Comparison::new(&model, results.size, runs),
             plots: styled_plots(
                 &model,
+                kind,
                 &results.report,
                 self.with_default_methods(&model, known.unwrap_or_default()),
             ),
@@ -120,7 +125,7 @@ impl Variant {
 
         // The title may name the user's files.
         let title = templates::escape_link_text(&model.paper.title);
-        let mut files = render_plots(page.results, origin, None, &page.plots, &title)?;
+        let mut files = render_plots(page.results, kind, origin, None, &page.plots, &title)?;
         let environment = templates::environment()?;
         for (spec, figure) in page.shown() {
             let Some(figure) = figure else { continue };
@@ -229,7 +234,7 @@ impl<'a> Page<'a> {
             name => &spec.name,
             question => escape_markdown(spec.question.trim()),
             note => note(spec),
-            figure => figure.map(|figure| figure_view(results, spec, figure)),
+            figure => figure.map(|figure| figure_view(results, self.kind, spec, figure)),
         };
 
         if let Some(wording) = self.wording() {

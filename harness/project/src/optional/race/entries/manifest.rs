@@ -8,7 +8,7 @@ use harness_core::manifest::{
     Selection, Statistic, Test, override_axis,
 };
 use harness_core::{Axes, Size, Value};
-use harness_report::race::entry_claim;
+use harness_race::entry_claim;
 use kit_race::names::{RECIPE, SCORE};
 
 use super::entrants::{Entrant, Entrants};

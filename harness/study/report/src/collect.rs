@@ -1,0 +1,181 @@
+//! Reduces a study's runs to its table of means, and its figures to what can be read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::manifest::{Figure, Manifest, Study};
+use harness_core::{Axes, Run, RunTable, Size};
+use harness_formats::axes_text::{encode, encode_value};
+use harness_formats::reduce::ExperimentRuns;
+use harness_formats::summaries::{FigureRow, TableRow, TableRows};
+use harness_report::{Report, file_stem};
+
+use super::alignment::align;
+use super::mean::{Mean, cost, row};
+use super::{aggregate, counter};
+
+/// The name of the table of means.
+pub(super) const MEANS: &str = "runs-means";
+/// The number of curves in a panel, and of panels in a figure.
+pub(super) const MAX_CURVES: usize = 8;
+pub(super) const MAX_PANELS: usize = 12;
+/// The number of points of one curve.
+pub(super) const MAX_POINTS: usize = 400;
+
+/// The runs of each setting, with those of all folds together.
+pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;
+
+/// Completes the report of a study. Other reports stay as they are.
+pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report: &mut Report) {
+    let Some((study, experiment)) = manifest.study().zip(manifest.experiments.first()) else {
+        return;
+    };
+    let study = &study.with_targets();
+
+    let folds = Vec::from_iter(study.fold_axis().map(|axis| axis.name.clone()));
+    let mut settings = Settings::new();
+    for runs in table.runs().chunk_by(|a, b| a.cell.axes == b.cell.axes) {
+        settings
+            .entry(runs[0].cell.axes.without(&folds))
+            .or_default()
+            .extend(runs);
+    }
+
+    let mut rows = Vec::new();
+    let mut costs = Vec::new();
+    for (axes, runs) in &settings {
+        let means: Vec<_> = study
+            .metrics
+            .iter()
+            .map(|metric| Mean::of(study, runs, metric))
+            .collect();
+        for (metric, mean) in study.metrics.iter().zip(&means) {
+            rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
+            rows.extend(mean.and_then(|mean| mean.unreached_row(axes, &metric.name)));
+        }
+        rows.extend(remark_rows(axes, runs));
+        rows.extend(uncounted_note(manifest, axes, runs));
+        costs.push((axes, cost(&study.metrics[0], means[0])));
+    }
+    for target in &experiment.targets {
+        let mut runs = settings
+            .iter()
+            .flat_map(|(axes, runs)| runs.iter().map(move |run| (axes, run)));
+        rows.extend(runs.find_map(|(axes, run)| {
+            let note = format!(
+                "{}Some runs lack a cost: {}.",
+                Study::NOTE,
+                target.fault(study, run)?
+            );
+            Some(row(axes, note, 1, 1.0))
+        }));
+    }
+    rows.extend(counter::rows(study, &settings));
+    report.tables.insert(MEANS.to_owned(), table_of(rows));
+
+    let drawn = aggregate::collect(manifest, study, &settings, report).unwrap_or_else(|| {
+        costs.sort_by(|a, b| a.1.total_cmp(&b.1));
+        costs
+            .iter()
+            .take(MAX_CURVES)
+            .map(|(point, _)| (*point, (*point).clone()))
+            .collect()
+    });
+    for figure in &experiment.figures {
+        if let Some(rows) = report
+            .figures
+            .get_mut(&file_stem(&experiment.name, &figure.id))
+        {
+            if let Some(aligned) = align(&settings, &figure.y) {
+                *rows = ExperimentRuns::new(manifest, experiment, size, &aligned).figure(figure);
+            }
+            *rows = curves(figure, rows, &drawn);
+        }
+    }
+}
+
+/// Returns the rows that say whether a setting's script repeats its results, and what its runs have noted.
+fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
+    let mut rows = Vec::new();
+    if let Some(repeats) = runs[0].records.scalars.get(Study::REPEATS) {
+        rows.push(row(axes, Study::REPEATS.to_owned(), 1, *repeats));
+    }
+
+    let notes: BTreeSet<_> = runs
+        .iter()
+        .flat_map(|run| run.records.scalars.keys())
+        .filter(|name| name.starts_with(Study::NOTE))
+        .collect();
+    for note in notes {
+        rows.push(row(axes, note.clone(), 1, 1.0));
+    }
+    rows
+}
+
+/// Returns a note if a claim names a step, although a run has no counter that we recognise.
+fn uncounted_note(manifest: &Manifest, axes: &Axes, runs: &[&Run]) -> Option<TableRow> {
+    const TEXT: &str = "No counter of steps was found, so a claim at step N reads each run's Nth value. \
+                        If the script logs a counter, name it in `step`, or mark it with `{step}` in `pattern`.";
+
+    let mut tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
+    let names_step = tests.any(|test| test.statistic.names_step());
+    // The audit explains unclear steps, and `step-line` may have asked for the numbering.
+    let is_uncounted = manifest.study()?.step_lines.is_empty()
+        && runs.iter().map(|run| &run.records.scalars).any(|scalars| {
+            scalars.contains_key(Study::UNCOUNTED)
+                && !scalars.keys().any(|name| name.starts_with(Study::UNCLEAR))
+        });
+    (names_step && is_uncounted).then(|| row(axes, format!("{}{TEXT}", Study::NOTE), 1, 1.0))
+}
+
+/// Returns a table with a column for each axis that its rows have.
+pub(super) fn table_of(rows: Vec<TableRow>) -> TableRows {
+    let axes = rows.first().into_iter().flat_map(|row| row.axes.names());
+    TableRows {
+        axes: axes.map(str::to_owned).collect(),
+        rows,
+    }
+}
+
+/// Returns the curves of some settings, each under the name of its method.
+fn curves(figure: &Figure, rows: &[FigureRow], drawn: &[(&Axes, Axes)]) -> Vec<FigureRow> {
+    let series = |point: &Axes| encode(&point.only(figure.series.iter().map(String::as_str)));
+    let mut names = BTreeMap::new();
+    for (point, method) in drawn {
+        let panel = figure.panels.as_ref().and_then(|axis| point.get(axis));
+        let panel = panel.map(encode_value).unwrap_or_default();
+        names.insert((panel, series(point)), series(method));
+    }
+
+    let mut kept = Vec::new();
+    for curve in rows.chunk_by(|a, b| a.series == b.series && a.panel == b.panel) {
+        let name = names.get(&(curve[0].panel.clone(), curve[0].series.clone()));
+        if curve.len() > 1
+            && let Some(name) = name
+        {
+            kept.extend(thinned(curve).map(|row| FigureRow {
+                series: name.clone(),
+                ..row
+            }));
+        }
+    }
+    kept
+}
+
+/// Returns the distinct notes of a script's runs, up to three that start with the same two words.
+pub(super) fn run_notes(rows: &[TableRow]) -> Vec<String> {
+    let notes = rows
+        .iter()
+        .filter_map(|row| row.metric.strip_prefix(Study::NOTE));
+    let notes = Vec::from_iter(notes.collect::<BTreeSet<_>>());
+    let kinds = notes.chunk_by(|a, b| a.split(' ').take(2).eq(b.split(' ').take(2)));
+    kinds
+        .flat_map(|kind| kind.iter().take(3))
+        .map(|note| (*note).to_owned())
+        .collect()
+}
+
+/// Returns evenly spaced points of a curve, including both ends.
+fn thinned(curve: &[FigureRow]) -> impl Iterator<Item = FigureRow> {
+    let count = curve.len().min(MAX_POINTS);
+    (0..count).map(move |index| curve[index * (curve.len() - 1) / (count - 1)].clone())
+}

@@ -191,6 +191,11 @@ fn remove_generated(
 /// The figures that are drawn from a leaderboard's tables, and so have no CSV file of their own.
 const DERIVED_FIGURES: [&str; 3] = ["leaderboard", "leaderboard-profile", "leaderboard-tuning"];
 
+/// Returns whether a page outside a report's folder may be written: nothing is in its place, or a generated page.
+pub fn is_free_for_page(path: &Path) -> bool {
+    path.symlink_metadata().is_err() || fs::read(path).is_ok_and(|page| page.starts_with(GENERATED))
+}
+
 /// Returns whether a file's header shows that this program wrote it.
 fn is_ours(folder: &Path, subfolder: &str, name: &str) -> bool {
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));

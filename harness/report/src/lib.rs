@@ -52,7 +52,7 @@ pub use figure::LARGEST_SVG;
 pub use figure::history_chart;
 #[doc(hidden)]
 pub use files::lock as lock_folder;
-pub use files::{Files, Synced, check_place, is_same_file, write_atomically};
+pub use files::{Files, Synced, check_place, is_free_for_page, is_same_file, write_atomically};
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};
 #[doc(hidden)]

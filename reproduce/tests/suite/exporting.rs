@@ -80,18 +80,19 @@ fn every_format_has_every_cell() {
         export(format);
     }
     let written = |folder: &str| files(&world.path().join(folder));
-    // An export from the first release is replaced, but a user's own table is not.
+    // An incomplete export is completed, but a user's own table is not replaced.
     let csv_path = |name: &str| world.path().join("csv").join(name);
     for name in ["claims.csv", "parts.csv"] {
         std::fs::remove_file(csv_path(name)).expect("exported");
     }
     export("csv");
-    let csv = written("csv");
+    let mut csv = written("csv");
+    csv.retain(|name, _| !name.starts_with('.'));
     std::fs::create_dir(world.path().join("mine")).expect("a new folder");
-    std::fs::copy(csv_path("claims.csv"), world.path().join("mine/claims.csv")).expect("copied");
+    std::fs::write(world.path().join("mine/claims.csv"), "mine").expect("written");
     let refused = ["export", SLUG, "mine", "--size", "smoke", "--format", "csv"];
     let refused = world.fail(2, &refused);
-    assert!(refused.contains("holds other files"), "{refused}");
+    assert!(refused.contains("is not as an export left it"), "{refused}");
     let page = std::fs::read_to_string(repository().join("docs/tables.md")).expect("a page");
     for table in csv.values().map(|bytes| String::from_utf8_lossy(bytes)) {
         let header = table.lines().next().expect("a header").split(',');

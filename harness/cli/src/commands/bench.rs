@@ -14,7 +14,7 @@ use harness_performance::trend::{TREND_FILE, Trend};
 use harness_project::Project;
 use harness_project::performance::{
     BAR as DEFAULT_THRESHOLD, Timings, performance_page, point as describe_current_run,
-    record_seconds, timings,
+    record_seconds, recording_folder, timings,
 };
 use harness_project::text;
 use harness_report::write_atomically;
@@ -61,7 +61,7 @@ fn record_timings(
         warn_of_stray_timings(project.root());
     }
     let timings = timings(project, &home, &current_run)?;
-    let folder = project.performance_folder();
+    let folder = recording_folder(project)?;
     let mut history = History::read(&folder)?;
     let comparison = Comparison::new(&history, &timings, arguments.compare.as_deref())?;
 
@@ -180,7 +180,7 @@ fn check_instructions(
         profiles = target.join("gungraun");
     }
     let counts = instructions::read_counts(&profiles)?;
-    let folder = project.performance_folder();
+    let folder = recording_folder(project)?;
     let limits = instructions::read_limits(&folder)?;
 
     if accept {

@@ -1,5 +1,6 @@
 //! Writes the pages that list the claims under other root seeds.
 
+use std::fs;
 use std::path::PathBuf;
 
 use anyhow::Result;
@@ -9,6 +10,9 @@ use harness_report::{SeedsByPaper, stability_page_with_seeds};
 use super::committed::{judged_seeds, write_or_check};
 use crate::records::evidence::stability::{folder, stability_entry};
 use crate::workspace::Project;
+
+/// The first words of the page, which tell it from one that a user has written.
+const TITLE: &[u8] = b"# Verdicts under other root seeds";
 
 /// Writes each size's page or, with `check`, only compares it. Returns the files that differ.
 pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
@@ -23,10 +27,11 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
             entries.extend(stability_entry(project, paper, size)?);
         }
 
-        if entries.is_empty() {
+        let path = folder(project, size).join("README.md");
+        let is_users = fs::read(&path).is_ok_and(|page| !page.starts_with(TITLE));
+        if entries.is_empty() || is_users {
             continue;
         }
-        let path = folder(project, size).join("README.md");
         files.push((path, stability_page_with_seeds(size, &entries, &seeds)?));
     }
     write_or_check(files, check)

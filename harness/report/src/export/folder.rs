@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::files::{Files, lock};
+use crate::files::{Files, lock, replace_file};
 use harness_formats::error::ReportError;
 
 /// The subfolder in which files are written before they are moved into place.
 const STAGING: &str = ".export.tmp";
+/// The file with the digests of the exported files. A later export replaces only files that still have one of them.
+const DIGESTS: &str = ".export.b3";
 
 /// Writes exported files into a folder that holds nothing else. A failure leaves the folder as it was,
 /// and the next call completes the work of a killed process.
 ///
 /// # Errors
-/// The folder holds other files or cannot be written.
+/// The folder holds other or edited files, or cannot be written.
 pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
     let folder = if folder.as_os_str().is_empty() {
         Path::new(".")
@@ -41,8 +43,8 @@ pub fn write_export(folder: &Path, files: &Files) -> Result<(), ReportError> {
 fn write_into(folder: &Path, files: &Files) -> Result<(), ReportError> {
     let _lock = lock(folder)?;
     let staging = folder.join(STAGING);
-    let was_interrupted = fs::symlink_metadata(&staging).is_ok_and(|metadata| metadata.is_dir());
-    check_contents(folder, files, was_interrupted)?;
+    let earlier = fs::read_to_string(folder.join(DIGESTS)).unwrap_or_default();
+    check_contents(folder, files, &earlier)?;
 
     let staged = files.iter().try_for_each(|(name, bytes)| {
         let path = staging.join(name);
@@ -51,13 +53,12 @@ fn write_into(folder: &Path, files: &Files) -> Result<(), ReportError> {
     });
     if staged.is_err() {
         drop(fs::remove_dir_all(&staging));
-        if was_interrupted {
-            // The empty folder still marks the files beside it as ours.
-            drop(fs::create_dir(&staging));
-        }
         return staged;
     }
 
+    // List the old and the new files first, so that the next export recognises both after a kill.
+    let digests: String = files.values().map(|bytes| digest(bytes) + "\n").collect();
+    replace_file(&folder.join(DIGESTS), (earlier + &digests).as_bytes())?;
     for name in files.keys() {
         let path = folder.join(name);
         let moved = create_parent(&path).and_then(|()| fs::rename(staging.join(name), &path));
@@ -65,40 +66,42 @@ fn write_into(folder: &Path, files: &Files) -> Result<(), ReportError> {
     }
     // A leftover is removed by the next export.
     drop(fs::remove_dir_all(&staging));
-    Ok(())
+    replace_file(&folder.join(DIGESTS), digests.as_bytes()).map(drop)
+}
+
+fn digest(bytes: &[u8]) -> String {
+    blake3::hash(bytes).to_string()
 }
 
 fn create_parent(path: &Path) -> std::io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)
 }
 
-/// Checks that a folder is empty or holds an earlier export of these files.
-fn check_contents(folder: &Path, files: &Files, was_interrupted: bool) -> Result<(), ReportError> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let names: BTreeSet<String> = entries
-        .map(|entry| entry.file_name().to_string_lossy().into_owned())
-        .filter(|name| !(was_interrupted && name == STAGING))
-        .collect();
-    let expected: BTreeSet<String> = files
+/// Checks that a folder is empty, or holds only an export whose files have one of the `earlier` digests.
+fn check_contents(folder: &Path, files: &Files, earlier: &str) -> Result<(), ReportError> {
+    let expected: BTreeSet<&str> = files
         .keys()
         .filter_map(|name| name.split('/').next())
-        .map(str::to_owned)
         .collect();
-
-    let is_export = was_interrupted || expected.difference(&names).all(|name| is_optional(name));
-    if names.is_empty() || is_export && names.is_subset(&expected) {
-        return Ok(());
+    let mut entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let is_other = |name: &str| !expected.contains(name) && !name.starts_with('.');
+    if entries.any(|entry| is_other(&entry.file_name().to_string_lossy())) {
+        return Err(ReportError::Foreign {
+            path: folder.to_owned(),
+            problem: "holds other files; choose a new or an empty folder",
+        });
     }
-    Err(ReportError::Foreign {
-        path: folder.to_owned(),
-        problem: "holds other files; choose a new or an empty folder",
-    })
-}
 
-/// Returns whether an export of an earlier release may lack a file.
-fn is_optional(name: &str) -> bool {
-    let is_table = name.starts_with("claims.") || name.starts_with("parts.");
-    is_table || name == "about.txt" || Path::new(name).extension() == Some("bib".as_ref())
+    for (name, bytes) in files {
+        let path = folder.join(name);
+        let is_replaceable = |old: Vec<u8>| old == *bytes || earlier.contains(&digest(&old));
+        if path.is_file() && !fs::read(&path).is_ok_and(is_replaceable) {
+            let problem =
+                "is not as an export left it; delete it, or choose a new or an empty folder";
+            return Err(ReportError::Foreign { path, problem });
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -127,13 +130,32 @@ mod tests {
     }
 
     #[test]
-    fn only_an_interrupted_export_is_completed() {
+    fn only_unedited_files_of_an_export_are_replaced() {
         let folder = tempfile::tempdir().expect("a folder");
-        let (folder, all) = (folder.path(), files(&["a", "b"], "new"));
+        let folder = folder.path();
+        let export = |content| write_export(folder, &files(&["a", "b/c"], content));
         fs::write(folder.join("a"), "mine").expect("a file");
-        write_export(folder, &all).expect_err("the user's file");
+        export("old").expect_err("the user's file");
+        fs::remove_file(folder.join("a")).expect("a file");
+
+        export("old").expect("an export");
+        export("new").expect("a later export");
+        fs::write(folder.join("b/c"), "edited").expect("a file");
+        export("newer").expect_err("an edited file");
+        assert_eq!(fs::read(folder.join("a")).expect("a file"), b"new");
+        assert_eq!(fs::read(folder.join("b/c")).expect("a file"), b"edited");
+    }
+
+    #[test]
+    fn an_interrupted_export_is_completed() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let folder = folder.path();
+        write_export(folder, &files(&["a", "b"], "old")).expect("an export");
+        fs::remove_file(folder.join("b")).expect("a file");
         fs::create_dir(folder.join(STAGING)).expect("a folder");
-        write_export(folder, &all).expect("completed");
-        assert_eq!(fs::read_dir(folder).expect("a folder").count(), 2);
+
+        write_export(folder, &files(&["a", "b"], "new")).expect("completed");
+        assert_eq!(fs::read(folder.join("b")).expect("a file"), b"new");
+        assert!(!folder.join(STAGING).exists());
     }
 }

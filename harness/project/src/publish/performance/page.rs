@@ -1,7 +1,7 @@
 //! The performance page and the points of its history.
 
-use std::fs;
-use std::path::PathBuf;
+use std::fs::{self, DirEntry};
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_performance::history::{History, Point};
@@ -46,10 +46,42 @@ pub(super) fn short_revision(commit: &str, dirty: bool) -> String {
     format!("{}{mark}", commit.get(..10).unwrap_or("unknown"))
 }
 
+/// Returns whether a folder holds benchmark results. Without any, it is the user's own.
+fn has_records(folder: &Path) -> bool {
+    let files = [
+        harness_performance::history::HISTORY_FILE,
+        peers::PEERS_FILE,
+        instructions::LIMITS_FILE,
+        recorded::SECONDS_FILE,
+        revisions::REVISIONS_FILE,
+    ];
+    files.iter().any(|name| folder.join(name).is_file())
+}
+
+/// Returns the folder to which benchmark results are added. Fails if its pages would replace the user's files.
+pub fn recording_folder(project: &Project) -> Result<PathBuf> {
+    let folder = project.performance_folder();
+    let is_page = |entry: DirEntry| entry.path().extension() == Some("md".as_ref());
+    if !has_records(&folder)
+        && folder
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(is_page)
+    {
+        return usage_error(format!(
+            "{} holds other pages and no benchmark results; move them to another folder",
+            folder.display()
+        ));
+    }
+    Ok(folder)
+}
+
 /// Regenerates the performance pages or, with `check`, only compares them. Returns the files that differ.
 pub fn performance_page(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
     let folder = project.performance_folder();
-    if !folder.is_dir() {
+    if !has_records(&folder) {
         return Ok(Vec::new());
     }
     let report = page(project)?;

@@ -25,7 +25,7 @@ pub fn record_seconds(project: &Project) -> Result<Vec<&'static str>> {
         .map(|paper| Work::whole(&paper.paper, &paper.manifest, Size::Quick, ROOT_SEED));
     let plan = engine.plan(work)?;
 
-    let folder = project.performance_folder();
+    let folder = super::recording_folder(project)?;
     let earlier_rows = seconds::read(&folder)?;
     let current_run = point(project, None)?;
 

@@ -7,7 +7,6 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
-use harness_core::manifest::Study;
 use harness_core::{Cell, Outcome};
 use harness_project::text::{approximate_time, count};
 use harness_project::{Batch, Monitor, Observer, Purpose};
@@ -357,9 +356,6 @@ impl ProgressDisplay {
 
     /// Returns whether this is the first cell of its experiment to end with this message.
     fn is_new(&self, cell: &Cell, text: &str) -> bool {
-        // A script's failures differ in their seeds and losses.
-        let short = Study::short_failure(text).map(|short| short.replace(char::is_numeric, ""));
-        let text = short.as_deref().unwrap_or(text);
         let text = format!("{}/{}: {text}", cell.paper, cell.experiment);
         self.reported
             .lock()
@@ -374,6 +370,12 @@ impl Progress for ProgressDisplay {
             return;
         }
         self.finish_cell(finished);
+        if let Some(failure) = finished.failure {
+            if self.is_new(cell, &failure.signature()) {
+                output::error_line(&format!("failed: {cell}: {failure}"));
+            }
+            return;
+        }
         match finished.outcome {
             Outcome::Failed { message } if self.is_new(cell, message) => {
                 output::error_line(&format!("failed: {cell}: {message}"));

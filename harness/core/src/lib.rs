@@ -13,6 +13,7 @@ pub mod manifest;
 pub mod markdown;
 pub mod model;
 pub mod run;
+pub mod shell;
 pub mod size;
 pub mod statistics;
 pub mod tuning;

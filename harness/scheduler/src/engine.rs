@@ -86,7 +86,8 @@ impl Engine {
     /// Returns the warnings for the user.
     ///
     /// # Errors
-    /// Fails like [`Self::plan`], or if the store cannot record that results are stale.
+    /// Fails like [`Self::plan`], if the store cannot record that results are stale, or if a script's packages have
+    /// changed and its runs cannot be checked.
     pub fn recheck_workers<'a>(
         &mut self,
         work: impl IntoIterator<Item = Work<'a>>,

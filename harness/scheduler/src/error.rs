@@ -18,6 +18,14 @@ pub enum EngineError {
     /// The requested cells do not match the paper's code or manifest.
     #[error(transparent)]
     Plan(#[from] PlanError),
+    /// Something that cached results depend on has changed, and it is unknown whether they still hold.
+    #[error("{slug}: {reason}")]
+    Unchecked {
+        /// The paper.
+        slug: &'static str,
+        /// What has changed, and why the results were not checked.
+        reason: String,
+    },
 }
 
 /// An input error, detected during planning before any cell runs.

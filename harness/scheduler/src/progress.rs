@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use harness_core::{Cell, Outcome};
 
+use crate::failure::ProgramFailure;
+
 /// An observer of a run. Its methods are called from several threads concurrently.
 pub trait Progress: Sync {
     /// Called when a cell starts running. Not called for cached cells.
@@ -28,6 +30,8 @@ pub struct Finished<'a> {
     pub cell: &'a Cell,
     /// Its outcome.
     pub outcome: &'a Outcome,
+    /// The details of the failure of a user's program. They belong in no report.
+    pub failure: Option<&'a ProgramFailure>,
     /// Its duration, or the original duration if it was cached.
     pub duration: Duration,
     /// Its estimated duration, if there was an estimate.

@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use harness_core::dataset::DatasetError;
-use harness_core::manifest::Study;
 use harness_core::run::Records;
 use harness_core::running::{CellContext, CellInputs};
 use harness_core::setup::Sharing;
@@ -18,6 +17,7 @@ use harness_core::{CellError, Outcome, Recorder};
 
 use crate::clock;
 use crate::datasets::Datasets;
+use crate::failure::{ProgramFailure, RunError};
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Point};
 use crate::progress::Progress;
@@ -29,6 +29,8 @@ type Ending = Option<(Outcome, Records)>;
 /// The result of one attempt to run a cell.
 pub(crate) struct Attempt<'a> {
     pub(crate) ending: Ending,
+    /// The details, if a user's program has failed.
+    pub(crate) failure: Option<Box<ProgramFailure>>,
     pub(crate) duration: Duration,
     /// The cell's snapshots, to be removed once its outcome is stored.
     pub(crate) snapshots: Option<CellSnapshots<'a>>,
@@ -47,8 +49,8 @@ pub(crate) fn run_cell<'a>(
     let begin = clock::now();
     let snapshots = snapshots.map(|config| CellSnapshots::new(config, job.key, stop));
 
-    let mut ending = match datasets.group(&point.datasets) {
-        Err(error) => Some((outcome_without_data(&error), Records::default())),
+    let result = match datasets.group(&point.datasets) {
+        Err(error) => Ok((outcome_without_data(&error), Records::default())),
         Ok(group) => {
             let inputs = CellInputs {
                 streams: point.streams(&job.cell),
@@ -66,6 +68,19 @@ pub(crate) fn run_cell<'a>(
         }
     };
 
+    let failed = |message| Some((Outcome::Failed { message }, Records::default()));
+    let (mut ending, failure) = match result {
+        Ok((Outcome::Failed { message }, _)) => (failed(message), None),
+        Ok(ending) => (Some(ending), None),
+        Err(RunError::Cell(CellError::Interrupted)) if stop.load(Ordering::Relaxed) => (None, None),
+        Err(RunError::Cell(CellError::Interrupted)) => {
+            let message = "the cell reported an interruption, but the run was not interrupted";
+            (failed(message.to_owned()), None)
+        }
+        Err(RunError::Cell(error)) => (failed(error.to_string()), None),
+        Err(RunError::Program(failure)) => (failed(failure.cause.clone()), Some(failure)),
+    };
+
     if let Some((outcome, _)) = &mut ending
         && let Outcome::Failed { message: text } | Outcome::Skipped { reason: text } = outcome
     {
@@ -73,6 +88,7 @@ pub(crate) fn run_cell<'a>(
     }
     Attempt {
         ending,
+        failure,
         duration: begin.elapsed(),
         snapshots,
     }
@@ -84,9 +100,7 @@ fn portable_message(text: &str, point: &Point<'_>, datasets: &Datasets) -> Strin
         Some(program) => program.folder(),
         None => datasets.directory().parent().unwrap_or(Path::new(".")),
     };
-    // The command that repeats a script's run must stay usable.
-    let (error, command) = text.split_at(text.rfind(Study::REPEAT_WITH).unwrap_or(text.len()));
-    strip_local_paths(error, folder) + command
+    strip_local_paths(text, folder)
 }
 
 fn outcome_without_data(error: &DatasetError) -> Outcome {
@@ -108,24 +122,14 @@ fn call(
     datasets: &Path,
     stop: &AtomicBool,
     progress: &dyn Progress,
-) -> Ending {
+) -> Result<(Outcome, Records), RunError> {
     let context = CellContext::new(inputs, Recorder::new(stop));
     let result = catch(|| match &point.program {
         Some(program) => program.run(&job.cell, point, datasets, progress, &context),
-        None => (point.runner.run)(&job.cell.axes, &context),
-    })
-    .unwrap_or_else(|panic| Err(CellError::Bug(panic)));
-
-    let message = match result {
-        Ok(Outcome::Failed { message }) => message,
-        Ok(outcome) => return Some((outcome, context.finish())),
-        Err(CellError::Interrupted) if stop.load(Ordering::Relaxed) => return None,
-        Err(CellError::Interrupted) => {
-            "the cell reported an interruption, but the run was not interrupted".to_owned()
-        }
-        Err(error) => error.to_string(),
-    };
-    Some((Outcome::Failed { message }, Records::default()))
+        None => Ok((point.runner.run)(&job.cell.axes, &context)?),
+    });
+    let outcome = result.map_err(CellError::Bug)??;
+    Ok((outcome, context.finish()))
 }
 
 thread_local! {

@@ -9,9 +9,10 @@ use std::time::Duration;
 use harness_core::manifest::{ExperimentSpec, Imported, Study};
 use harness_core::running::CellContext;
 use harness_core::seeds::Streams;
-use harness_core::{Axes, Cell, CellResult, Run};
+use harness_core::{Axes, Cell, Outcome, Run};
 
 pub use crate::clock::now;
+use crate::failure::RunError;
 pub use crate::key::{Digest, PROTOCOL, digest, short_digest};
 use crate::plan::Plan;
 use crate::progress::{Progress, Quiet};
@@ -37,7 +38,7 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     fn recheck(&self, store: &Path, tasks: &[Task<'_>], has_cached: bool) -> Recheck;
 
     /// Runs or reads one cell, and records its metrics.
-    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult;
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError>;
 
     /// Returns whether a cell's script has to start.
     fn outlook(&self, _task: &Task<'_>) -> Outlook {
@@ -53,6 +54,14 @@ pub trait Source: Debug + Send + Sync + RefUnwindSafe + UnwindSafe {
     fn has_only_other_variables(&self, _task: &Task<'_>) -> Option<bool> {
         None
     }
+
+    /// Returns the files of installed packages that have changed since a cell's valid run, formatted for a message.
+    fn changed_packages(&self, _task: &Task<'_>) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Declares the saved runs in the folder `store` valid under the present packages and their settings.
+    fn accept_changes(&self, _store: &Path) {}
 
     /// Removes the saved runs of earlier code from the folder `store`.
     fn remove_outdated(&self, _store: &Path) -> std::io::Result<()> {

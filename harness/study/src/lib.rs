@@ -19,11 +19,11 @@ use std::path::Path;
 use harness_core::diagnostics::listed;
 use harness_core::manifest::{ExperimentSpec, Imported, Study, Worker};
 use harness_core::running::CellContext;
-use harness_core::{Axes, CellResult, Run};
-use harness_scheduler::PaperFacts;
+use harness_core::{Axes, Outcome, Run};
 use harness_scheduler::source::{
     Digest, Outlook, PROTOCOL, Recheck, Source, Task, digest, output_of,
 };
+use harness_scheduler::{PaperFacts, RunError};
 
 pub use self::proposal::Proposal;
 pub use self::run_folder::{count_outputs, remove_outputs};
@@ -34,7 +34,7 @@ pub use self::workspace::is_code;
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
 const READERS: &str = "5";
 /// The same for the output of scripts, which includes tables. Saved runs are then read again, without training.
-const SCRIPT_READERS: &str = "6";
+const SCRIPT_READERS: &str = "7";
 /// The usual names of a column of steps, most specific first.
 const STEPS: [&str; 9] = [
     "step",
@@ -110,7 +110,7 @@ impl Source for Script {
         Self::recheck(self, store, tasks, has_cached)
     }
 
-    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError> {
         Self::run(self, task, context)
     }
 
@@ -124,6 +124,14 @@ impl Source for Script {
 
     fn has_only_other_variables(&self, task: &Task<'_>) -> Option<bool> {
         Self::has_only_other_variables(self, task)
+    }
+
+    fn changed_packages(&self, task: &Task<'_>) -> Vec<String> {
+        Self::changed_packages(self, task)
+    }
+
+    fn accept_changes(&self, store: &Path) {
+        Self::accept_changes(self, store);
     }
 
     fn remove_outdated(&self, store: &Path) -> std::io::Result<()> {
@@ -148,8 +156,8 @@ impl Source for Table {
         Recheck::default()
     }
 
-    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
-        self.record(task.cell, context)
+    fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> Result<Outcome, RunError> {
+        Ok(self.record(task.cell, context)?)
     }
 }
 

@@ -246,7 +246,7 @@ pub(super) fn tail(log: &[u8]) -> String {
 
     lines[end.saturating_sub(TAIL_LINES)..end]
         .iter()
-        .flat_map(|line| "\n    ".chars().chain(line.chars().take(MAX_LINE_LENGTH)))
+        .flat_map(|line| line.chars().take(MAX_LINE_LENGTH).chain(['\n']))
         .collect()
 }
 

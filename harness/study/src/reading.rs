@@ -36,7 +36,7 @@ impl Reader<'_> {
             .flat_map(|(_, output)| output.names())
             .collect();
         let absent =
-            |name: &str| Failure::Unreadable(self.absent(name, &known, outputs.is_empty()));
+            |name: &str| Failure::unreadable(self.absent(name, &known, outputs.is_empty()));
 
         let mut found = Vec::new();
         for field in &self.study.metrics {
@@ -58,8 +58,8 @@ impl Reader<'_> {
     fn outputs(&self) -> Result<Vec<(String, Arc<Output>)>, Failure> {
         let results = &self.call.results;
         if results.is_empty() {
-            let log = bytes(&self.run.log()).map_err(Failure::Unreadable)?;
-            let output = self.patterns.read(log).map_err(Failure::Fatal)?;
+            let log = bytes(&self.run.log()).map_err(Failure::unreadable)?;
+            let output = self.patterns.read(log).map_err(Failure::fatal)?;
             return Ok(vec![(String::new(), output)]);
         }
 
@@ -84,7 +84,7 @@ impl Reader<'_> {
 
         match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
             Ok(output) => Ok((name, Arc::new(output))),
-            Err(problem) => Err(Failure::Unreadable(format!("{name}: {problem}"))),
+            Err(problem) => Err(Failure::unreadable(format!("{name}: {problem}"))),
         }
     }
 
@@ -166,7 +166,7 @@ fn find<'a>(
         };
         let Some(curve) = output
             .curve(query)
-            .map_err(|problem| Failure::Fatal(place + &problem))?
+            .map_err(|problem| Failure::fatal(place + &problem))?
         else {
             continue;
         };
@@ -177,7 +177,7 @@ fn find<'a>(
             splits.insert(named_splits);
         }
         if splits.len() > 1 {
-            return Err(Failure::Fatal(format!(
+            return Err(Failure::fatal(format!(
                 "`{}` is in both `{first}` and `{file}`; choose one in `results`",
                 query.metric
             )));

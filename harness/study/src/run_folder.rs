@@ -67,6 +67,9 @@ pub(super) struct RunRecord {
     pub(super) setup: Option<String>,
     /// Influences on the run that are not inputs, such as packages; `None` if an earlier version left them out.
     pub(super) hints: Option<Inputs>,
+    /// The variables among the hints that choose packages, or that a package asked for by name.
+    #[serde(default)]
+    pub(super) package_variables: Vec<String>,
     /// The study's settings when the crash last counted as a divergence.
     pub(super) diverged_under: Option<String>,
     /// Whether the run must not be used again, although its inputs may be unchanged.
@@ -193,7 +196,7 @@ impl RunFolder {
 }
 
 pub(super) fn unwritable(error: &io::Error) -> Failure {
-    Failure::Fatal(format!("cannot write the run's folder: {error}"))
+    Failure::fatal(format!("cannot write the run's folder: {error}"))
 }
 
 /// Returns whether a path leaves the script's folder.
@@ -241,7 +244,7 @@ pub(super) fn glob(folder: &Path, pattern: &str) -> Vec<PathBuf> {
 pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, Failure> {
     let path = folder.join(format!(".{name}.lock"));
     let fail =
-        |error: io::Error| Failure::Fatal(format!("cannot lock `{}`: {error}", path.display()));
+        |error: io::Error| Failure::fatal(format!("cannot lock `{}`: {error}", path.display()));
     let file = fs::create_dir_all(folder)
         .and_then(|()| File::create(&path))
         .map_err(fail)?;
@@ -262,16 +265,25 @@ pub fn count_outputs(store: &Path) -> usize {
     glob(&store.join(OUTPUTS), "*/*/log.txt").len()
 }
 
-/// Removes the logs and files that studies' scripts have written to a store.
+/// Removes the logs and files that the scripts of the chosen studies have written to a store.
 ///
 /// # Errors
 /// A file cannot be removed.
-pub fn remove_outputs(store: &Path) -> io::Result<()> {
+pub fn remove_outputs(store: &Path, is_chosen: impl Fn(&str) -> bool) -> io::Result<()> {
     // Only folders with our lock files are ours.
     for lock in glob(&store.join(OUTPUTS), "*/.*.lock") {
-        if let Some(folder) = lock.parent().filter(|folder| folder.exists()) {
+        if let Some(folder) = lock.parent().filter(|folder| folder.exists())
+            && is_chosen(version(folder).map_or("", |(slug, _)| slug))
+        {
             fs::remove_dir_all(folder)?;
         }
     }
     Ok(())
+}
+
+/// Returns the slug and the digest in the name of a folder of runs.
+pub(super) fn version(folder: &Path) -> Option<(&str, &str)> {
+    let name = folder.file_name()?.to_str()?.split(EARLIER).next()?;
+    name.rsplit_once('-')
+        .filter(|(_, digest)| digest.len() == 16)
 }

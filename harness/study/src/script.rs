@@ -7,6 +7,7 @@ mod diagnosis;
 mod earlier;
 mod environment;
 mod first;
+mod hints;
 mod inputs;
 mod launch;
 mod leftovers;
@@ -26,15 +27,15 @@ use std::time::SystemTime;
 use harness_core::manifest::{ExperimentSpec, Study, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Axes, CellError, CellResult, Outcome, Size};
-use harness_scheduler::Progress;
+use harness_core::{Axes, CellError, Outcome, Size};
 use harness_scheduler::source::{Sources, Task, short_digest};
+use harness_scheduler::{ProgramFailure, Progress, RunError};
 
 use self::baseline::Baseline;
 use self::devices::Occupancy;
 use self::environment::Environment;
 use self::first::FirstRun;
-use super::failure::{Cause, Failure};
+use super::failure::Failure;
 use super::log::Patterns;
 use super::reading::Reading;
 use super::run_folder::{Call, OUTPUTS, RunFolder, Stop, lock};
@@ -330,7 +331,11 @@ impl Script {
     }
 
     /// Makes or reuses a cell's run, and records its metrics.
-    pub(super) fn run(&self, task: &Task<'_>, context: &CellContext<'_>) -> CellResult {
+    pub(super) fn run(
+        &self,
+        task: &Task<'_>,
+        context: &CellContext<'_>,
+    ) -> Result<Outcome, RunError> {
         let stop = || context.check_stop().map_err(|_| Failure::Interrupted);
         let callbacks = Callbacks {
             stop: &stop,
@@ -356,20 +361,25 @@ impl Script {
 
         let (reading, outcome) = match result {
             Ok(reading) => (reading, Outcome::Done),
-            Err(Failure::Interrupted) => return Err(CellError::Interrupted),
+            Err(Failure::Interrupted) => return Err(CellError::Interrupted.into()),
             Err(Failure::Halted(cause)) => {
                 let reason = format!("not started, because {cause}");
                 return Ok(Outcome::Skipped { reason });
             }
-            Err(Failure::Crash(_, cause)) if self.study.failures_diverge => {
+            Err(Failure::Crash(failure)) if self.study.failures_diverge => {
                 self.keep_diverged(&folder, &name, &stop);
-                self.as_diverged(&RunFolder(folder.join(name)), &call, &cause)
+                self.show_divergence(&failure, callbacks);
+                self.as_diverged(&RunFolder(folder.join(name)), &call, &failure.cause)
             }
-            Err(Failure::Crash(message, _)) => {
-                let remedy = "; to count that as a divergence, set `failures = \"diverged\"`\n";
-                return Err(CellError::Bug(message.replacen('\n', remedy, 1)));
+            Err(Failure::Crash(mut failure)) => {
+                failure.cause += "; to count that as a divergence, set `failures = \"diverged\"`";
+                return Err(RunError::Program(failure));
             }
-            Err(failure) => return Err(CellError::Bug(failure.message().to_owned())),
+            Err(
+                Failure::Broken(failure) | Failure::Unreadable(failure) | Failure::Fatal(failure),
+            ) => {
+                return Err(RunError::Program(failure));
+            }
         };
         self.record(reading, context)?;
         Ok(outcome)
@@ -381,6 +391,17 @@ impl Script {
         let keys = Some(self.divergence_keys());
         // If this fails, the run is only made again.
         drop(RunFolder(folder.join(name)).amend(|record| record.diverged_under = keys));
+    }
+
+    /// Shows each exception that counts as a divergence once. The report's note must not quote it.
+    fn show_divergence(&self, failure: &ProgramFailure, callbacks: Callbacks<'_>) {
+        let error = failure.error_line();
+        if error.contains("Error") {
+            // Runs differ in their numbers.
+            let start = error.split(char::is_numeric).next().unwrap_or_default();
+            let text = format!("This error counts as a divergence: {}", start.trim());
+            self.warn_once(&text, callbacks);
+        }
     }
 
     /// Records a run's notes, lengths and curves in its cell.
@@ -398,7 +419,7 @@ impl Script {
     }
 
     /// Returns what a crashed run had reported, followed by NaN.
-    fn as_diverged(&self, run: &RunFolder, call: &Call, cause: &Cause) -> (Reading, Outcome) {
+    fn as_diverged(&self, run: &RunFolder, call: &Call, cause: &str) -> (Reading, Outcome) {
         let partial = run
             .record()
             .and_then(|record| self.read(run, &record, call).ok());
@@ -410,7 +431,10 @@ impl Script {
         for curve in &mut reading.curves {
             curve.push((step, f64::NAN));
         }
-        reading.notes.push(cause.note());
+        let cause = cause.replace('`', "");
+        reading
+            .notes
+            .push(format!("Runs that failed count as diverged: `{cause}`."));
         (reading, Outcome::Diverged { step })
     }
 

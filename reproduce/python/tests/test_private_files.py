@@ -140,11 +140,11 @@ def test_notes_and_errors_omit_private_paths(tmp_path, keys, code):
     author = study(tmp_path, script, {"data/secret": "1"}, "data", f'shared = "data"\n{keys}')
     assert "data/secret" in author.run("run --jobs 1", code)
     assert "secret" not in author.published()
-    assert "and (private file), see train.sh" in author.published()
+    assert "Runs wrote to `(private file)`" in author.published()
 
 
 def test_a_cache_that_would_be_committed_gets_a_warning(tmp_path):
-    author = study(tmp_path, READ_DATA, {"data/secret": "1", ".gitignore": "data"})
+    author = study(tmp_path, READ_DATA, {"data/secret": "1", ".gitignore": "data", "study/runs/.gitignore": ""})
     assert "add it to .gitignore" in author.run()
 
 

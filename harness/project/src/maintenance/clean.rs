@@ -10,10 +10,11 @@ use harness_core::claims::possible_confirmations;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, user_file};
 use harness_scheduler::{Cleaned, Engine, Identity, Key, Store, Work, folder_size};
-use harness_study::count_outputs;
+use harness_study::{count_outputs, remove_outputs};
 
 use crate::error::{error_text, usage_error};
 use crate::optional::own_data;
+use crate::optional::race::entries::journal;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{planned, select};
 use crate::run::variant;
@@ -70,8 +71,7 @@ impl Project {
             }
         }
 
-        // Running and queued jobs still need their variant's record and data.
-        if store.in_use == 0 && pending_plans(&directory).next().is_none() {
+        if is_idle(&store, &directory) {
             remove_other_files(self, &directory, stale)?;
         }
 
@@ -86,9 +86,8 @@ impl Project {
         })
     }
 
-    /// Deletes the results of some papers, including those of their variants. It also deletes all snapshots, because a
-    /// snapshot does not name its paper.
-    #[doc(hidden)]
+    /// Deletes the results of some papers, including those of their variants and the saved runs of their scripts and
+    /// entries. It also deletes all snapshots, because a snapshot does not name its paper.
     pub fn clean_papers(&self, names: &[String]) -> Result<Cleanup> {
         let _files = self.enter_file_scope();
         let papers = self.load(names)?;
@@ -97,18 +96,37 @@ impl Project {
         let directory = self.store();
         let engine = self.engine(&directory, self.datasets())?;
         let stored = engine.store().papers_by_key();
-        let store = Store::clean_stale(
+        let mut store = Store::clean_stale(
             &directory,
             |key| stored.get(key).is_some_and(|slug| !is_named(slug)),
             &BTreeSet::new(),
         )?;
+
+        let bytes_before = folder_size(&directory);
+        let runs_before = count_outputs(&directory);
+        if is_idle(&store, &directory) {
+            remove_saved_runs(&directory, is_named)?;
+        }
+
+        store.bytes += bytes_before.saturating_sub(folder_size(&directory));
         Ok(Cleanup {
             store,
             shards: 0,
-            script_runs: 0,
+            script_runs: runs_before.saturating_sub(count_outputs(&directory)),
             cache: None,
         })
     }
+}
+
+/// Returns whether no job is running or queued. Those still need their runs, and their variant's record and data.
+fn is_idle(cleaned: &Cleaned, store: &Path) -> bool {
+    cleaned.in_use == 0 && pending_plans(store).next().is_none()
+}
+
+/// Removes the runs of scripts and of race entries, from which the chosen papers' results would be read again.
+fn remove_saved_runs(store: &Path, is_chosen: impl Fn(&str) -> bool) -> Result<()> {
+    journal::remove(store, &is_chosen);
+    remove_outputs(store, is_chosen).context("cannot remove the output of scripts")
 }
 
 /// Removes what a store holds besides results: the records and data of variants, and the runs of scripts and entries.
@@ -123,8 +141,7 @@ fn remove_other_files(project: &Project, store: &Path, only_stale: bool) -> Resu
         }
     } else {
         remove_variant_records(store)?;
-        harness_study::remove_outputs(store).context("cannot remove the output of scripts")?;
-        crate::optional::race::entries::journal::remove_all(store);
+        remove_saved_runs(store, |_| true)?;
     }
 
     remove_unused_data(store)?;

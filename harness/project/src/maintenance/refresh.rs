@@ -25,6 +25,7 @@ use crate::records::verify::{Verification, verify_experiment};
 use crate::run::execution::missing_data::MissingData;
 use crate::run::request::RunRequest;
 use crate::text::{approximate_time, count};
+use crate::workspace::gitignore::ignore_store;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::provenance::committed_text;
 use crate::workspace::{LoadedPaper, Project};
@@ -59,6 +60,11 @@ impl Project {
 }
 
 fn refresh_reports(project: &Project, papers: &[LoadedPaper]) -> Result<()> {
+    // An earlier version may have left its logs where Git sees them.
+    if project.store().is_dir() {
+        ignore_store(&project.store());
+    }
+
     // The quick reports come first, because their numbers decide whether a stability table is outdated.
     for paper in papers {
         memo::forget(project, paper);

@@ -24,6 +24,7 @@ use crate::records::evidence::stability::{
 use crate::records::privacy::redaction::redact;
 use crate::run::execution::estimates::estimate;
 use crate::run::execution::{execute, missing_data, threads};
+use crate::run::request::selection::recheck;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::observer::Purpose;
 use crate::workspace::writable::unwritable;
@@ -175,9 +176,7 @@ fn run_seed(
             root_seed: root_seed(first_seed(&paper.manifest) + seed),
         })
         .collect();
-    for warning in engine.recheck_workers(work.iter().cloned())? {
-        project.warn(&warning);
-    }
+    recheck(project, engine, work.iter().cloned())?;
 
     let plan = engine.plan(work)?;
     if seed == 0 {

@@ -6,6 +6,7 @@ pub(crate) mod edits;
 mod engine;
 pub(crate) mod featured;
 pub(crate) mod git;
+pub(crate) mod gitignore;
 pub mod layout;
 mod loading;
 pub(crate) mod manifest_text;

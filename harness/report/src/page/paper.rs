@@ -79,7 +79,7 @@ pub(super) fn paper_view(results: &Results<'_>, seeds: Option<&JudgedSeeds>) -> 
         deviations => deviations.collect::<Value>(),
         cells => outcomes(cells.iter()),
         failed => failed.count(),
-        program => program.map(|worker| worker.command.join(" ")),
+        program => program.map(|worker| harness_core::shell::join(&worker.command)),
         ..context! { ..conclusion_view(results, seeds), ..statements_view(results) }
     }
 }

@@ -24,7 +24,7 @@ use harness_core::experiment::Runner;
 use harness_core::manifest::{Imported, Worker};
 use harness_core::running::CellContext;
 use harness_core::seeds::ROOT_SEED;
-use harness_core::{Cell, CellError, CellResult};
+use harness_core::{Cell, CellError, Outcome};
 
 use self::process::{Process, RequestError};
 use self::protocol::{Reply, Request};
@@ -33,7 +33,8 @@ use self::sources::Sources;
 use self::unlisted::Unlisted;
 use self::watch::Watch;
 use crate::datasets::Datasets;
-use crate::error::{PlanError, StoreError};
+use crate::error::{EngineError, PlanError};
+use crate::failure::{ProgramFailure, RunError};
 use crate::key::PaperFacts;
 use crate::local_paths::strip_local_paths;
 use crate::plan::{Job, Plan, Point, Work};
@@ -50,6 +51,9 @@ pub(crate) static EXTERNAL_RUNNER: Runner = Runner {
     run: |_, _| Err(CellError::Bug("its program runs its cells".to_owned())),
     shares: [None; 4],
 };
+
+/// The cause of a failure whose answer cannot be read or recorded.
+const INVALID_ANSWER: &str = "the worker's answer is not valid";
 
 type IsOutput = dyn Fn(&Path) -> bool + Send + Sync + RefUnwindSafe + UnwindSafe;
 
@@ -196,7 +200,7 @@ impl Program {
         store: &Store,
         datasets: &Datasets,
         repeats_sample: bool,
-    ) -> Result<Vec<String>, StoreError> {
+    ) -> Result<Vec<String>, EngineError> {
         let jobs = plan.of_paper(self.slug);
         let sources = match &self.sources {
             Ok((sources, _)) if !jobs.is_empty() => sources,
@@ -228,7 +232,13 @@ impl Program {
             let warning = unlisted::take_changed(store, self.slug, &self.folder, sources);
             result.warnings.extend(warning);
         }
-        Ok(result.warnings)
+        match result.unchecked {
+            Some(reason) => Err(EngineError::Unchecked {
+                slug: self.slug,
+                reason,
+            }),
+            None => Ok(result.warnings),
+        }
     }
 
     /// Returns the worker's version output for reports; empty if it is unavailable.
@@ -291,7 +301,7 @@ impl Program {
         datasets: &Path,
         progress: &dyn Progress,
         context: &CellContext<'_>,
-    ) -> CellResult {
+    ) -> Result<Outcome, RunError> {
         if let Some(study) = &self.study {
             let task = Task {
                 progress,
@@ -310,11 +320,14 @@ impl Program {
         }
 
         match answer {
-            Ok(reply) => reply.record(context),
-            Err(RequestError::Lost(message) | RequestError::Fatal(message)) => {
-                Err(CellError::Bug(message))
+            Ok(reply) => reply.record(context).map_err(|error| match error {
+                CellError::Interrupted => error.into(),
+                _ => ProgramFailure::explained(INVALID_ANSWER, error.to_string()).into(),
+            }),
+            Err(RequestError::Lost(failure) | RequestError::Fatal(failure)) => {
+                Err(RunError::Program(failure))
             }
-            Err(RequestError::Stopped(error)) => Err(error),
+            Err(RequestError::Stopped(error)) => Err(error.into()),
         }
     }
 
@@ -385,7 +398,7 @@ impl Program {
     /// Starts a process, unless the sources have changed since the command began.
     fn start(&self) -> Result<Process, RequestError> {
         let now = Sources::read(&self.folder, &self.worker, &self.is_output.0)
-            .map_err(RequestError::Fatal)?;
+            .map_err(RequestError::cannot_start)?;
         if let Ok((before, _)) = &self.sources
             && before.digest != now.digest
         {
@@ -394,7 +407,7 @@ impl Program {
                 .and_then(Path::file_name)
                 .unwrap_or_default()
                 .to_string_lossy();
-            return Err(RequestError::Fatal(format!(
+            return Err(RequestError::cannot_start(format!(
                 "its sources have changed since the command began (`{changed}`); run it again, or \
                  remove the program's output files from `sources`"
             )));
@@ -413,12 +426,18 @@ impl Program {
     ) -> Result<Reply, RequestError> {
         let timeout = Duration::from_secs(self.worker.timeout);
         let answer = process.send_request(line, timeout, || context.check_stop())?;
-        let mut reply = Reply::read(&answer, id).map_err(RequestError::Lost)?;
-        if let Some(error) = &mut reply.error {
-            // The cause may be the output of a child process.
-            error.push_str(&process.last_errors());
-        }
+        let mut reply = Reply::read(&answer, id).map_err(|problem| {
+            RequestError::Lost(ProgramFailure::explained(INVALID_ANSWER, problem).into())
+        })?;
+
+        // The cause may be in the output of a child process.
+        let failure = reply.error.take().map(|explanation| ProgramFailure {
+            explanation,
+            ..process.failure("the worker reported an error")
+        });
         self.idle().push(process);
-        Ok(reply)
+        failure.map_or(Ok(reply), |failure| {
+            Err(RequestError::Fatal(failure.into()))
+        })
     }
 }

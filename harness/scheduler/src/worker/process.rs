@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use harness_core::CellError;
+use harness_core::{CellError, shell};
+use kit_process::{Group, cannot_start, prepared};
 
-use kit_process::Group;
-use kit_process::{cannot_start, prepared};
+use crate::failure::ProgramFailure;
 
 /// The maximum length of a reply in bytes.
 const MAX_LINE_BYTES: u64 = 1 << 26;
@@ -29,11 +29,17 @@ const VERSION_TIMEOUT: Duration = Duration::from_mins(1);
 #[derive(Debug)]
 pub(super) enum RequestError {
     /// The process exited or sent an invalid reply. A new process may succeed.
-    Lost(String),
+    Lost(Box<ProgramFailure>),
     /// A retry would not help, as after a timeout or a failed start.
-    Fatal(String),
+    Fatal(Box<ProgramFailure>),
     /// The whole run is being stopped.
     Stopped(CellError),
+}
+
+impl RequestError {
+    pub(super) fn cannot_start(explanation: String) -> Self {
+        Self::Fatal(ProgramFailure::explained("the worker did not start", explanation).into())
+    }
 }
 
 /// A running process, which is killed with its children on drop.
@@ -53,7 +59,8 @@ impl Process {
     /// Starts the command with two threads: one exchanges requests and answers, and the other
     /// collects standard error.
     pub(super) fn start(command: &[String], folder: &Path) -> Result<Self, RequestError> {
-        let failed = |error: io::Error| RequestError::Fatal(cannot_start(command, folder, &error));
+        let failed =
+            |error: io::Error| RequestError::cannot_start(cannot_start(command, folder, &error));
         let mut prepared = prepared(command, folder);
         prepared
             .stdin(Stdio::piped())
@@ -142,11 +149,10 @@ impl Process {
             }
             if remaining == 0 {
                 let seconds = timeout.as_secs();
-                let message = format!(
-                    "no answer within {seconds} s; `timeout` under `[worker]` raises the limit{}",
-                    self.last_errors()
+                let cause = format!(
+                    "the worker gave no answer within {seconds} s; `timeout` under `[worker]` raises the limit"
                 );
-                return Err(RequestError::Fatal(message));
+                return Err(RequestError::Fatal(self.failure(cause).into()));
             }
         }
     }
@@ -156,21 +162,21 @@ impl Process {
         let cause = match error {
             Some(error) if error.kind() == io::ErrorKind::InvalidData => error.to_string(),
             _ => match self.group.wait(GRACE) {
-                Some(status) => format!("it ended ({status}) without an answer"),
-                None => "it closed its output without an answer".to_owned(),
+                Some(status) => format!("the worker ended ({status}) without an answer"),
+                None => "the worker closed its output without an answer".to_owned(),
             },
         };
-        RequestError::Lost(format!("{cause}{}", self.last_errors()))
+        RequestError::Lost(self.failure(cause).into())
     }
 
-    /// Returns the end of what the process has printed since its request, for a message.
-    pub(super) fn last_errors(&self) -> String {
+    /// Returns a failure with the end of what the process has printed since its request.
+    pub(super) fn failure(&self, cause: impl Into<String>) -> ProgramFailure {
         // Standard error may still be in transit.
         let _ = self.errors_end.recv_timeout(POLL_INTERVAL);
         let errors = self.errors.lock().unwrap_or_else(PoisonError::into_inner);
-        match String::from_utf8_lossy(&errors).trim() {
-            "" => String::new(),
-            stderr => format!("; standard error: {stderr}"),
+        ProgramFailure {
+            output: String::from_utf8_lossy(&errors).trim().to_owned(),
+            ..ProgramFailure::new(cause)
         }
     }
 }
@@ -210,7 +216,7 @@ fn read_line(output: &mut impl BufRead) -> io::Result<Vec<u8>> {
         return Ok(line);
     }
     if line.len() as u64 == MAX_LINE_BYTES {
-        let message = "its answer has more than 64 MiB";
+        let message = "the worker's answer has more than 64 MiB";
         return Err(io::Error::new(io::ErrorKind::InvalidData, message));
     }
     Err(io::ErrorKind::UnexpectedEof.into())
@@ -246,7 +252,7 @@ pub fn output_of(command: &[String], folder: &Path) -> Result<String, String> {
         Some(status) => format!("fails ({status})"),
         None => "does not end".to_owned(),
     };
-    Err(format!("`{}` {cause}: {text}", command.join(" ")))
+    Err(format!("`{}` {cause}: {text}", shell::join(command)))
 }
 
 fn temporary_file() -> Result<File, String> {

@@ -122,7 +122,7 @@ impl Reply {
             let text = String::from_utf8_lossy(line);
             let excerpt: String = text.chars().take(EXCERPT).collect();
             format!(
-                "`{excerpt}` is not a valid answer ({error}); only answers may go to standard output, \
+                "`{excerpt}` ({error}); only answers may go to standard output, \
                  each on a line of its own"
             )
         })?;
@@ -137,10 +137,6 @@ impl Reply {
 
     /// Records the reply's metrics in the cell's context.
     pub(super) fn record(self, context: &CellContext<'_>) -> CellResult {
-        if let Some(error) = self.error {
-            return Err(CellError::Bug(error));
-        }
-
         for (metric, value) in &self.scalars {
             context.scalar(metric, value.0)?;
         }

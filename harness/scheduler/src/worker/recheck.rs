@@ -29,6 +29,8 @@ const CHEAP: Duration = Duration::from_millis(100);
 pub struct Recheck {
     /// The new digest of a result that has changed.
     pub changed: Option<String>,
+    /// Why the cached results cannot be used, if a change may affect them and repeating some has not ruled that out.
+    pub unchecked: Option<String>,
     /// The warnings for the user.
     pub warnings: Vec<String>,
 }
@@ -72,6 +74,7 @@ pub(crate) fn recheck(
                 );
                 return Recheck {
                     changed: Some(digest),
+                    unchecked: None,
                     warnings: vec![warning],
                 };
             }
@@ -90,8 +93,8 @@ pub(crate) fn recheck(
         ));
     }
     Recheck {
-        changed: None,
         warnings,
+        ..Recheck::default()
     }
 }
 
@@ -133,6 +136,9 @@ fn rerun(job: &Job, plan: &Plan<'_>, datasets: &Datasets) -> Result<String, Stri
         &Quiet,
     );
 
+    if let Some(failure) = attempt.failure {
+        return Err(failure.to_string());
+    }
     match attempt.ending {
         Some((Outcome::Failed { message: text } | Outcome::Skipped { reason: text }, _)) => {
             Err(text)

@@ -144,7 +144,7 @@ impl Unlisted {
         let store = store.directory();
         Record::open(store, slug, sources).add(store, slug, files);
         Some(format!(
-            "{slug}: files not listed in `sources` were read while the worker ran: {names}; editing them may leave stale results in the cache, so add those that results depend on"
+            "{slug}: files not listed in `sources` were read while the worker ran: {names}; only this cache tracks them, so add those that results depend on"
         ))
     }
 }

@@ -111,22 +111,22 @@ fn is_alive(process: f64) -> bool {
 fn whatever_a_program_does_only_its_own_cell_fails() {
     let folder = tempdir().expect("a folder");
     let bad = [
-        ("garbage", "`How are you?` is not a valid answer"),
-        ("half", "it ended (exit status: 3) without an answer"),
-        ("closed", "it closed its output without an answer"),
-        ("another", "it answers for cell `0`"),
+        ("garbage", "the worker's answer is not valid"),
         (
-            "crash",
-            "(SIGKILL)) without an answer; standard error: the walls came in",
+            "half",
+            "the worker ended (exit status: 3) without an answer",
         ),
+        ("closed", "the worker closed its output without an answer"),
+        ("another", "the worker's answer is not valid"),
+        ("crash", "(SIGKILL)) without an answer"),
         ("silent", "no answer within 2 s"),
-        ("endless", "its answer has more than 64 MiB"),
+        ("endless", "answer has more than 64 MiB"),
         (
             "forked-and-gone",
-            "it ended (exit status: 4) without an answer",
+            "the worker ended (exit status: 4) without an answer",
         ),
-        ("sorry", "a promise was broken"),
-        ("out-of-order", "out of order"),
+        ("sorry", "the worker reported an error"),
+        ("out-of-order", "the worker's answer is not valid"),
     ];
     let good = [
         "fine", "chatty", "flood", "forked", "once", "paused", "well",
@@ -141,7 +141,11 @@ fn whatever_a_program_does_only_its_own_cell_fails() {
         let table = execution.tables.remove("toy").expect("it was planned");
         for (kind, fragment) in bad {
             let (how, _) = ended(&table, kind);
-            assert!(how.contains(fragment), "{kind}: {how}");
+            assert!(
+                how.starts_with("the worker") && how.contains(fragment),
+                "{kind}: {how}"
+            );
+            assert!(!how.contains("the walls came in"), "{kind}: {how}");
         }
         for kind in good {
             assert_eq!(ended(&table, kind).0, "Done", "{kind}");

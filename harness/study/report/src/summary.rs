@@ -317,7 +317,7 @@ impl StudySummary {
         });
 
         context! {
-            command => (!self.study.is_imported()).then(|| code(&self.study.command.join(" "))),
+            command => (!self.study.is_imported()).then(|| code(&harness_core::shell::join(&self.study.command))),
             repeats => self.repeats,
             seeds => &self.study.seeds,
             default_root_seed => harness_core::seeds::ROOT_SEED,

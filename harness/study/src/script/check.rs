@@ -16,8 +16,17 @@ use crate::run_folder::{Call, RunFolder, RunRecord, lock};
 use crate::workspace::{Inputs, modified};
 
 /// The message that names the inputs which are not traced.
-pub(super) const UNTRACKED: &str = "Not tracked: packages, the variables that they read, and files that code other than Python opens by an absolute path (list those in `shared`)";
-const REMEDY: &str = "If any of that has changed, run `reproduce clean`.";
+pub(super) const UNTRACKED: &str = "Not tracked: the packages of languages other than Python, and files that those languages open by an absolute path (list them in `shared`)";
+
+/// The result of checking the saved runs, with a message for the user.
+pub(super) enum Checked {
+    /// Nothing shows that they are outdated.
+    Reusable(String),
+    /// A repeated run contradicts them.
+    Outdated(String),
+    /// Their packages have changed, and too few of them could be repeated.
+    Unknown(String),
+}
 
 /// A cell whose saved run is valid as far as its inputs tell.
 struct Reused {
@@ -26,6 +35,8 @@ struct Reused {
     call: Call,
     /// Its hints that have changed.
     doubts: Vec<String>,
+    /// Those among them that concern packages.
+    package_changes: Vec<String>,
     axes: Axes,
     /// Whether it is the first run, and gave another result when it was made twice.
     varies: bool,
@@ -57,11 +68,13 @@ struct Confirmed<'a> {
 }
 
 impl<'a> Confirmed<'a> {
-    /// Returns whether they had all names and changed hints of a cell.
+    /// Returns whether they had all names and changed hints of a cell. If its packages have changed, they must have had
+    /// its other axis values too.
     fn represent(&self, cell: &'a Reused) -> bool {
         self.runs > 0
             && cell.names().all(|name| self.values.contains(&name))
             && cell.doubts.iter().all(|doubt| self.doubts.contains(doubt))
+            && (cell.package_changes.is_empty() || self.unchecked(cell).next().is_none())
     }
 
     /// Returns the axis values of a cell that none of them had.
@@ -82,103 +95,88 @@ enum Doubt {
     Unreadable,
 }
 
-/// Lists the hints that have changed: all variables, and a few files. Returns `None` if there are none.
-fn changed_hints(reused: &[Reused]) -> Option<String> {
-    let names: BTreeSet<&String> = reused.iter().flat_map(|cell| &cell.doubts).collect();
-    if names.is_empty() {
-        return None;
-    }
+/// Lists changed hints: all variables, and a few files. Returns `None` if there are none.
+fn list_changes<'a>(names: impl Iterator<Item = &'a String>) -> Option<String> {
+    let names: BTreeSet<&String> = names.collect();
     let variables = names.iter().filter(|name| name.starts_with("`$")).count();
-    Some(listed(names.into_iter().cloned(), variables + 3, ", "))
-}
-
-/// Says that the check ended after `count` runs.
-fn incomplete_check(count: usize, reason: &str) -> String {
-    match count {
-        0 => format!("none was checked, because {reason}. {UNTRACKED}. {REMEDY}"),
-        _ => format!("only {count} could be checked, because {reason}. {UNTRACKED}. {REMEDY}"),
-    }
+    (!names.is_empty()).then(|| listed(names.into_iter().cloned(), variables + 3, ", "))
 }
 
 impl Script {
-    /// Checks the saved runs that `tasks` would reuse. Returns whether they are outdated, and a line for the user.
-    pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<(bool, String)> {
+    /// Checks the saved runs that `tasks` would reuse; `None` if there are none, or if they are unreadable.
+    pub(super) fn check(&self, folder: &Path, tasks: &[Task<'_>]) -> Option<Checked> {
         let reused: Vec<_> = tasks.iter().filter_map(|task| self.reused(task)).collect();
         if reused.is_empty() {
             return None;
         }
 
         let mut confirmed = Confirmed::default();
-        let result = self.repeat_sample(folder, &reused, &mut confirmed);
-        let cause = changed_hints(&reused);
-        let count = confirmed.runs;
-
-        let checked = match result {
-            Ok(()) => {
-                let remaining = self.settle_doubts(&reused, &confirmed);
-                match count {
-                    1 => {
-                        format!("one was repeated as a check, and gave the same result{remaining}")
-                    }
-                    _ => format!(
-                        "{count} were repeated as a check, and gave the same results{remaining}"
-                    ),
-                }
-            }
-            Err(Doubt::Varies) => incomplete_check(count, "the script does not repeat bit for bit"),
-            Err(Doubt::Fails) => {
-                incomplete_check(count, "the script failed when a run was repeated")
-            }
-            Err(Doubt::Slow) => incomplete_check(count, "the runs are slow to repeat"),
+        let obstacle = match self.repeat_sample(folder, &reused, &mut confirmed) {
+            Ok(()) => None,
+            Err(Doubt::Varies) => Some("the script does not repeat bit for bit"),
+            Err(Doubt::Fails) => Some("the script failed when a run was repeated"),
+            Err(Doubt::Slow) => Some("the runs are slow to repeat"),
             Err(Doubt::Unreadable) => return None,
             Err(Doubt::Differs) => {
-                let cause = cause.as_deref().unwrap_or("a package or an untracked file");
-                let line = format!(
+                let changes = list_changes(reused.iter().flat_map(|cell| &cell.doubts));
+                let cause = changes
+                    .as_deref()
+                    .unwrap_or("a package or an untracked file");
+                return Some(Checked::Outdated(format!(
                     "a repeated run no longer gives its cached result, so the runs start again; {cause} changed"
-                );
-                return Some((true, line));
+                )));
             }
         };
 
-        let although = cause
-            .map(|cause| format!(", although {cause} changed"))
-            .unwrap_or_default();
-        let line = format!(
-            "reusing {} of {} runs{although}; {checked}",
+        let unsettled = self.settle_doubts(&reused, &confirmed, obstacle.is_none());
+        if let Some(obstacle) = obstacle
+            && let Some(changes) =
+                list_changes(unsettled.iter().flat_map(|cell| &cell.package_changes))
+        {
+            return Some(Checked::Unknown(format!(
+                "{changes} changed, so the cached runs may be outdated; they cannot be checked, because {obstacle}"
+            )));
+        }
+
+        let checked = match (confirmed.runs, obstacle) {
+            (1, None) => "one was repeated as a check, and gave the same result".to_owned(),
+            (count, None) => format!("{count} were repeated as a check, and gave the same results"),
+            (0, Some(obstacle)) => format!("none was checked, because {obstacle}"),
+            (count, Some(obstacle)) => format!("only {count} could be checked, because {obstacle}"),
+        };
+        let mut line = format!(
+            "reusing {} of {} runs; {checked}",
             reused.len(),
             tasks.len()
         );
-        Some((false, line))
+        if obstacle.is_some() {
+            let slug = self.slug;
+            line =
+                format!("{line}. {UNTRACKED}. After changing those, run `reproduce clean {slug}`.");
+        }
+        Some(Checked::Reusable(line))
     }
 
-    /// Accepts the changed hints of the cells whose axis values were all checked. The other cells stay in doubt, so
-    /// that later commands repeat them. Returns a sentence on those.
-    fn settle_doubts<'a>(&self, reused: &'a [Reused], confirmed: &Confirmed<'a>) -> String {
-        let mut unchecked = BTreeSet::new();
+    /// Accepts the changed hints of the cells whose axis values were all checked. Returns the other cells with changed
+    /// hints, which later commands prefer to repeat.
+    fn settle_doubts<'a>(
+        &self,
+        reused: &'a [Reused],
+        confirmed: &Confirmed<'a>,
+        is_complete: bool,
+    ) -> Vec<&'a Reused> {
+        let mut unsettled = Vec::new();
         for cell in reused.iter().filter(|cell| !cell.doubts.is_empty()) {
+            let is_covered =
+                confirmed.represent(cell) && confirmed.unchecked(cell).next().is_none();
             // A run that crashed is never repeated.
-            if cell.record.crash.is_none() && confirmed.unchecked(cell).next().is_some() {
-                unchecked.extend(confirmed.unchecked(cell));
-                continue;
+            if is_covered || is_complete && cell.record.crash.is_some() {
+                self.renew_hints(&cell.run, &confirmed.hints);
+            } else {
+                unsettled.push(cell);
             }
-
-            let mut hints = cell.record.hints.clone().unwrap_or_default();
-            hints.retain(|name, old| self.changed(name, old, cell.run.outputs()).is_empty());
-            hints.extend(confirmed.hints.clone());
-            // If this fails, the next command names the same changes.
-            drop(cell.run.amend(|record| record.hints = Some(hints)));
         }
-
-        if unchecked.is_empty() {
-            return String::new();
-        }
-        let values = unchecked
-            .iter()
-            .map(|(axis, value)| format!("{axis}={value}"));
-        format!(
-            ". Runs with {} are not checked yet; the next command checks more, and `reproduce clean` discards all runs.",
-            listed(values, 5, ", ")
-        )
+        unsettled
     }
 
     fn reused(&self, task: &Task<'_>) -> Option<Reused> {
@@ -202,6 +200,7 @@ impl Script {
                 .iter()
                 .flat_map(|hints| self.changes(hints, run.outputs()))
                 .collect(),
+            package_changes: self.package_changes(&run, &record),
             axes: task.cell.axes.clone(),
             run,
             record,
@@ -209,8 +208,8 @@ impl Script {
         })
     }
 
-    /// Repeats one run of each named value and of each changed hint, while that is cheap. Numbers and booleans add no
-    /// runs, but decide which are chosen.
+    /// Repeats one run of each named value and of each changed hint, while that is cheap. Numbers and booleans add
+    /// runs only after a change of packages. Otherwise they just decide which runs are chosen.
     fn repeat_sample<'a>(
         &self,
         folder: &Path,
@@ -237,16 +236,13 @@ impl Script {
             )
         });
 
-        for &needed in &finished {
-            if confirmed.represent(needed) {
-                continue;
-            }
-
+        while let Some(needed) = finished.iter().find(|cell| !confirmed.represent(cell)) {
             let limit = needed.record.duration.max(cheap).min(allowed);
             let chosen = finished
                 .iter()
                 .copied()
                 .filter(|cell| cell.record.duration <= limit && cell.can_replace(needed))
+                .filter(|cell| !confirmed.represent(cell))
                 .min_by_key(|&cell| {
                     let unchecked = confirmed.unchecked(cell);
                     // `dropout=0.5` runs code that `dropout=0` skips.

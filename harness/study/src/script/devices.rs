@@ -70,7 +70,7 @@ impl Script {
             .devices
             .get_or_init(|| self.find_devices(callbacks))
             .as_ref()
-            .map_err(|problem| Failure::Fatal(problem.clone()))?;
+            .map_err(|problem| Failure::fatal(problem.clone()))?;
         let mut slot = Slot {
             script: self,
             index: None,

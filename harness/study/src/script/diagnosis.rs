@@ -2,10 +2,11 @@
 
 use std::fs;
 
-use harness_core::manifest::Study;
+use harness_core::shell;
+use harness_scheduler::ProgramFailure;
 
 use super::{Script, launch};
-use crate::failure::{Cause, Failure};
+use crate::failure::Failure;
 use crate::log::tail;
 use crate::run_folder::{Call, RunFolder};
 
@@ -49,14 +50,14 @@ impl Script {
         };
 
         let is_mistake = hint.is_some() || MISTAKES.iter().any(|mistake| has(mistake));
-        let ending = hint.map_or_else(|| crash.to_owned(), |hint| format!("{crash}; {hint}"));
-        let cause = Cause::new(&ending, &last_lines);
+        let cause = hint.map_or_else(|| crash.to_owned(), |hint| format!("{crash}; {hint}"));
+        let failure = Box::new(ProgramFailure::new(cause));
         let failure = if is_mistake {
-            Failure::Broken(ending, cause)
+            Failure::Broken(failure)
         } else {
-            Failure::Crash(ending, cause)
+            Failure::Crash(failure)
         };
-        failure.with(&self.details(run, call, true))
+        self.with_details(failure, run, call)
     }
 
     /// Returns a folder or leftover that a text mentions, and that runs do not see.
@@ -87,26 +88,26 @@ impl Script {
         tail(log.as_bytes())
     }
 
-    /// Returns the script's last lines if they are wanted, its command and the path of its log.
-    pub(super) fn details(&self, run: &RunFolder, call: &Call, shows_log: bool) -> String {
-        let quoted =
-            |word: &str| shlex::try_quote(word).map_or_else(|_| word.to_owned(), String::from);
-        let command: Vec<String> = launch::command(run, call)
-            .iter()
-            .map(|word| quoted(word))
-            .collect();
-        let last_lines = if shows_log {
-            self.last_lines(run)
-        } else {
-            String::new()
+    /// Adds a run's command and the path of its log to a failure, and its last lines if they may show the cause.
+    pub(super) fn with_details(
+        &self,
+        mut failure: Failure,
+        run: &RunFolder,
+        call: &Call,
+    ) -> Failure {
+        let details = match &mut failure {
+            Failure::Interrupted | Failure::Halted(_) => return failure,
+            Failure::Fatal(details) => details,
+            Failure::Crash(details) | Failure::Broken(details) | Failure::Unreadable(details) => {
+                details.output = self.last_lines(run);
+                details
+            }
         };
 
-        format!(
-            "{last_lines}{}(cd {} && {})\n  log: {}",
-            Study::REPEAT_WITH,
-            quoted(&self.listing.root.to_string_lossy()),
-            command.join(" "),
-            run.log().display(),
-        )
+        let folder = shell::quote(&self.listing.root.to_string_lossy());
+        let command = shell::join(&launch::command(run, call));
+        details.command = Some(format!("(cd {folder} && {command})"));
+        details.log = Some(run.log());
+        failure
     }
 }

@@ -12,20 +12,13 @@ use harness_scheduler::folder_size;
 use super::Script;
 use crate::failure::Failure;
 use crate::listed;
-use crate::run_folder::{EARLIER, MOVED, RunFolder, RunRecord, unwritable};
+use crate::run_folder::{MOVED, RunFolder, RunRecord, unwritable, version};
 use crate::workspace::entries;
 
 /// Returns the part of a run's name that stands for its seed and its arguments.
 fn identity(run: &Path) -> Option<String> {
     let (_, identity) = run.file_name()?.to_str()?.rsplit_once("seed-")?;
     Some(identity.to_owned())
-}
-
-/// Returns the slug and the digest in the name of a folder of runs.
-fn version(folder: &Path) -> Option<(&str, &str)> {
-    let name = folder.file_name()?.to_str()?.split(EARLIER).next()?;
-    name.rsplit_once('-')
-        .filter(|(_, digest)| digest.len() == 16)
 }
 
 impl Script {

@@ -110,7 +110,7 @@ impl Environment {
                 .lines()
                 .filter(|line| !line.trim_start().starts_with('#'));
             if commands.any(|line| line.contains("pycache_prefix")) {
-                return Err(Failure::Fatal(format!(
+                return Err(Failure::fatal(format!(
                     "with `{words}` and `-X pycache_prefix`, Python can run the old bytecode of an edited module; remove one of them"
                 )));
             }
@@ -124,7 +124,7 @@ impl Environment {
             let is_harmless =
                 line.starts_with("echo") || line.contains("uv sync") && !self.is_uv_project;
             if !is_harmless {
-                return Err(Failure::Fatal(format!(
+                return Err(Failure::fatal(format!(
                     "`{line}` would install a run's temporary copy into your environment; run it once by hand, and remove it from the script"
                 )));
             }
@@ -136,7 +136,7 @@ impl Environment {
     pub(super) fn check_packages(&self) -> Result<(), Failure> {
         for (file, old) in self.packages.get_or_init(|| self.package_stamps()) {
             if !is_current(file, old) {
-                return Err(Failure::Fatal(format!(
+                return Err(Failure::fatal(format!(
                     "a package changed while the study was running (`{}`); if the script installs packages, install them by hand instead, then run it again",
                     file.display()
                 )));

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 use std::time::Duration;
 
-use harness_core::{Axes, Size, grid};
+use harness_core::{Axes, Size, grid, shell};
 use harness_scheduler::source::Task;
 
 use super::check::UNTRACKED;
@@ -102,9 +102,7 @@ impl Script {
 
         // A crash that every setting shares is no divergence.
         Err(match failure {
-            Failure::Crash(message, cause) if self.state().halt.is_some() => {
-                Failure::Broken(message, cause)
-            }
+            Failure::Crash(details) if self.state().halt.is_some() => Failure::Broken(details),
             failure => failure,
         })
     }
@@ -129,7 +127,7 @@ impl Script {
         let reading = self.obtain(&folder, &name, &call, callbacks)?;
 
         if !self.first.is_shown.swap(true, Ordering::Relaxed) {
-            let command = call.arguments.join(" ");
+            let command = shell::join(&call.arguments);
             let origins = reading.origins.join("\n  ");
             let tracked = RunFolder(folder.join(name))
                 .record()

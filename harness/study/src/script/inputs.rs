@@ -12,6 +12,7 @@ use regex::Regex;
 
 use super::Script;
 use super::baseline::SHARED;
+use super::hints::package_variables;
 use super::observer::{self, Observed};
 use crate::run_folder::{Call, RunFolder};
 use crate::workspace::{
@@ -130,7 +131,10 @@ impl Script {
         let is_inherited = |name: &&str| !REPLACED.contains(name);
         let named = expanded.chain(reported("variable")).filter(is_inherited);
 
-        let hinted = reported("hinted-variable").filter(is_inherited);
+        let hinted = reported("hinted-variable").chain(reported("package-variable"));
+        let hinted = hinted.filter(is_inherited);
+        let of_packages = package_variables(observed);
+        let hinted = hinted.chain(of_packages.iter().map(String::as_str));
         let mut hints: Inputs = hinted.chain([observer::VARIABLE]).map(variable).collect();
         for file in observed.of("hint").chain(observed.of("package")) {
             if !observed.has_written(file) && !observed.made.contains(file) {

@@ -11,12 +11,13 @@ use harness_scheduler::source::now;
 use kit_process::{Group, cannot_start, prepared};
 
 use super::devices::{self, Slot};
+use super::hints::package_variables;
 use super::inputs::ListedFolders;
 use super::leftovers::Attempt;
 use super::observer::{Observed, Observer};
 use super::shared::{SharedFiles, file_time};
 use super::{Callbacks, Script};
-use crate::failure::{Cause, Failure};
+use crate::failure::Failure;
 use crate::run_folder::{Call, POLL_INTERVAL, RunFolder, RunRecord, Stop, glob, lock, unwritable};
 use crate::workspace::{Inputs, Workspace, is_current, is_lookup, series};
 
@@ -213,7 +214,7 @@ impl Script {
             return Ok(None);
         }
         if let Some(file) = observed.of("refused").next() {
-            return Err(refused(file, &self.listing.root).with(&self.details(run, call, false)));
+            return Err(self.with_details(refused(file, &self.listing.root), run, call));
         }
         let Some((mut inputs, mut notes)) = outside? else {
             callbacks.progress.notice(&restart_notice(suspects));
@@ -247,6 +248,7 @@ impl Script {
                 had_company,
                 setup: Some(self.setup.clone()),
                 hints: Some(hints),
+                package_variables: package_variables(&observed),
                 diverged_under: None,
                 is_revoked: false,
             },
@@ -275,10 +277,8 @@ impl Script {
     ) -> Result<Group, Failure> {
         let given = command(run, call);
         let fail = |error| {
-            Failure::Broken(
-                cannot_start(&given, &self.listing.root, &error),
-                Cause::default(),
-            )
+            let explanation = cannot_start(&given, &self.listing.root, &error);
+            Failure::broken("the script did not start", explanation)
         };
         let log = File::create(run.log()).map_err(|error| unwritable(&error))?;
 
@@ -356,13 +356,13 @@ fn tracing_notes(observed: &Observed) -> Vec<String> {
 }
 
 pub(super) fn edited(name: &Path) -> Failure {
-    Failure::Fatal(format!(
+    Failure::fatal(format!(
         "`{}` changed while the study was running, and all runs must see one version; run it again, and if runs write that file, let them write under `{{out}}` instead",
         name.display()
     ))
 }
 
-/// Returns a path as seen from `root`. Messages are stored without absolute paths, so a remedy needs a relative one.
+/// Returns a path as seen from `root`. A remedy for the manifest needs no absolute one.
 pub(super) fn relative(file: &Path, root: &Path) -> String {
     for (levels, folder) in root.ancestors().enumerate() {
         if let Ok(name) = file.strip_prefix(folder) {
@@ -374,7 +374,7 @@ pub(super) fn relative(file: &Path, root: &Path) -> String {
 
 fn refused(file: &Path, root: &Path) -> Failure {
     let name = relative(file, root);
-    Failure::Fatal(format!(
+    Failure::fatal(format!(
         "the script tried to overwrite or delete your file `{name}`, and was stopped; let it write under `{{out}}` \
          instead of an absolute path, or allow it with `shared = [{name:?}]` in [study], which also takes a folder"
     ))

@@ -306,14 +306,15 @@ class Observer:
         self.write(keywords.get("filename", f))
 
     def read_variable(self, name: "Any") -> None:
-        """Reports a variable, and whether the project's code asked for it by name."""
+        """Reports a variable, and whose code asked for it by name."""
         frame: Any = sys._getframe(3)
         while frame and frame.f_globals.get("__name__") in ("os", "posixpath", "collections.abc"):
             frame = frame.f_back
         # A copy of all variables passes the very keys that it was given. Texts of one letter are always identical.
         is_listed = self.listed_variables.get(name, 0) is name and not (len(name) == 1 and name.isalpha())
-        is_named = frame and not is_listed and self.author(frame) == OWN
-        self.report("variable" if is_named else "hinted-variable", os.fsdecode(name))
+        author = self.author(frame) if frame and not is_listed else STANDARD
+        kinds = {OWN: "variable", PACKAGE: "package-variable", STANDARD: "hinted-variable"}
+        self.report(kinds[author], os.fsdecode(name))
 
     def search(self, name: str, path: "Any") -> None:
         """Reports the files in which an import statement of the project may find a module."""

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use harness_scheduler::source::{Recheck, Task};
 
+use super::check::Checked;
 use super::{Script, State};
 use crate::run_folder::{MOVED, RunFolder, RunRecord, lock};
 use crate::workspace::{LEFT, entries, modified};
@@ -27,15 +28,21 @@ impl Script {
         self.state().used.clone_from(&used);
 
         let mut warnings = self.cache_warnings(&folder, &runs, has_cached);
-        let (differs, line) = self.check(&folder, tasks).unzip();
-        warnings.extend(line);
+        let checked = self.check(&folder, tasks);
+        let differs = matches!(checked, Some(Checked::Outdated(_)));
+        let mut unchecked = None;
+        match checked {
+            Some(Checked::Reusable(line) | Checked::Outdated(line)) => warnings.push(line),
+            Some(Checked::Unknown(reason)) => unchecked = Some(reason),
+            None => {}
+        }
 
         let others = self
             .other_runs(&folder)
             .filter_map(|run| Some((run.record()?, run)));
         for (record, run) in runs.into_iter().chain(others) {
             // If this fails, the next command tries again.
-            let _ = self.update(&run, record, differs == Some(true));
+            let _ = self.update(&run, record, differs);
         }
 
         self.begin_command(used);
@@ -46,6 +53,7 @@ impl Script {
         let has_changed = fs::remove_file(folder.join(MOVED)).is_ok() || is_stuck;
         Recheck {
             changed: has_changed.then(|| self.digest.clone()),
+            unchecked,
             warnings: warnings
                 .iter()
                 .map(|text| format!("{}: {text}", self.slug))

@@ -7,7 +7,7 @@ use harness_scheduler::source::budget;
 
 use super::launch::CROWDED;
 use super::{Callbacks, Script};
-use crate::failure::{Cause, Failure};
+use crate::failure::Failure;
 use crate::reading::{Reader, Reading};
 use crate::run_folder::{Call, RunFolder, RunRecord, lock, unwritable};
 
@@ -92,9 +92,8 @@ impl Script {
     ) -> Result<Reading, Failure> {
         let launch = |alone| {
             self.launch(run, call, alone, callbacks)?;
-            run.record().ok_or_else(|| {
-                Failure::Broken("the run's record is gone".to_owned(), Cause::default())
-            })
+            run.record()
+                .ok_or_else(|| Failure::broken("the run's record is gone", String::new()))
         };
 
         let record = launch(false)?;
@@ -136,9 +135,6 @@ impl Script {
         // If the record cannot be updated, that check or a retry is skipped.
         drop(run.finish(&record));
 
-        result.map_err(|failure| {
-            let shows_log = matches!(failure, Failure::Unreadable(_));
-            failure.with(&self.details(run, call, shows_log))
-        })
+        result.map_err(|failure| self.with_details(failure, run, call))
     }
 }

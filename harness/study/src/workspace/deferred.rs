@@ -95,7 +95,7 @@ impl Provision {
                 .and_then(|()| fs::write(origin, describe_copy(&tree, &copy)));
             if let Err(error) = copied {
                 drop(fs::remove_dir_all(&folder));
-                return Err(Failure::Fatal(format!(
+                return Err(Failure::fatal(format!(
                     "cannot copy {what}: {error}. {remedy}"
                 )));
             }

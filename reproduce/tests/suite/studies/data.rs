@@ -137,14 +137,9 @@ fn reuse_is_announced_with_what_was_checked() {
     let packages = beside(&noisy, "site-packages");
     run_with(&noisy, &[("PYTHONPATH", &packages)]);
     for _ in 0..2 {
-        assert_contains(
-            &run_with(&noisy, &[("PYTHONPATH", &packages), ("SCALE", "2")]),
-            &[
-                "`$SCALE` changed; none was checked",
-                "Not tracked: packages",
-                "reproduce clean",
-            ],
-        );
+        let messages = run_with(&noisy, &[("PYTHONPATH", &packages), ("SCALE", "2")]);
+        assert_contains(&messages, &["`$SCALE` changed", "reproduce clean study"]);
+        assert!(!messages.contains("hold?"), "{messages}");
     }
 }
 
@@ -156,7 +151,7 @@ fn a_new_file_beside_the_script_is_noticed() {
     let unseen = python("import colorsys; os.system('ls part-* >/dev/null 2>&1')");
     for (folder, expected) in [
         (listing, "8 because `./` changed"),
-        (unseen, "although `./` changed"),
+        (unseen, "none was checked"),
     ] {
         page(&folder);
         folder.write("part-2", "");

@@ -66,7 +66,7 @@ fn a_package_that_searches_the_path_makes_no_listing_an_input() {
     };
     run();
     folder.write("plot.py", "");
-    assert_contains(&run(), &["although `./` changed", "8 cached, 0 to run"]);
+    assert_contains(&run(), &["hold? Yes", "8 cached, 0 to run"]);
 }
 
 #[test]

@@ -300,7 +300,7 @@ fn a_crashed_run_keeps_its_log_when_it_is_repeated() {
 
 #[test]
 #[ignore = "needs Python"]
-fn a_changed_package_stays_in_doubt_until_every_value_is_checked() {
+fn a_changed_package_is_checked_on_every_value() {
     for (off, on) in [("0", "0.5"), ("false", "true")] {
         let folder =
             python("import library\nloss = int(sys.argv[2]) % 7 + (method == library.WORSE)");
@@ -324,13 +324,6 @@ fn a_changed_package_stays_in_doubt_until_every_value_is_checked() {
         upgrade("neither");
         assert_contains(&run(), &["no longer gives its cached result"]);
         upgrade(off);
-        assert_contains(
-            &run(),
-            &[
-                "one was repeated",
-                &format!("method={off} are not checked yet"),
-            ],
-        );
         assert_contains(&run(), &["no longer gives its cached result"]);
     }
 }

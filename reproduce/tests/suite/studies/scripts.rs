@@ -158,7 +158,7 @@ fn slurm_jobs_give_the_same_page() {
     );
 }
 
-fn worker(body: &str) -> Folder {
+pub(super) fn worker(body: &str) -> Folder {
     let folder = Folder::new();
     let (start, _) = MANIFEST.split_once("estimand").expect("a claim");
     let test = "estimand = \"mean\"\nall = [{ metric = \"noise\", below = 9 }]";
@@ -181,7 +181,10 @@ fn a_worker_cannot_hide_a_fixed_seed_a_changed_file_or_an_error() {
         &["inconclusive", "identical"],
     );
     let child = worker("subprocess.run('printf %s cau se >&2; false', shell=True, check=True)");
-    assert_contains(&child.run(&["run"]).2, &["standard error: cause"]);
+    assert_contains(
+        &child.run(&["run"]).2,
+        &["CalledProcessError", "\n    cause"],
+    );
     let reader = worker("cell.once(noise=open('rows').read().split()[cell.replicate])");
     for (rows, verdict) in [
         ("1 2 1 2 1", "C1  reproduced"),

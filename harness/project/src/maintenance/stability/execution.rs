@@ -8,6 +8,7 @@ use harness_scheduler::{Job, Work};
 
 use super::STORE;
 use crate::run::execution::{execute, missing_data, threads};
+use crate::run::request::selection::recheck;
 use crate::workspace::Project;
 use crate::workspace::observer::Purpose;
 
@@ -21,9 +22,7 @@ pub(in crate::maintenance) fn run_cells(
 ) -> Result<(RunTable, bool)> {
     let slug = work.paper.slug;
     let mut engine = project.engine(project.root.join(STORE), datasets)?;
-    for warning in engine.recheck_workers([work.clone()])? {
-        project.warn(&warning);
-    }
+    recheck(project, &mut engine, [work.clone()])?;
 
     let plan = engine.plan([work])?;
     let has_cached = plan.of_paper(slug).iter().any(Job::is_hit);

@@ -262,11 +262,11 @@ impl<'a> Prober<'a> {
             if kept.is_empty() {
                 return usage_error(failure);
             }
+            // The exception may hold secrets, so the report's warning does not quote it.
             let reason = failure.lines().next().unwrap_or_default();
-            entrants.warn(
-                self.project,
-                format!("The baseline {id} cannot train this model and is left out: {reason}"),
-            );
+            let warning = format!("The baseline {id} cannot train this model and is left out");
+            self.project.warn(&format!("{warning}: {reason}"));
+            entrants.warnings.push(format!("{warning}."));
         }
         entrants.baselines = Some(kept);
         Ok(())

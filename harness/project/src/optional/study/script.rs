@@ -1,6 +1,6 @@
 //! Describes the runs of a study's script: a table with one row for each, and the inputs that they read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -99,6 +99,12 @@ pub(crate) fn has_only_other_variables(project: &Project, work: &Work<'_>) -> Op
         source.has_only_other_variables(task)
     });
     answers.into_iter().flatten().reduce(|a, b| a && b)
+}
+
+/// Returns the files of installed packages that have changed since a script's valid runs, formatted for a message.
+pub(crate) fn changed_packages(project: &Project, work: &Work<'_>) -> BTreeSet<String> {
+    let files = map_tasks(project, work, |source, task| source.changed_packages(task));
+    files.into_iter().flatten().collect()
 }
 
 /// Asks a study's source about each of some cells; empty for other papers.

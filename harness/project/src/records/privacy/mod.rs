@@ -4,6 +4,7 @@
 //! identify a patient, and the digest of a short `.env` file lets anyone test a guess of its contents. A salt would not
 //! help, because it would have to be committed as well. `docs/cache.md#private-files` has the rules.
 
+pub(crate) mod output;
 pub(crate) mod partial;
 pub(crate) mod redaction;
 mod repository;

@@ -11,7 +11,7 @@ use harness_core::manifest::{Manifest, Study};
 use harness_report::Report;
 use harness_study::is_code;
 
-use super::{Privacy, PrivateNames, is_committable};
+use super::{Privacy, PrivateNames};
 use crate::workspace::Project;
 
 /// Replaces a private path.
@@ -33,18 +33,11 @@ pub(crate) fn redact(
     };
 
     let mut texts = texts(report);
-    let mut folders = BTreeSet::new();
-    let has_command = texts.iter().any(|text| text.contains(Study::REPEAT_WITH));
-    if has_command && is_committable(&privacy.destination) != Some(false) {
-        folders.extend(texts.iter_mut().filter_map(|text| remove_folders(text)));
-    }
-
     let candidates = texts
         .iter()
         .flat_map(|text| paths_in(text, &privacy.folder))
         .collect();
-    let mut private = private_spellings(&privacy, candidates);
-    private.names.extend(folders);
+    let private = private_spellings(&privacy, candidates);
     if private.names.is_empty() {
         return private;
     }
@@ -63,25 +56,6 @@ pub(crate) fn redact(
             .dedup_by(|a, b| a.axes == b.axes && a.metric == b.metric);
     }
     private
-}
-
-/// Removes this machine's folders from the command that repeats a failed run, and returns that of the script.
-fn remove_folders(text: &mut String) -> Option<String> {
-    let (error, remedy) = text.rsplit_once(Study::REPEAT_WITH)?;
-    let (folder, rest) = remedy.strip_prefix("(cd ")?.split_once(" && ")?;
-    let (command, log) = rest.rsplit_once(")\n  log: ")?;
-
-    // The run's `{out}` lies beside its log.
-    let command = match log.rsplit_once('/') {
-        Some((run, _)) => command.replace(run, "…"),
-        None => command.to_owned(),
-    };
-    let folder = folder.trim_matches(QUOTES).to_owned();
-    *text = format!(
-        "{error}{}{command}\n  log: {PLACEHOLDER}",
-        Study::REPEAT_WITH
-    );
-    Some(folder)
 }
 
 /// Returns whether [`redact`] has changed a report.
@@ -158,7 +132,7 @@ fn texts(report: &mut Report) -> Vec<&mut String> {
     texts
 }
 
-/// Returns the words and quotations of a text that look like paths of data. A traceback keeps its source files.
+/// Returns the words and quotations of a text that look like paths of data.
 fn paths_in(text: &str, folder: &Path) -> Vec<String> {
     let quotations = QUOTES
         .into_iter()

@@ -21,7 +21,7 @@ use super::local::LocalRecord;
 use super::record::{FileDigests, Record, RecordFile};
 use crate::optional::report_kind;
 use crate::optional::study::script::{
-    has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
+    changed_packages, has_only_other_variables, is_variable, short_fingerprint, tracked_inputs,
 };
 use crate::publish::committed::{committed_folder, reported_work};
 use crate::publish::inputs::{Inputs, tables_folder};
@@ -242,6 +242,10 @@ pub(super) fn of_cells(
             None if is_study => None,
             _ => Some(vec![Change::CachedRuns(cause)]),
         });
+    }
+    if let Some(file) = changed_packages(project, &work).first() {
+        let cause = format!("the installed package with {file} changed");
+        return Ok(Some(vec![Change::CachedRuns(cause)]));
     }
     if let Some(change) = changed_cache_key(&engine, &cached.plan) {
         return Ok(Some(vec![change]));

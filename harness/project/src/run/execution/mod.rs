@@ -17,6 +17,7 @@ use crate::error::usage_error;
 use crate::optional::race::entries::EntryHooks;
 use crate::text::count;
 use crate::workspace::Project;
+use crate::workspace::gitignore::ignore_store;
 use crate::workspace::observer::{Batch, Purpose};
 
 /// Executes a plan under the project's observer. `notes` are shown before the first cell starts.
@@ -28,6 +29,10 @@ pub fn execute(
     purpose: Purpose,
     notes: &[String],
 ) -> Result<Executed> {
+    if !matches!(purpose, Purpose::Read | Purpose::Smoke | Purpose::Verify) {
+        ignore_store(engine.store().directory());
+    }
+
     let batch = Batch {
         plan,
         jobs,

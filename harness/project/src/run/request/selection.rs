@@ -19,6 +19,7 @@ use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remed
 use crate::run::request::claim::RequestedClaim;
 use crate::run::request::restriction::{prune_references, restrict};
 use crate::run::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
+use crate::text::quoted;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The maximum number of cells in one request.
@@ -263,7 +264,16 @@ pub fn recheck_workers(
     selection: &Selection,
     request: &RunRequest,
 ) -> Result<()> {
-    if request.allow_mixed || request.trust_cache {
+    if request.trust_cache {
+        return Ok(());
+    }
+    if request.allow_mixed {
+        for selected in &selection.papers {
+            let program = project.papers.program(selected.paper.slug);
+            if let Some(source) = program.and_then(|program| program.source()) {
+                source.accept_changes(engine.store().directory());
+            }
+        }
         return Ok(());
     }
 
@@ -274,10 +284,37 @@ pub fn recheck_workers(
         Some(_) => paper.cells.clone(),
         None => Vec::new(),
     });
-    for warning in engine.recheck_workers(work(selection, cells.collect()))? {
-        project.warn(&warning);
+    recheck(project, engine, work(selection, cells.collect()))
+}
+
+/// Like [`recheck_workers`], for any cells and any store.
+pub(crate) fn recheck<'a>(
+    project: &Project,
+    engine: &mut Engine,
+    work: impl IntoIterator<Item = Work<'a>>,
+) -> Result<()> {
+    match engine.recheck_workers(work) {
+        Ok(warnings) => {
+            for warning in &warnings {
+                project.warn(warning);
+            }
+            Ok(())
+        }
+        Err(EngineError::Unchecked { slug, reason }) => {
+            let clean = format!("{} clean {slug}", project.call());
+            let store = engine.store().directory();
+            let remedies = if store == project.store() {
+                format!(
+                    "`{clean}` discards them, so that they run again. To keep them, run the study once with `--allow-mixed`"
+                )
+            } else {
+                let store = quoted(&store.to_string_lossy());
+                format!("`{clean} --store {store}` discards them, so that they run again")
+            };
+            usage_error(format!("{slug}: {reason}. {remedies}."))
+        }
+        Err(error) => Err(error.into()),
     }
-    Ok(())
 }
 
 /// Plans a selection. With `allow_mixed`, results of other builds count as cached, with a warning.

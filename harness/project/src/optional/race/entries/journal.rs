@@ -23,6 +23,7 @@ const EXTENSION: &str = "run";
 #[derive(Debug)]
 pub(crate) struct RunCache {
     folder: PathBuf,
+    race: String,
     /// `None` if the build does not state them; nothing is cached then.
     sources: Option<String>,
 }
@@ -32,13 +33,17 @@ impl RunCache {
         let has_sources = project.config.facts.of_paper(race).is_some();
         Self {
             folder: project.store().join(FOLDER).join(problem),
+            race: race.to_owned(),
             sources: has_sources.then(|| project.source_digest(race)),
         }
     }
 
     fn path(&self, key: &str) -> Option<PathBuf> {
         let name = digest(&format!("{} {key}", self.sources.as_ref()?));
-        Some(self.folder.join(name).with_extension(EXTENSION))
+        Some(
+            self.folder
+                .join(format!("{}-{name}.{EXTENSION}", self.race)),
+        )
     }
 
     /// Returns a key's text, unless it is missing or damaged.
@@ -171,17 +176,23 @@ pub(crate) fn has_stale_data(project: &Project, problem: &str) -> bool {
         .any(|file| !file.is_current())
 }
 
-/// Removes all journals from a store, and no other files. Leftovers are harmless.
-pub(crate) fn remove_all(store: &Path) {
+/// Removes the journals of the chosen races from a store, and no other files. Leftovers are harmless.
+pub(crate) fn remove(store: &Path, is_chosen: impl Fn(&str) -> bool) {
     let entries = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
     for problem in entries(&store.join(FOLDER)) {
         if names::is_entry(&problem.file_name().to_string_lossy())
             && problem.file_type().is_ok_and(|kind| kind.is_dir())
         {
-            for path in entries(&problem.path()).map(|entry| entry.path()) {
-                if path.ends_with(READ_LOG) || path.extension() == Some(EXTENSION.as_ref()) {
-                    drop(fs::remove_file(path));
+            for entry in entries(&problem.path()) {
+                let name = entry.file_name().to_string_lossy().into_owned();
+                let race = name.rsplit_once('-').map_or("", |(race, _)| race);
+                if entry.path().extension() == Some(EXTENSION.as_ref()) && is_chosen(race) {
+                    drop(fs::remove_file(entry.path()));
                 }
+            }
+            // The list of data files belongs to no single race.
+            if is_chosen("") {
+                drop(fs::remove_file(problem.path().join(READ_LOG)));
             }
             drop(fs::remove_dir(problem.path()));
         }

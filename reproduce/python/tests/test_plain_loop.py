@@ -270,8 +270,10 @@ def test_batches_move_to_a_device_as_pytorch_documents(runtime):
 
 def test_the_fingerprint_sees_one_changed_number_in_a_later_batch(runtime):
     module = workload(perceptron)
+    with pytest.raises(runtime.errors.EntryError, match="single batch"):
+        runtime.inspecting.inspect_workload(module)
+    module.validation *= 2
     first = runtime.inspecting.inspect_workload(module)
-    assert "single batch" in first["warnings"][0]
     assert runtime.inspecting.inspect_workload(module)["fingerprint"] == first["fingerprint"]
     module.train[-1][0, 0] += 1e-5
     assert runtime.inspecting.inspect_workload(module)["fingerprint"] != first["fingerprint"]

@@ -107,19 +107,30 @@ def test_a_recipe_may_unfreeze_layers_set_modes_and_train_the_criterion(runtime)
         (lambda it, steps: schedulers.OneCycleLR(it, 0.1, steps), None, "", ""),
         (plateau("min"), None, "", ""),
         (plateau("max"), None, "negative validation loss", ""),
-        (lambda it, steps: schedulers.CosineAnnealingLR(it, steps // 6 + 1), None, "once per epoch", ""),
-        (lambda it, _: schedulers.ExponentialLR(it, 0.8), None, "once per epoch", "cut short"),
+        (lambda it, steps: schedulers.CosineAnnealingLR(it, steps // 6 + 1), "step", "", ""),
+        (lambda it, _: schedulers.ExponentialLR(it, 0.8), "step", "", "cut short"),
         (lambda it, _: schedulers.ExponentialLR(it, 0.8), "epoch", "", "cut short"),
         (lambda it, _: schedulers.OneCycleLR(it, 0.1, STEPS), None, "", "left out"),
         (lambda it, n: schedulers.OneCycleLR(it, 0.1, epochs=n // 10, steps_per_epoch=10), None, "", "left out"),
     ],
 )
 def test_a_schedule_that_the_race_would_distort_is_named(runtime, build, interval, warning, about_speedups):
-    found = runtime.inspecting.inspect_workload(workload(perceptron, recipe=recipe_with(build, interval)))
+    found = inspect_recipe(runtime, build, interval)
     warnings = [it for it in found["warnings"] if "recipe" in it]
     assert len(warnings) == bool(warning) and warning in "".join(warnings)
     assert bool(found["speedup_warning"]) == bool(about_speedups) and about_speedups in (found["speedup_warning"] or "")
     assert found["has_fixed_length"] == (about_speedups == "left out")
+
+
+def inspect_recipe(runtime, build, interval=None):
+    module = workload(perceptron, recipe=recipe_with(build, interval))
+    module.validation *= 2
+    return runtime.inspecting.inspect_workload(module)
+
+
+def test_a_schedule_that_may_count_epochs_needs_an_interval(runtime):
+    with pytest.raises(runtime.errors.EntryError, match="once per epoch"):
+        inspect_recipe(runtime, lambda it, _: schedulers.ExponentialLR(it, 0.8))
 
 
 def test_a_fixed_cycle_is_blamed_for_a_longer_run(runtime):

@@ -20,7 +20,7 @@ def model():
 def loss(model, batch):
     return (model(batch) - batch[:, :1]).square().mean()
 train = torch.utils.data.DataLoader(torch.randn(40, 3), 8, shuffle=True)
-validation = [torch.randn(30, 3)]
+validation = list(torch.randn(2, 15, 3))
 steps = 12
 """
 FACTORY = """

@@ -206,12 +206,7 @@ class Half:
             batches = index_batches(loader) if is_plain else shuffled(self.read(loader, beat))
         if not batches:
             raise EntryError("`validation` has no batches", source)
-        if len(batches) == 1:
-            # Nothing says which axis holds the examples, or that they are independent.
-            self.warnings.append(
-                "`validation` is a single batch, which both tunes and scores the methods, so the results are"
-                " optimistic. Give it at least two batches."
-            )
+        self.is_single_batch = len(batches) == 1
         halves: list[Iterable[Any]] = [batches[start::2] or batches for start in (0, 1)]
         if is_plain:
             names = ("num_workers", "collate_fn", "worker_init_fn", "multiprocessing_context")

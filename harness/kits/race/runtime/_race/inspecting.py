@@ -64,6 +64,9 @@ def inspect_workload(module: Any) -> dict[str, Any]:
     import torch
 
     workload = Workload(module, 0, 0, True, lambda: None)
+    if workload.half.is_single_batch:
+        # Nothing says which axis holds the examples, or that they are independent.
+        raise EntryError("`validation` is a single batch, which would both tune and score the methods; split it in two")
     started = time.perf_counter()
     losses = [workload.validation_loss(is_start=True)]
     metric, _ = workload.validation_metric()

@@ -7,6 +7,7 @@ import math
 import warnings
 from collections.abc import Sized
 
+from .errors import EntryError
 from .schedulers import Scheduler
 from .stepping import build
 from .workload import Workload
@@ -68,10 +69,11 @@ def schedule_warnings(workload: Workload, run: DryRun) -> list[str]:
                 " `scheduler.interval` in `recipe` to a number of steps."
             )
         elif it.interval == "step" and not is_declared and name not in PER_STEP and run.halves_early():
-            found.append(
-                f"the recipe's {name} steps after every step, and the learning rate halves in the first quarter of the"
+            raise EntryError(
+                f"if the recipe's {name} steps after every step, the learning rate halves in the first quarter of the"
                 ' run. If your loop steps it once per epoch, set `scheduler.interval = "epoch"` in `recipe`; if not,'
-                ' set it to "step".'
+                ' set it to "step"',
+                workload.options.recipe,
             )
         if it.mode == "max" and not workload.options.higher_is_better:
             found.append(f"the recipe's {name} gets the negative validation loss, because no `metric` is maximised.")
@@ -89,7 +91,8 @@ def inspect_recipe(workload: Workload, steps: int) -> tuple[list[str], str | Non
         if isinstance(other, Exception):
             if isinstance(attempt(workload, steps), Exception):
                 return found, None, False  # The recipe changes the model, and so works only once on it.
-            cause = f"`recipe` fails in a run of {length} steps ({type(other).__name__}: {other})"
+            # The warning enters the report, so it does not quote the exception.
+            cause = f"`recipe` raises {type(other).__name__} in a run of {length} steps"
             return found, f"the speed-ups are left out, because {cause}. {remedy}.", True
         is_unchanged = other.rates[:steps] == own.rates
     is_scheduled = any(rates != own.rates[0] for rates in own.rates)

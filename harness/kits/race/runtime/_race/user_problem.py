@@ -48,9 +48,9 @@ class UserProblem:
         return loss, to_bytes(result[1], self.shape, "the gradient returned by `gradient`", function)
 
 
-def is_close(first: Any, second: Any) -> bool:
+def is_close(first: Any, second: Any, tolerance: float = 1e-5) -> bool:
     """Allows for devices that add in no fixed order."""
-    return not np.linalg.norm(first - second) > 1e-5 * np.linalg.norm(first)
+    return not np.linalg.norm(first - second) > tolerance * np.linalg.norm(first)
 
 
 def inspect(module: Any) -> dict[str, Any]:
@@ -74,10 +74,12 @@ def inspect(module: Any) -> dict[str, Any]:
             f"{FILE}: `loss` is random: two calls at one point differ ({first:.6g} and {second:.6g}), so the scores"
             " are noisy. Evaluate fixed data without dropout; in PyTorch, call `model.eval()`."
         )
-    if not is_close(gradients[0], gradients[2]):
-        warnings.append(
-            f"{FILE}: `gradient` differs between two calls for the same batch, which breaks line searches and"
-            " SVRG. Draw everything from its argument `rng`, and keep no state between calls."
+    # In half precision, a device's order of additions shows in the second digit.
+    if not is_close(gradients[0], gradients[2], 0.05 if has_device() else 1e-5):
+        raise EntryError(
+            "`gradient` differs between two calls for the same batch, which breaks line searches and SVRG; draw"
+            " everything from its argument `rng`, and keep no state between calls",
+            getattr(module, "gradient", None),
         )
     results = np.concatenate([start, [error, first], *gradients])
     values = rounded(results) if has_device() else results.tobytes()

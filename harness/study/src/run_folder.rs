@@ -260,7 +260,6 @@ pub(super) fn lock(folder: &Path, name: &str, stop: Stop<'_>) -> Result<File, Fa
 }
 
 /// Counts the saved runs of studies' scripts in a store.
-#[doc(hidden)]
 pub fn count_outputs(store: &Path) -> usize {
     glob(&store.join(OUTPUTS), "*/*/log.txt").len()
 }

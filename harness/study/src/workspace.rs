@@ -274,17 +274,26 @@ pub fn is_code(name: &Path) -> bool {
     has_extension(name, &CODE)
 }
 
-/// Returns whether a file's name suggests saved training state.
+/// Returns whether a file's name suggests a saved model, which may also be a pretrained one.
 pub(super) fn is_checkpoint(name: &Path) -> bool {
+    is_training_state(name) || is_binary_named(name, &["model", "weights"])
+}
+
+/// Returns whether a file's name suggests the state of a training run.
+pub(super) fn is_training_state(name: &Path) -> bool {
+    let is_text = is_code(name) || has_extension(name, &["yaml", "yml"]);
+    !is_text && has_word(name, &["checkpoint", "ckpt", "snapshot"])
+        || is_binary_named(name, &["epoch", "last", "best"])
+}
+
+fn is_binary_named(name: &Path, words: &[&str]) -> bool {
+    let extensions = ["pt", "pth", "pkl", "npz", "h5", "keras", "safetensors"];
+    has_extension(name, &extensions) && has_word(name, words)
+}
+
+fn has_word(name: &Path, words: &[&str]) -> bool {
     let text = name.to_string_lossy().to_lowercase();
-    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    let is_binary = has_extension(
-        name,
-        &["pt", "pth", "pkl", "npz", "h5", "keras", "safetensors"],
-    );
-    !is_code(name)
-        && (has(&["checkpoint", "ckpt", "snapshot"]) && !has_extension(name, &["yaml", "yml"])
-            || is_binary && has(&["model", "weights", "epoch", "last", "best"]))
+    words.iter().any(|word| text.contains(word))
 }
 
 /// Returns the pattern of all numbered versions of a file: `ckpt-*.pt` for `ckpt-10.pt`.

@@ -16,7 +16,7 @@ use crate::error::usage_error;
 use crate::publish::committed::measurements;
 use crate::records::evidence::confirmation::{self, FOLDER, table_digest, table_path};
 use crate::records::evidence::digest::cells;
-use crate::records::staleness::warnings::warn_of_report;
+use crate::records::staleness::warnings::require_current;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -38,7 +38,7 @@ impl Project {
             let slug = paper.slug();
             match paper.manifest.paper.confirmation_seed {
                 Some(seed) => {
-                    warn_of_report(self, slug, SIZE);
+                    require_current(self, slug, SIZE)?;
                     differing.extend(confirm(self, &paper, seed, request.jobs)?);
                 }
                 None if request.papers.is_empty() => continue,

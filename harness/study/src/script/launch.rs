@@ -223,7 +223,7 @@ impl Script {
 
         let (copied, common) = workspace.inputs(&read, &used);
         inputs.extend(copied);
-        notes.extend(self.checkpoint_note(inputs.keys(), call));
+        self.refuse_checkpoints(&inputs, call)?;
         notes.extend(tracing_notes(&observed));
 
         let listed = ListedFolders { private, common };

@@ -10,7 +10,7 @@ use super::{Callbacks, Script};
 use crate::failure::Failure;
 use crate::listed;
 use crate::run_folder::{Call, RunFolder, RunRecord, glob, unwritable};
-use crate::workspace::{Workspace, is_checkpoint, is_code};
+use crate::workspace::{Inputs, LEFT, Workspace, is_code, is_training_state};
 
 /// One execution of a script.
 pub(super) struct Attempt {
@@ -105,20 +105,36 @@ impl Script {
         })
     }
 
-    /// Names the first checkpoint among the files that a run has read, unless the study asks for it.
-    pub(super) fn checkpoint_note<'a>(
-        &self,
-        read: impl Iterator<Item = &'a PathBuf>,
-        call: &Call,
-    ) -> Option<String> {
-        read.filter(|name| {
-            is_checkpoint(name)
+    /// Fails if a run has read saved training state in or near the script's folder, and the study does not ask for it.
+    pub(super) fn refuse_checkpoints(&self, read: &Inputs, call: &Call) -> Result<(), Failure> {
+        let is_shared = |path: &Path| {
+            let real = path.canonicalize().unwrap_or_default();
+            self.listing
+                .shared
+                .iter()
+                .any(|shared| real.starts_with(shared))
+        };
+        let is_leftover = |name: &&PathBuf| {
+            let path = self.listing.root.join(name);
+            name.is_relative()
+                && is_training_state(name)
                 && !self.is_source(name)
                 && !self.is_passed(name, call)
-                && self.listing.root.join(name).is_file()
-        })
-        .min()
-        .map(|name| started_from(name))
+                && path.is_file()
+                && !is_shared(&path)
+        };
+
+        let mut names = read
+            .iter()
+            .filter(|(_, old)| *old != LEFT)
+            .map(|(name, _)| name);
+        match names.find(is_leftover).map(|name| name.to_string_lossy()) {
+            Some(name) => Err(Failure::fatal(format!(
+                "the script read `{name}`, so every run may resume from it; move it away if an earlier run left it, \
+                 or declare it as an input with `sources = [{name:?}]` in [study]"
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Returns whether the command names a file, or a folder that holds it.

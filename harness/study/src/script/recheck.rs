@@ -27,10 +27,13 @@ impl Script {
         let used = self.used_paths(&folder, &runs);
         self.state().used.clone_from(&used);
 
-        let mut warnings = self.cache_warnings(&folder, &runs, has_cached);
+        let mut warnings = self.cache_warnings(&folder, &runs);
         let checked = self.check(&folder, tasks);
         let differs = matches!(checked, Some(Checked::Outdated(_)));
-        let mut unchecked = None;
+        let has_lost_runs = has_cached && runs.is_empty() && !folder.join(MOVED).exists();
+        let mut unchecked = has_lost_runs.then(|| {
+            "the records of the cached runs are gone, so it is unknown whether their inputs have changed".to_owned()
+        });
         match checked {
             Some(Checked::Reusable(line) | Checked::Outdated(line)) => warnings.push(line),
             Some(Checked::Unknown(reason)) => unchecked = Some(reason),
@@ -75,20 +78,10 @@ impl Script {
             .collect()
     }
 
-    /// Warns of saved runs that are gone, belong to another name or are not fully tracked.
-    fn cache_warnings(
-        &self,
-        folder: &Path,
-        runs: &[(RunRecord, RunFolder)],
-        has_cached: bool,
-    ) -> Vec<String> {
+    /// Warns of saved runs that belong to another name or are not fully tracked.
+    fn cache_warnings(&self, folder: &Path, runs: &[(RunRecord, RunFolder)]) -> Vec<String> {
         let mut warnings = Vec::new();
         if runs.is_empty() {
-            if has_cached && !folder.join(MOVED).exists() {
-                warnings.push(
-                    "cached results are used unchecked, because their logs are gone".to_owned(),
-                );
-            }
             warnings.extend(self.renaming(folder));
         }
 

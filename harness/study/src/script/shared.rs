@@ -14,7 +14,8 @@ use super::observer::{Observed, note_left};
 use crate::failure::Failure;
 use crate::run_folder::{Call, RunFolder, glob, is_outside, unwritable};
 use crate::workspace::{
-    Inputs, LEFT, Workspace, entries, fingerprint, is_managed, modified, series, stamp, stamp_time,
+    Inputs, LEFT, Workspace, entries, fingerprint, is_checkpoint, is_managed, modified, series,
+    stamp, stamp_time,
 };
 
 /// The number of entries of a shared folder that are searched for written files.
@@ -114,6 +115,7 @@ impl<'a> SharedFiles<'a> {
         }
 
         let end = file_time(self.run).map_err(fail)?;
+        self.refuse_resumption(observed)?;
         let Some(mut inputs) = self.inputs(observed, &skipped, end, suspects)? else {
             return Ok(None);
         };
@@ -125,6 +127,22 @@ impl<'a> SharedFiles<'a> {
             .collect();
         inputs.extend(self.baseline.inputs(self.run.outputs())?);
         Ok(Some((inputs, notes.into_iter().take(MAX_NOTES).collect())))
+    }
+
+    /// Fails if the run has read an outside checkpoint that was there before it, and has then replaced it.
+    fn refuse_resumption(&self, observed: &Observed) -> Result<(), Failure> {
+        let resumed = observed.reads().find(|(file, old)| {
+            let is_earlier = stamp_time(old).is_some_and(|time| time <= self.start);
+            is_earlier && observed.has_written(file) && is_checkpoint(file)
+        });
+        match resumed {
+            Some((file, _)) => Err(Failure::fatal(format!(
+                "the script read `{}` and then replaced it, so each run would resume from the one before; keep its \
+                 checkpoints under `{{out}}` instead",
+                self.script.listing.name_of(&file).display()
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Returns the outside files that changed between the run's start and its `end`. Of those that Python has not

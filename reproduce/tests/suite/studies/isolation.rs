@@ -53,10 +53,30 @@ fn no_run_resumes_from_a_trial_by_hand() {
 }
 
 #[test]
-fn a_checkpoint_that_is_only_read_is_named() {
-    let folder = shell("cat last.ckpt; echo loss $loss", &[]);
-    folder.write("last.ckpt", "");
-    assert_contains(&page(&folder), &["last.ckpt", "was there before"]);
+fn a_checkpoint_that_is_only_read_must_be_declared() {
+    let folder = shell("cat last.ckpt weights.pt; echo loss $loss", &[]);
+    for name in ["last.ckpt", "weights.pt"] {
+        folder.write(name, "");
+    }
+    let messages = errors(&folder);
+    assert_contains(&messages, &["read `last.ckpt`"]);
+    add_keys(&folder, super::remedies::suggested(&messages, "sources"));
+    assert_contains(&page(&folder), &["hold? Yes"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn no_run_resumes_from_another_at_an_absolute_path() {
+    let resumes = "if os.path.exists(path): open(path).read()\nopen(path, 'w').write('state')";
+    let reloads = "open(path, 'w').write('state'); open(path).read()";
+    for (body, code) in [(resumes, 1), (reloads, 0)] {
+        let folder = python(&format!("path = open('where').read()\n{body}"));
+        let path = folder.path().with_file_name("last.pt");
+        folder.write("where", &path.to_string_lossy());
+        let (status, _, messages) = folder.run(&["--root", "study", "run", "--jobs", "1"]);
+        assert_eq!(status, Some(code), "{messages}");
+        assert_eq!(messages.contains("resume from the one before"), code == 1);
+    }
 }
 
 #[test]

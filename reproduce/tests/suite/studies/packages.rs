@@ -106,3 +106,18 @@ fn cleaning_a_study_removes_only_its_own_runs() {
     page(&folder);
     assert_eq!(calls(&folder), 2 * before);
 }
+
+#[test]
+fn results_whose_runs_were_deleted_are_not_trusted() {
+    let folder = shell("echo loss $loss", &[]);
+    page(&folder);
+    std::fs::remove_dir_all(folder.path().join("study/runs/script-runs")).expect("a folder");
+
+    let (code, _, messages) = folder.run(&RUN);
+    assert!(
+        code == Some(2) && messages.contains("are gone"),
+        "{messages}"
+    );
+    let kept = folder.succeed(&[&RUN[..], &["--allow-mixed"]].concat());
+    assert_contains(&kept, &["hold? Yes"]);
+}

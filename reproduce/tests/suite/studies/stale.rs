@@ -59,17 +59,23 @@ fn a_table_is_compared_by_its_numbers() {
 }
 
 #[test]
-fn failed_runs_do_not_replace_a_stability_table() {
-    let folder = with_level();
+fn neither_failed_runs_nor_a_stale_report_replace_a_stability_table() {
+    let folder = shell("[ ! -f $CALLS-broken ]; echo loss $loss", &[]);
     page(&folder);
-    printed(&folder, "stability --seeds 1", 0);
+    assert_contains(
+        &printed(&folder, "stability --seeds 1", 0),
+        &["No verdict changed under 1 other seed."],
+    );
     let table = || read(&folder, "study/reports/stability/quick/study.csv");
     let before = table();
-    folder.write("train.sh", "exit 1");
+
+    folder.write("../calls-broken", "");
     assert_contains(
-        &printed(&folder, "stability --seeds 1", 1),
+        &printed(&folder, "stability --seeds 2", 1),
         &["study.csv is unchanged"],
     );
+    folder.write("train.sh", "echo loss $2");
+    assert_contains(&printed(&folder, "stability --seeds 1", 2), &["is stale"]);
     assert_eq!(table(), before);
 }
 

@@ -6,7 +6,7 @@ use super::{FragileClaim, StabilityRequest, stability};
 use crate::publish::committed::committed_folder;
 use crate::publish::overview::overview;
 use crate::publish::render::render_report;
-use crate::records::staleness::warnings::warn_of_report;
+use crate::records::staleness::warnings::require_current;
 use crate::workspace::Project;
 use crate::workspace::layout::COMMITTED;
 
@@ -19,7 +19,7 @@ impl Project {
         self.limit_jobs(request.jobs);
         for paper in self.load(&request.papers)? {
             if COMMITTED.contains(&request.size) {
-                warn_of_report(self, paper.slug(), request.size);
+                require_current(self, paper.slug(), request.size)?;
             }
         }
 

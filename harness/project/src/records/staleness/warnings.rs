@@ -11,6 +11,7 @@ use super::change::Change;
 use super::compare::changes;
 use super::record::Record;
 use super::{Stamp, cached_runs, messages, report_changes};
+use crate::error::usage_error;
 use crate::optional::own_data;
 use crate::publish::committed::committed_folder;
 use crate::publish::inputs::{Inputs, with_digest};
@@ -81,6 +82,16 @@ pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
     if let Some(message) = message {
         project.warn(&message);
     }
+}
+
+/// Fails if a paper's own report is stale, because new runs would be compared with outdated verdicts.
+pub(crate) fn require_current(project: &Project, slug: &str, size: Size) -> Result<()> {
+    let changes = report_changes(project, &project.parsed_one(slug)?, size, Stamp::Optional)?;
+    if let Some(message) = messages::stale(project, slug, size, &changes) {
+        return usage_error(message);
+    }
+    warn_of_report(project, slug, size);
+    Ok(())
 }
 
 /// Warns about the report in `opened`, or else about each report of a variant.

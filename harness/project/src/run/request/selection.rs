@@ -305,7 +305,7 @@ pub(crate) fn recheck<'a>(
             let store = engine.store().directory();
             let remedies = if store == project.store() {
                 format!(
-                    "`{clean}` discards them, so that they run again. To keep them, run the study once with `--allow-mixed`"
+                    "`{clean}` discards them, so that they run again. To keep them, run the study with `--allow-mixed`"
                 )
             } else {
                 let store = quoted(&store.to_string_lossy());

@@ -439,7 +439,7 @@ pub(crate) fn plan_text(
     };
     let wall = approximate_time(wall);
     let qualifier = if !untimed_axes.is_empty() {
-        &format!(" (ignoring the change of `{}`)", untimed_axes.join("`, `"))
+        &format!(" (estimated for the usual `{}`)", untimed_axes.join("`, `"))
     } else if assumed > 0 {
         " (estimated from recorded runs)"
     } else {

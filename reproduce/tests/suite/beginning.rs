@@ -29,7 +29,11 @@ fn a_new_paper_is_registered_in_its_place() {
     };
     let before = registered();
     for slug in ["aa-first", "mspd-more", "my-paper-2", "zz-last"] {
-        world.succeed(&["new", slug]);
+        let printed = world.succeed(&["new", slug]);
+        assert!(
+            printed.contains("registered it in reproduce/Cargo.toml, reproduce/src/main.rs"),
+            "{printed}"
+        );
         let package = read(&format!("papers/{slug}/Cargo.toml"));
         assert!(
             package.contains(&format!("name = \"{slug}\"\n")),

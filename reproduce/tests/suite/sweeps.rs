@@ -425,7 +425,7 @@ fn an_estimate_names_the_changed_axes_that_it_ignores() {
     assert!(plan(&[]).ends_with("(estimated from recorded runs)"));
     let larger = plan(&["--set", "dimension=100000"]);
     assert!(
-        larger.ends_with("(ignoring the change of `dimension`)"),
+        larger.ends_with("(estimated for the usual `dimension`)"),
         "{larger}"
     );
 }

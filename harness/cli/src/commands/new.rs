@@ -8,7 +8,7 @@ mod workspace;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::manifest;
+use harness_core::{manifest, shell};
 use harness_project::{Project, usage_error};
 use serde_json::json;
 
@@ -122,23 +122,33 @@ fn new_rust_paper(
 
     register(&mut changes, &root, slug)?;
     compile_incrementally(&mut changes, &root, slug)?;
+    let edited = changes.edited();
     changes.keep();
 
-    let value = json!({ "schema": 1, "root": root, "paper": slug, "folder": folder });
+    let value =
+        json!({ "schema": 1, "root": root, "paper": slug, "folder": folder, "edited": edited });
     let contents = if arguments.draft {
         "a draft with an experiment, a figure and a benchmark"
     } else {
         "an example with its algorithm, test, benchmark, claims and page"
     };
-    let change_directory = match &arguments.outside {
-        Some(outside) => format!("cd {}\n", outside.display()),
-        None => String::new(),
-    };
-    let message = format!(
-        "wrote {}: {contents}\n{change_directory}cargo reproduce run {slug}",
-        folder.display()
+
+    let mut lines = vec![format!("wrote {}: {contents}", folder.display())];
+    if !edited.is_empty() {
+        let names = edited
+            .iter()
+            .map(|path| path.strip_prefix(&root).unwrap_or(path));
+        let names: Vec<_> = names.map(Path::to_string_lossy).collect();
+        lines.push(format!("registered it in {}", names.join(", ")));
+    }
+    lines.extend(
+        arguments
+            .outside
+            .iter()
+            .map(|outside| format!("cd {}", shell::quote(&outside.to_string_lossy()))),
     );
-    session.print_result(&value, &message)?;
+    lines.push(format!("cargo reproduce run {slug}"));
+    session.print_result(&value, &lines.join("\n"))?;
     Ok(Status::Success)
 }
 

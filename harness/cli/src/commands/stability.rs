@@ -47,6 +47,9 @@ pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Res
             .collect();
         output::line(&json!({ "schema": 1, "size": size.name(), "fragile": fragile }).to_string())?;
     } else if !session.quiet {
+        if entries.is_empty() {
+            output::line(&agreement(arguments.confirm, arguments.seeds))?;
+        }
         for entry in &entries {
             output::line(&format!(
                 "{}: {} is {}; other seeds give {}",
@@ -64,6 +67,18 @@ pub(crate) fn stability(session: &Session, arguments: StabilityArguments) -> Res
         output::line(&format!("written: reports/stability/{folder}"))?;
     }
     Ok(Status::Success)
+}
+
+/// Says that no claim is fragile, which allows one changed verdict in twenty seeds.
+fn agreement(is_confirmation: bool, seeds: u32) -> String {
+    let other_seeds = count(seeds as usize, "other seed");
+    if is_confirmation {
+        "The confirmation gave the same verdicts as the full-size report.".to_owned()
+    } else if seeds < 20 {
+        format!("No verdict changed under {other_seeds}.")
+    } else {
+        format!("No verdict changed under more than 5 % of {other_seeds}.")
+    }
 }
 
 /// Runs the held-out problems and prints each paper's counts. A problem that failed is a result, and no error.

@@ -19,7 +19,8 @@ pub(crate) fn unmet(project: &Project, paper: &LoadedPaper) -> Vec<String> {
 
     let file = project.manifest_name(slug);
     let documented = manifest::parse_documented(&file, paper.paper.manifest);
-    let mut problems: Vec<String> = documented.err().iter().map(ToString::to_string).collect();
+    let diagnostics = documented.err().into_iter().flat_map(|all| all.0);
+    let mut problems: Vec<String> = diagnostics.map(|one| one.to_string()).collect();
     for key in missing_keys(&paper.manifest) {
         problems.push(format!("{file} needs {key}; see docs/manifest.md"));
     }

@@ -43,6 +43,15 @@ impl Changes {
         Ok(())
     }
 
+    /// Returns the files that existed before the command, and that it has edited.
+    pub(crate) fn edited(&self) -> Vec<PathBuf> {
+        let paths = self.replaced.iter().map(|(path, _)| path);
+        paths
+            .filter(|path| !self.created.contains(path))
+            .cloned()
+            .collect()
+    }
+
     pub(crate) fn keep(mut self) {
         self.created.clear();
         self.replaced.clear();

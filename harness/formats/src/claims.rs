@@ -127,7 +127,6 @@ pub fn ordered(manifest: &Manifest, mut rows: Vec<Measurement>) -> Vec<Measureme
 }
 
 /// Builds a run's table `claims`, which has a column for each axis of the groups.
-#[doc(hidden)]
 pub fn typed_frame(measurements: &[Measurement]) -> DataFrame {
     FrameBuilder::new(measurements)
         .text("claim", |row| row.claim.as_str())
@@ -142,24 +141,20 @@ pub fn typed_frame(measurements: &[Measurement]) -> DataFrame {
 }
 
 /// Returns a part's confidence interval; `None` if it is judged by every replicate.
-#[doc(hidden)]
 pub fn part_interval(part: &Part) -> Option<[f64; 2]> {
     part_range(part).is_none().then_some([part.low, part.high])
 }
 
 /// Returns the range over the replicates of a part that is judged by every replicate.
-#[doc(hidden)]
 pub fn part_range(part: &Part) -> Option<[f64; 2]> {
     let is_range = matches!(part.estimand, Estimand::Surely | Estimand::Deterministic);
     is_range.then_some([part.low, part.high])
 }
 
 /// The warnings of each claim, by id.
-#[doc(hidden)]
 pub type Warnings = std::collections::BTreeMap<String, Vec<String>>;
 
 /// Builds a run's table `parts`, which has a column for each axis of the groups, and for each kind of interval.
-#[doc(hidden)]
 pub fn typed_parts<'a>(
     claims: impl IntoIterator<Item = &'a Finding>,
     warnings: &Warnings,
@@ -220,7 +215,6 @@ pub fn parts<'a>(claims: impl IntoIterator<Item = &'a Finding>) -> DataFrame {
 }
 
 /// Builds the table `parts`, with the `warnings` of each claim.
-#[doc(hidden)]
 pub fn warned_parts(claims: &[&Finding], warnings: &Warnings) -> DataFrame {
     let rows = part_rows(claims.iter().copied());
     let lines = rows

@@ -42,7 +42,6 @@ pub fn write(parts: impl IntoIterator<Item = DataFrame>, audience: Audience) -> 
 }
 
 /// Encodes a table of an export. A few rows move to the top if the first ones would hide the type of a column.
-#[doc(hidden)]
 pub fn write_export(parts: impl IntoIterator<Item = DataFrame>) -> Vec<u8> {
     encode(parts.into_iter(), Audience::Tool, Some(Examples::default()))
 }

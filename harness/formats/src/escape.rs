@@ -24,7 +24,6 @@ pub fn cell(text: &str) -> String {
 }
 
 /// Like [`cell`], for a line outside a table, where code and formulas would show the escapes.
-#[doc(hidden)]
 pub fn line(text: &str) -> String {
     one_line(text, |span, source| match span {
         Span::Code | Span::Formula => source.to_owned(),
@@ -164,7 +163,6 @@ pub fn escape_literal(text: &str) -> String {
 }
 
 /// Like [`escape_literal`], for text that may stand between the brackets of a link.
-#[doc(hidden)]
 pub fn escape_link_text(text: &str) -> String {
     escape_literal(text).replace('[', r"\[").replace(']', r"\]")
 }

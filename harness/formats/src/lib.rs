@@ -17,7 +17,6 @@ pub mod csv;
 mod csv_order;
 pub mod error;
 pub mod escape;
-#[doc(hidden)]
 pub mod frame;
 pub mod json;
 pub mod outcomes;

@@ -93,7 +93,6 @@ impl<'a> ParquetTable<'a> {
     }
 
     /// Returns the indices of the columns in which pandas saved a named index.
-    #[doc(hidden)]
     pub fn pandas_index(&self) -> Vec<usize> {
         let mut entries = self.metadata.key_value_metadata.iter().flatten();
         let entry = entries.find(|entry| entry.key == "pandas");

@@ -252,7 +252,6 @@ impl<'a> ExperimentRuns<'a> {
     }
 
     /// Returns a table of every grid point, even those that tuning rejects.
-    #[doc(hidden)]
     pub fn whole_table(&self, metrics: &[String]) -> TableRows {
         self.tabulate(grid::points(self.experiment, self.size), metrics)
     }

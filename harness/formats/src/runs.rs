@@ -34,10 +34,8 @@ const MAX_BATCH_ROWS: usize = 1 << 16;
 pub struct Grids<'a> {
     experiments: BTreeMap<&'a str, (Vec<Axes>, Vec<&'a Control>)>,
     /// The settings that tuning chose, for each experiment that has any.
-    #[doc(hidden)]
     pub winners: BTreeMap<&'a str, Vec<Axes>>,
     /// The axes that are always columns of floats.
-    #[doc(hidden)]
     pub real_axes: BTreeSet<String>,
 }
 

@@ -46,7 +46,6 @@ pub fn tidy_frame<'a>(runs: impl IntoIterator<Item = &'a Run>) -> DataFrame {
 }
 
 /// Returns a column for each axis of the points. An axis whose name is taken gets the prefix `axis.`.
-#[doc(hidden)]
 pub fn axis_columns<'a>(
     points: &(impl Iterator<Item = &'a Axes> + Clone),
     is_taken: impl Fn(&str) -> bool,

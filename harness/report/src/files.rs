@@ -273,7 +273,6 @@ pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> Result<bool, ReportErro
 
 /// Locks a folder against other writers until the value is dropped, so any temporary files in it are
 /// stale. Returns `None` if the file system has no locks.
-#[doc(hidden)]
 pub fn lock(folder: &Path) -> Result<Option<File>, ReportError> {
     const PAUSE: Duration = Duration::from_millis(5);
     const PAUSES: u32 = 6000;

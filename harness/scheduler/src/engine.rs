@@ -97,7 +97,6 @@ impl Engine {
     }
 
     /// Sets aside the runs of studies whose inputs have changed. Unlike [`Self::recheck_workers`], it runs nothing.
-    #[doc(hidden)]
     pub fn set_outdated_aside<'a>(
         &mut self,
         work: impl IntoIterator<Item = Work<'a>>,
@@ -171,7 +170,6 @@ impl Engine {
     }
 
     /// Returns the results of the papers' checks on these datasets.
-    #[doc(hidden)]
     pub const fn data_checks(&self) -> &DataChecks {
         &self.data_checks
     }
@@ -201,7 +199,6 @@ impl Engine {
     }
 
     /// Copies the recorded results that a plan lacks into the store.
-    #[doc(hidden)]
     pub fn supply(&self, recorded: &Recorded, plan: &mut Plan<'_>) {
         // If the store is not writable, the cells remain misses and running them reports why.
         drop(recorded.supply(&self.store, plan));

@@ -25,7 +25,6 @@ mod run_cell;
 mod sharing;
 mod sizes;
 mod snapshots;
-#[doc(hidden)]
 pub mod source;
 mod store;
 mod worker;
@@ -40,12 +39,10 @@ pub use fetch::{Clients, FetchError};
 pub use key::{BuildFacts, Component, Key, KeyParts, PaperFacts};
 pub use last_run::LastRun;
 pub use parallel::{join, par_map};
-#[doc(hidden)]
 pub use plan::DataChecks;
 pub use plan::{Estimate, Job, Plan, Work, check_data};
 pub use progress::{Finished, Progress, Quiet};
 pub use recorded::Recorded;
-#[doc(hidden)]
 pub use sizes::folder_size;
 pub use store::{Cleaned, Damage, Identity, Merged, Store, Stored, dead_link};
 pub use worker::Program;

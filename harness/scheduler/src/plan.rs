@@ -71,7 +71,6 @@ pub struct Plan<'a> {
     /// The number of cells that start a study's script, for each reason.
     pub(crate) reasons: BTreeMap<String, usize>,
     /// The changed axes whose effect on the time is missing from the estimate.
-    #[doc(hidden)]
     pub untimed_axes: Vec<String>,
 }
 
@@ -109,13 +108,11 @@ impl Job {
     }
 
     /// Returns whether the result needs no computation: it is a hit, or is read from a script's saved run.
-    #[doc(hidden)]
     pub const fn is_reused(&self) -> bool {
         self.is_hit() || self.saved.is_some()
     }
 
     /// Returns whether it has to run, and its estimate comes from cells with other axis values.
-    #[doc(hidden)]
     pub const fn is_extrapolated(&self) -> bool {
         self.estimate.is_some() && !self.is_timed && !self.is_reused()
     }
@@ -158,7 +155,6 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the datasets that one of the plan's jobs reads.
-    #[doc(hidden)]
     pub fn datasets_of(&self, job: &Job) -> &[&'static str] {
         &self.point(job).datasets
     }

@@ -79,7 +79,6 @@ const fn max_values_per_byte(file: &DataFile) -> u64 {
 }
 
 /// Returns the size in bytes of everything below a folder. Links are not followed.
-#[doc(hidden)]
 pub fn folder_size(folder: &Path) -> u64 {
     WalkDir::new(folder)
         .min_depth(1)

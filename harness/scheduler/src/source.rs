@@ -1,4 +1,4 @@
-//! The interface to `harness-study`, whose scripts and tables replace a paper's cells. It is not stable.
+//! The interface to `harness-study`, whose scripts and tables replace a paper's cells.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -140,7 +140,6 @@ impl Plan<'_> {
     /// Looks up the saved runs of the scripts' uncached cells. If `checks_hits`, cached cells whose runs are outdated
     /// count as uncached, as they will after [`Engine::recheck_workers`](crate::Engine::recheck_workers). Returns why
     /// each outdated cell has to run again, by its index in [`Self::jobs`].
-    #[doc(hidden)]
     pub fn look_up_saved_runs(&mut self, checks_hits: bool) -> BTreeMap<usize, String> {
         self.reasons.clear();
         let mut new_runs = 0;
@@ -194,13 +193,11 @@ impl Plan<'_> {
     }
 
     /// Returns the number of cells that start a script, for each reason.
-    #[doc(hidden)]
     pub const fn reasons(&self) -> &BTreeMap<String, usize> {
         &self.reasons
     }
 
     /// Expects no time for the cells whose script has already run.
-    #[doc(hidden)]
     pub fn discount_saved_runs(&mut self) {
         self.look_up_saved_runs(false);
     }

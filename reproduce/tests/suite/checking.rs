@@ -104,3 +104,25 @@ fn a_document_with_the_text_of_the_template_gets_a_warning() {
     );
     assert!(!checked["problems"].to_string().contains("SHEET.md"));
 }
+
+#[test]
+fn each_missing_key_is_one_problem() {
+    let world = World::new();
+    let problems = || {
+        let output = world.run(&["check", "swalp", "--json"]);
+        let checked = json(&String::from_utf8_lossy(&output.stdout));
+        checked["problems"]
+            .as_array()
+            .map(Vec::len)
+            .expect("a list")
+    };
+    let before = problems();
+
+    let path = world.path().join("papers/swalp/paper.toml");
+    let text = fs::read_to_string(&path).expect("a manifest");
+    let without = text
+        .replacen("\nyear = ", "\n# ", 1)
+        .replacen("\nvenue = ", "\n# ", 1);
+    fs::write(&path, without).expect("written");
+    assert_eq!(problems(), before + 2);
+}

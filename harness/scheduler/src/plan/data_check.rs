@@ -15,7 +15,6 @@ use crate::run_cell::catch;
 
 /// The results of the checks on one folder of datasets. A check may solve a whole problem, such as finding a separator,
 /// so cells share its result if they agree on all that it reads.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct DataChecks(Mutex<BTreeMap<Inputs, Result<(), String>>>);
 

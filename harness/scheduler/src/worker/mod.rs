@@ -103,7 +103,6 @@ impl Program {
     }
 
     /// Creates a program whose results come from `source`, or which reports why that could not be opened.
-    #[doc(hidden)]
     pub fn with_source(
         slug: &'static str,
         folder: PathBuf,
@@ -161,13 +160,11 @@ impl Program {
     }
 
     /// Returns the script or table of a study.
-    #[doc(hidden)]
     pub fn source(&self) -> Option<&dyn Source> {
         self.study.as_deref()
     }
 
     /// Returns the files outside `sources` that the cells in the folder `store` have read.
-    #[doc(hidden)]
     pub fn unlisted_names(&self, store: &Path) -> Vec<String> {
         match &self.sources {
             Ok((sources, _)) => unlisted::names(store, self.slug, sources),
@@ -176,7 +173,6 @@ impl Program {
     }
 
     /// Returns the files outside `sources` that the cells of the latest run have read, unless they were cached.
-    #[doc(hidden)]
     pub fn recent_unlisted_names(&self) -> BTreeSet<String> {
         self.unlisted.recent_names()
     }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use harness_core::diagnostics::listed;
 use harness_report::code;
+use walkdir::{DirEntry, WalkDir};
 
 use super::{canonical, repository};
 use crate::workspace::git;
@@ -24,9 +25,8 @@ pub(crate) struct PartialReport {
 pub(crate) fn find(folder: &Path) -> Option<PartialReport> {
     let folder = canonical(folder);
     let top = git::top(&folder)?;
-    let mut files = BTreeSet::new();
-    add_files(&folder, &mut files);
-    let present = files.clone();
+    let present = visible_files(&folder);
+    let mut files = present.clone();
     files.extend(REQUIRED.map(|name| folder.join(name)));
 
     let paths: Vec<&Path> = files.iter().map(PathBuf::as_path).collect();
@@ -53,16 +53,12 @@ pub(crate) fn find(folder: &Path) -> Option<PartialReport> {
     })
 }
 
-/// Adds the files below a folder, except hidden ones, which other programs leave there.
-fn add_files(folder: &Path, files: &mut BTreeSet<PathBuf>) {
-    for entry in folder.read_dir().into_iter().flatten().flatten() {
-        if entry.file_name().as_encoded_bytes().starts_with(b".") {
-            continue;
-        }
-        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            add_files(&entry.path(), files);
-        } else {
-            files.insert(entry.path());
-        }
-    }
+/// Returns the files below a folder, except hidden ones, which other programs leave there.
+fn visible_files(folder: &Path) -> BTreeSet<PathBuf> {
+    let is_visible = |entry: &DirEntry| !entry.file_name().as_encoded_bytes().starts_with(b".");
+    let entries = WalkDir::new(folder).into_iter().filter_entry(is_visible);
+    let files = entries
+        .flatten()
+        .filter(|entry| !entry.file_type().is_dir());
+    files.map(DirEntry::into_path).collect()
 }

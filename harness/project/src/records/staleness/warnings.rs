@@ -86,7 +86,7 @@ pub(crate) fn warn_of_report(project: &Project, slug: &str, size: Size) {
 
 /// Fails if a paper's own report is stale, because new runs would be compared with outdated verdicts.
 pub(crate) fn require_current(project: &Project, slug: &str, size: Size) -> Result<()> {
-    let changes = report_changes(project, &project.parsed_one(slug)?, size, Stamp::Optional)?;
+    let changes = report_changes(project, &project.load_one(slug)?, size, Stamp::Optional)?;
     if let Some(message) = messages::stale(project, slug, size, &changes) {
         return usage_error(message);
     }

@@ -109,6 +109,8 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
 
     let document = context! {
         schema => 1,
+        // Shows that a paper's own report was written with `digests.json`.
+        report_format => 2,
         paper => &manifest.paper.slug,
         size => results.size.name(),
         answer => conclusion.answer.name(),

@@ -108,7 +108,7 @@ def test_an_edited_number_in_a_sentence_and_a_page_that_is_cut_off_are_differenc
     ]:
         text = (folder / name).read_text(encoding="utf-8")
         with edited(folder / name, text, re.sub(old, new, text, count=1)):
-            assert verify(folder, 1)["differences"] == [f"{folder}/{name}: contents differ"], old
+            assert verify(folder, 1)["differences"] == [f"{folder}/{name}: edited since it was written"], old
 
 
 def make_older(folder):
@@ -123,6 +123,9 @@ def make_older(folder):
         text, count = re.subn(old, new, (folder / name).read_text(encoding="utf-8"))
         assert count > 0, old
         (folder / name).write_text(text, encoding="utf-8")
+    (folder / "digests.json").unlink(missing_ok=True)
+    conclusion = folder / "conclusion.json"
+    conclusion.write_bytes(conclusion.read_bytes().replace(b'  "report_format": 2,\n', b""))
 
 
 def test_wording_and_additions_are_named_but_are_no_difference(enter):

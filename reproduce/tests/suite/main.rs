@@ -1,6 +1,7 @@
 //! End-to-end tests: the real binary in a folder of its own.
 
 mod advice;
+mod altered;
 mod attack;
 mod beginning;
 mod bench;

@@ -1,8 +1,10 @@
 //! Validates a project and finds stale reports.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use anyhow::Result;
+use harness_core::diagnostics::listed;
 use harness_core::{Size, grid, manifest};
 use harness_report::{Context, Report, Results};
 
@@ -13,6 +15,7 @@ use crate::records::evidence::{confirmation, recorded};
 use crate::records::privacy::partial;
 use crate::records::staleness::change::{Change, Unknown};
 use crate::records::staleness::{Stamp, leaks, memo, messages, report_changes};
+use crate::records::verify::altered::{altered_files, remedy};
 use crate::records::verify::native::{NATIVE_FILE, Samples};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -166,6 +169,7 @@ impl Checked {
 
             self.warn(leaks::warning(project, paper, size));
             self.problems.extend(report_problems(project, paper, size)?);
+            self.problems.extend(altered_problem(project, slug, size)?);
             self.problems
                 .extend(recorded::problem(project, paper, size));
         }
@@ -268,6 +272,17 @@ project.call()
         found.map(|problem| format!("{slug} at size {word}: {problem}", word = size.word())),
     );
     Ok(problems)
+}
+
+/// Names the files of a report that are no longer as they were written. Only `verify` can vouch for its CSV files.
+fn altered_problem(project: &Project, slug: &str, size: Size) -> Result<Option<String>> {
+    let mut altered = altered_files(project, slug, size)?;
+    altered.retain(|name, _| Path::new(name).extension() != Some("csv".as_ref()));
+    let lines = altered
+        .iter()
+        .map(|(name, how)| format!("reports/{size}/{slug}/{name}: {how}"));
+    let lines = listed(lines, messages::MAX_NAMES, "; ");
+    Ok((!altered.is_empty()).then(|| format!("{lines}; {}", remedy(project, slug, size))))
 }
 
 /// Returns the statements to which the two committed reports give opposite results, without an explanation.

@@ -9,12 +9,10 @@ use harness_core::claims::{self, Evidence, Measurement};
 use harness_core::manifest::Manifest;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Size, grid};
-use harness_report::{
-    Context, JudgedSeeds, Origin, Report, Results, Stability, Synced, write_atomically,
-};
+use harness_report::{Context, JudgedSeeds, Origin, Report, Results, Stability, write_atomically};
 use harness_scheduler::Work;
 
-use crate::optional::report_kind;
+use crate::publish::untracked::has_untracked_pages;
 use crate::records::evidence::digest::is_current;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
@@ -26,6 +24,11 @@ pub(crate) fn committed_folder(project: &Project, size: Size, slug: &str) -> Pat
         return own;
     }
     project.reports(size).join(slug)
+}
+
+/// Returns whether a report is one that an installed program embeds. It has no digests, and no untracked pages.
+pub(crate) fn is_embedded(project: &Project, size: Size, slug: &str) -> bool {
+    project.is_release() && !project.own_reports(size).join(slug).is_dir()
 }
 
 /// Returns the evidence, quick measurements and stability results that the committed report of this size refers to.
@@ -178,31 +181,13 @@ pub(crate) fn committed_claims<'a>(
     Ok(Results::judge(&paper.manifest, size, report, context))
 }
 
-/// Writes the report of a paper's own cells into `folder`, with the links that it has at its committed place.
-pub(crate) fn write_committed(
-    project: &Project,
-    results: &mut Results<'_>,
-    committed: &Path,
-    folder: &Path,
-) -> Result<Synced> {
-    let slug = &results.manifest.paper.slug;
-    let origin = committed_origin(project, committed, slug, results.size);
-    let seeds = other_seeds(project, results)?;
-    results.source_files = project.source_files(results.manifest);
-    Ok(results.write(
-        report_kind(results.manifest),
-        folder,
-        &origin,
-        seeds.as_deref(),
-    )?)
-}
-
 /// Returns the command, seed and links that the report of a paper's own cells shows.
 pub(crate) fn committed_origin(project: &Project, folder: &Path, slug: &str, size: Size) -> Origin {
     let sizes = folder.ancestors().nth(2).unwrap_or(folder);
     let mut others = COMMITTED.into_iter().filter(|other| *other != size);
+    let is_linked = |report: &Path| report.is_dir() && !has_untracked_pages(report);
     Origin {
-        also: others.find(|other| sizes.join(other.name()).join(slug).is_dir()),
+        also: others.find(|other| is_linked(&sizes.join(other.name()).join(slug))),
         command: format!("{} run {slug} --size {}", project.call(), size.word()),
         root_seed: ROOT_SEED,
         method: methodology_link(project, folder),
@@ -223,9 +208,13 @@ pub(crate) fn methodology_link(project: &Project, folder: &Path) -> String {
 
 /// Undoes the CRLF line endings with which Git may have checked out a generated text.
 pub(crate) fn with_line_feeds(text: &[u8]) -> Vec<u8> {
-    String::from_utf8_lossy(text)
-        .replace("\r\n", "\n")
-        .into_bytes()
+    // The tables have megabytes, and `replace` is compiled here without optimisation.
+    match memchr::memchr(b'\r', text) {
+        Some(_) => String::from_utf8_lossy(text)
+            .replace("\r\n", "\n")
+            .into_bytes(),
+        None => text.to_vec(),
+    }
 }
 
 /// Writes files or, with `check`, only compares them. Returns those that differ.

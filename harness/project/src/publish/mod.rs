@@ -3,6 +3,7 @@
 pub(crate) mod changes;
 pub(crate) mod committed;
 pub(crate) mod compare;
+pub(crate) mod digests;
 pub(crate) mod export;
 pub(crate) mod frame;
 pub(crate) mod full_size;
@@ -17,4 +18,5 @@ pub(crate) mod render;
 pub(crate) mod same_results;
 mod site;
 pub(crate) mod stability;
+pub(crate) mod untracked;
 pub(crate) mod verdicts;

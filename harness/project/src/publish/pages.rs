@@ -6,10 +6,11 @@ use harness_core::Size;
 use super::overview::overview;
 use crate::error::error_text;
 use crate::publish::changes::Changes;
-use crate::publish::committed::committed_origin;
+use crate::publish::committed::committed_folder;
 use crate::publish::render::render_report;
 use crate::run::outcome::PaperRun;
 use crate::workspace::Project;
+use crate::workspace::layout::COMMITTED;
 
 /// Regenerates the pages that refer to the new reports. Returns whether that succeeded.
 pub(crate) fn update_other_pages(
@@ -28,8 +29,9 @@ pub(crate) fn update_other_pages(
         .filter(|paper| paper.committed.is_empty() || is_quoted(paper))
     {
         let slug = &paper.manifest.paper.slug;
-        let folder = project.reports(size).join(slug);
-        if let Some(other) = committed_origin(project, &folder, slug, size).also {
+        let is_other =
+            |other: &Size| *other != size && committed_folder(project, *other, slug).is_dir();
+        if let Some(other) = COMMITTED.into_iter().find(is_other) {
             let check_only = false;
             render_report(project, &project.load_one(slug)?, other, check_only)?;
         }

@@ -1,27 +1,29 @@
 //! Renders pages and figures from the committed CSV files.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use harness_core::Size;
+use harness_report::{Files, Report, Results};
 use harness_scheduler::par_map;
 
 use crate::error::usage_error;
 use crate::optional::report_kind;
 use crate::publish::committed::{
-    committed_folder, committed_origin, committed_results, other_seeds, write_committed,
-    write_or_check,
+    committed_folder, committed_origin, committed_results, other_seeds, write_or_check,
 };
+use crate::publish::digests::{self, alterations, stored_files, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::publish::overview::overview;
 use crate::publish::performance::performance_page;
+use crate::publish::untracked::{has_untracked_pages, is_page};
 use crate::publish::{on_request, stability};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 
 impl Project {
     /// Renders the committed reports of some papers, or of all, from their CSV files. Returns the files that
-    /// changed, relative to the root. With `check`, nothing is written.
+    /// changed, relative to the root. With `check`, no tracked file is written.
     pub fn render(
         &self,
         slugs: &[String],
@@ -89,22 +91,64 @@ pub(crate) fn render_report(
     size: Size,
     check: bool,
 ) -> Result<Vec<PathBuf>> {
-    let slug = paper.slug();
-    let folder = &committed_folder(project, size, slug);
-    let paper = with_full_size(project, paper, size);
-    let mut results = committed_results(project, &paper, size)?;
-
+    let folder = &committed_folder(project, size, paper.slug());
+    let (report, mut files) = rendered_report(project, paper, size)?;
     if !check {
-        let synced = write_committed(project, &mut results, folder, folder)?;
+        let synced = digests::write(&report, &files, folder)?;
         let names = synced.written.into_iter().chain(synced.removed);
         return Ok(names.map(|name| folder.join(name)).collect());
     }
 
-    let mut files = results.report.files();
-    let origin = committed_origin(project, folder, slug, size);
-    let seeds = other_seeds(project, &results)?;
-    results.source_files = project.source_files(&paper.manifest);
-    files.extend(results.render(report_kind(&paper.manifest), &origin, seeds.as_deref())?);
+    if has_untracked_pages(folder) {
+        redraw(project, paper.slug())?;
+        // Their digests are compared instead.
+        files.retain(|name, _| !is_page(name));
+    }
     let files = files.iter().map(|(name, bytes)| (folder.join(name), bytes));
     write_or_check(files, check)
+}
+
+/// Returns the data of a committed report, and all files that this version writes for it.
+fn rendered_report(project: &Project, paper: &LoadedPaper, size: Size) -> Result<(Report, Files)> {
+    let folder = committed_folder(project, size, paper.slug());
+    let paper = with_full_size(project, paper, size);
+    let mut results = committed_results(project, &paper, size)?;
+    let files = committed_files(project, &mut results, &folder)?;
+    Ok((results.report, files))
+}
+
+/// Returns all files of the report of a paper's own cells, with the links that it has in `folder`.
+pub(crate) fn committed_files(
+    project: &Project,
+    results: &mut Results<'_>,
+    folder: &Path,
+) -> Result<Files> {
+    let slug = &results.manifest.paper.slug;
+    let origin = committed_origin(project, folder, slug, results.size);
+    let seeds = other_seeds(project, results)?;
+    results.source_files = project.source_files(results.manifest);
+    let rendered = results.render(report_kind(results.manifest), &origin, seeds.as_deref())?;
+    with_digests(&results.report, rendered)
+}
+
+/// Brings the untracked pages of all papers up to date.
+pub(crate) fn redraw_all(project: &Project) -> Result<()> {
+    let mut papers = project.papers().iter();
+    papers.try_for_each(|paper| redraw(project, paper.slug))
+}
+
+/// Renders a paper's untracked pages from its tracked data, if they exist and belong to other data.
+pub(crate) fn redraw(project: &Project, slug: &str) -> Result<()> {
+    let folder = &committed_folder(project, Size::Quick, slug);
+    let is_drawn = has_untracked_pages(folder) && folder.join("README.md").is_file();
+    if !is_drawn || alterations(folder, |name| is_page(name))?.is_empty() {
+        return Ok(());
+    }
+
+    let (report, mut files) = rendered_report(project, &project.load_one(slug)?, Size::Quick)?;
+    // The tracked files stay as they are, so that the checks still find their faults.
+    files.retain(|name, _| is_page(name));
+    files.extend(stored_files(folder, |name| !is_page(name))?);
+    report.write_with(folder, &files)?;
+    Ok(())
 }

@@ -17,6 +17,7 @@ use super::outcome::Reference;
 use crate::optional::report_kind;
 use crate::optional::study::script::write_runs;
 use crate::publish::committed::{committed_origin, context_of, methodology_link};
+use crate::publish::digests::{self, with_digests};
 use crate::publish::full_size::with_full_size;
 use crate::records::privacy::redaction::redact;
 use crate::records::staleness::messages::MAX_NAMES;
@@ -137,12 +138,10 @@ impl ReportWriter<'_> {
         let (answer, reference) = if let Some(variant) = destination.variants.get(paper.slug) {
             self.write_variant(variant, &mut results)?
         } else {
-            results.write(
-                report_kind(manifest),
-                folder,
-                &self.origin(),
-                context.other_seeds.as_deref(),
-            )?;
+            let seeds = context.other_seeds.as_deref();
+            let rendered = results.render(report_kind(manifest), &self.origin(), seeds)?;
+            let files = with_digests(&results.report, rendered)?;
+            digests::write(&results.report, &files, folder)?;
             (Vec::new(), None)
         };
         if is_own && !is_kept {

@@ -18,9 +18,10 @@ use self::committed::CommittedReport;
 use self::reuse::{ReusePlan, SIZE};
 use crate::error::usage_error;
 use crate::optional::report_kind;
-use crate::publish::committed::{context_of, write_committed};
+use crate::publish::committed::context_of;
+use crate::publish::digests;
 use crate::publish::overview::overview;
-use crate::publish::render::render_report;
+use crate::publish::render::{committed_files, render_report};
 use crate::records::evidence;
 use crate::records::evidence::smoke::{Drift, listed};
 use crate::records::staleness::change::Change;
@@ -261,7 +262,8 @@ impl Update {
         );
         let context = context_of(project, model, &evidence, SIZE, &report.measurements)?;
         let mut results = Results::judge(model, SIZE, report, &context);
-        write_committed(project, &mut results, &folder, &folder)?;
+        let files = committed_files(project, &mut results, &folder)?;
+        digests::write(&results.report, &files, &folder)?;
         project.renew_evidence(slug);
 
         let seconds = experiment_seconds(&committed, &results.report, &stale, durations);

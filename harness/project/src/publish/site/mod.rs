@@ -19,6 +19,7 @@ use crate::publish::committed::committed_folder;
 use crate::publish::latest;
 use crate::publish::overview::{documents, entry, listed as listed_papers};
 use crate::publish::performance;
+use crate::publish::render::redraw_all;
 use crate::run::variant;
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
@@ -28,12 +29,14 @@ impl Project {
     /// Builds the website in a folder and returns the number of files.
     pub fn build_site(&self, folder: &Path) -> Result<usize> {
         listed(folder)?;
+        redraw_all(self)?;
         build(self, folder, &[], &BTreeSet::new())
     }
 
     /// Returns the absolute path of the page of a paper's latest run or of a variant, or of the start page. A project
     /// with one paper starts at that paper. Builds the outdated parts of the website first.
     pub fn site_page(&self, name: Option<&str>) -> Result<PathBuf> {
+        redraw_all(self)?;
         let page = match (latest::page(self, name), name) {
             (Some((folder, file)), _) => match folder_in_site(self, &folder) {
                 Some(folder) => format!("{folder}/{file}"),

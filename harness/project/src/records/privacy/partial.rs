@@ -8,6 +8,7 @@ use harness_report::code;
 use walkdir::{DirEntry, WalkDir};
 
 use super::{canonical, repository};
+use crate::publish::untracked::{has_untracked_pages, is_page};
 use crate::workspace::git;
 
 /// The files without which a report cannot be read. A clone lacks them if they are ignored.
@@ -25,7 +26,10 @@ pub(crate) struct PartialReport {
 pub(crate) fn find(folder: &Path) -> Option<PartialReport> {
     let folder = canonical(folder);
     let top = git::top(&folder)?;
-    let present = visible_files(&folder);
+    let mut present = visible_files(&folder);
+    if has_untracked_pages(&folder) {
+        present.retain(|path| !is_page(path));
+    }
     let mut files = present.clone();
     files.extend(REQUIRED.map(|name| folder.join(name)));
 

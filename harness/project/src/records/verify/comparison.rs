@@ -2,27 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
-use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use harness_core::diagnostics::listed;
 use harness_core::manifest::Manifest;
 use harness_core::manifest::NativeArithmetic;
 use harness_core::run::Run;
 use harness_core::{Cell, Outcome, RunTable, Size};
 use harness_formats::outcomes;
-use harness_report::{Context, Report, Results};
+use harness_report::{Context, Files, Report, Results};
 use harness_scheduler::Execution;
-use walkdir::WalkDir;
 
 use crate::optional::report_kind;
-use crate::publish::committed::{committed_folder, context, with_line_feeds, write_committed};
+use crate::publish::committed::{committed_folder, context, is_embedded, with_line_feeds};
+use crate::publish::digests::{self, stored_files};
 use crate::publish::full_size::with_full_size;
+use crate::publish::render::committed_files;
 use crate::publish::same_results::{comparable, differing_tables, is_damaged_page, is_same_json};
+use crate::publish::untracked::{has_untracked_pages, is_page};
 use crate::records::privacy::redaction::{is_redacted, redact};
-use crate::records::staleness::record;
-use crate::records::verify::native::{Gap, NATIVE_FILE, Samples, report_gap};
+use crate::records::verify::altered::{altered_files, remedy};
+use crate::records::verify::native::{Gap, Samples, report_gap};
+use crate::records::verify::verdicts::changed_verdicts;
 use crate::text::count;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -40,14 +42,32 @@ pub(super) struct DifferenceLog {
     files_with_skipped: Vec<String>,
     /// A line for each report with files that this version writes differently.
     rewritten: Vec<String>,
+    /// The files that are no longer as they were written.
+    altered: BTreeSet<String>,
+    /// The papers of which a cell gave other results.
+    with_other_results: BTreeSet<String>,
     pub(super) differences: Vec<String>,
-    /// The size of each portable paper's disagreement.
+    /// Remedies, and the size of each portable paper's disagreement.
     notes: Vec<String>,
     /// The processor of each native report from elsewhere, and its largest tolerated difference.
     tolerated: BTreeMap<String, (String, Gap)>,
 }
 
 impl DifferenceLog {
+    /// Compares a report's files with the digests that they had when they were written.
+    pub(super) fn alterations(&mut self, project: &Project, slug: &str, size: Size) -> Result<()> {
+        let altered = altered_files(project, slug, size)?;
+        if altered.keys().any(is_page) {
+            self.notes.push(remedy(project, slug, size));
+        }
+        for (name, alteration) in altered {
+            let path = format!("reports/{size}/{slug}/{name}");
+            self.differences.push(format!("{path}: {alteration}"));
+            self.altered.insert(path);
+        }
+        Ok(())
+    }
+
     /// Compares every run's digest with the committed one.
     pub(super) fn cells(
         &mut self,
@@ -103,8 +123,10 @@ impl DifferenceLog {
                     self.judge(&run.cell.paper, samples.gap(digest, run, tolerance))
                 }
             };
-            self.differences
-                .extend(problem.map(|problem| format!("{}: {problem}", run.cell)));
+            if let Some(problem) = problem {
+                self.differences.push(format!("{}: {problem}", run.cell));
+                self.with_other_results.insert(run.cell.paper.to_string());
+            }
         }
     }
 
@@ -203,10 +225,8 @@ impl DifferenceLog {
         paper: &LoadedPaper,
         size: Size,
         execution: &Execution,
-        scratch: &Path,
     ) -> Result<()> {
         let slug = paper.slug();
-        let fresh = scratch.join("reports").join(slug);
         let empty = RunTable::default();
         let manifest = &*paper.manifest;
         let table = execution.tables.get(slug).unwrap_or(&empty);
@@ -230,25 +250,80 @@ impl DifferenceLog {
             return Ok(());
         };
 
-        write_committed(project, &mut results, &committed, &fresh)?;
-        let mut fresh = files_in(&fresh)?;
-        let committed = files_in(&committed)?;
+        let mut fresh = committed_files(project, &mut results, &committed)?;
+        fresh.remove(digests::FILE);
         if project.is_release() {
             adapt_commands(&mut fresh);
         }
+        let lacks_pages = has_untracked_pages(&committed)
+            || size == Size::Quick && is_embedded(project, size, slug);
+        let is_compared = |name: &str| {
+            let is_data = matches!(name.rsplit_once('.'), Some((_, "csv" | "json")));
+            is_data || is_page(name) && !lacks_pages
+        };
+        fresh.retain(|name, _| is_compared(name));
+        let mut stored = stored_files(&committed, is_compared)?;
+        stored
+            .values_mut()
+            .for_each(|text| *text = with_line_feeds(text));
 
         let tables = differing_tables(&comparable(&reported, &results.report));
         let folder = format!("reports/{size}/{slug}");
         let earlier_differences = self.differences.len();
+        self.verdicts(project, slug, size, [&stored, &fresh]);
+        let rewritten = self.contents(slug, &folder, [&stored, &fresh], &tables);
+
+        // A changed result changes the pages too.
+        if !rewritten.is_empty() && self.differences.len() == earlier_differences {
+            self.rewritten.push(format!(
+                "{folder}: this version's wording and additions in {}; {}",
+                listed(rewritten.into_iter(), MAX_NAMES, ", "),
+                remedy(project, slug, size)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Explains the verdicts that differ although the runs do not.
+    fn verdicts(&mut self, project: &Project, slug: &str, size: Size, files: [&Files; 2]) {
+        const NAME: &str = "claims.json";
+        let folder = format!("reports/{size}/{slug}");
+        let has_other_cause = self.with_other_results.contains(slug)
+            || self.depends_on_skipped(slug, NAME)
+            || self.altered.contains(&format!("{folder}/{NAME}"));
+        if !has_other_cause && let [Some(stored), Some(fresh)] = files.map(|it| it.get(NAME)) {
+            let (call, word) = (project.call(), size.word());
+            for change in changed_verdicts(stored, fresh) {
+                self.differences.push(format!(
+                    "{folder}: {change}; `{call} run {slug} --size {word}` updates the report"
+                ));
+            }
+        }
+    }
+
+    /// Compares the results in stored and fresh files, given the `tables` that differ. Returns the files that differ
+    /// only in another way.
+    fn contents(
+        &mut self,
+        slug: &str,
+        folder: &str,
+        [stored, fresh]: [&Files; 2],
+        tables: &BTreeSet<String>,
+    ) -> Vec<String> {
         let mut rewritten = Vec::new();
-        let names: BTreeSet<_> = fresh.keys().chain(committed.keys()).collect();
+        let names: BTreeSet<_> = fresh.keys().chain(stored.keys()).collect();
         for name in names {
+            let path = format!("{folder}/{name}");
+            if self.altered.contains(&path) {
+                self.files += 1;
+                continue;
+            }
             if self.depends_on_skipped(slug, name) {
-                self.files_with_skipped.push(format!("{folder}/{name}"));
+                self.files_with_skipped.push(path);
                 continue;
             }
 
-            let (old, new) = (committed.get(name), fresh.get(name));
+            let (old, new) = (stored.get(name), fresh.get(name));
             let extension = Path::new(name).extension().and_then(OsStr::to_str);
             let differs = match (old.zip(new), extension) {
                 _ if old == new => Some(false),
@@ -267,21 +342,12 @@ impl DifferenceLog {
                     (_, None) => "no longer generated",
                     _ => "contents differ",
                 };
-                self.differences.push(format!("{folder}/{name}: {problem}"));
+                self.differences.push(format!("{path}: {problem}"));
             } else if old != new {
                 rewritten.push(name.clone());
             }
         }
-
-        // A changed result changes the pages too.
-        if !rewritten.is_empty() && self.differences.len() == earlier_differences {
-            self.rewritten.push(format!(
-                "{folder}: this version's wording and additions in {}; `{} report {slug}` updates the pages",
-                listed(rewritten.into_iter(), MAX_NAMES, ", "),
-                project.call()
-            ));
-        }
-        Ok(())
+        rewritten
     }
 
     pub(super) fn not_compared(&self) -> Vec<String> {
@@ -301,7 +367,7 @@ impl DifferenceLog {
 }
 
 /// Rewrites the commands in pages as they were rewritten when the release was packed.
-fn adapt_commands(files: &mut BTreeMap<String, Vec<u8>>) {
+fn adapt_commands(files: &mut Files) {
     for (name, bytes) in files {
         if Path::new(name).extension() == Some("md".as_ref()) {
             *bytes = String::from_utf8_lossy(bytes)
@@ -309,28 +375,6 @@ fn adapt_commands(files: &mut BTreeMap<String, Vec<u8>>) {
                 .into_bytes();
         }
     }
-}
-
-/// Reads the files of a report by relative path, except the provenance, hidden files and unrelated file types.
-fn files_in(folder: &Path) -> Result<BTreeMap<String, Vec<u8>>> {
-    let mut files = BTreeMap::new();
-    let entries = WalkDir::new(folder).min_depth(1).follow_links(true);
-    for entry in entries.into_iter().flatten() {
-        let path = entry.path();
-        let name = path.strip_prefix(folder).unwrap_or(path).to_string_lossy();
-        let extension = path.extension().and_then(|extension| extension.to_str());
-        let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
-        if !entry.file_type().is_dir()
-            && !record::FILES.contains(&&*name)
-            && name != NATIVE_FILE
-            && !is_hidden
-            && extension.is_some_and(|end| ["csv", "json", "md", "svg"].contains(&end))
-        {
-            let content = fs::read(path).with_context(|| path.display().to_string())?;
-            files.insert(name.into_owned(), with_line_feeds(&content));
-        }
-    }
-    Ok(files)
 }
 
 #[cfg(test)]
@@ -357,18 +401,6 @@ mod tests {
         Outcome::Skipped {
             reason: "not here".to_owned(),
         }
-    }
-
-    #[test]
-    fn unrelated_files_are_not_part_of_a_report() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let figures = folder.path().join("figures");
-        fs::create_dir(&figures).expect("a new folder");
-        for name in [".DS_Store", "._a.svg", "Thumbs.db", "a.svg", "a.svg~"] {
-            fs::write(figures.join(name), name).expect("written");
-        }
-        let files = files_in(folder.path()).expect("readable");
-        assert_eq!(files.keys().collect::<Vec<_>>(), ["figures/a.svg"]);
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! Reruns cells without the cache and compares them with the committed reports.
 
+pub(crate) mod altered;
 mod comparison;
 pub(crate) mod native;
 mod sample;
 mod stamp;
+mod verdicts;
 
 use anyhow::Result;
 use harness_core::{RunTable, Size};
@@ -116,10 +118,11 @@ fn verify(
 
     let mut comparison = DifferenceLog::default();
     for paper in &papers {
+        comparison.alterations(project, paper.slug(), size)?;
         comparison.cells(project, paper, size, &execution)?;
         // A sample cannot give the whole report.
         if request.minutes.is_none() {
-            comparison.files(project, paper, size, &execution, scratch.path())?;
+            comparison.files(project, paper, size, &execution)?;
         }
     }
     let mut verification = Verification {

@@ -54,6 +54,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         )?;
     }
     add_sources(&root, &mut files)?;
+    remove_untracked_pages(&root, &mut files)?;
     files.sort();
     files.dedup();
     let out = env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?;
@@ -65,9 +66,6 @@ fn main() -> Result<(), Box<dyn Error>> {
         if has_extension(path, PAGE) {
             // An installed program is called by its name.
             let mut text = fs::read_to_string(path)?;
-            for end in [' ', '`', '\n'] {
-                text = text.replace(&format!("cargo reproduce{end}"), &format!("reproduce{end}"));
-            }
             if SPELLED_FOR_A_CLONE.iter().any(|top| name.starts_with(top)) {
                 text = text.replace("just reproduce", "reproduce");
             }
@@ -94,6 +92,16 @@ fn add_sources(root: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
                 add(&sources, only_pages, files)?;
             }
         }
+    }
+    Ok(())
+}
+
+/// Leaves out the pages and figures that `reports/.gitignore` lists, which a run may have written.
+fn remove_untracked_pages(root: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    let rules = fs::read_to_string(root.join("reports/.gitignore"))?;
+    for (folder, extension) in rules.lines().filter_map(|rule| rule.split_once("/**/*.")) {
+        let folder = root.join(format!("reports{folder}"));
+        files.retain(|path| !(has_extension(path, extension) && path.starts_with(&folder)));
     }
     Ok(())
 }
@@ -132,7 +140,7 @@ fn add(folder: &Path, only_pages: bool, files: &mut Vec<PathBuf>) -> io::Result<
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let is_left_out = name.starts_with('.')
             || name.ends_with(".tmp")
-            || ["inputs.json", "measured-with.toml"].contains(&&*name)
+            || ["digests.json", "inputs.json", "measured-with.toml"].contains(&&*name)
             || ["target", "runs", "scratch", "written", "__pycache__"].contains(&&*name)
             || is_fetched && name != "meta.toml";
         if is_left_out {

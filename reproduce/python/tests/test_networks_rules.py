@@ -63,16 +63,21 @@ def test_other_initial_scales_are_other_rules_and_no_regression():
     assert "rules" in done.stdout and "fell" not in done.stdout
 
 
-def test_the_published_leaderboard_has_the_current_baselines():
+@pytest.fixture
+def page(tmp_path):
+    """Returns the race's page at size quick, which is written from the recorded results."""
+    subprocess.run([PROGRAM, "run", "networks", "--quiet", "--out", "out"], cwd=tmp_path, check=True)
+    return (tmp_path / "out/networks/README.md").read_text(encoding="utf-8").replace("\xa0", " ")
+
+
+def test_the_published_leaderboard_has_the_current_baselines(page):
     rows = csv.DictReader((ROOT / "reports/published/optimisers.csv").read_text(encoding="utf-8").splitlines())
     published = {row["optimiser"]: row["speedup_text"] for row in rows if not row["package"]}
-    page = (ROOT / "reports/quick/networks/README.md").read_text(encoding="utf-8").replace("\xa0", " ")
     assert "strong-adam" in published and all(f"| {text} |" in page for text in published.values())
 
 
-def test_the_stated_resolution_and_correlations_are_the_measured_ones():
+def test_the_stated_resolution_and_correlations_are_the_measured_ones(page):
     manifest = (ROOT / "races/networks/paper.toml").read_text(encoding="utf-8")
-    page = (ROOT / "reports/quick/networks/README.md").read_text(encoding="utf-8").replace("\xa0", " ")
     percent = int(re.search(r"resolution-percent = (\d+)", manifest)[1])
     assert f"cheap changes has a speed-up of {1 + percent / 100:.2f}×" in page
     published = (ROOT / "reports/published/README.md").read_text(encoding="utf-8")

@@ -121,6 +121,25 @@ fn verdicts_are_compared_with_the_release() {
 }
 
 #[test]
+fn the_release_is_verified_without_its_quick_pages() {
+    let user = User::new();
+    let [verified, _] = user.succeed("verify relu-prime-backprop --json");
+    assert_eq!(json(&verified)["not_compared"].to_string(), "[]");
+
+    let is_release = |entry: &fs::DirEntry| entry.path().join("docs").is_dir();
+    let release = fs::read_dir(user.cache())
+        .expect("a cache")
+        .flatten()
+        .find(is_release);
+    let release = release.expect("a release").path();
+    let quick = release.join("reports/quick").join(SLUG);
+    assert!(quick.join("claims.csv").exists() && !quick.join("README.md").exists());
+    // The manual describes a clone in the same words as the repository does.
+    let manual = fs::read_to_string(release.join("docs/README.md")).expect("a page");
+    assert!(manual.contains("`cargo reproduce` in a clone"), "{manual}");
+}
+
+#[test]
 fn a_paper_in_python_needs_no_clone() {
     let user = User::new();
     user.succeed("new mine --python --title Mine\"s");

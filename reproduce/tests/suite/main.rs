@@ -52,6 +52,7 @@ mod summary;
 mod sweeps;
 mod targets;
 mod tuning;
+mod untracked;
 mod unwritable;
 mod variants;
 mod walks;

@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::untracked::quick_pages;
 use crate::world::{World, files, json, repository, slugs, verbs};
 
 #[test]
@@ -87,7 +88,7 @@ fn the_worked_example_of_the_methodology_quotes_the_committed_report() {
     let row = manual
         .lines()
         .find(|line| line.starts_with("| fall of the loss"));
-    let page = read("reports/quick/sgd-max-margin/claims/C1.md");
+    let page = quick_pages("sgd-max-margin")("claims/C1.md");
     assert!(page.contains(row.expect("the example has a row")));
 }
 

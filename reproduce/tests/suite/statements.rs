@@ -5,7 +5,8 @@ use std::path::Path;
 
 use crate::held_out::shell;
 use crate::own_programs::Folder;
-use crate::world::copy_folder;
+use crate::untracked::quick_pages;
+use crate::world::{copy_folder, repository};
 
 const MANIFEST: &str = r#"schema = 2
 defaults.estimand = "mean"
@@ -567,12 +568,12 @@ fn the_core_answers_keep_the_conditions_of_their_numbers() {
 
 #[test]
 fn a_page_fetches_the_optional_datasets_of_its_command() {
-    let reports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../reports");
+    let report = repository().join("reports/paper/sparsified-sgd");
+    let quick_page = quick_pages("sparsified-sgd");
     for name in ["README", "evidence", "claims/R6", "experiments/rcv1-sample"] {
-        let [quick, full] = ["quick", "paper"].map(|size| {
-            fs::read_to_string(reports.join(format!("{size}/sparsified-sgd/{name}.md")))
-                .expect("a page")
-        });
+        let file = format!("{name}.md");
+        let quick = quick_page(&file);
+        let full = fs::read_to_string(report.join(file)).expect("a page");
         // The short page may offer only the quick size.
         if name == "README" && !full.contains("--size full\n") {
             continue;

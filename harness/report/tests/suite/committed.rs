@@ -112,7 +112,7 @@ fn a_papers_page_has_no_gaps_and_no_new_failure() {
     let mut pages = Vec::new();
     files_below(&root, "md", &mut pages);
     pages.retain(|page| page.ends_with("evidence.md"));
-    assert!(pages.len() >= 60, "only {} papers' pages", pages.len());
+    assert!(pages.len() >= 30, "only {} papers' pages", pages.len());
     for page in pages.iter().map(|page| page.with_file_name("README.md")) {
         let text = fs::read_to_string(&page).expect("a page");
         for line in text.lines() {

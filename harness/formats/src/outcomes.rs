@@ -42,10 +42,11 @@ pub fn reason(outcome: &Outcome) -> Option<&str> {
     }
 }
 
-/// Returns the digest of a cell in a report. It leaves out the values that only audit a table's repeated rows, because
-/// the reports of version 0.12 lack them.
+/// Returns the digest of a cell in a report. It leaves out the values that only audit repeated rows and notations,
+/// because earlier reports lack them.
 pub fn digest(records: &Records, outcome: &Outcome) -> String {
-    let is_audit = |name: &String| name.starts_with(Study::LATER);
+    let is_audit =
+        |name: &String| name.starts_with(Study::LATER) || name.starts_with(Study::NOTATION);
     if !records
         .curves
         .keys()

@@ -3,6 +3,7 @@
 mod events;
 mod json;
 mod numbers;
+mod signs;
 mod wide;
 
 use std::fmt::Write as _;
@@ -12,17 +13,20 @@ use harness_core::Value;
 use harness_core::manifest::Field;
 use harness_formats::parquet_table::{ParquetTable, ParquetValue};
 use indexmap::IndexSet;
-use kit_files::Options;
 use kit_files::limits::check_shape;
 use kit_files::records::Records;
+use kit_files::text::decode;
+use kit_files::{DecimalSign, Options, Separator};
 
 pub(crate) use self::events::{Events, Subfolder};
+pub(crate) use self::json::is_json;
 pub(crate) use self::numbers::{is_empty, is_failure, is_summary, number};
-use crate::log::Split;
+use crate::names::Name;
 use crate::output::only_called;
 
 /// The axis value of an empty cell.
 pub(crate) const NONE: &str = "none";
+const PARQUET: &[u8] = b"PAR1";
 const MAX_ROWS: usize = 50_000_000;
 /// The number of digits that every `f64` holds exactly.
 const EXACT_DIGITS: usize = 15;
@@ -168,6 +172,8 @@ pub(crate) struct Wanted<'a> {
     pub(crate) step: Option<&'a str>,
     /// Whether the file is one of many, so that its records are steps rather than runs.
     pub(crate) is_run: bool,
+    /// The decimal sign that the study declares.
+    pub(crate) decimal: Option<DecimalSign>,
 }
 
 impl Wanted<'_> {
@@ -176,6 +182,7 @@ impl Wanted<'_> {
         metrics: &[],
         step: None,
         is_run: false,
+        decimal: None,
     };
 }
 
@@ -191,8 +198,10 @@ pub(crate) struct Columns {
     pub(crate) placeholders: Vec<String>,
     /// Notes on omitted data and on the reader's guesses.
     pub(crate) remarks: Vec<String>,
-    /// Whether the seeds are only numbers at the end of runs' names.
-    pub(crate) has_guessed_seeds: bool,
+    /// The readers' doubtful choices, for a proposal's `unconfirmed`.
+    pub(crate) guesses: Vec<String>,
+    /// The separator of delimited text; `None` for formats whose numbers have no locale.
+    separator: Option<Separator>,
 }
 
 impl Columns {
@@ -209,15 +218,20 @@ impl Columns {
 
     /// Reads a table in the format that its contents show.
     pub(crate) fn read(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
-        if bytes.starts_with(b"PAR1") {
+        if bytes.starts_with(PARQUET) {
             Self::parquet(bytes, wanted.column)
         } else if Events::is_start(bytes) {
             let mut events = Events::default();
             events.read(bytes, &Subfolder::default(), wanted.column)?;
             events.into_columns()
         } else {
-            Self::text(bytes, wanted)
+            Self::text(&decode(bytes, &Options::default())?.text, wanted)
         }
+    }
+
+    /// Returns whether a file is a table, but no text.
+    pub(crate) fn is_binary(bytes: &[u8]) -> bool {
+        bytes.starts_with(PARQUET) || Events::is_start(bytes)
     }
 
     /// Returns the column with this name.
@@ -324,7 +338,9 @@ impl Columns {
         for remark in other.remarks {
             self.remarks.push(format!("{file}: {remark}"));
         }
-        self.has_guessed_seeds |= other.has_guessed_seeds;
+        other.guesses.retain(|guess| !self.guesses.contains(guess));
+        self.guesses.append(&mut other.guesses);
+        self.separator = self.separator.or(other.separator);
         self.rows = end;
         Ok(())
     }
@@ -342,15 +358,14 @@ impl Columns {
         &mut self.all[index]
     }
 
-    /// Parses JSON or delimited text. Only the wanted columns are filled, and those that label a split. An exported
-    /// chart is read whole and unpivoted.
-    fn text(bytes: &[u8], wanted: Wanted<'_>) -> Result<Self, String> {
-        let text = kit_files::text::decode(bytes, &Options::default())?.text;
-        if json::is_json(&text) {
-            return json::read(&text, wanted);
+    /// Parses JSON or delimited text. Only the wanted columns are filled, and those that may label the rows. An
+    /// exported chart is read whole and unpivoted.
+    pub(crate) fn text(text: &str, wanted: Wanted<'_>) -> Result<Self, String> {
+        if is_json(text) {
+            return json::read(text, wanted);
         }
 
-        let records = Records::new(&text)?;
+        let records = Records::new(text)?;
         let mut all: Vec<Column> = (1..)
             .zip(&records.names)
             .map(|(number, name)| match name.as_str() {
@@ -364,9 +379,14 @@ impl Columns {
         let mut lines = Vec::new();
         let remarks = records.for_each(|record| {
             if lines.is_empty() {
-                let is_split = |index: usize| Split::of(record.cell(index).trim_ascii()).is_some();
-                let is_wanted = |index: usize| is_chart || (wanted.column)(&all[index].name);
-                filled.extend((0..all.len()).filter(|&index| is_wanted(index) || is_split(index)));
+                filled.extend((0..all.len()).filter(|&index| {
+                    let (name, cell) = (&all[index].name, record.cell(index));
+                    let is_text = cell.starts_with(char::is_alphabetic) && number(cell).is_none();
+                    is_chart
+                        || is_text
+                        || (wanted.column)(name)
+                        || Name::new(name).could_label_rows()
+                }));
             }
             for &index in &filled {
                 all[index].push(record.cell(index));
@@ -377,7 +397,7 @@ impl Columns {
 
         let mut table = Self::new(all, "line", lines.into_iter());
         table.remarks = remarks;
-        table.normalise_numbers(records.separator)?;
+        table.separator = Some(records.separator);
         if is_chart {
             table.unpivot_chart()?;
         }
@@ -392,7 +412,8 @@ impl Columns {
         let mut all: Vec<Column> = table.names().iter().map(|name| Column::new(name)).collect();
         for (index, column) in all.iter_mut().enumerate() {
             // Timestamps and lists are an error only if they are used.
-            if !is_wanted(&column.name) || !table.is_readable(index) {
+            let is_needed = is_wanted(&column.name) || Name::new(&column.name).could_label_rows();
+            if !is_needed || !table.is_readable(index) {
                 continue;
             }
             let read = table.read_column(index, &mut |value| match value {

@@ -105,10 +105,10 @@ mod tests {
         let expected = [("Epoch".to_owned(), 3.0), ("global_step".to_owned(), 30.0)];
         let patterns = crate::log::Patterns::new(&Study::default(), &[]).unwrap();
         assert_eq!(
-            patterns.read(log.into()).unwrap().lengths,
+            patterns.read(log.as_bytes()).unwrap().lengths,
             Lengths::from(expected)
         );
-        let table = Output::parse(b"epoch,n,loss\n0,5,1\n0,9,1\n").unwrap();
+        let table = Output::parse(b"epoch,n,loss\n0,5,1\n0,9,1\n", None).unwrap();
         assert_eq!(
             in_columns(&table, Some("n")),
             Lengths::from([("n".to_owned(), 9.0)])

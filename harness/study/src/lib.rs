@@ -11,6 +11,7 @@ mod proposal;
 mod reading;
 mod run_folder;
 mod script;
+mod states;
 mod table;
 mod workspace;
 
@@ -24,6 +25,7 @@ use harness_scheduler::source::{
     Digest, Outlook, PROTOCOL, Recheck, Source, Task, digest, output_of,
 };
 use harness_scheduler::{PaperFacts, RunError};
+use kit_files::DecimalSign;
 
 pub use self::proposal::Proposal;
 pub use self::run_folder::{count_outputs, remove_outputs};
@@ -32,7 +34,7 @@ use self::table::Table;
 pub use self::workspace::is_code;
 
 /// The version of the readers of tables. Raise it when they read the same bytes as other numbers.
-const READERS: &str = "5";
+const READERS: &str = "6";
 /// The same for the output of scripts, which includes tables. Saved runs are then read again, without training.
 const SCRIPT_READERS: &str = "7";
 /// The usual names of a column of steps, most specific first.
@@ -98,7 +100,16 @@ impl Source for Script {
         let arguments = self.arguments(study, point, 0);
         let is_repeated = script::is_repeated(experiment, point);
         let details = format!("{arguments:?} {is_repeated} {:?}", self.study.seeds);
+        let Study {
+            finished,
+            unfinished,
+            ignore,
+            has_decimal_commas,
+            ..
+        } = &self.study;
+        let declared = format!("{:?}", (finished, unfinished, ignore, has_decimal_commas));
         Some(digest([
+            &declared,
             SCRIPT_READERS,
             &details,
             &self.reading_keys(),
@@ -172,6 +183,17 @@ fn curve(points: &[(f64, f64)]) -> impl Iterator<Item = (u64, f64)> {
         points.iter().all(|(step, _)| is_natural(*step)) && points.is_sorted_by(|a, b| a.0 < b.0);
     (1..).zip(points).map(move |(number, (step, value))| {
         (if keeps_steps { *step as u64 } else { number }, *value)
+    })
+}
+
+/// Returns the decimal sign that a study declares.
+fn declared_sign(study: &Study) -> Option<DecimalSign> {
+    study.has_decimal_commas.map(|has_commas| {
+        if has_commas {
+            DecimalSign::Comma
+        } else {
+            DecimalSign::Point
+        }
     })
 }
 

@@ -7,11 +7,13 @@ mod mentions;
 mod number;
 mod pattern;
 mod shapes;
+mod unit;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use harness_core::manifest::Study;
+use kit_files::DecimalSign;
 use regex::Regex;
 
 pub(crate) use self::kind::Split;
@@ -37,6 +39,8 @@ pub(super) struct Patterns {
     is_given: bool,
     /// The study's `step`.
     step: Option<String>,
+    /// The decimal sign that the study declares.
+    decimal: Option<DecimalSign>,
     metrics: Vec<String>,
     /// The axes whose values are printed, not passed.
     labels: Vec<String>,
@@ -89,6 +93,7 @@ impl Patterns {
             all: all.map_err(|error| format!("`pattern`: {error}"))?,
             is_given,
             step: study.step.clone(),
+            decimal: crate::declared_sign(study),
             metrics,
             labels: labels.to_vec(),
             latest: Mutex::default(),
@@ -99,9 +104,9 @@ impl Patterns {
     ///
     /// # Errors
     /// It is unclear which number a name means.
-    pub(super) fn read(&self, log: Vec<u8>) -> Result<Arc<Output>, String> {
+    pub(super) fn read(&self, log: &[u8]) -> Result<Arc<Output>, String> {
         let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let digest = blake3::hash(&log);
+        let digest = blake3::hash(log);
         if let Some((known, output)) = &*latest()
             && *known == digest
         {
@@ -151,7 +156,7 @@ impl Patterns {
         for search in &searches {
             for (name, matches) in search.pattern.names.iter().zip(&search.numbers) {
                 matches.check_kinds(name)?;
-                matches.parse_into(name, &mut output)?;
+                matches.parse_into(name, self.decimal, &mut output)?;
             }
         }
         scanner.finish(&mut output);
@@ -183,6 +188,7 @@ impl Patterns {
                     row,
                     line: line.text,
                     number: group.clone(),
+                    is_open: whole.end == group.end,
                 };
                 if row > line.first_row && !names.iter().any(|name| self.labels.contains(name)) {
                     return Err(found.second_in_line(matches.last(), name));
@@ -206,7 +212,7 @@ pub(super) fn names(log: &[u8]) -> BTreeSet<String> {
         r"(?:^|[^\w/.-])(\p{{L}}[\w/.@-]*){SEPARATORS}{number}"
     ));
 
-    let text = lines::plain_text(log.to_vec());
+    let text = lines::plain_text(log);
     let mut known = Shapes::<Vec<_>>::default();
     let mut names = BTreeSet::new();
     for line in lines::ranges(&text).map(|range| &text[range]) {
@@ -232,7 +238,7 @@ pub(super) fn shortened(line: &str) -> String {
 
 /// Returns the last lines, indented for a message. The report that `torchrun` adds would hide the script's error.
 pub(super) fn tail(log: &[u8]) -> String {
-    let text = lines::plain_text(log.to_vec());
+    let text = lines::plain_text(log);
     let lines: Vec<&str> = lines::ranges(&text).map(|range| &text[range]).collect();
     let is_launcher = |line: &&str| {
         line.contains("elastic")

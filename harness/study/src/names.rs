@@ -9,7 +9,9 @@ const FOLDS: &str =
     "fold folds cv cv-fold cv-split kfold k-fold fold-id fold-idx fold-index split split-id";
 const TASKS: &str = "dataset datasets data-set dataset-name dataset-id task tasks task-name task-id env env-id \
     env-name environment game problem benchmark instance";
-const BOOKKEEPING: &str = "state status notes note remarks comment comments user tags created updated sweep hostname \
+const STATES: &str =
+    "state status run-state run-status job-state job-status trial-state trial-status exit-status";
+const BOOKKEEPING: &str = "notes note remarks comment comments user tags created updated sweep hostname \
     description commit github source-type source-name experiment-id index index-level-0 unnamed-0 wandb number params";
 
 // Words within names.
@@ -26,6 +28,8 @@ const SETTINGS: &str = "lr learning batch bs size decay wd momentum dropout laye
     gamma lambda eps epsilon temperature warmup epochs weight coef scale threshold limit";
 const STEP_UNITS: &str = "step steps timestep timesteps epoch epochs iteration iterations iter iters itr update updates round \
     rounds episode episodes frame frames generation gen tokens interacts evals evaluations nfev t";
+const METHODS: &str =
+    "method model algorithm algo optimiser optimizer estimator classifier agent approach";
 const COUNTERS: &str = "n num nb count number idx id rank ranking params parameters";
 const SPLITS: &str = "train training test val valid validation eval dev";
 
@@ -167,9 +171,29 @@ impl Name {
         self.is(TASKS)
     }
 
+    pub(crate) fn is_method(&self) -> bool {
+        self.has(METHODS)
+    }
+
+    /// Returns whether the column says if a run finished.
+    pub(crate) fn is_state(&self) -> bool {
+        self.is(STATES)
+    }
+
+    /// Returns whether the column gives the unit of another, as `time_unit` does.
+    pub(crate) fn is_unit(&self) -> bool {
+        self.ends_with("unit") || self.is("units")
+    }
+
+    /// Returns whether the column may say what its rows describe, rather than what was measured.
+    pub(crate) fn could_label_rows(&self) -> bool {
+        self.is_unit() || !(self.is_result() || self.is_incidental() || self.is_unnamed())
+    }
+
     /// Returns whether the column only documents a run.
     pub(crate) fn is_incidental(&self) -> bool {
         self.is(BOOKKEEPING)
+            || self.is_state()
             || self.whole.starts_with("system-attrs")
             || self.has(INCIDENTAL) && !self.has("noise init") && self.prefix != "param"
     }

@@ -2,15 +2,20 @@
 
 mod curve;
 mod folds;
+mod notation;
 mod steps;
 
 use std::collections::BTreeMap;
 
+use harness_core::manifest::Commas;
+use kit_files::text::decode;
+use kit_files::{DecimalSign, Options};
 use serde_json::Value;
 
 pub(crate) use self::curve::{Curve, Query};
+pub(crate) use self::notation::Notation;
 pub(crate) use self::steps::{Counter, Entry, Mention, Steps, keeping_last};
-use super::columns::{Columns, Events, Wanted, is_empty, number};
+use super::columns::{Columns, Events, Wanted, is_empty, is_json, number};
 use super::counters::Lengths;
 use super::log::Lines;
 
@@ -21,6 +26,10 @@ pub(super) struct Output {
     columns: BTreeMap<String, Vec<(usize, Option<f64>)>>,
     /// Texts, which may say which method or part of the data a row describes.
     labels: BTreeMap<String, Vec<(usize, String)>>,
+    /// The units of those numbers that have one, by column and row.
+    units: BTreeMap<String, BTreeMap<usize, String>>,
+    /// How the commas in a printed column were read.
+    pub(super) commas: BTreeMap<String, Commas>,
     /// The printed numbers that may be steps. If the study names its `step`, there is no other.
     pub(super) counters: Vec<Counter>,
     /// The numbers of printed headings such as `Fold 2`.
@@ -54,6 +63,9 @@ impl Output {
         if value.is_some() || is_empty(cell) {
             self.push(name, row, value);
         }
+        if value.is_some() && cell.ends_with('%') {
+            self.push_unit(name, row, "%");
+        }
         // `None` may be the name of a method.
         if value.is_none() && !cell.is_empty() {
             self.push_label(name, row, cell);
@@ -79,23 +91,42 @@ impl Output {
     }
 
     /// Parses a table, JSON or JSON Lines, whatever the file is called.
-    pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
+    pub(super) fn parse(bytes: &[u8], decimal: Option<DecimalSign>) -> Result<Self, String> {
         let mut output = Self::default();
-        if matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')) {
-            for (_, document) in documents(bytes)? {
-                output.add_json("", &document);
-            }
+        let wanted = Wanted {
+            decimal,
+            ..Wanted::ALL
+        };
+        let mut table = if Columns::is_binary(bytes) {
+            Columns::read(bytes, wanted)?
         } else {
-            // An event file stores NaN, so a tag that is absent at a step is no blank.
-            let has_blanks = !Events::is_start(bytes);
-            for column in Columns::read(bytes, Wanted::ALL)?.all {
-                let cells = column.cells().enumerate();
-                for (row, cell) in cells.filter(|(_, cell)| has_blanks || !cell.is_empty()) {
-                    output.push_cell(&column.name, row, cell);
+            let text = decode(bytes, &Options::default())?.text;
+            if is_json(&text) {
+                for (_, document) in documents(&text)? {
+                    output.add_json("", &document);
                 }
+                return Ok(output);
+            }
+            Columns::text(&text, wanted)?
+        };
+        table.normalise_numbers(wanted)?;
+
+        // An event file stores NaN, so a tag that is absent at a step is no blank.
+        let has_blanks = !Events::is_start(bytes);
+        for column in table.all {
+            let cells = column.cells().enumerate();
+            for (row, cell) in cells.filter(|(_, cell)| has_blanks || !cell.is_empty()) {
+                output.push_cell(&column.name, row, cell);
             }
         }
         Ok(output)
+    }
+
+    /// Returns the columns of text, each with its last cell.
+    pub(super) fn last_labels(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.labels
+            .iter()
+            .filter_map(|(name, labels)| Some((name.as_str(), labels.last()?.1.as_str())))
     }
 
     /// Adds a document. Each object in an array is a row, as in Hugging Face's `log_history`, and arrays of numbers
@@ -168,15 +199,15 @@ pub(super) fn is_called_in_any_case(path: &str, name: &str) -> bool {
 }
 
 /// Parses JSON or JSON Lines. Each document comes with its last line, and all its values are strings.
-pub(super) fn documents(bytes: &[u8]) -> Result<Vec<(u32, Value)>, String> {
-    let quoted = quote_numbers(bytes);
+pub(super) fn documents(json: &str) -> Result<Vec<(u32, Value)>, String> {
+    let quoted = quote_numbers(json.as_bytes());
     let mut stream = serde_json::Deserializer::from_slice(&quoted).into_iter();
 
     let mut all = Vec::new();
     let mut start = 0;
     let mut line = 1;
     while let Some(document) = stream.next() {
-        let document = document.map_err(|error| invalid_json(bytes, error.line()))?;
+        let document = document.map_err(|error| invalid_json(json, error.line()))?;
         let text = &quoted[start..stream.byte_offset()];
         line += text.split(|byte| *byte == b'\n').count() as u32 - 1;
         start += text.len();
@@ -192,8 +223,7 @@ pub(super) fn is_comment(line: &str) -> bool {
 }
 
 /// Describes a syntax error in a line, counted from 1.
-fn invalid_json(bytes: &[u8], line: usize) -> String {
-    let text = String::from_utf8_lossy(bytes);
+fn invalid_json(text: &str, line: usize) -> String {
     let faulty_line = text.lines().nth(line.saturating_sub(1));
     if faulty_line.is_some_and(is_comment) {
         format!("line {line}: JSON does not allow comments; remove them")

@@ -15,8 +15,9 @@ use harness_core::manifest::{Field, Study};
 
 use self::candidate::{Candidate, candidates};
 use crate::columns::{Columns, Wanted, is_empty};
+use crate::listed;
 use crate::table::files::Files;
-use crate::table::{Table, totals};
+use crate::table::{Table, totals, unfinished};
 
 const MAX_METRICS: usize = 8;
 /// The words that put a metric first, in order of their weight.
@@ -29,7 +30,6 @@ const PREFERRED_WORDS: [&str; 4] = [
 
 /// A first description of a table, for the user to correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Proposal {
     /// The number of rows.
     pub rows: usize,
@@ -55,6 +55,8 @@ pub struct Proposal {
     pub columns: Option<String>,
     /// The columns that match that pattern but hold no results.
     pub ignore: Vec<String>,
+    /// The unfamiliar words for a run's state.
+    pub unfinished: Vec<String>,
     /// The validation metric on which settings are chosen, and whether it can also choose each run's step.
     pub validation: Option<(String, bool)>,
     /// The doubtful choices, one sentence each.
@@ -80,6 +82,7 @@ impl Proposal {
 
         let mut proposal = Self {
             rows: columns.rows,
+            unconfirmed: std::mem::take(&mut columns.guesses),
             ..Self::default()
         };
         let wide = wide::detect(&columns, path);
@@ -104,6 +107,7 @@ impl Proposal {
             wide.ignore_others(&mut proposal, directions);
         }
         proposal.doubt_directions();
+        proposal.doubt_states(&columns);
         proposal.notes = Table::new(&columns, proposal.study())?.imported.notes;
         Ok(proposal)
     }
@@ -133,6 +137,9 @@ impl Proposal {
         study.seed.clone_from(&self.seed);
         study.step.clone_from(&self.step);
         study.folds.clone_from(&self.folds);
+        study.tasks.clone_from(&self.tasks);
+        study.ignore.clone_from(&self.ignore);
+        study.unfinished.clone_from(&self.unfinished);
         study
     }
 
@@ -188,6 +195,19 @@ impl Proposal {
             && !name.has("start end rank")
             && !is_derived
             && !holds_steps
+    }
+
+    /// Leaves out the runs whose state is unfamiliar, and marks that choice.
+    fn doubt_states(&mut self, columns: &Columns) {
+        let study = self.study();
+        let unknown = unfinished::unknown_states(columns, &study);
+        self.unfinished = unknown.keys().map(|word| (*word).to_owned()).collect();
+        if !self.unfinished.is_empty() {
+            let words = listed(self.unfinished.iter().cloned(), 8, ", ");
+            self.unconfirmed.push(format!(
+                "Runs in the state {words} are assumed to be unfinished (unfinished, finished)."
+            ));
+        }
     }
 
     /// Marks the metrics whose direction is only assumed.

@@ -13,9 +13,11 @@ use harness_core::user_file;
 pub(super) use self::results::Reading;
 use super::failure::Failure;
 use super::log::{self, Patterns, Split};
+use super::names::Name;
 use super::output::{Curve, Output, Query, is_called_in_any_case};
 use super::run_folder::{Call, RunFolder, RunRecord};
-use super::{listed, unknown_column};
+use super::states::State;
+use super::{declared_sign, listed, unknown_column};
 
 /// A reader of one saved run.
 pub(super) struct Reader<'a> {
@@ -30,6 +32,8 @@ impl Reader<'_> {
     /// Reads the metrics. Each comes from the newest matching file that has it.
     pub(super) fn read(&self) -> Result<Reading, Failure> {
         let outputs = self.outputs()?;
+        self.check_state(&outputs)?;
+
         let step = self.study.step.as_deref();
         let known: Vec<&str> = outputs
             .iter()
@@ -54,12 +58,28 @@ impl Reader<'_> {
         Ok(Reading::new(self.study, found))
     }
 
+    /// Refuses a file of one run's results that ends by saying that the run failed.
+    fn check_state(&self, outputs: &[(String, Arc<Output>)]) -> Result<(), Failure> {
+        let Some((file, output)) = outputs.first().filter(|_| self.call.selection.is_empty())
+        else {
+            return Ok(());
+        };
+        for (name, word) in output.last_labels() {
+            if Name::new(name).is_state() && State::of(word, self.study) == Some(State::Failed) {
+                return Err(Failure::unreadable(format!(
+                    "{file}: `{name}` is `{word}`, so the run did not finish; if it did, add `finished = {word:?}` to [study]"
+                )));
+            }
+        }
+        Ok(())
+    }
+
     /// Parses the log, or else the files of results with their names, newest first.
     fn outputs(&self) -> Result<Vec<(String, Arc<Output>)>, Failure> {
         let results = &self.call.results;
         if results.is_empty() {
             let log = bytes(&self.run.log()).map_err(Failure::unreadable)?;
-            let output = self.patterns.read(log).map_err(Failure::fatal)?;
+            let output = self.patterns.read(&log).map_err(Failure::fatal)?;
             return Ok(vec![(String::new(), output)]);
         }
 
@@ -82,7 +102,7 @@ impl Reader<'_> {
             self.call.results.clone()
         };
 
-        match bytes(file).and_then(|bytes| Output::parse(&bytes)) {
+        match bytes(file).and_then(|bytes| Output::parse(&bytes, declared_sign(self.study))) {
             Ok(output) => Ok((name, Arc::new(output))),
             Err(problem) => Err(Failure::unreadable(format!("{name}: {problem}"))),
         }
@@ -144,6 +164,7 @@ fn query<'a>(study: &'a Study, metric: &'a str, selection: &'a [(String, String)
         step_line: study.step_lines.get(metric).copied(),
         selection,
         is_only: study.metrics.len() == 1,
+        ignored: &study.ignore,
     }
 }
 

@@ -1,12 +1,16 @@
 //! Groups a table's rows into runs.
 
 mod blanks;
+mod doubts;
 pub(crate) mod files;
+mod labels;
 mod notes;
 mod repeats;
 mod restarts;
 mod subfolders;
 pub(crate) mod totals;
+pub(crate) mod unfinished;
+mod units;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -21,28 +25,12 @@ use self::files::Files;
 use self::notes::Notes;
 use crate::columns::{Column, Columns, NONE, Wanted, refine};
 use crate::counters::{is_counter, length};
-use crate::log::Split;
 use crate::names::Name;
 use crate::output::is_called_in_any_case;
 use crate::pattern::Pattern;
-use crate::{curve, is_natural};
+use crate::{curve, declared_sign, is_natural};
 
 const MAX_SETTINGS: usize = 50_000;
-/// The states of runs whose metrics are not final, in Weights & Biases, `MLflow` and Optuna.
-const UNFINISHED: &str =
-    "crashed error fail failed killed pending preempted pruned running scheduled timeout waiting";
-
-fn is_state(column: &str) -> bool {
-    ["state", "status"]
-        .iter()
-        .any(|name| column.eq_ignore_ascii_case(name))
-}
-
-fn is_unfinished(state: &str) -> bool {
-    UNFINISHED
-        .split(' ')
-        .any(|word| word.eq_ignore_ascii_case(state))
-}
 
 /// A row's position in the study.
 #[derive(Clone, Copy, Debug)]
@@ -73,8 +61,8 @@ pub(crate) struct Table {
     counters: Vec<(String, Vec<Option<f64>>)>,
     /// The names of the scalars that say where a run's steps start again, by its setting and replicate.
     restarts: BTreeMap<(u32, u32), Vec<String>>,
-    /// A column that labels rows as `train`, `val` or `test`, and that the study does not name.
-    splits: Option<Column>,
+    /// The columns that tell a run's repeated rows apart, and that the study does not name.
+    labels: Vec<Column>,
 }
 
 impl Table {
@@ -93,7 +81,7 @@ impl Table {
             .chain(&study.step)
             .collect();
         let is_named = |name: &str| {
-            is_state(name)
+            Name::new(name).is_state()
                 || named.iter().any(|column| *column == name)
                 || Name::new(name).is_fold()
                 || study.step.is_some() && study.columns.is_none() && is_counter(name)
@@ -118,10 +106,11 @@ impl Table {
                 .any(|column| is_called_in_any_case(name, column))
         };
         let (mut columns, digest) = files.read(Wanted {
-            column: &|name| is_named(name) || is_nested(name) || is_wide(name) || name == "split",
+            column: &|name| is_named(name) || is_nested(name) || is_wide(name),
             metrics: if wide.is_some() { &[] } else { &study.metrics },
             step: study.step.as_deref(),
             is_run: false,
+            decimal: declared_sign(&study),
         })?;
 
         if wide.is_none() {
@@ -155,7 +144,7 @@ impl Table {
             metrics: metrics.collect::<Result<_, _>>()?,
             counters: Vec::new(),
             restarts: BTreeMap::new(),
-            splits: None,
+            labels: Vec::new(),
             imported: Imported::default(),
             rows: Vec::new(),
             settings: BTreeMap::new(),
@@ -164,7 +153,7 @@ impl Table {
             study,
         };
 
-        let (points, spellings) = table.locate_rows(columns)?;
+        let points = table.locate_rows(columns)?;
         // Unfinished runs stay listed, so that claims count them as missing.
         for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
             let replicates = runs(rows).map(|run| run[0].replicate).collect();
@@ -174,17 +163,11 @@ impl Table {
                 .insert(points[rows[0].setting as usize].clone(), replicates);
         }
 
-        let states = table.states(columns);
-        let unfinished: Vec<Row> = match states {
-            Some(states) => table
-                .rows
-                .extract_if(.., |row| is_unfinished(states.cell(row.index)))
-                .collect(),
-            None => Vec::new(),
-        };
+        let unfinished = unfinished::remove(&mut table, columns)?;
         if table.rows.is_empty() {
             return Err("the table has no finished runs".to_owned());
         }
+        units::check(&table, columns)?;
 
         let mut start = 0;
         for rows in table.rows.chunk_by(|a, b| a.setting == b.setting) {
@@ -201,31 +184,24 @@ impl Table {
         }
         table.rank_steps();
         table.counters = table.read_counters(columns);
-        let has_splits = |column: &&Column| {
-            let first = column.cells().find(|cell| !cell.is_empty());
-            first.and_then(Split::of).is_some()
-                && column.varies()
-                && !table.identifies_runs(&column.name)
-        };
-        table.splits = columns.loaded().find(has_splits).cloned();
+        labels::find(&mut table, columns);
         table.imported.unused_folds = table.unused_folds(columns);
-        table.imported.unused_columns = table.unused_columns(columns, states);
+        table.imported.unused_columns = table.unused_columns(columns);
 
         let notes = Notes {
             table: &table,
             columns,
             points: &points,
         };
-        table.imported.notes = [spellings, notes.all(&unfinished, states)].concat();
+        table.imported.notes = notes.all(&unfinished);
+        doubts::add(&mut table, columns, &points);
         Ok(table)
     }
 
-    /// Finds the setting, replicate and step of every row. Returns the grid point of each setting, and notes on
-    /// values that differ only in spelling.
-    fn locate_rows(&mut self, columns: &Columns) -> Result<(Vec<Axes>, Vec<String>), String> {
+    /// Finds the setting, replicate and step of every row. Returns the grid point of each setting.
+    fn locate_rows(&mut self, columns: &Columns) -> Result<Vec<Axes>, String> {
         let mut settings = vec![0; columns.rows];
         let mut axes = Vec::new();
-        let mut spellings = Vec::new();
         for axis in &self.study.axes {
             let (values, codes) = columns.get(&axis.column)?.levels();
             let finer = refine(&settings, &codes);
@@ -237,7 +213,6 @@ impl Table {
                 ));
             }
             settings = finer.codes;
-            spellings.extend(notes::spellings(&axis.column, &values));
             axes.push((&axis.name, values, codes));
         }
 
@@ -253,7 +228,7 @@ impl Table {
         }
 
         self.add_rows(columns, &settings, points.len())?;
-        Ok((points, spellings))
+        Ok(points)
     }
 
     /// Adds the rows with their replicates and steps, given the setting of each.
@@ -353,30 +328,12 @@ impl Table {
             || self.study.axes.iter().any(|axis| axis.column == name)
     }
 
-    /// Returns the column that says whether a run finished.
-    fn states<'a>(&self, columns: &'a Columns) -> Option<&'a Column> {
-        columns
-            .loaded()
-            .find(|column| is_state(&column.name) && !self.identifies_runs(&column.name))
-    }
-
     /// Returns the names of the columns that have no role.
-    fn unused_columns(&self, columns: &Columns, states: Option<&Column>) -> Vec<String> {
-        let mut unused = Vec::new();
-        for Column { name, .. } in &columns.all {
-            let is_used = self.identifies_runs(name)
-                || self.study.step.as_ref() == Some(name)
-                || self
-                    .study
-                    .metrics
-                    .iter()
-                    .any(|metric| metric.column == *name)
-                || states.is_some_and(|states| states.name == *name);
-            if !is_used {
-                unused.push(name.clone());
-            }
-        }
-        unused
+    fn unused_columns(&self, columns: &Columns) -> Vec<String> {
+        let names = columns.all.iter().map(|column| &column.name);
+        let unused =
+            names.filter(|name| !has_role(&self.study, name) && !Name::new(name).is_state());
+        unused.cloned().collect()
     }
 
     /// Returns a column of folds that the study ignores, although a setting has several runs on one fold.
@@ -463,9 +420,11 @@ impl Table {
         let rows = &rows[rows.partition_point(|row| row.replicate < cell.replicate)..];
         let run = &rows[..rows.partition_point(|row| row.replicate == cell.replicate)];
 
-        let labelled = |row: &Row| self.splits.as_ref().map(|column| column.cell(row.index));
-        let mut splits: BTreeSet<&str> = run.iter().filter_map(labelled).collect();
-        splits.retain(|label| Split::of(label).is_some());
+        let mut labels = Vec::new();
+        for column in &self.labels {
+            let cells: BTreeSet<&str> = run.iter().map(|row| column.cell(row.index)).collect();
+            labels.extend(cells.into_iter().map(|label| (column, label)));
+        }
 
         for (metric, values) in self.study.metrics.iter().zip(&self.metrics) {
             let record = |name: &str, curve: &[(u64, f64)]| {
@@ -477,13 +436,12 @@ impl Table {
                     })
             };
             let mut means = self.means(run, values, |_| true);
-            for &split in &splits {
-                let other = self.means(run, values, |row| labelled(row) == Some(split));
-                if let Some(Column { name, .. }) = &self.splits
-                    && other != means
-                {
+            for &(column, label) in &labels {
+                let other = self.means(run, values, |row| column.cell(row.index) == label);
+                if other != means {
+                    let reading = format!("{}:{}", column.name, label.replace(':', " "));
                     record(
-                        &format!("{}{name}:{split}:{}", Study::LATER, metric.name),
+                        &format!("{}{reading}:{}", Study::LATER, metric.name),
                         &other,
                     )?;
                 }
@@ -507,6 +465,28 @@ impl Table {
         }
         Ok(Outcome::Done)
     }
+}
+
+/// Returns whether a study names a column as an axis, a metric, its seed or its step.
+fn has_role(study: &Study, name: &str) -> bool {
+    let fields = study
+        .axes
+        .iter()
+        .chain(&study.metrics)
+        .map(|field| &field.column);
+    fields
+        .chain(&study.seed)
+        .chain(&study.step)
+        .any(|column| column == name)
+}
+
+/// Returns the columns that vary, and that the study neither names nor ignores.
+fn unnamed<'a>(columns: &'a Columns, study: &Study) -> impl Iterator<Item = (&'a Column, Name)> {
+    columns
+        .loaded()
+        .filter(|column| !has_role(study, &column.name) && !study.ignore.contains(&column.name))
+        .filter(|column| column.varies())
+        .map(|column| (column, Name::new(&column.name)))
 }
 
 fn runs(rows: &[Row]) -> impl Iterator<Item = &[Row]> + Clone {

@@ -215,8 +215,13 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
     if let Some(columns) = &proposal.columns {
         keys.push(format!("columns = {}", json!(columns)));
     }
-    if !proposal.ignore.is_empty() {
-        keys.push(format!("ignore = {}", string_array(proposal.ignore.iter())));
+    for (key, words) in [
+        ("ignore", &proposal.ignore),
+        ("unfinished", &proposal.unfinished),
+    ] {
+        if !words.is_empty() {
+            keys.push(format!("{key} = {}", string_array(words.iter())));
+        }
     }
     let axes = proposal.axes.iter().map(|(name, _)| name);
     keys.push(format!("axes = {}", string_array(axes)));
@@ -251,7 +256,7 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
 
     if !proposal.unconfirmed.is_empty() {
         keys.push(
-            "unconfirmed = [  # Correct the keys in brackets if needed, then delete this list."
+            "unconfirmed = [  # Check the keys in brackets, then delete this list to get a verdict."
                 .to_owned(),
         );
         keys.extend(

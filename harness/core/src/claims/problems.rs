@@ -30,7 +30,9 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
                 .controls
                 .iter()
                 .any(|(_, controlled)| controlled.has_failed);
-            if finding.has_failed || under_control {
+            if let Some(cause) = finding.incomputable.as_ref().filter(|_| finding.has_failed) {
+                problems.push(format!("{} cannot be judged: {cause}", claim.id));
+            } else if finding.has_failed || under_control {
                 failed.push(&claim.id);
             }
             for problem in claim_problems(claim, finding, size) {

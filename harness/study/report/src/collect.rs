@@ -53,7 +53,6 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
             rows.extend(mean.and_then(|mean| mean.unreached_row(axes, &metric.name)));
         }
         rows.extend(remark_rows(axes, runs));
-        rows.extend(uncounted_note(manifest, axes, runs));
         costs.push((axes, cost(&study.metrics[0], means[0])));
     }
     for target in &experiment.targets {
@@ -109,22 +108,6 @@ fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
         rows.push(row(axes, note.clone(), 1, 1.0));
     }
     rows
-}
-
-/// Returns a note if a claim names a step, although a run has no counter that we recognise.
-fn uncounted_note(manifest: &Manifest, axes: &Axes, runs: &[&Run]) -> Option<TableRow> {
-    const TEXT: &str = "No counter of steps was found, so a claim at step N reads each run's Nth value. \
-                        If the script logs a counter, name it in `step`, or mark it with `{step}` in `pattern`.";
-
-    let mut tests = manifest.claims.iter().flat_map(|claim| &claim.tests);
-    let names_step = tests.any(|test| test.statistic.names_step());
-    // The audit explains unclear steps, and `step-line` may have asked for the numbering.
-    let is_uncounted = manifest.study()?.step_lines.is_empty()
-        && runs.iter().map(|run| &run.records.scalars).any(|scalars| {
-            scalars.contains_key(Study::UNCOUNTED)
-                && !scalars.keys().any(|name| name.starts_with(Study::UNCLEAR))
-        });
-    (names_step && is_uncounted).then(|| row(axes, format!("{}{TEXT}", Study::NOTE), 1, 1.0))
 }
 
 /// Returns a table with a column for each axis that its rows have.

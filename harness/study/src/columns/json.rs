@@ -161,7 +161,7 @@ fn text(value: &Value) -> String {
 
 /// Returns whether a text starts like a JSON object or a list of them, after any comments. A CSV header such as
 /// `[s],loss` does not.
-pub(super) fn is_json(text: &str) -> bool {
+pub(crate) fn is_json(text: &str) -> bool {
     let lines = text.lines().filter(|line| !is_comment(line));
     let start = lines
         .flat_map(str::chars)
@@ -172,7 +172,7 @@ pub(super) fn is_json(text: &str) -> bool {
 
 /// Reads a file. A study without metrics, such as a proposal, goes by the names of the keys.
 pub(super) fn read(text: &str, wanted: Wanted<'_>) -> Result<Columns, String> {
-    let documents = documents(text.as_bytes())?;
+    let documents = documents(text)?;
     let step = wanted.step.unwrap_or(STEP);
 
     let is_metric = |key: &str| match wanted.metrics {

@@ -10,6 +10,7 @@ use crate::pattern::Pattern;
 
 /// The placeholder for the name of a metric.
 const METRIC: &str = "metric";
+const GUESSED_SEEDS: &str = "The number at the end of a run's name is taken as its seed; if it is a setting, move seed to the axes (seed).";
 
 /// A column of results, with the values that its name gives to the new columns.
 struct Series {
@@ -118,6 +119,7 @@ impl Columns {
             .map(|(_, (run, _))| RunName::new(run))
             .collect();
 
+        let mut has_guessed_seeds = false;
         let mut series = Vec::new();
         for ((index, (full_name, metric)), run) in curves.iter().zip(&runs) {
             let is_seed = run.is_seed.unwrap_or_else(|| {
@@ -126,7 +128,7 @@ impl Columns {
                     .filter(|other| other.group == run.group)
                     .all(RunName::could_end_in_size)
             });
-            self.has_guessed_seeds |= is_seed && run.is_seed.is_none();
+            has_guessed_seeds |= is_seed && run.is_seed.is_none();
             let keys = if is_seed {
                 [run.group, run.number]
             } else {
@@ -137,6 +139,9 @@ impl Columns {
                 keys: keys.map(str::to_owned).to_vec(),
                 metric: (*metric).to_owned(),
             });
+        }
+        if has_guessed_seeds {
+            self.guesses.push(GUESSED_SEEDS.to_owned());
         }
         self.stack(&["group", "seed"].map(str::to_owned), &series, false)
     }

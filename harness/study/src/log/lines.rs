@@ -2,27 +2,18 @@
 
 use std::ops::Range;
 
-/// Returns the text of a log without colour codes.
-pub(super) fn plain_text(log: Vec<u8>) -> String {
-    let text = String::from_utf8(log)
-        .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned());
-    if !text.contains('\u{1b}') {
-        return text;
-    }
+use console::strip_ansi_codes;
+use kit_files::text::decode_printed;
 
-    let mut parts = text.split('\u{1b}');
-    let mut plain = String::with_capacity(text.len());
-    plain.extend(parts.next());
-    for part in parts {
-        if let Some(code) = part.strip_prefix('[') {
-            let end =
-                code.trim_start_matches(|c: char| !c.is_alphabetic() && c != '\n' && c != '\r');
-            plain.push_str(end.strip_prefix(char::is_alphabetic).unwrap_or(end));
-        } else {
-            plain.extend(["\u{1b}", part]);
-        }
+/// Returns the text of a log without colour codes.
+pub(super) fn plain_text(log: &[u8]) -> String {
+    let text = decode_printed(log);
+    // Searching for one byte is much faster than parsing a long log without codes.
+    if text.contains('\u{1b}') {
+        strip_ansi_codes(&text).into_owned()
+    } else {
+        text.into_owned()
     }
-    plain
 }
 
 /// Returns the ranges of the lines that are not blank.

@@ -4,12 +4,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use harness_core::manifest::Commas;
+use kit_files::DecimalSign;
+use kit_files::number::Evidence;
 use serde_json::json;
 
 use super::kind::{Kind, Split};
 use super::pattern::compile;
 use super::shapes::Shapes;
-use super::{number, shortened};
+use super::{number, shortened, unit};
 use crate::output::Output;
 
 /// One number in a log.
@@ -18,6 +21,8 @@ pub(super) struct Found<'a> {
     pub(super) line: &'a str,
     /// Its range in the line.
     pub(super) number: Range<usize>,
+    /// Whether its pattern ends with it, and so says nothing about the text after it.
+    pub(super) is_open: bool,
 }
 
 impl Found<'_> {
@@ -37,9 +42,19 @@ impl Found<'_> {
         ["None", "null"].contains(&self.text())
     }
 
+    fn unit(&self) -> Option<&str> {
+        let is_count = self.is_open && !self.text().contains('.');
+        let denominator = unit::denominator(self.after()).filter(|_| is_count);
+        // A regular expression may capture the sign with its number.
+        let percent = self.text().ends_with('%').then_some("%");
+        percent.or(denominator).or_else(|| unit::unit(self.after()))
+    }
+
     fn unreadable(&self, name: &str) -> String {
         let line = shortened(self.line);
-        format!("`{name}` is not a plain number in the line `{line}`; give a `pattern`")
+        format!(
+            "`{name}` is not a plain number in the line `{line}`; print it as one number such as 1234.5, or give a `pattern` that includes the text after it"
+        )
     }
 
     /// Returns the part of the data that the nearest word before the number names, or else the line's last word.
@@ -86,6 +101,12 @@ impl Found<'_> {
         }
         "describe one of them in `pattern`".to_owned()
     }
+}
+
+/// Returns whether a line has a number with a decimal point.
+fn has_decimal_point(line: &str) -> bool {
+    let mut words = line.split(|c: char| c.is_whitespace() || ":=,;|".contains(c));
+    words.any(|word| word.contains('.') && word.parse::<f64>().is_ok() && !word.ends_with('.'))
 }
 
 /// Replaces the words that have digits by `*`.
@@ -169,7 +190,9 @@ impl<'a> Matches<'a> {
         is_given: bool,
     ) -> Result<(), String> {
         let after = &found.line[whole.end..];
-        if !is_given && number::continues(after) {
+        // A user's pattern may describe the first of several numbers that commas separate.
+        let is_described = is_given && (!found.is_open || after.starts_with(','));
+        if !is_described && number::continues(found.text(), after) {
             return Err(found.unreadable(name));
         }
 
@@ -250,15 +273,51 @@ impl<'a> Matches<'a> {
                 .any(|other| !other.is_final && other.splits == kind.splits)
     }
 
-    pub(super) fn parse_into(&self, name: &str, output: &mut Output) -> Result<(), String> {
-        let is_comma_decimal = self
-            .all
-            .iter()
-            .map(Found::text)
-            .any(number::has_decimal_comma);
+    /// Returns how the numbers' commas are read, if they have any. `declared` is the study's decimal sign.
+    fn commas(&self, name: &str, declared: Option<DecimalSign>) -> Result<Option<Commas>, String> {
+        let first_with = |evidence| {
+            self.all
+                .iter()
+                .find(|it| number::shown_sign(it.text()) == Some(evidence))
+        };
+        let Some(marked) = self.all.iter().find(|found| found.text().contains(',')) else {
+            return Ok(None);
+        };
+
+        let [point, comma] = DecimalSign::ALL.map(|sign| first_with(Evidence::Needs(sign)));
+        Ok(Some(match (point, comma, declared) {
+            (Some(point), Some(comma), _) => {
+                let [point, comma] = [point, comma].map(|found| shortened(found.line));
+                return Err(format!(
+                    "`{name}` has two decimal signs, in `{point}` and in `{comma}`; print it with one"
+                ));
+            }
+            (None, Some(_), _) | (None, None, Some(DecimalSign::Comma)) => Commas::Decimal,
+            (None, None, None) if !has_decimal_point(marked.line) => Commas::Ambiguous,
+            _ => Commas::Thousands,
+        }))
+    }
+
+    pub(super) fn parse_into(
+        &self,
+        name: &str,
+        declared: Option<DecimalSign>,
+        output: &mut Output,
+    ) -> Result<(), String> {
+        let commas = self.commas(name, declared)?;
+        output
+            .commas
+            .extend(commas.map(|commas| (name.to_owned(), commas)));
+        let decimal = match commas {
+            Some(Commas::Decimal) => DecimalSign::Comma,
+            _ => DecimalSign::Point,
+        };
 
         for found in &self.all {
-            match number::parse(found.text(), is_comma_decimal) {
+            if let Some(unit) = found.unit() {
+                output.push_unit(name, found.row, unit);
+            }
+            match number::parse(found.text(), decimal) {
                 Some(value) => output.push(name, found.row, Some(value)),
                 None if found.is_blank() => output.push(name, found.row, None),
                 None if found.text().contains(char::is_numeric) => {

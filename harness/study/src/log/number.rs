@@ -1,6 +1,9 @@
-//! Numbers as people print them.
+//! Finds where a printed number begins and ends.
 
-use crate::columns::number;
+use kit_files::DecimalSign;
+use kit_files::number::{Evidence, evidence, plain, value};
+
+use super::unit::is_duration;
 
 /// A call that libraries print around a number, as in `tensor(0.5)`.
 const WRAPPER: &str =
@@ -17,36 +20,70 @@ pub(super) fn expression(is_grouped: bool) -> String {
     format!(r"{WRAPPER}(\[+ *{bare} *\]|{bare})")
 }
 
-/// Returns whether a number goes on in a way that [`expression`] does not cover, as in `1.249,5`, `1:30` or
-/// `2×10^-3`.
-pub(super) fn continues(rest: &str) -> bool {
+/// Returns whether a number goes on in a way that [`expression`] does not cover, as in `1.249,5`, `1 249`,
+/// `1:30`, `1m 29s` or `2×10^-3`.
+pub(super) fn continues(number: &str, rest: &str) -> bool {
     let is_digit = |c: char| c.is_ascii_digit();
-    let separated = rest.strip_prefix(['.', ',', ':', '\'']);
+    let separated = rest.strip_prefix([
+        '.',
+        ',',
+        ':',
+        '\'',
+        '’',
+        '\u{2009}',
+        char::REPLACEMENT_CHARACTER,
+    ]);
     let product = rest.trim_start().strip_prefix(['×', 'x', '*']);
     separated.is_some_and(|rest| rest.starts_with(is_digit))
         || product.is_some_and(|rest| rest.trim_start().starts_with("10"))
         || ["D-", "D+"].iter().any(|mark| rest.starts_with(mark))
+        || is_grouped_by_space(number, rest)
+        || is_duration(rest)
 }
 
-/// Returns whether a number has a comma that cannot separate thousands, as in `0,25`.
-pub(super) fn has_decimal_comma(text: &str) -> bool {
-    let mut groups = text.split(',');
-    let digits = |group: &str| group.bytes().take_while(u8::is_ascii_digit).count();
-    let first = groups.next().unwrap_or_default();
-    let first = first.trim_start_matches(|c: char| !c.is_ascii_digit());
-    groups.any(|group| digits(group) != 3 || first.len() > 3 || first.starts_with('0'))
+/// Returns whether a short integer has a space and a group of three digits after it.
+fn is_grouped_by_space(number: &str, rest: &str) -> bool {
+    let is_digit = |c: char| c.is_ascii_digit();
+    let digits = number.trim_start_matches(['-', '+']);
+    rest.strip_prefix(' ').is_some_and(|next| {
+        let after = next.trim_start_matches(is_digit);
+        next.len() - after.len() == 3 && !after.starts_with(['%', '/', ':'])
+    }) && digits.len() <= 3
+        && !digits.starts_with('0')
+        && digits.chars().all(is_digit)
 }
 
-/// Parses a printed number, whose commas are decimal signs or else separate thousands.
-pub(super) fn parse(text: &str, is_comma_decimal: bool) -> Option<f64> {
-    text.parse().ok().or_else(|| {
-        let plain = text
-            .replace(['[', ']', ' ', '_', '\u{a0}', '\u{202f}'], "")
-            .replace('−', "-")
-            .replace(',', if is_comma_decimal { "." } else { "" })
-            .replace(['k', 'K'], "e3")
-            .replace('M', "e6");
-        plain.parse().ok().or_else(|| number(text))
+/// Removes the brackets, calls and underscores of Python from a number, and returns it with the exponent that a
+/// suffix such as `k` stands for.
+fn unwrapped(text: &str) -> (String, &'static str) {
+    let inner = text.rsplit('(').next().unwrap_or(text);
+    let bare = inner
+        .trim_matches(['[', ']', ')', ',', ' ', '%'])
+        .replace('_', "");
+    for (suffix, exponent) in [('k', "e3"), ('K', "e3"), ('M', "e6")] {
+        if let Some(digits) = bare.strip_suffix(suffix) {
+            return (digits.to_owned(), exponent);
+        }
+    }
+    (bare, "")
+}
+
+/// Returns what a printed number shows about the decimal sign. In a log, a point never groups thousands.
+pub(super) fn shown_sign(text: &str) -> Option<Evidence> {
+    if text.contains('.') {
+        Some(Evidence::Needs(DecimalSign::Point))
+    } else if text.contains(',') {
+        evidence(&unwrapped(text).0)
+    } else {
+        None
+    }
+}
+
+/// Parses a printed number that has this decimal sign.
+pub(super) fn parse(text: &str, decimal: DecimalSign) -> Option<f64> {
+    value(text, decimal).or_else(|| {
+        let (digits, exponent) = unwrapped(text);
+        (plain(&digits, decimal)? + exponent).parse().ok()
     })
 }
 
@@ -77,6 +114,6 @@ pub(super) fn split_count(text: &str) -> Option<(f64, &str)> {
         rest = after;
     }
 
-    let value = parse(&text[..text.len() - rest.len()], false)?;
+    let value = parse(&text[..text.len() - rest.len()], DecimalSign::Point)?;
     value.is_finite().then_some((value, rest))
 }

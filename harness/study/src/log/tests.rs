@@ -11,7 +11,7 @@ fn read(patterns: &[&str], method: Option<&str>, log: &str) -> Result<Vec<(u64, 
     metric.column = "loss".to_owned();
     study.metrics = vec![metric];
     study.patterns = patterns.iter().map(|&pattern| pattern.to_owned()).collect();
-    let output = Patterns::new(&study, &["method".to_owned()])?.read(log.into())?;
+    let output = Patterns::new(&study, &["method".to_owned()])?.read(log.as_bytes())?;
     let selection = Vec::from_iter(method.map(|name| ("method".to_owned(), name.to_owned())));
     let query = Query {
         metric: "loss",
@@ -60,7 +60,18 @@ fn numbers_are_read_as_people_print_them_or_refused() {
     assert_eq!(values("loss 1,249\nloss 0,875").unwrap(), [1.249, 0.875]);
     assert!(values("loss: [1, 2]").unwrap().is_empty());
     assert!(values("loss: 1\nloss: None").unwrap()[1].is_nan());
-    for text in ["1.249,01", "1,2,3", "1:30", "2 × 10^-3", "1.5D-03"] {
+    for text in [
+        "1.249,01",
+        "1,2,3",
+        "1 249",
+        "1:30",
+        "1m 29s",
+        "1h30m",
+        "2 min 5.1 sec",
+        "1 day, 0:00:05",
+        "2 × 10^-3",
+        "1.5D-03",
+    ] {
         assert!(
             values(&format!("loss: {text}"))
                 .unwrap_err()
@@ -283,5 +294,46 @@ fn lines_that_differ_in_digits_match_as_they_would_alone() {
                 "{text} {line}"
             );
         }
+    }
+}
+
+#[test]
+fn a_metric_has_one_unit_and_one_decimal_sign_in_a_run() {
+    for (first, second, problem) in [
+        ("850 ms", "1.3 s", "two units"),
+        ("900MiB", "1.1GiB", "two units"),
+        ("950 Wh", "1.2 kWh", "two units"),
+        ("2.5it/s", "1.1s/it", "two units"),
+        ("45/50", "80/100", "two units"),
+        ("0.95", "96 %", "two units"),
+        ("0.95", "0,96", "two decimal signs"),
+    ] {
+        let log = format!("loss: {first}\nloss: {second}");
+        for patterns in [&[][..], &["loss: {loss}"]] {
+            assert!(
+                read(patterns, None, &log).unwrap_err().contains(problem),
+                "{log}"
+            );
+        }
+    }
+    assert!(read(&["loss: {loss}"], None, "loss: 1m 29s").is_err());
+
+    for log in [
+        "loss: 1 second\nloss: 2 seconds",
+        "loss: 1 saved\nloss: 2",
+        "loss: 1 tokens/s 500\nloss: 2 ms: 7",
+        "loss: 1 min 0.5\nloss: 2",
+    ] {
+        assert_eq!(values(log).unwrap(), [1.0, 2.0], "{log}");
+    }
+}
+
+#[test]
+fn a_log_may_be_in_any_encoding() {
+    let utf16 = "\u{feff}précision: 1"
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes);
+    for log in [utf16.collect(), b"pr\xe9cision: 1".to_vec()] {
+        assert_eq!(Vec::from_iter(names(&log)), ["précision"]);
     }
 }

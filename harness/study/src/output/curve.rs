@@ -6,9 +6,10 @@ use harness_core::Value;
 use harness_core::manifest::{StepLine, Study};
 use harness_core::user_file::excerpt;
 
-use super::{Output, Steps, is_called_in_any_case, only_called};
+use super::{Notation, Output, Steps, is_called_in_any_case, only_called};
 use crate::listed;
 use crate::log::Split;
+use crate::names::Name;
 
 /// A row and its number; `None` is blank.
 type Entry = (usize, Option<f64>);
@@ -23,6 +24,8 @@ pub(crate) struct Query<'a> {
     pub(crate) selection: &'a [(String, String)],
     /// Whether the study has no other metric, so that a method's name alone can name the column.
     pub(crate) is_only: bool,
+    /// The columns that tell no rows apart.
+    pub(crate) ignored: &'a [String],
 }
 
 /// One metric of one run.
@@ -32,33 +35,34 @@ pub(crate) struct Curve<'a> {
     pub(crate) column: &'a str,
     pub(crate) last_row: usize,
     pub(crate) steps: Steps,
-    /// A warning that the values belong to several folds.
-    pub(crate) fold_note: Option<String>,
+    pub(crate) notation: Notation<'a>,
 }
 
 impl Output {
     /// Returns a metric's steps and values; `None` if it is absent.
     ///
     /// # Errors
-    /// Its rows belong to several parts of the data, or none has the selected label.
+    /// Its rows belong to several parts of the data or have several units, or none has the selected label.
     pub(crate) fn curve(&self, query: &Query<'_>) -> Result<Option<Curve<'_>>, String> {
-        self.check_last_cell(query.metric)?;
+        self.check_texts(query.metric)?;
         let Some((column, entries)) = self.select(query)? else {
             return Ok(None);
         };
-        self.check_splits(query.metric, &entries)?;
+        self.check_labels(query, &entries)?;
 
         let values = self.with_divergence(&entries);
         let Some(&(last_row, _)) = values.last() else {
             return Ok(None);
         };
+        self.check_folds(query.metric, &values)?;
+
         let (points, steps) = self.assign_steps(query, &values);
         Ok(Some(Curve {
             points,
             column,
             last_row,
             steps,
-            fold_note: self.fold_note(query.metric, &values),
+            notation: self.notation(column, &values)?,
         }))
     }
 
@@ -182,30 +186,45 @@ impl Output {
         ))
     }
 
-    /// Refuses a metric that ends in text, so that an earlier value does not pass for the final one.
-    fn check_last_cell(&self, metric: &str) -> Result<(), String> {
+    /// Refuses a metric that ends in text, so that an earlier value does not pass for the final one, and one
+    /// with a number that cannot be read, such as `850 ms`.
+    fn check_texts(&self, metric: &str) -> Result<(), String> {
         let name = self.column(metric).map_or(metric, String::as_str);
         let last = self.columns.get(name).and_then(|entries| entries.last());
-        match self.labels.get(name).and_then(|texts| texts.last()) {
-            Some((row, text)) if last.is_none_or(|last| last.0 < *row) => Err(format!(
+        let mut texts = self.labels.get(name).into_iter().flatten();
+        let unreadable = texts.rfind(|(row, text)| {
+            last.is_none_or(|last| last.0 < *row) || text.starts_with(char::is_numeric)
+        });
+        match unreadable {
+            Some((_, text)) => Err(format!(
                 "`{}` in column `{name}` is not a number; write numbers as 1234.5, and `nan` for a divergence",
                 excerpt(text)
             )),
-            _ => Ok(()),
+            None => Ok(()),
         }
     }
 
-    /// Refuses a metric whose rows are labelled as different parts of the data.
-    fn check_splits(&self, metric: &str, entries: &[Entry]) -> Result<(), String> {
+    /// Refuses a metric whose rows are labelled as different parts of the data, datasets or methods.
+    fn check_labels(&self, query: &Query<'_>, entries: &[Entry]) -> Result<(), String> {
         let has_value = |row: usize| {
             latest(entries, row).is_some_and(|entry| entry.0 == row && entry.1.is_some())
         };
 
-        for (column, labels) in &self.labels {
+        let metric = query.metric;
+        for (column, labels) in self
+            .labels
+            .iter()
+            .filter(|it| !query.ignored.contains(it.0))
+        {
+            let name = Name::new(column.rsplit('.').next().unwrap_or(column));
+            let is_setting = self.lines.is_empty()
+                && !name.has("path file checkpoint")
+                && (name.is_task() || name.is_method());
             let splits: BTreeSet<_> = labels
                 .iter()
                 .filter(|(row, _)| has_value(*row))
-                .filter_map(|(_, text)| Some((Split::of(text)?, text)))
+                .map(|(_, text)| (Split::of(text), text))
+                .filter(|(split, _)| is_setting || split.is_some())
                 .collect();
             if splits.len() > 1
                 && let (Some((_, first)), Some((_, last))) = (splits.first(), splits.last())

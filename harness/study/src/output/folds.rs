@@ -1,4 +1,4 @@
-//! Notices a cross-validation within one run, whose last value describes only its last fold.
+//! Refuses a cross-validation within one run, whose last value describes only its last fold.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,13 @@ use super::Output;
 use super::steps::{Entry, latest};
 
 impl Output {
-    /// Returns a warning if the values of a metric belong to several folds.
-    pub(super) fn fold_note(&self, metric: &str, values: &[(usize, f64)]) -> Option<String> {
+    /// Refuses a metric whose values belong to several folds.
+    pub(super) fn check_folds(&self, metric: &str, values: &[(usize, f64)]) -> Result<(), String> {
+        self.describe_folds(metric, values).map_or(Ok(()), Err)
+    }
+
+    /// Returns the problem and its remedy; `None` if the values belong to one fold, or end with a summary.
+    fn describe_folds(&self, metric: &str, values: &[(usize, f64)]) -> Option<String> {
         let &(last_row, _) = values.last()?;
         let &Entry { row, step: fold } = latest(&self.folds, last_row)?;
         let first = latest(&self.folds, values[0].0);
@@ -47,7 +52,7 @@ impl Output {
         };
 
         Some(format!(
-            "Warning: each run prints `{metric}` for several folds, and its last value scores only `{heading}{fold}`. To score all folds, add `fold = {:?}` to `axes`, and `folds = \"fold\"` and {pattern} to [study].",
+            "the run prints `{metric}` for several folds, and its last value scores only `{heading}{fold}`; to score all folds, add `fold = {:?}` to `axes`, and `folds = \"fold\"` and {pattern} to [study]",
             Vec::from_iter(folds)
         ))
     }

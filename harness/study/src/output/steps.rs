@@ -28,9 +28,10 @@ use self::sequence::{Fit, Sequence};
 use self::values::{Value, Values};
 use super::curve::numbers;
 use super::{Output, Query, is_called_in_any_case};
-use crate::STEPS;
 use crate::counters::step_rank;
 use crate::log::Permanence;
+use crate::names::Name;
+use crate::{STEPS, is_natural};
 
 /// The source of a curve's steps.
 #[derive(Debug, Default)]
@@ -117,6 +118,40 @@ impl Output {
         columns
     }
 
+    /// Returns the name of an integer beside the values that rises with each, unless it only numbers them from 1.
+    fn rising_integer(&self, values: &Values<'_>, metric: &str) -> Option<&str> {
+        let rises = |numbers: Option<Vec<u64>>| {
+            numbers.is_some_and(|all| {
+                all.is_sorted_by(|a, b| a < b) && !all.iter().copied().eq(1..=all.len() as u64)
+            })
+        };
+        let rows = || values.all.iter().map(|value| value.row);
+
+        let mut names: Vec<&str> = match self.lines.get(values.all[0].row) {
+            Some(line) => named_integers(line).map(|(name, _)| name).collect(),
+            None => self.names().collect(),
+        };
+        names.retain(|name| {
+            !is_called_in_any_case(name, metric)
+                && !Name::new(name).is_result()
+                && !Name::new(name).is_unnamed()
+        });
+        names.into_iter().find(|name| {
+            let integer = |row: usize| {
+                if let Some(line) = self.lines.get(row) {
+                    return Some(named_integers(line).find(|other| other.0 == *name)?.1);
+                }
+                let column = &self.columns[*name];
+                let index = column.binary_search_by_key(&row, |entry| entry.0).ok()?;
+                column[index]
+                    .1
+                    .filter(|number| is_natural(*number))
+                    .map(|number| number as u64)
+            };
+            rises(rows().map(integer).collect())
+        })
+    }
+
     /// Describes values that no counter fits. Their numbers serve as steps, unless the log shows that they are not.
     fn without_counter(&self, values: &Values<'_>, query: &Query<'_>) -> Steps {
         let metric = query.metric;
@@ -138,7 +173,13 @@ impl Output {
                 "its progress bar has no named counter".to_owned(),
                 "mark the counter with `{step}` in `pattern`",
             )
-        } else if let Some(name) = self.lengths.keys().next() {
+        } else if let Some(name) = self
+            .lengths
+            .keys()
+            .next()
+            .map(String::as_str)
+            .or_else(|| self.rising_integer(values, metric))
+        {
             (
                 format!("`{name}` is not recognised as its counter"),
                 "name the counter in `step`",
@@ -149,6 +190,20 @@ impl Output {
         steps.doubt = Some(Doubt::unknown(metric, values, &reason, advice));
         steps
     }
+}
+
+/// Returns the words of a line that have an integer after them, with that integer.
+fn named_integers(line: &str) -> impl Iterator<Item = (&str, u64)> {
+    let words = line
+        .split(|c: char| c.is_whitespace() || ":=,|'\"[]".contains(c))
+        .filter(|word| !word.is_empty());
+    words
+        .clone()
+        .zip(words.skip(1))
+        .filter_map(|(name, number)| {
+            name.starts_with(char::is_alphabetic)
+                .then_some((name, number.parse().ok()?))
+        })
 }
 
 /// Returns the curve of values with known steps, in the order of their log. An infinite step follows the step `end`.

@@ -5,7 +5,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::*;
 
 fn points(text: &str, query: &Query<'_>) -> Result<Vec<(u64, f64)>, String> {
-    let output = Output::parse(text.as_bytes())?;
+    let output = Output::parse(text.as_bytes(), None)?;
     Ok(output
         .curve(query)?
         .map_or(Vec::new(), |curve| curve.points))
@@ -157,4 +157,32 @@ fn values_are_at_their_written_steps() {
             "{text}"
         );
     }
+}
+
+#[test]
+fn a_file_gives_one_curve_in_any_encoding() {
+    let json = r#"{"log": [{"step": 2, "y": 3}], "y": 1}"#;
+    let utf16 = json.encode_utf16().flat_map(u16::to_le_bytes);
+    let names = |bytes: &[u8]| Vec::from_iter(Output::parse(bytes, None).unwrap().columns);
+    for bytes in [
+        format!("\u{feff}{json}").into_bytes(),
+        [0xff, 0xfe].into_iter().chain(utf16).collect(),
+    ] {
+        assert_eq!(names(&bytes), names(json.as_bytes()));
+    }
+}
+
+#[test]
+fn a_metric_of_several_units_or_datasets_is_refused() {
+    for (text, problem) in [
+        ("y\n91%\n0.92\n", "two units, in `91%` and in `0.92`"),
+        ("y\n850 ms\n1.3\n", "`850 ms` in column `y` is not a number"),
+        ("dataset,y\nclean,1\nnoisy,2\n", "as with \"noisy.y\""),
+    ] {
+        assert!(curve(text, "y", None).contains(problem), "{text}");
+    }
+    assert_eq!(
+        curve("dataset,y\nclean,1\nnoisy,2\n", "clean.y", None),
+        "[(1, 1.0)]"
+    );
 }

@@ -2,7 +2,6 @@
 
 use super::Proposal;
 use super::roles::Groups;
-use super::wide::METHODS;
 use crate::columns::{Column, Columns, Partition, number, refine};
 use crate::names::Name;
 
@@ -37,7 +36,7 @@ impl Proposal {
             let others = || axes.iter().filter(|other| other.0.name != column.name);
             if columns.placeholders.contains(&column.name)
                 || name.is_task()
-                || name.has(METHODS) && column.cells().all(|cell| number(cell).is_none())
+                || name.is_method() && column.cells().all(|cell| number(cell).is_none())
                 || others().all(|other| Name::new(&other.0.name).is_task())
             {
                 continue;
@@ -49,10 +48,6 @@ impl Proposal {
                 self.axes.retain(|axis| axis.0 != column.name);
                 let doubt = format!("{} has few values", column.name);
                 self.unconfirmed.retain(|other| !other.starts_with(&doubt));
-                self.unconfirmed.push(format!(
-                    "{} describes single runs, so it is not taken as a setting (axes).",
-                    column.name
-                ));
                 groups.settings = without;
                 axes.remove(index);
             }

@@ -109,7 +109,7 @@ impl Proposal {
             .iter()
             .position(is_fold)
             .map(|index| rest.remove(index).column);
-        let seed = self.take_seed(columns, &mut rest);
+        let seed = self.take_seed(&mut rest);
         self.seed = seed.map(|seed| seed.name.clone());
         self.folds = folds.map(|folds| folds.name.clone());
 
@@ -168,11 +168,7 @@ impl Proposal {
     }
 
     /// Removes the columns of seeds and run identifiers, and returns the best.
-    fn take_seed<'a>(
-        &mut self,
-        columns: &Columns,
-        rest: &mut Vec<Candidate<'a>>,
-    ) -> Option<&'a Column> {
+    fn take_seed<'a>(&mut self, rest: &mut Vec<Candidate<'a>>) -> Option<&'a Column> {
         let mut seeds = take_named(rest, SEEDS);
         seeds.extend(rest.extract_if(.., |candidate| candidate.name.is_seed()));
         let (ids, labels): (Vec<_>, Vec<_>) = take_named(rest, RUNS)
@@ -186,10 +182,6 @@ impl Proposal {
             .or(seeds.first())
             .or(ids.first())
         {
-            if columns.has_guessed_seeds {
-                let doubt = "The number at the end of a run's name is taken as its seed; if it is a setting, move seed to the axes (seed).";
-                self.unconfirmed.push(doubt.to_owned());
-            }
             return Some(seed.column);
         }
 

@@ -12,8 +12,6 @@ use crate::pattern::Pattern;
 
 /// The columns of results in scikit-learn's `cv_results_`.
 const SEARCH: &str = "split{fold}_{metric}";
-pub(super) const METHODS: &str =
-    "method model algorithm algo optimiser optimizer estimator classifier agent approach";
 
 /// The columns of results in a wide table.
 pub(super) struct Wide {
@@ -35,7 +33,7 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         .collect();
     let has_methods = all
         .iter()
-        .any(|candidate| candidate.name.has(METHODS) && !candidate.is_numeric);
+        .any(|candidate| candidate.name.is_method() && !candidate.is_numeric);
 
     let (pattern, members) = if let Some(numbered) = numbered_members(&all) {
         numbered
@@ -58,7 +56,7 @@ pub(super) fn detect(columns: &Columns, path: &Path) -> Option<Wide> {
         None
     } else {
         all.iter().find(|candidate| {
-            !candidate.is_numeric && !candidate.is_placeholder && !candidate.name.has(METHODS)
+            !candidate.is_numeric && !candidate.is_placeholder && !candidate.name.is_method()
         })
     };
     Some(Wide {

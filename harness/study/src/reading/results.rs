@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::counters::{self, Lengths};
 use crate::log::shortened;
-use crate::output::{Curve, Output, Steps};
+use crate::output::{Curve, Notation, Output, Steps};
 
 /// The results of one run.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ pub(crate) struct Reading {
     lengths: Lengths,
     /// Whether the steps of a curve come from a counter.
     has_steps: bool,
-    /// What is unclear about the steps, and the other curves that the log may mean.
+    /// The facts for the audit: notations, what is unclear about the steps, and the other curves that the log may mean.
     doubts: Records,
     /// Warnings about the run, for the report.
     pub(crate) notes: Vec<String>,
@@ -39,7 +39,6 @@ impl Reading {
             || !study.step_lines.is_empty();
 
         let mut reading = Self::default();
-        let mut fold_note = None;
         for (metric, (file, output, curve)) in study.metrics.iter().zip(found) {
             reading
                 .origins
@@ -47,20 +46,16 @@ impl Reading {
             reading.origins.extend(describe_steps(&curve));
             reading.add_lengths(study, output, &curve);
             reading.add_doubt(metric, &curve.steps, needs_table);
+            reading.add_notation(&metric.name, &curve.notation);
 
             if curve.column.starts_with("log_history.eval_")
                 && let Some(best) = output.earlier_best()
             {
                 reading.notes.push(format!("Trainer's best checkpoint is not its last. If the script loads the best model at the end, score it with `at = {{ best = \"{best}\" }}`."));
             }
-            // Folds explain why a counter starts again, and one warning covers all metrics.
-            match curve.fold_note {
-                Some(note) => fold_note = fold_note.or(Some(note)),
-                None => reading.notes.extend(curve.steps.note),
-            }
+            reading.notes.extend(curve.steps.note);
             reading.curves.push(curve.points);
         }
-        reading.notes.extend(fold_note);
         reading
     }
 
@@ -88,6 +83,13 @@ impl Reading {
         {
             self.lengths.insert(counter.name.clone(), counter.end);
         }
+    }
+
+    fn add_notation(&mut self, metric: &str, notation: &Notation<'_>) {
+        let unit = notation.unit.map(|unit| Study::unit_prefix(metric) + unit);
+        let commas = notation.commas.map(|commas| commas.scalar(metric));
+        let names = unit.into_iter().chain(commas);
+        self.doubts.scalars.extend(names.map(|name| (name, 1.0)));
     }
 
     fn add_doubt(&mut self, Field { name, column, .. }: &Field, steps: &Steps, needs_table: bool) {

@@ -28,7 +28,7 @@ fn judge(text: &str, logs: &[String]) -> Result<(Vec<Finding>, Vec<String>), Str
     let mut runs = Vec::new();
     let mut notes = Vec::new();
     for (index, log) in logs.iter().enumerate() {
-        let output = patterns.read(log.clone().into())?;
+        let output = patterns.read(log.as_bytes())?;
         let mut found = Vec::new();
         for metric in &study.metrics {
             found.push((
@@ -221,4 +221,62 @@ fn each_metric_has_the_counter_of_its_own_line() {
         findings(&manifest_text("step = 'epoch'", 2), logs)[1].verdict,
         Verdict::Reproduced
     );
+}
+
+#[test]
+fn runs_that_differ_in_unit_or_decimal_sign_are_not_compared() {
+    let text = manifest_text("", 1);
+    for (logs, cause) in [
+        (["acc 850~ ms val_loss 1", "acc 1~ s val_loss 1"], "`ms`"),
+        (["acc 900~MB val_loss 1", "acc 1~GB val_loss 1"], "`MB`"),
+        (["acc 91~% val_loss 1", "acc 0~ val_loss 1"], "no unit"),
+    ] {
+        assert_withheld(&findings(&text, logs)[2], cause);
+    }
+    for logs in [
+        ["acc 9~ sec val_loss 1", "acc 1~s val_loss 1"],
+        ["acc 9~ saved val_loss 1", "acc 1~ val_loss 1"],
+    ] {
+        assert_eq!(findings(&text, logs)[2].verdict, Verdict::Reproduced);
+    }
+}
+
+#[test]
+fn an_ambiguous_comma_withholds_only_the_verdicts_that_depend_on_it() {
+    let claim = "[[claim]]\ntest = 'a beats b by 50'";
+    let judged = |keys: &str, numbers: [&str; 6]| {
+        let logs = numbers.map(|number| format!("acc {number} val_loss 1"));
+        judge(&(manifest_text(keys, 1) + claim), &logs).unwrap().0
+    };
+
+    let mixed = ["1,051", "1,062", "1,049", "0,951", "0,943", "0,958"];
+    assert_withheld(&judged("", mixed)[3], "`decimal = \"comma\"`");
+    assert_eq!(
+        judged("decimal = 'comma'", mixed)[3].verdict,
+        Verdict::NotReproduced
+    );
+
+    let either = ["2,051", "2,062", "2,049", "1,951", "1,943", "1,958"];
+    assert_eq!(judged("", either)[2].verdict, Verdict::Reproduced);
+    assert_withheld(&judged("", either)[3], "`decimal = \"point\"`");
+    assert_eq!(
+        judged("decimal = 'point'", either)[3].verdict,
+        Verdict::Reproduced
+    );
+
+    let grouped = ["1,051", "1,062", "1,049", "951", "943", "958"];
+    assert_eq!(judged("", grouped)[3].verdict, Verdict::Reproduced);
+}
+
+#[test]
+fn an_unfamiliar_counter_must_be_named_before_a_step_is_read() {
+    let logs = [
+        "tick 2 acc 1~ val_loss 2;tick 4 acc 9~ val_loss 1",
+        "tick 2 acc 5~ val_loss 2;tick 4 acc 6~ val_loss 1",
+    ];
+    let found = findings(&manifest_text("", 2), logs);
+    assert_withheld(&found[0], "`tick` is not recognised");
+    assert_eq!(found[2].verdict, Verdict::Reproduced);
+    let found = findings(&manifest_text("step = 'tick'", 2), logs);
+    assert_eq!(found[0].verdict, Verdict::NotReproduced);
 }

@@ -42,7 +42,7 @@ impl Files<'_> {
         let path = self.folder.join(self.results);
         let is_one_table =
             path.is_file() || !path.is_dir() && Pattern::new(self.results).is_literal();
-        let table = if is_one_table {
+        let mut table = if is_one_table {
             let bytes = self.read_file(Path::new(self.results), &mut hasher)?;
             Columns::read(&bytes, wanted)?
         } else {
@@ -52,6 +52,7 @@ impl Files<'_> {
         if table.rows == 0 {
             return Err(NO_ROWS.to_owned());
         }
+        table.normalise_numbers(wanted)?;
         Ok((table, hasher.finalize().to_hex()[..32].to_owned()))
     }
 
@@ -100,6 +101,8 @@ impl Files<'_> {
             hasher.update(path.as_os_str().as_encoded_bytes());
         }
         table.placeholders = Pattern::new(self.results).placeholders();
+        let guesses = remarks.iter().map(|remark| format!("{remark} (results)."));
+        table.guesses.extend(guesses);
         table.remarks.extend(remarks);
         Ok(table)
     }

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::{Axes, Value};
+use harness_core::Axes;
 
+use super::doubts::equal_runs;
 use super::{Row, Table, last_step, runs, steps};
-use crate::columns::{Column, Columns};
+use crate::columns::Columns;
 use crate::listed;
 
 /// The number of runs that one note names.
@@ -22,11 +23,10 @@ pub(super) struct Notes<'a> {
 }
 
 impl Notes<'_> {
-    pub(super) fn all(&self, unfinished: &[Row], states: Option<&Column>) -> Vec<String> {
-        let unfinished = runs(unfinished).filter_map(|run| {
-            let state = states?.cell(run[0].index);
-            Some(format!("{}, {state}", self.name(&run[0])))
-        });
+    pub(super) fn all(&self, unfinished: &[(Row, &str)]) -> Vec<String> {
+        let unfinished = unfinished
+            .iter()
+            .map(|(row, state)| format!("{}, {state}", self.name(row)));
 
         let mut notes = vec![
             note("On reading", self.columns.remarks.iter().cloned()),
@@ -124,54 +124,25 @@ impl Notes<'_> {
             Some(_) => {
                 "Rows that repeat a step are averaged, unless they evaluate a run again at its end"
             }
-            None => {
-                "Repeated runs are averaged and count once; if they differ in a setting or step, name its column in `axes` or `step`"
-            }
+            None => "Repeated runs are averaged and count once",
         };
         note(title, repeated)
     }
 
     /// Names the runs without a seed that equal an earlier run of their setting. Equal scores can be real, so they stay.
     fn copies(&self) -> Option<String> {
-        let Table {
-            rows,
-            metrics,
-            seeds,
-            ..
-        } = self.table;
-        let is_finite = |row: &Row| {
-            metrics
-                .iter()
-                .any(|values| values[row.index].is_some_and(f64::is_finite))
-        };
-        let unseeded = runs(rows)
-            .filter(|run| run[0].replicate as usize >= seeds.len() && run.iter().any(is_finite));
-
-        let mut first_rows = BTreeMap::new();
-        let copies = unseeded.filter_map(|run| {
-            let numbers = run.iter().flat_map(|row| {
-                metrics
-                    .iter()
-                    .map(|values| values[row.index])
-                    .chain([Some(row.step)])
-            });
-            let bits: Vec<_> = numbers.map(|number| number.map(f64::to_bits)).collect();
-            let first = *first_rows
-                .entry((run[0].setting, bits))
-                .or_insert(run[0].index);
-            (first != run[0].index).then(|| {
-                format!(
-                    "{} equals {}",
-                    self.name(&run[0]),
-                    self.columns.position(first)
-                )
-            })
-        });
-
-        note(
-            "Identical runs count separately, so the intervals are too narrow if they are copies. Delete any copies, or name a column of seeds in `seed`",
-            copies,
-        )
+        let mut copies = Vec::new();
+        for range in self.table.settings.values() {
+            for group in equal_runs(self.table, &self.table.rows[range.clone()]) {
+                let first = self.columns.position(group[0].index);
+                copies.extend(
+                    group[1..]
+                        .iter()
+                        .map(|row| format!("{} equals {first}", self.name(row))),
+                );
+            }
+        }
+        note("Identical runs count separately", copies.into_iter())
     }
 
     fn short(&self) -> Option<String> {
@@ -241,24 +212,6 @@ impl Notes<'_> {
             note(&format!("Some rows of a run lack {metric}"), partial),
         ]
     }
-}
-
-/// Names the values of an axis that differ only in case or punctuation, such as `Adam` and `adam`.
-pub(super) fn spellings(column: &str, values: &[Value]) -> Option<String> {
-    let mut seen = BTreeMap::new();
-    let pairs = values.iter().filter_map(Value::as_text).filter_map(|text| {
-        let plain = text
-            .trim_end_matches('.')
-            .to_lowercase()
-            .replace(['_', ' '], "-");
-        Some(format!("{} and {text}", seen.insert(plain, text)?))
-    });
-    note(
-        &format!(
-            "These values of {column} count as different; spell them alike if they are the same"
-        ),
-        pairs,
-    )
 }
 
 fn count(rows: &[Row], values: &[Option<f64>]) -> usize {

@@ -227,9 +227,9 @@ fn fractional_steps_of_different_runs_stay_aligned() {
     assert_contains(
         &output(&folder),
         &[
-            "C1 reproduced",
+            "C1 inconclusive",
             "C2 reproduced",
-            "step 4 is the rank of epoch, not epoch 4",
+            "`epoch` has fractional or negative values",
             "step 1 is epoch 0.5, and step 8 is epoch 4",
         ],
     );

@@ -116,6 +116,14 @@ fn a_run_whose_values_turn_blank_does_not_win() {
 }
 
 #[test]
+fn a_run_whose_file_says_that_it_failed_does_not_win() {
+    let body = "[ $1 = a ] && state=OOM; printf \"status,loss\n${state:-ok},$loss\n\" >m.csv";
+    let folder = shell(body, &["--results", "m.csv"]);
+    let (_, printed, messages) = folder.run(&RUN);
+    assert_contains(&(printed + &messages), &["C1  untested", "`OOM`"]);
+}
+
+#[test]
 fn a_best_checkpoint_that_is_not_the_last_is_pointed_out() {
     for (last, is_noted) in [("9", true), ("$loss", false)] {
         let history =

@@ -3,6 +3,7 @@
 mod agreement;
 mod audit;
 mod data;
+mod doubts;
 mod editing;
 mod files;
 mod first_run;
@@ -41,6 +42,15 @@ fn edit(folder: &Folder, from: &str, to: &str) {
     let text = read(folder, "study/paper.toml");
     assert!(text.contains(from), "{text}");
     folder.write("study/paper.toml", &text.replacen(from, to, 1));
+}
+
+/// Deletes the list `unconfirmed`, if the manifest has one.
+fn confirm(folder: &Folder) {
+    let manifest = read(folder, "study/paper.toml");
+    if let Some((before, list)) = manifest.split_once("unconfirmed") {
+        let (_, after) = list.split_once("\n]").expect("a list");
+        folder.write("study/paper.toml", &[before, after].concat());
+    }
 }
 
 fn read(folder: &Folder, name: &str) -> String {

@@ -1,6 +1,6 @@
 //! What `new` chooses for a table, and which choices it marks as doubtful.
 
-use super::{CLAIM, RUN, assert_contains, edit, page, read, study};
+use super::{CLAIM, RUN, assert_contains, confirm, edit, page, read, study};
 use crate::own_programs::Folder;
 
 /// Returns a table with a row for each method `M`, seed `S` and step `T`. `Y` is a result, which is higher for `a`.
@@ -58,19 +58,15 @@ fn negated_errors_are_maximised_and_counters_are_no_metrics() {
 }
 
 #[test]
-fn a_doubtful_choice_is_shown_until_it_is_confirmed() {
+fn a_doubtful_choice_withholds_the_verdict_until_it_is_confirmed() {
     let folder = imported(&table("method,seed,kappa", "M,S,Y", 4, 1));
     edit(&folder, CLAIM.0, CLAIM.1);
     let doubt = "Higher values of kappa are assumed to be better";
-    assert_contains(&folder.succeed(&RUN), &[doubt, "could change this verdict"]);
+    assert_contains(&folder.succeed(&RUN), &[doubt, "C1  inconclusive"]);
     assert_contains(&page(&folder), &[doubt]);
-    let manifest = read(&folder, "study/paper.toml");
-    let (before, list) = manifest.split_once("unconfirmed").expect("a doubt");
-    folder.write(
-        "study/paper.toml",
-        &[before, list.split_once("\n]").expect("a list").1].concat(),
-    );
-    assert!(!page(&folder).contains("unconfirmed"));
+    confirm(&folder);
+    let page = page(&folder);
+    assert!(page.contains("hold? Yes") && !page.contains("unconfirmed"));
 }
 
 #[test]
@@ -112,11 +108,11 @@ fn settings_in_the_names_of_runs_are_not_seeds() {
 }
 
 #[test]
-fn totals_are_dropped_and_spellings_are_named() {
+fn totals_are_dropped() {
     let text = table("method,seed,acc", "M,S,Y", 4, 1);
     for total in ["Total,,684", "a,mean,90.5"] {
-        let page = assert_proposes(&format!("{text}A,0,70\n{total}\n"), &[]);
-        assert_contains(&page, &["are not used: line 11", "A and a", "| a | 4 |"]);
+        let page = assert_proposes(&format!("{text}c,0,70\n{total}\n"), &[]);
+        assert_contains(&page, &["are not used: line 11", "| a | 4 |"]);
     }
     let page = assert_proposes("imputer,acc\nknn,0.9\nzero,0.5\nmode,0.6\nmean,0.8\n", &[]);
     assert_contains(&page, &["| mean | 1 |"]);
@@ -159,6 +155,7 @@ fn a_column_per_method_is_compared() {
     assert_proposes(&text, &keys);
     let folder = imported(&text);
     edit(&folder, CLAIM.0, CLAIM.1);
+    confirm(&folder);
     assert_contains(&page(&folder), &["hold? Yes"]);
     let page = assert_proposes(
         "method,run_1,run_2\na,1,3\nb,5,7\n",
@@ -230,7 +227,7 @@ fn a_cell_that_ran_out_of_memory_is_a_missing_run() {
 
 #[test]
 fn a_column_that_describes_single_runs_is_no_setting() {
-    let keys = ["axes = [\"method\"]", "unconfirmed"];
+    let keys = ["axes = [\"method\"]"];
     assert_proposes(
         &table("method,seed,acc,param_norm", "M,S,Y,9YS", 5, 1),
         &keys,

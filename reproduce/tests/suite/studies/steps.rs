@@ -15,21 +15,6 @@ fn a_claim_reads_the_printed_step() {
 }
 
 #[test]
-fn a_claim_at_a_step_warns_of_an_unknown_counter() {
-    const WARNING: &str = "No counter of steps was found";
-
-    let folder = shell("echo tick 2 loss -$loss; echo tick 4 loss $loss", &[]);
-    assert!(!run_with(&folder, &[]).contains(WARNING));
-    edit(&folder, "a beats b\"", "a beats b\"\nat.step = 2");
-    assert_contains(&run_with(&folder, &[]), &[WARNING]);
-
-    edit(&folder, "[study]", "[study]\nstep = \"tick\"");
-    let messages = run_with(&folder, &[]);
-    assert_contains(&messages, &["C1  not reproduced"]);
-    assert!(!messages.contains(WARNING));
-}
-
-#[test]
 fn steps_that_start_again_get_a_warning() {
     let printed = shell(
         "for step in 5 9 5 9; do echo step $step loss $loss; done",
@@ -109,7 +94,7 @@ fn an_unclear_step_is_inconclusive_until_the_study_says_where_it_is() {
 }
 
 #[test]
-fn folds_within_a_run_get_a_warning_whose_remedy_scores_them_all() {
+fn folds_within_a_run_are_refused_with_a_remedy_that_scores_them_all() {
     let folder = shell(
         "for n in 1 2 3; do echo Fold $n/3; echo loss: $loss$n; done",
         &[],

@@ -34,7 +34,7 @@ fn the_usual_layouts_need_no_edit() {
         ("method,seed,acc", "M,MS,Y", "Welch"),
         (
             "method;seed;epoch;acc",
-            "M;S;1;Y\nM;S;0;0,5",
+            "M;S;1;Y\nM;S;0;0.5",
             "paired by seed",
         ),
         ("method,step,acc", "M,0,1\nM,5,Y", "Welch"),

@@ -100,13 +100,16 @@ pub(in crate::manifest) static STUDY: Form = Form {
         optional(
             "ignore",
             OneOrMore(&Line),
-            "Columns that `columns` must not match.",
+            "Columns that hold neither results nor settings.",
             "\"n_samples\"",
         ),
+        optional("finished", OneOrMore(&Line), "Further words of a `status` column for finished runs.", "\"stopped\""),
+        optional("unfinished", OneOrMore(&Line), "The same for other runs.", "\"evicted\""),
+        optional("decimal", Words(&["point", "comma"]), "The decimal sign, where `1,050` is ambiguous.", "\"comma\""),
         optional(
             "unconfirmed",
             OneOrMore(&Line),
-            "Doubtful choices, shown in every report until deleted.",
+            "Doubtful choices, which withhold verdicts until deleted.",
             "\"Assumes higher is better.\"",
         ),
         optional(

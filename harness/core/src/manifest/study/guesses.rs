@@ -1,14 +1,19 @@
-//! Reads the keys that say how a table is laid out, and which of them are only guesses.
+//! Reads the keys that say how results are written, and which of them are only guesses.
 
-use crate::manifest::reader::{Table, forbid};
+use crate::manifest::reader::Table;
 use crate::model::Study;
 
-/// Reads `columns`, `ignore` and `unconfirmed`, after the metrics.
+/// Reads these keys, after the metrics.
 pub(super) fn read(table: &Table<'_>, study: &mut Study) {
     study.unconfirmed = table.lines("unconfirmed");
     study.ignore = table.lines("ignore");
+    study.finished = table.lines("finished");
+    study.unfinished = table.lines("unfinished");
+    let signs = [("point", false), ("comma", true)];
+    study.has_decimal_commas = table.get("decimal").and_then(|node| node.word(&signs));
+
     let Some(node) = table.get("columns") else {
-        return forbid(table.node, &["ignore"], "needs `columns`");
+        return;
     };
 
     study.columns = node.line().map(str::to_owned);

@@ -360,6 +360,7 @@ fn read_table(
 
     study.runs = Some(Arc::new(imported.runs.clone()));
     study.notes.clone_from(&imported.notes);
+    study.doubts.clone_from(&imported.doubts);
     study.unused_columns.clone_from(&imported.unused_columns);
     study.unused_folds.clone_from(&imported.unused_folds);
     study.has_ranked_steps = imported.has_ranked_steps;

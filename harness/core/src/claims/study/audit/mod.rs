@@ -6,6 +6,7 @@
 //! [`readings`] does the same for a whole claim whose steps are unclear.
 
 mod lengths;
+mod notation;
 pub(in crate::claims) mod readings;
 pub(in crate::claims) mod record;
 mod runs;
@@ -18,7 +19,7 @@ pub(super) use self::runs::{Observation, Question, SettingRuns};
 use crate::axes::Axes;
 use crate::claims::finding::{Part, PartState};
 use crate::claims::reason::REMEDY;
-use crate::model::{At, Concern, Rules, Study, Test};
+use crate::model::{Concern, DataDoubt, Rules, Statistic, Study, Test};
 
 const PEAK: &str = "each run is read at its own peak, which favours the noisier method";
 
@@ -41,6 +42,15 @@ fn peak_remedy(study: Option<&Study>, test: &Test, place: &str) -> String {
         None => String::new(),
     };
     format!("use {at_best}`at = {{ last = 5 }}`{place}, or ")
+}
+
+/// Returns whether a statistic depends on the values of steps, and not only on their order.
+fn depends_on_steps(statistic: &Statistic) -> bool {
+    match statistic {
+        Statistic::Slope { against, .. } => against.is_none(),
+        Statistic::Trend { points, axis, .. } => axis.is_none() && !points.is_empty(),
+        _ => statistic.names_step(),
+    }
 }
 
 fn contains_any(text: &str, words: &[&str]) -> bool {
@@ -104,16 +114,19 @@ impl Comparison {
         }
     }
 
-    /// Says what a claim's `step` means if it is not a value of the table's column.
-    fn note_ranked_step(&mut self, study: &Study, test: &Test) {
-        if study.has_ranked_steps
-            && let Some(reading) = test.statistic.reading()
-            && let At::Step(step) = reading.at
-        {
+    /// Withholds a result while it is in doubt what the study's data mean.
+    fn check_reading(&mut self, study: &Study, test: &Test) {
+        if study.has_ranked_steps && depends_on_steps(&test.statistic) {
             let column = study.step.as_deref().unwrap_or("step");
-            self.notes.push(format!(
-                "step {step} is the {}, not {column} {step}, because that column has fractional or negative values",
-                study.step_label()
+            self.leave_undecided(format!(
+                "`{column}` has fractional or negative values, so the claim would read their ranks{REMEDY}name a \
+                 column of integers from 0 in `step`, or keep only the rows that have such a `{column}`"
+            ));
+        } else if let Some(DataDoubt { fact, remedy }) = study.doubts.first() {
+            self.leave_undecided(format!("{fact}{REMEDY}{remedy}"));
+        } else if self.is_decided() && !study.unconfirmed.is_empty() {
+            self.leave_undecided(format!(
+                "the study rests on guesses{REMEDY}check the choices under `unconfirmed` in paper.toml, and delete that key"
             ));
         }
     }

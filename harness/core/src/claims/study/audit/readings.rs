@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::notation;
 use super::steps::UnclearSteps;
 use crate::claims::finding::{Finding, Measured, Measurement, Verdict};
 use crate::claims::{Reason, RowKind};
@@ -23,7 +24,13 @@ pub(in crate::claims) fn measure(
 ) -> Vec<Measurement> {
     let mut added = Vec::new();
     let mut seen = Vec::new();
-    let repeats = model.study().map(|study| with_other_rows(study, table));
+    let repeats = model.study().map(|study| {
+        [
+            notation::readings(study, table),
+            with_other_rows(study, table),
+        ]
+        .concat()
+    });
     for test in &claim.tests {
         let target = model.target_of(test);
         let unclear = UnclearSteps::find(model, claim, test, target, size, table);
@@ -89,7 +96,9 @@ fn with_other_rows(study: &Study, table: &RunTable) -> Vec<(RunTable, Reason)> {
         let cause = match (reading.rsplit_once(':'), &study.step) {
             (Some((column, _)), _) => Reason::unsettled(
                 format!("a run's rows differ in `{column}`, which the study does not name"),
-                format!("add `{column}` to `axes`, or keep only the rows of one `{column}`"),
+                format!(
+                    "add `{column}` to `axes`, or add `ignore = {column:?}` to [study] to pool them"
+                ),
             ),
             (None, Some(step)) => Reason::unsettled(
                 format!(

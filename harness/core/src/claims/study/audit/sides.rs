@@ -37,13 +37,7 @@ pub(in crate::claims) fn audit<'a>(
 
     if let Some(study) = question.study {
         result.check_folds(study);
-        result.note_ranked_step(study, question.test);
-        if !study.unconfirmed.is_empty() {
-            result.notes.push(
-                "the choices under `unconfirmed` in paper.toml could change this verdict"
-                    .to_owned(),
-            );
-        }
+        result.check_reading(study, question.test);
         sides.check_missing(&mut result);
         sides.check_lengths(&mut result);
         sides.check_peak(&mut result);
@@ -330,8 +324,14 @@ impl<'a> Sides<'a> {
             return;
         }
 
+        let is_ranked = self
+            .question
+            .study
+            .is_some_and(|study| study.has_ranked_steps);
         let remedy = match checkpoint {
-            None if self.chosen.len() == 1 => unit.remedy(task.shortest, " in the claim"),
+            None if self.chosen.len() == 1 && !is_ranked => {
+                unit.remedy(task.shortest, " in the claim")
+            }
             _ => String::new(),
         };
         result.raise(

@@ -39,7 +39,7 @@ pub(in crate::claims) fn audit(
     let mut result = Comparison::new(part, None);
 
     result.check_folds(study);
-    result.note_ranked_step(study, test);
+    result.check_reading(study, test);
     audit.check_missing(&mut result);
     // A target's interval allows for infinite costs, and for equal ones.
     if facts.reads_target() {

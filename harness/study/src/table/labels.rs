@@ -1,0 +1,107 @@
+//! Finds the columns that tell rows apart although the study does not name them, such as a dataset or a learning rate.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use harness_core::manifest::DataDoubt;
+use serde_json::json;
+
+use super::{Row, Table, runs, steps, unnamed};
+use crate::columns::{Column, Columns, number};
+use crate::names::Name;
+
+/// The number of values of a column under each of which a claim is judged again.
+const MAX_READINGS: usize = 20;
+
+/// Lists the columns for each of whose values a verdict must hold. Where that cannot be checked, adds a doubt instead.
+pub(super) fn find(table: &mut Table, columns: &Columns) {
+    let (counters, others): (Vec<_>, Vec<_>) =
+        unnamed(columns, &table.study).partition(|(_, name)| name.is_step());
+
+    let mut labels = Vec::new();
+    let mut doubts = Vec::new();
+    for (column, name) in others.iter().filter(|(_, name)| !name.is_incidental()) {
+        let is_text = column
+            .cells()
+            .any(|cell| cell.starts_with(char::is_alphabetic) && number(cell).is_none());
+        if !is_text && !name.could_label_rows() {
+            continue;
+        }
+
+        // A number that changes with a finer counter is logged, as a scheduled learning rate is.
+        let count = count_labels(table, column, if is_text { &[] } else { &counters });
+        if count > MAX_READINGS || divides_runs(table, column, name) {
+            doubts.push(doubt(&column.name));
+        } else if count > 0 {
+            labels.push((*column).clone());
+        }
+    }
+    table.labels = labels;
+    table.imported.doubts.extend(doubts);
+}
+
+fn doubt(name: &str) -> DataDoubt {
+    DataDoubt {
+        fact: format!("a setting's rows differ in `{name}`, which the study does not name"),
+        remedy: format!(
+            "add `{name}` to `axes`, or add `ignore = {}` to [study] to pool them",
+            json!(name)
+        ),
+    }
+}
+
+/// Returns the number of values by which a column tells apart the rows of one run and step. It is 0 unless they recur
+/// in other runs, which measurements and times do not.
+fn count_labels(table: &Table, column: &Column, counters: &[(&Column, Name)]) -> usize {
+    let label = |row: &Row| column.cell(row.index);
+    let position =
+        |row: &Row| Vec::from_iter(counters.iter().map(|(counter, _)| counter.cell(row.index)));
+
+    let mut uses = BTreeSet::new();
+    for rows in runs(&table.rows)
+        .flat_map(steps)
+        .filter(|rows| rows.len() > 1)
+    {
+        for values in &table.metrics {
+            let logged = rows.iter().filter(|row| values[row.index].is_some());
+            let mut first_labels = BTreeMap::new();
+            let differs =
+                |row: &Row| *first_labels.entry(position(row)).or_insert(label(row)) != label(row);
+            if logged.clone().any(differs) {
+                uses.extend(logged.map(|row| (label(row), row.setting, row.replicate)));
+            }
+        }
+    }
+
+    let count = BTreeSet::from_iter(uses.iter().map(|(label, ..)| label)).len();
+    if uses.len() >= 2 * count { count } else { 0 }
+}
+
+/// Returns whether the runs that count as replicates belong to several tasks, or fall into groups by a setting.
+fn divides_runs(table: &Table, column: &Column, name: &Name) -> bool {
+    let are_tasks_replicates = table
+        .study
+        .seed
+        .as_ref()
+        .is_some_and(|seed| Name::new(seed).is_task());
+    if are_tasks_replicates || !(name.is_task() || name.is_setting()) {
+        return false;
+    }
+
+    // The smallest group of each setting that has several.
+    let mut smallest = Vec::new();
+    for range in table.settings.values() {
+        let mut sizes = BTreeMap::<&str, usize>::new();
+        for run in runs(&table.rows[range.clone()]) {
+            let label = column.cell(run[0].index);
+            if run.iter().any(|row| column.cell(row.index) != label) {
+                return false;
+            }
+            *sizes.entry(label).or_default() += 1;
+        }
+        sizes.remove("");
+        if sizes.len() > 1 {
+            smallest.extend(sizes.into_values().min());
+        }
+    }
+    !smallest.is_empty() && (name.is_task() || smallest.iter().all(|size| *size > 1))
+}

@@ -89,7 +89,7 @@ fn an_unclear_step_withholds_only_the_verdicts_that_depend_on_it() {
     let found = findings(&manifest_text("", 2), FOOTERS);
     assert_withheld(
         &found[0],
-        "`acc 2.012 val_loss …` may belong to `step 1` above it or to `step 2` below it",
+        "`acc 2.012` may belong to `step 1` above it or to `step 2` below it",
     );
     for finding in &found[1..] {
         assert_eq!(

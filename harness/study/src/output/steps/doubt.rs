@@ -5,10 +5,7 @@ use harness_core::manifest::StepLine;
 use super::pairing::Pairing;
 use super::sequence::Fit;
 use super::values::Values;
-use crate::log::{Lines, shortened};
 
-/// The number of words that a quotation keeps on each side of its number.
-const CONTEXT_WORDS: usize = 6;
 const NUMBERS_THEM: &str = "to number the values from 1";
 
 /// The reason that the steps of a metric are unclear.
@@ -53,9 +50,9 @@ impl Doubt {
         {
             facts.push(format!(
                 "{} may belong to {} above it or to {} below it",
-                quote(values.lines, metric, value.row, value.number),
-                quote(values.lines, counter, above.row, above.step),
-                quote(values.lines, counter, below.row, below.step),
+                quote(metric, value.number),
+                quote(counter, above.step),
+                quote(counter, below.step),
             ));
             for (line, order) in [(StepLine::Above, "before"), (StepLine::Below, "after")] {
                 choices.push((line, format!("if each step is printed {order} its values")));
@@ -106,40 +103,10 @@ impl Doubt {
 
 fn quote_last(metric: &str, values: &Values<'_>) -> String {
     let last = values.all[values.regular.end - 1];
-    quote(values.lines, metric, last.row, last.number)
+    quote(metric, last.number)
 }
 
-/// Quotes the line of a number, up to the nearest other numbers and paths. The quotation enters reports, which must
-/// hold neither timings nor private paths.
-fn quote(lines: &Lines, name: &str, row: usize, number: f64) -> String {
-    let line = shortened(lines.get(row).unwrap_or_default()).replace('`', "'");
-    let words: Vec<&str> = line.split_whitespace().collect();
-    let has_number = |word: &&str| {
-        word.split(|c: char| !c.is_ascii_digit() && !".e+-".contains(c))
-            .any(|text| {
-                text.parse()
-                    .is_ok_and(|other: f64| other.total_cmp(&number).is_eq())
-            })
-    };
-    let has_name = |word: &&str| word.to_lowercase().contains(&name.to_lowercase());
-
-    let named = words.iter().position(has_name).unwrap_or(0);
-    let Some(index) = (named..words.len()).find(|index| has_number(&words[*index])) else {
-        return format!("`{name}` = {number}");
-    };
-
-    let is_plain = |word: &&&str| !word.contains(|c: char| c.is_ascii_digit() || c == '/');
-    let before = words[..index]
-        .iter()
-        .rev()
-        .take_while(|word| is_plain(word) || has_name(word));
-    let after = words[index + 1..].iter().take_while(is_plain);
-    let start = index - before.take(CONTEXT_WORDS).count();
-    let stop = index + 1 + after.take(CONTEXT_WORDS).count();
-    format!(
-        "`{}{}{}`",
-        if start > 0 { "… " } else { "" },
-        words[start..stop].join(" "),
-        if stop < words.len() { " …" } else { "" },
-    )
+/// Quotes a number with its name. The quotation enters reports, so it holds no other word of the log.
+fn quote(name: &str, number: f64) -> String {
+    format!("`{name} {number}`")
 }

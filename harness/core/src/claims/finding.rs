@@ -90,8 +90,6 @@ pub struct Finding {
     pub notes: Vec<String>,
     /// Whether it is untested because a cell failed or its statistic cannot be computed.
     pub has_failed: bool,
-    /// Why its statistic cannot be computed, if no cell failed.
-    pub incomputable: Option<String>,
     /// One for each test and combination of its `each` values, in that order.
     pub parts: Vec<Part>,
     /// The finding under each control, by name. It should be *not reproduced*.

@@ -23,9 +23,6 @@ pub(super) fn summary(reasons: &[String]) -> String {
 #[derive(Default)]
 pub(super) struct Gaps<'a> {
     pub(super) failed: Vec<String>,
-    pub(super) has_failed_cell: bool,
-    /// The first reason why a statistic cannot be computed.
-    pub(super) incomputable: Option<String>,
     pub(super) absent: Vec<String>,
     /// The first cell that ran out of budget.
     pub(super) out_of_budget: Option<String>,
@@ -36,12 +33,7 @@ pub(super) struct Gaps<'a> {
 impl<'a> Gaps<'a> {
     pub(super) fn record(&mut self, design: &Design<'a>, test: &Test, value: &Measured) {
         match value {
-            Measured::Failed(message) => {
-                self.has_failed_cell = true;
-                self.failed.push(format!("failed: {message}"));
-            }
-            Measured::NotComputable(message) => {
-                self.incomputable.get_or_insert_with(|| message.clone());
+            Measured::Failed(message) | Measured::NotComputable(message) => {
                 self.failed.push(format!("failed: {message}"));
             }
             Measured::Absent(reason) => {

@@ -23,17 +23,14 @@ use crate::size::Size;
 pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Size) -> Vec<String> {
     let mut problems = Vec::new();
     let mut failed: Vec<&str> = Vec::new();
+    let mut first_cause = None;
     for claim in &manifest.claims {
         let findings = findings.iter().map(Borrow::borrow);
         for finding in findings.filter(|finding| finding.claim == claim.id) {
-            let under_control = finding
-                .controls
-                .iter()
-                .any(|(_, controlled)| controlled.has_failed);
-            if let Some(cause) = finding.incomputable.as_ref().filter(|_| finding.has_failed) {
-                problems.push(format!("{} cannot be judged: {cause}", claim.id));
-            } else if finding.has_failed || under_control {
+            let controls = finding.controls.iter().map(|(_, controlled)| controlled);
+            if let Some(broken) = controls.chain([finding]).rfind(|it| it.has_failed) {
                 failed.push(&claim.id);
+                first_cause.get_or_insert(&broken.cause);
             }
             for problem in claim_problems(claim, finding, size) {
                 problems.push(format!("{}: {problem}", claim.id));
@@ -41,9 +38,9 @@ pub fn problems(manifest: &Manifest, findings: &[impl Borrow<Finding>], size: Si
         }
     }
 
-    if !failed.is_empty() {
+    if let Some(cause) = first_cause {
         let claims = failed.join(", ");
-        problems.push(format!("failed cells are needed to judge {claims}"));
+        problems.push(format!("{claims} cannot be judged ({cause})"));
     }
     problems
 }

@@ -237,11 +237,17 @@ fn what_makes_a_run_an_error_depends_on_the_size() {
         message: "a bug".into(),
     };
     for size in Size::ALL {
-        assert_eq!(
-            told(control(), size, ending(&failed)),
-            ["failed cells are needed to judge C1"]
-        );
+        assert_blames_the_bug(&told(control(), size, ending(&failed)));
     }
+}
+
+#[track_caller]
+fn assert_blames_the_bug(problems: &[String]) {
+    let is_blamed = |text: &str| text.starts_with("C1 cannot be judged") && text.contains("a bug");
+    assert!(
+        matches!(problems, [only] if is_blamed(only)),
+        "{problems:?}"
+    );
 }
 
 #[test]
@@ -264,9 +270,6 @@ fn failed_cells_and_broken_determinism_are_errors_at_every_size() {
             )
         };
         let finding = found(&manifest, failed);
-        assert_eq!(
-            problems(&manifest, &[finding], size),
-            ["failed cells are needed to judge C1"]
-        );
+        assert_blames_the_bug(&problems(&manifest, &[finding], size));
     }
 }

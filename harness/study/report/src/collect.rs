@@ -40,19 +40,30 @@ pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report:
             .extend(runs);
     }
 
+    let mixtures: Vec<_> = study
+        .metrics
+        .iter()
+        .map(|metric| study.mixed_notation(metric, table))
+        .collect();
+
     let mut rows = Vec::new();
     let mut costs = Vec::new();
     for (axes, runs) in &settings {
         let means: Vec<_> = study
             .metrics
             .iter()
-            .map(|metric| Mean::of(study, runs, metric))
+            .zip(&mixtures)
+            .map(|(metric, mixture)| Mean::of(study, runs, metric).filter(|_| mixture.is_none()))
             .collect();
         for (metric, mean) in study.metrics.iter().zip(&means) {
             rows.extend(mean.iter().flat_map(|mean| mean.rows(axes, &metric.name)));
             rows.extend(mean.and_then(|mean| mean.unreached_row(axes, &metric.name)));
         }
         rows.extend(remark_rows(axes, runs));
+        for mixture in mixtures.iter().flatten() {
+            let note = format!("{}No means are shown, because {mixture}.", Study::NOTE);
+            rows.push(row(axes, note, 1, 1.0));
+        }
         costs.push((axes, cost(&study.metrics[0], means[0])));
     }
     for target in &experiment.targets {

@@ -181,6 +181,7 @@ fn a_file_with_fewer_columns_of_seeds_lacks_no_runs() {
     }
     folder.succeed(&["new", "study", "--results", "all/{method}.csv"]);
     edit(&folder, CLAIM.0, CLAIM.1);
+    super::confirm(&folder);
     let page = page(&folder);
     assert_contains(
         &page,

@@ -124,6 +124,14 @@ fn a_run_whose_file_says_that_it_failed_does_not_win() {
 }
 
 #[test]
+fn runs_in_two_units_get_neither_a_verdict_nor_means() {
+    let folder = shell("[ $1 = a ] && echo loss $loss s || echo loss $loss ms", &[]);
+    let page = page(&folder);
+    assert_contains(&page, &["hold? Undecided", "No means are shown"]);
+    assert!(!page.contains("| a | 5 | 1"), "{page}");
+}
+
+#[test]
 fn a_best_checkpoint_that_is_not_the_last_is_pointed_out() {
     for (last, is_noted) in [("9", true), ("$loss", false)] {
         let history =

@@ -120,7 +120,7 @@ impl Comparison {
             let column = study.step.as_deref().unwrap_or("step");
             self.leave_undecided(format!(
                 "`{column}` has fractional or negative values, so the claim would read their ranks{REMEDY}name a \
-                 column of integers from 0 in `step`, or keep only the rows that have such a `{column}`"
+                 column of integers from 0 in `step`, or keep only the rows whose `{column}` is such an integer"
             ));
         } else if let Some(DataDoubt { fact, remedy }) = study.doubts.first() {
             self.leave_undecided(format!("{fact}{REMEDY}{remedy}"));

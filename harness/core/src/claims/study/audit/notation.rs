@@ -11,16 +11,10 @@ use crate::run::{Curve, Run, RunTable};
 pub(super) fn readings(study: &Study, table: &RunTable) -> Vec<(RunTable, Reason)> {
     let mut readings = Vec::new();
     for metric in &study.metrics {
-        let has_finite = |curve: &Curve| curve.values.iter().any(|value| value.is_finite());
-        let runs = table.runs().iter();
-        let runs: Vec<&Run> = runs
-            .filter(|run| run.records.curves.get(&metric.name).is_some_and(has_finite))
-            .collect();
+        let runs = with_values(table, metric);
         let column = &metric.column;
 
-        if let Some(cause) =
-            mixed_units(study, metric, &runs).or_else(|| mixed_signs(metric, &runs))
-        {
+        if let Some(cause) = study.mixed_notation(metric, table) {
             readings.push((altered(table, metric, |_| None), cause));
         } else if !runs.is_empty()
             && runs
@@ -43,6 +37,22 @@ pub(super) fn readings(study: &Study, table: &RunTable) -> Vec<(RunTable, Reason
         }
     }
     readings
+}
+
+impl Study {
+    /// Explains why the runs' values of a metric cannot be compared; `None` if they can.
+    pub fn mixed_notation(&self, metric: &Field, table: &RunTable) -> Option<Reason> {
+        let runs = with_values(table, metric);
+        mixed_units(self, metric, &runs).or_else(|| mixed_signs(metric, &runs))
+    }
+}
+
+/// Returns the runs that have a finite value of a metric.
+fn with_values<'a>(table: &'a RunTable, metric: &Field) -> Vec<&'a Run> {
+    let has_finite = |curve: &Curve| curve.values.iter().any(|value| value.is_finite());
+    let runs = table.runs().iter();
+    runs.filter(|run| run.records.curves.get(&metric.name).is_some_and(has_finite))
+        .collect()
 }
 
 /// Describes two runs of one task that differ in a metric's unit.

@@ -244,11 +244,11 @@ impl<'a> Results<'a> {
     /// Evaluates the measurements of a report.
     pub fn judge(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
         let measurements = &report.measurements;
-        let findings = manifest.judge(size, measurements);
+        let findings = claims::judge_at(manifest, size, measurements);
         let flips = match &context.other_seeds {
             None => Vec::new(),
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
-            Some(seeds) => seeds.flips(&manifest.judge(Size::Quick, &context.at_quick)),
+            Some(seeds) => seeds.flips(&claims::judge_at(manifest, Size::Quick, &context.at_quick)),
         };
 
         let claims = findings.into_iter().map(|finding| {

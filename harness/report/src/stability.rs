@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use harness_core::axes::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, PartState, RowKind, Verdict};
+use harness_core::claims::{self, Finding, Measured, Measurement, PartState, RowKind, Verdict};
 use harness_core::manifest::Manifest;
 use harness_core::size::Size;
 use harness_core::statistics::{Interval, binomial_interval};
@@ -211,7 +211,7 @@ impl Stability {
             size,
             cells: self.cells.clone(),
             findings: seeds
-                .map(|measured| manifest.judge(size, measured))
+                .map(|measured| claims::judge_at(manifest, size, measured))
                 .collect(),
         }
     }

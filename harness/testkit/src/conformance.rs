@@ -39,7 +39,7 @@ pub fn dataset(name: &str) -> Dataset {
 pub fn valid_manifest(paper: &Paper) -> Manifest {
     let file = format!("papers/{}/paper.toml", paper.slug);
     let datasets = Datasets::new(datasets_folder()).names();
-    match manifest::check(paper, &file, &datasets) {
+    match manifest::check(paper, &file, manifest::Options::with_datasets(&datasets)) {
         Ok(manifest) => manifest,
         Err(problems) => panic!("{problems}"),
     }
@@ -242,7 +242,7 @@ fn claims_can_be_evaluated(paper: &Paper, manifest: &Manifest, table: &RunTable)
         }
     }
 
-    let findings = claims::judge(manifest, &measurements);
+    let findings = claims::judge_at(manifest, Size::Smoke, &measurements);
     assert_eq!(
         findings.len(),
         manifest.claims.len(),

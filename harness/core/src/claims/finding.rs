@@ -281,7 +281,6 @@ impl Finding {
     }
 
     /// Returns whether a control must show that a test can fail: the test is met, and the claim is not refuted.
-    #[doc(hidden)]
     pub fn needs_control(&self, test: &str) -> bool {
         let mut parts = self.parts.iter().filter(|part| part.test == test);
         self.verdict != Verdict::NotReproduced && parts.all(|part| part.state == PartState::Met)

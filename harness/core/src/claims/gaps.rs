@@ -38,9 +38,7 @@ impl<'a> Gaps<'a> {
             }
             Measured::Absent(reason) => {
                 if self.absent.is_empty() {
-                    self.deferral = design
-                        .size
-                        .and_then(|size| Deferral::of(design.model, test, size));
+                    self.deferral = Deferral::of(design.model, test, design.size);
                 }
                 self.absent.push(reason.to_string());
             }

@@ -11,7 +11,6 @@ use crate::size::Size;
 
 impl Manifest {
     /// Returns a claim's verdict if its means of ratios were geometric; `None` if it has no such mean.
-    #[doc(hidden)]
     pub fn geometric_verdict(
         &self,
         size: Size,
@@ -54,7 +53,7 @@ impl Manifest {
             }
         }
 
-        let design = Design::new(self, Some(size));
+        let design = Design::new(self, size);
         Some(judge_claim(&design, &logarithmic, &index_of(&rows)).verdict)
     }
 }

@@ -11,7 +11,6 @@ use crate::tuning::Tuner;
 
 /// The measurements of one group of a test, under at most one control.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Inputs {
     /// The claim's id.
     pub claim: String,
@@ -29,14 +28,8 @@ pub struct Inputs {
     pub reduction: String,
 }
 
-/// Returns the inputs of everything that [`measure`](super::measure) measures.
-pub fn inputs(manifest: &Manifest, size: Size) -> Vec<Inputs> {
-    manifest.inputs(size)
-}
-
 impl Manifest {
-    /// See [`inputs`].
-    #[doc(hidden)]
+    /// Returns the inputs of everything that [`measure`](super::measure) measures.
     pub fn inputs(&self, size: Size) -> Vec<Inputs> {
         let mut all = Vec::new();
         for claim in &self.claims {

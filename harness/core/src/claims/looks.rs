@@ -24,7 +24,6 @@ pub fn undecided<'a>(manifest: &'a Manifest, findings: &[impl Borrow<Finding>]) 
 impl Manifest {
     /// Returns the deciding part of a claim whose measurement is worth showing. If the claim has a cause, that is only a
     /// target's finite interval which contains a limit, because it covers every cost that the cause leaves open.
-    #[doc(hidden)]
     pub fn shown_part<'f>(&self, claim: &Claim, finding: &'f Finding) -> Option<&'f Part> {
         let part = finding.deciding(claim)?;
         if finding.cause.is_empty() {
@@ -39,7 +38,6 @@ impl Manifest {
     }
 
     /// Returns whether a claim is inconclusive, and more replicates may decide it.
-    #[doc(hidden)]
     pub fn is_undecided(&self, claim: &Claim, findings: &[impl Borrow<Finding>]) -> bool {
         if self.has_imported_runs() {
             return false;
@@ -70,12 +68,11 @@ pub fn next_look(manifest: &mut Manifest, findings: &[impl Borrow<Finding>]) -> 
 /// The design of a paper's experiments at one size: their looks and confirmations.
 pub(super) struct Design<'a> {
     pub(super) model: &'a Manifest,
-    /// `None` if all replicates count as one look.
-    pub(super) size: Option<Size>,
+    pub(super) size: Size,
 }
 
 impl<'a> Design<'a> {
-    pub(super) const fn new(model: &'a Manifest, size: Option<Size>) -> Self {
+    pub(super) const fn new(model: &'a Manifest, size: Size) -> Self {
         Self { model, size }
     }
 
@@ -83,7 +80,7 @@ impl<'a> Design<'a> {
     pub(super) fn confirms(&self, test: &Test) -> bool {
         self.model.study().is_some_and(can_confirm)
             && self.looks(test) == 1
-            && self.size != Some(Size::Smoke)
+            && self.size != Size::Smoke
     }
 
     /// Returns the number of looks that share a test's error rate.
@@ -103,9 +100,9 @@ impl<'a> Design<'a> {
         }
     }
 
-    /// Returns `None` if the test's experiment declares no looks, or the size is unknown.
+    /// Returns `None` if the test's experiment declares no looks.
     fn replicates_at_first_look(&self, test: &Test) -> Option<usize> {
-        let size = self.size?;
+        let size = self.size;
 
         let experiment = self.model.experiment(&test.experiment)?;
         Some(

@@ -10,7 +10,6 @@ use crate::size::Size;
 
 /// A statement with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct JudgedStatement {
     /// The statement.
     pub statement: Statement,
@@ -19,14 +18,12 @@ pub struct JudgedStatement {
     /// Whether it held although some of its claims did not run, for example because they need a larger size.
     pub is_partial: bool,
     /// Whether it failed only because the successors of its failed claims are inconclusive.
-    #[doc(hidden)]
     pub is_retest_open: bool,
     /// The numbers of the committed full-size report, if the verdict is that report's.
     pub at_full_size: Option<String>,
     /// Its verdicts in the full-size report and in the confirmation, if both tested it.
     pub runs: Option<[Verdict; 2]>,
     /// Whether it was not tested, and the substitute that ran in its place failed.
-    #[doc(hidden)]
     pub has_failed_substitute: bool,
 }
 
@@ -326,7 +323,6 @@ pub(super) fn judge(
 impl Manifest {
     /// Describes each statement that held at one size and failed at the other, by a test that both ran, and that has
     /// no `size-note`.
-    #[doc(hidden)]
     pub fn contradictions<F: Borrow<Finding>>(&self, quick: &[F], full: &[F]) -> Vec<String> {
         let quick: Vec<&Finding> = quick.iter().map(Borrow::borrow).collect();
         let full: Vec<&Finding> = full.iter().map(Borrow::borrow).collect();

@@ -1,10 +1,13 @@
-//! Overrides axis values for one run.
+//! Overrides axis values and tuning for one run.
 
+use super::domains;
 use super::rules::{MAX_STEPS, is_step, too_many};
+use super::tuning::{metric_names, missing_direction, tuning};
 use crate::axes::Axes;
 use crate::diagnostics::{list, nearest};
 use crate::grid::{self, MAX_POINTS};
 use crate::model::{ExperimentSpec, Manifest};
+use crate::paper::Paper;
 use crate::size::{PerSize, Size};
 use crate::value::Value;
 
@@ -166,6 +169,57 @@ pub fn add_case(manifest: &mut Manifest, experiment: &str, given: &Axes) -> Resu
     Ok(())
 }
 
+/// Adds axes to an experiment's `tune`, and replaces its `tune-on` if a `metric` is given.
+///
+/// # Errors
+/// An unknown metric, one whose direction is in doubt, or none where the experiment has no default.
+pub fn tune_axes(
+    manifest: &mut Manifest,
+    paper: &Paper,
+    size: Size,
+    spec: &ExperimentSpec,
+    axes: &[String],
+    metric: Option<&str>,
+) -> Result<(), String> {
+    let (name, known) = (&spec.name, metric_names(spec));
+    let Some(metric) = metric.or(spec.tuning_defaults.metric.as_deref()) else {
+        return Err(format!(
+            "experiment `{name}` has several metrics, so add `--tune-on METRIC`; allowed: {}",
+            list(&known)
+        ));
+    };
+    if !spec.descriptions.contains_key(metric) {
+        let context = format!(" of experiment `{name}`");
+        return Err(unknown("metric", metric, &context, &known));
+    }
+    if let Some(remedy) = missing_direction(spec, metric) {
+        return Err(format!(
+            "it is unknown whether a higher or a lower `{metric}` is better; in the manifest or with `--with`, {remedy}"
+        ));
+    }
+
+    let mut all = manifest
+        .tuning(name)
+        .map_or_else(Vec::new, |own| own.axes.clone());
+    all.extend_from_slice(axes);
+    let mut tuning = tuning(spec, all, metric);
+    tuning.tolerance = manifest.paper.native_arithmetic;
+    manifest.forget_own_grid();
+    if let Some(own) = manifest
+        .experiments
+        .iter_mut()
+        .find(|own| own.name == *name)
+    {
+        own.tuning = Some(tuning);
+        for axis in axes {
+            let is_real = manifest.real_axes.contains(axis);
+            let domain = own.domains.entry(axis.clone()).or_default();
+            domains::code::probe_tuned(spec, size, axis, paper, is_real, domain);
+        }
+    }
+    Ok(())
+}
+
 fn experiment_mut<'a>(
     manifest: &'a mut Manifest,
     name: &str,
@@ -182,7 +236,7 @@ fn experiment_mut<'a>(
         .ok_or_else(|| unknown("experiment", name, "", &names))
 }
 
-pub(super) fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {
+fn unknown(what: &str, given: &str, context: &str, allowed: &[String]) -> String {
     let hint = nearest(given, allowed.iter().map(String::as_str))
         .map_or(String::new(), |name| format!("; did you mean `{name}`?"));
     format!(

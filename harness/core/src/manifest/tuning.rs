@@ -1,12 +1,11 @@
-//! Reads an experiment's `tune` and `tune-on`, and applies `--tune` and `--tune-on`.
+//! Reads an experiment's `tune` and `tune-on`.
 
-use super::domains;
 use super::metrics::Directions;
-use super::overrides::unknown;
+
 use super::reader::Table;
 use crate::diagnostics::{Problem, list};
-use crate::model::{ExperimentSpec, Manifest, TuningDefaults, TuningSpec};
-use crate::paper::Paper;
+use crate::model::{ExperimentSpec, TuningDefaults, TuningSpec};
+
 use crate::size::Size;
 
 /// The maximum number of pilots. More would rarely change a choice between values that differ enough to matter.
@@ -66,58 +65,7 @@ pub(super) fn read(
     Some(tuning(spec, axes, metric))
 }
 
-/// Adds axes to an experiment's `tune`, and replaces its `tune-on` if a `metric` is given.
-///
-/// # Errors
-/// An unknown metric, one whose direction is in doubt, or none where the experiment has no default.
-pub fn tune_axes(
-    manifest: &mut Manifest,
-    paper: &Paper,
-    size: Size,
-    spec: &ExperimentSpec,
-    axes: &[String],
-    metric: Option<&str>,
-) -> Result<(), String> {
-    let (name, known) = (&spec.name, metric_names(spec));
-    let Some(metric) = metric.or(spec.tuning_defaults.metric.as_deref()) else {
-        return Err(format!(
-            "experiment `{name}` has several metrics, so add `--tune-on METRIC`; allowed: {}",
-            list(&known)
-        ));
-    };
-    if !spec.descriptions.contains_key(metric) {
-        let context = format!(" of experiment `{name}`");
-        return Err(unknown("metric", metric, &context, &known));
-    }
-    if let Some(remedy) = missing_direction(spec, metric) {
-        return Err(format!(
-            "it is unknown whether a higher or a lower `{metric}` is better; in the manifest or with `--with`, {remedy}"
-        ));
-    }
-
-    let mut all = manifest
-        .tuning(name)
-        .map_or_else(Vec::new, |own| own.axes.clone());
-    all.extend_from_slice(axes);
-    let mut tuning = tuning(spec, all, metric);
-    tuning.tolerance = manifest.paper.native_arithmetic;
-    manifest.forget_own_grid();
-    if let Some(own) = manifest
-        .experiments
-        .iter_mut()
-        .find(|own| own.name == *name)
-    {
-        own.tuning = Some(tuning);
-        for axis in axes {
-            let is_real = manifest.real_axes.contains(axis);
-            let domain = own.domains.entry(axis.clone()).or_default();
-            domains::code::probe_tuned(spec, size, axis, paper, is_real, domain);
-        }
-    }
-    Ok(())
-}
-
-fn tuning(spec: &ExperimentSpec, mut axes: Vec<String>, metric: &str) -> TuningSpec {
+pub(super) fn tuning(spec: &ExperimentSpec, mut axes: Vec<String>, metric: &str) -> TuningSpec {
     axes.sort();
     axes.dedup();
     let defaults = &spec.tuning_defaults;
@@ -131,7 +79,7 @@ fn tuning(spec: &ExperimentSpec, mut axes: Vec<String>, metric: &str) -> TuningS
 }
 
 /// Returns the remedy if a metric sounds as if it were maximised, and does not declare its direction.
-fn missing_direction(spec: &ExperimentSpec, metric: &str) -> Option<String> {
+pub(super) fn missing_direction(spec: &ExperimentSpec, metric: &str) -> Option<String> {
     let mut words = metric.split(['-', '_']);
     let is_declared = spec.tuning_defaults.directions.contains_key(metric);
     let says = &spec.descriptions[metric];
@@ -161,6 +109,6 @@ fn default_metric(table: &Table<'_>, spec: &ExperimentSpec, is_tuned: bool) -> O
     None
 }
 
-fn metric_names(spec: &ExperimentSpec) -> Vec<String> {
+pub(super) fn metric_names(spec: &ExperimentSpec) -> Vec<String> {
     spec.descriptions.keys().cloned().collect()
 }

@@ -175,12 +175,12 @@ impl Criterion {
     }
 
     /// Returns whether the whole interval lies above a number.
-    pub fn lies_above(&self, value: f64) -> bool {
+    pub(crate) fn lies_above(&self, value: f64) -> bool {
         value < self.low || self.open && self.low.is_finite() && value <= self.low
     }
 
     /// Returns whether the whole interval lies below a number.
-    pub fn lies_below(&self, value: f64) -> bool {
+    pub(crate) fn lies_below(&self, value: f64) -> bool {
         value > self.high || self.open && self.high.is_finite() && value >= self.high
     }
 }
@@ -235,7 +235,7 @@ pub struct Control {
 
 impl Control {
     /// Returns whether the control applies to a test.
-    pub fn is_for(&self, test: &str) -> bool {
+    pub(crate) fn is_for(&self, test: &str) -> bool {
         self.tests.is_empty() || self.tests.iter().any(|name| name == test)
     }
 

@@ -117,7 +117,7 @@ impl ExperimentSpec {
     }
 
     /// Returns whether a metric is a curve, or for `None` whether any metric is.
-    pub fn has_start(&self, metric: Option<&str>) -> bool {
+    pub(crate) fn has_start(&self, metric: Option<&str>) -> bool {
         self.metrics
             .curves
             .iter()

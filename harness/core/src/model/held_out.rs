@@ -90,7 +90,7 @@ impl NewValues {
 }
 
 /// One recorded run of a problem, as of its latest look.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct HeldOutRun {
     /// The problem's name.
     pub problem: String,
@@ -150,7 +150,7 @@ pub enum HeldOutChange {
 }
 
 /// The result of one test in a run: that of its worst group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct HeldOutTest {
     /// The test.
     pub name: TestName,
@@ -164,10 +164,10 @@ pub struct HeldOutTest {
     pub groups: [usize; 2],
     /// The number of replicates that gave a number or the worst value.
     pub replicates: usize,
-    /// The bits of the estimate and of the ends of its interval. JSON has no infinite numbers.
-    pub estimate: [u64; 3],
-    /// The bits of the smallest and the largest number of a replicate; NaN if none has a number.
-    pub range: [u64; 2],
+    /// The estimate and the ends of its interval.
+    pub estimate: [f64; 3],
+    /// The smallest and the largest number of a replicate; NaN if none has a number.
+    pub range: [f64; 2],
     /// Whether a replicate has the worst value instead of a number.
     pub has_worst: bool,
     /// The estimate in the words of the version that ran it. Pages need them only once the criterion has changed.

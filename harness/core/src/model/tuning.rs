@@ -127,7 +127,7 @@ impl TuningSpec {
     }
 
     /// Returns whether two values of the metric are equal, up to the tolerance of native arithmetic.
-    pub fn are_tied(&self, a: f64, b: f64) -> bool {
+    pub(crate) fn are_tied(&self, a: f64, b: f64) -> bool {
         let tolerance = self.tolerance.map_or(0.0, |tolerance| {
             tolerance.absolute + tolerance.relative * a.abs().max(b.abs())
         });

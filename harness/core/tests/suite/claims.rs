@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use harness_core::claims::{
     At, Claim, Combine, Control, Criterion, Estimand, Finding, Measurement, Reading, Statistic,
-    Test, Verdict, judge, measure,
+    Test, Verdict, judge_at, measure,
 };
 use harness_core::manifest::{ExperimentSpec, Manifest, PaperInfo, Selection};
 use harness_core::run::{Curve, Records};
@@ -157,7 +157,7 @@ pub(crate) fn measured(manifest: &Manifest, make: impl Fn(&Cell) -> Made) -> Vec
 
 /// The one finding of a manifest with one claim.
 pub(crate) fn found(manifest: &Manifest, make: impl Fn(&Cell) -> Made) -> Finding {
-    judge(manifest, &measured(manifest, make)).remove(0)
+    judge_at(manifest, Size::Quick, &measured(manifest, make)).remove(0)
 }
 
 /// The finding of a claim of one test.

@@ -2,7 +2,7 @@
 
 use crate::claims::*;
 use harness_core::claims::{
-    Control, Estimand, Finding, Measured, RowKind, Statistic, Test, Verdict, judge, problems,
+    Control, Estimand, Finding, Measured, RowKind, Statistic, Test, Verdict, judge_at, problems,
 };
 use harness_core::run::Records;
 use harness_core::{Axes, Cell, Outcome, Size};
@@ -183,12 +183,16 @@ fn a_control_measured_in_other_replicates_does_not_count() {
     let manifest = manifest(10, vec![claim(vec![test], vec![control()])]);
     let mut rows = measured(&manifest, broken_to(2.0));
     assert_eq!(
-        judge(&manifest, &rows)[0].controls[0].1.verdict,
+        judge_at(&manifest, Size::Quick, &rows)[0].controls[0]
+            .1
+            .verdict,
         Verdict::NotReproduced
     );
     rows.pop();
     assert_eq!(
-        judge(&manifest, &rows)[0].controls[0].1.verdict,
+        judge_at(&manifest, Size::Quick, &rows)[0].controls[0]
+            .1
+            .verdict,
         Verdict::Untested
     );
 }

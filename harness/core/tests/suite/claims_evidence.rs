@@ -3,7 +3,7 @@
 use crate::claims::*;
 use harness_core::claims::{
     Claim, Comparison, Control, Controlled, Criterion, Estimand, Finding, Idle, Kind, Measured,
-    RowKind, Statistic, Test, is_same, judge, problems,
+    RowKind, Statistic, Test, is_same, judge_at, problems,
 };
 use harness_core::manifest::{Declared, Manifest};
 use harness_core::{Axes, Cell, Size};
@@ -128,7 +128,7 @@ fn a_control_that_a_report_does_not_hold_is_not_judged_and_no_error() {
     });
     // Simulate a report written when the manifest had one control, for one test.
     rows.retain(|row| row.is_claim() || row.test == "t");
-    let finding = &judge(&manifest, &rows)[0];
+    let finding = &judge_at(&manifest, Size::Quick, &rows)[0];
     let tests = finding.tests(&claim, Size::Paper);
     assert!(matches!(tests[0].controlled, Controlled::By { .. }));
     assert_eq!(tests[1].controlled, Controlled::NotJudged);
@@ -215,7 +215,7 @@ fn measurements_missing_from_an_old_report_are_not_judged() {
     let idle = rows.iter().filter(|row| row.kind == RowKind::DoingNothing);
     assert_eq!(idle.count(), 1);
     rows.retain(|row| row.is_claim());
-    let finding = &judge(&manifest, &rows)[0];
+    let finding = &judge_at(&manifest, Size::Quick, &rows)[0];
     assert_eq!(
         finding.tests(&manifest.claims[0], Size::Paper)[0].idle,
         Idle::NotRead

@@ -3,7 +3,7 @@
 use crate::claims::*;
 use harness_core::claims::{
     Criterion, Estimand, Finding, Measured, Measurement, PartState, RowKind, Test, Verdict,
-    irrefutable_tests, judge, validate_replicates,
+    irrefutable_tests, judge_at, validate_replicates,
 };
 use harness_core::run::Records;
 use harness_core::statistics::student_t_quantile;
@@ -360,16 +360,25 @@ fn a_table_with_lost_or_doubled_rows_is_not_judged() {
     let one = test(at_most(1.0), Estimand::Mean);
     let manifest = manifest(6, vec![claim(vec![one], Vec::new())]);
     let rows = measured(&manifest, |_| scalars(&[("x", 0.5)]));
-    assert_verdict(&judge(&manifest, &rows)[0], Verdict::Reproduced);
+    assert_verdict(
+        &judge_at(&manifest, Size::Quick, &rows)[0],
+        Verdict::Reproduced,
+    );
     for lost in 0..5 {
         let mut fewer = rows.clone();
         fewer.remove(lost);
-        assert_verdict(&judge(&manifest, &fewer)[0], Verdict::Untested);
+        assert_verdict(
+            &judge_at(&manifest, Size::Quick, &fewer)[0],
+            Verdict::Untested,
+        );
     }
     let mut doubled = rows.clone();
     doubled.push(rows[2].clone());
-    assert_verdict(&judge(&manifest, &doubled)[0], Verdict::Untested);
-    let finding = &judge(&manifest, &[])[0];
+    assert_verdict(
+        &judge_at(&manifest, Size::Quick, &doubled)[0],
+        Verdict::Untested,
+    );
+    let finding = &judge_at(&manifest, Size::Quick, &[])[0];
     assert_verdict(finding, Verdict::Untested);
     assert_eq!(finding.reason(), "test `t` has no measurements");
 }
@@ -379,11 +388,16 @@ fn a_claim_that_the_sheet_does_not_attempt_says_why() {
     let mut untested = claim(Vec::new(), Vec::new());
     untested.untested = Some("the data are not public".into());
     let manifest = manifest(6, vec![untested]);
-    let finding = &judge(&manifest, &[])[0];
+    let finding = &judge_at(&manifest, Size::Quick, &[])[0];
     assert_verdict(finding, Verdict::Untested);
     assert_eq!(finding.reason(), "the data are not public");
     assert!(
-        harness_core::claims::problems(&manifest, &judge(&manifest, &[]), Size::Paper).is_empty()
+        harness_core::claims::problems(
+            &manifest,
+            &judge_at(&manifest, Size::Quick, &[]),
+            Size::Paper
+        )
+        .is_empty()
     );
 }
 
@@ -405,7 +419,10 @@ fn nan_in_a_table_counts_as_the_worst_value() {
         value: Measured::Number(if replicate == 0 { f64::NAN } else { 0.0 }),
     };
     let rows: Vec<Measurement> = (0..6).map(row).collect();
-    assert_verdict(&judge(&manifest, &rows)[0], Verdict::NotReproduced);
+    assert_verdict(
+        &judge_at(&manifest, Size::Quick, &rows)[0],
+        Verdict::NotReproduced,
+    );
 }
 
 #[test]

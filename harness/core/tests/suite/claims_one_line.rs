@@ -1,7 +1,8 @@
 //! One-line claims: their grammar, their intervals and their error rates.
 
 use harness_core::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge};
+use harness_core::Size;
+use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge_at};
 use harness_core::manifest::{Manifest, parse};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -45,7 +46,7 @@ fn judged(manifest: &Manifest, sides: [&[&[f64]]; 2], offset: u32) -> Finding {
             );
         }
     }
-    judge(manifest, &rows).remove(0)
+    judge_at(manifest, Size::Quick, &rows).remove(0)
 }
 
 fn finding(test: &str, a: &[&[f64]], b: &[&[f64]]) -> Finding {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use crate::claims::*;
 use crate::statistics_coverage::Draws;
 use harness_core::claims::{
-    Criterion, Estimand, Measured, Measurement, PartState, RowKind, Test, Verdict, judge, measure,
+    Criterion, Estimand, Measured, Measurement, PartState, RowKind, Test, Verdict, judge_at,
+    measure,
 };
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Run, RunTable, Size};
@@ -47,7 +48,7 @@ fn state(criterion: Criterion, estimand: Estimand, numbers: &[Option<f64>]) -> P
         numbers.len() as u32,
         vec![claim(vec![test(criterion, estimand)], Vec::new())],
     );
-    judge(&manifest, &rows(numbers))[0].parts[0].state
+    judge_at(&manifest, Size::Quick, &rows(numbers))[0].parts[0].state
 }
 
 fn estimands() -> impl Strategy<Value = Estimand> {
@@ -125,7 +126,7 @@ proptest! {
         prop_assert_eq!(&measured, &measure(&manifest, &CHECKS, Size::Quick, &shuffled));
         let mut backwards = measured.clone();
         backwards.reverse();
-        let (one, other) = (judge(&manifest, &measured), judge(&manifest, &backwards));
+        let (one, other) = (judge_at(&manifest, Size::Quick, &measured), judge_at(&manifest, Size::Quick, &backwards));
         prop_assert_eq!(format!("{one:?}"), format!("{other:?}"));
     }
 
@@ -140,7 +141,7 @@ proptest! {
         let mut turned = numbers.clone();
         turned.rotate_left(turn % numbers.len());
         let part = |numbers: &[Option<f64>]| {
-            format!("{:?}", judge(&manifest, &rows(numbers))[0].parts)
+            format!("{:?}", judge_at(&manifest, Size::Quick, &rows(numbers))[0].parts)
         };
         prop_assert_eq!(part(&numbers), part(&turned));
     }
@@ -211,7 +212,7 @@ proptest! {
         let end = 0.5 * f64::from(half);
         let claims = vec![claim(vec![test(at_most(end), estimand)], Vec::new())];
         let manifest = manifest(numbers.len() as u32, claims);
-        let part = &judge(&manifest, &rows(&numbers))[0].parts[0];
+        let part = &judge_at(&manifest, Size::Quick, &rows(&numbers))[0].parts[0];
         prop_assert!(part.low <= part.high && part.smallest <= part.largest);
         match part.state {
             PartState::Met => prop_assert!(part.margin >= 0.0),
@@ -243,7 +244,7 @@ fn rate(verdict: Verdict, estimand: Estimand, n: u32, means: [f64; 3], seed: u64
                 value: Measured::Number(mean + draws.normal()),
             }));
         }
-        judge(&manifest, &table)[0].verdict == verdict
+        judge_at(&manifest, Size::Quick, &table)[0].verdict == verdict
     };
     let hits = (0..TRIALS).filter(|_| trial()).count();
     hits as f64 / f64::from(TRIALS)

@@ -1,7 +1,8 @@
 //! One-line claims across tasks and folds.
 
 use harness_core::Axes;
-use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge};
+use harness_core::Size;
+use harness_core::claims::{Finding, Measured, Measurement, RowKind, Verdict, judge_at};
 use harness_core::manifest::{Manifest, parse};
 
 /// A run: method (0 is a), learning rate, task and seed.
@@ -46,7 +47,12 @@ fn judged(role: &str, claim: &str, value: impl Fn(Run) -> Option<f64>) -> Findin
             value: Measured::Number(value(run)?),
         })
     };
-    judge(&manifest, &(0..600).filter_map(row).collect::<Vec<_>>()).remove(0)
+    judge_at(
+        &manifest,
+        Size::Quick,
+        &(0..600).filter_map(row).collect::<Vec<_>>(),
+    )
+    .remove(0)
 }
 
 /// Returns a score in which a leads by about 8 %, on the first `tasks` tasks and one learning rate.

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use harness_core::claims::{Measured, Verdict, judge, measure};
+use harness_core::claims::{Measured, Verdict, judge_at, measure};
 use harness_core::manifest::{self, Manifest};
 use harness_core::tuning::{FIRST_PILOT, is_pilot};
 use harness_core::{Cell, Outcome, RunTable, Size, Value, grid};
@@ -141,7 +141,7 @@ fn a_failed_or_missing_pilot_leaves_only_its_claims_untested() {
             .expect("a pilot");
         let judged = |runs: &[_]| {
             let rows = measure(&manifest, &[], Size::Quick, &RunTable::new(runs.to_vec()));
-            judge(&manifest, &rows).remove(0)
+            judge_at(&manifest, Size::Quick, &rows).remove(0)
         };
 
         runs[index].outcome = Outcome::Failed {

@@ -5,23 +5,14 @@ use std::sync::{Arc, PoisonError};
 
 use anyhow::Result;
 use harness_core::Paper;
-use harness_core::manifest::{self, ExperimentSpec, Manifest, ManifestKind};
+use harness_core::manifest::{self, ExperimentSpec, Manifest, ManifestKind, Options};
 use harness_scheduler::{Datasets, par_map};
 
 use super::manifest_text::whole_manifest;
 use super::outline::Outline;
-use super::{LoadedPaper, Project};
+use super::{Loaded, LoadedPaper, Project};
 use crate::error::{UsageError, unknown, usage_error};
 use crate::records::evidence;
-
-/// A paper as the project keeps it.
-#[derive(Clone, Debug)]
-pub(super) struct Loaded {
-    /// The paper of its own run and pages.
-    own: LoadedPaper,
-    /// The manifest that also has the experiments that run only on request.
-    whole: Arc<Manifest>,
-}
 
 impl Project {
     /// Returns the outlines of the named papers, or of all, sorted by slug.
@@ -67,20 +58,28 @@ impl Project {
     }
 
     /// Loads and validates the named papers with all their experiments, but without what only pages show. That takes
-    /// longer to read than a short cell takes to run.
-    pub(crate) fn load_without_pages(&self, slugs: &[String]) -> Result<Vec<LoadedPaper>> {
+    /// longer to read than a short cell takes to run. See [`Options::only`].
+    pub(crate) fn load_without_pages(
+        &self,
+        slugs: &[String],
+        only: Option<&[String]>,
+    ) -> Result<Vec<LoadedPaper>> {
         let datasets = Datasets::new(self.datasets()).names();
-        let load = |paper| self.validate(paper, &datasets).or_else(usage_error);
+        let options = Options {
+            only,
+            ..Options::with_datasets(&datasets)
+        };
+        let load = |paper| self.validate(paper, options).or_else(usage_error);
         let papers = self.named_papers(&self.expand_core(slugs)?)?;
         papers.into_iter().map(load).collect()
     }
 
     /// Reads a paper's manifest from disk, and validates it.
-    fn validate(&self, paper: &Paper, datasets: &[String]) -> Result<LoadedPaper, String> {
+    fn validate(&self, paper: &Paper, options: Options<'_>) -> Result<LoadedPaper, String> {
         let file = self.manifest_name(paper.slug);
         let text = whole_manifest(&self.root.join(&file))
             .map_err(|problem| format!("{file}: {problem}"))?;
-        self.parse(paper, text, datasets)
+        self.parse(paper, text, options)
     }
 
     /// Reads and validates a paper's manifest on first use.
@@ -94,7 +93,7 @@ impl Project {
             self.warn(&format!("warning: {remedy}"));
         }
 
-        let mut own = self.validate(paper, datasets)?;
+        let mut own = self.validate(paper, Options::with_datasets(datasets))?;
         self.attach_other_files(Arc::make_mut(&mut own.manifest));
         let whole = Arc::clone(&own.manifest);
         if whole.on_request().next().is_some() {
@@ -177,7 +176,11 @@ impl Project {
             return usage_error(self.unknown_paper(slug));
         };
         let datasets = Datasets::new(self.datasets()).names();
-        let parsed = self.parse(paper, manifest.to_owned(), &datasets);
+        let parsed = self.parse(
+            paper,
+            manifest.to_owned(),
+            Options::with_datasets(&datasets),
+        );
         parsed.or_else(usage_error)
     }
 
@@ -186,28 +189,30 @@ impl Project {
         &self,
         paper: &Paper,
         text: String,
-        datasets: &[String],
+        options: Options<'_>,
     ) -> Result<LoadedPaper, String> {
         let mut paper = *paper;
         if paper.manifest != text {
             paper.manifest = self.intern(text);
         }
-        let manifest = manifest::check(&paper, &self.manifest_name(paper.slug), datasets)
-            .map_err(|diagnostics| diagnostics.to_string())?;
         Ok(LoadedPaper::new(
             paper,
-            self.with_table(manifest, &paper, None)?,
+            self.check_manifest(&paper, options)?,
         ))
     }
 
-    /// Completes a valid manifest with the runs of its study's table, if it has one.
-    pub(crate) fn with_table(
+    /// Validates a paper's manifest, and completes it with the runs of its study's table if it has one.
+    pub(crate) fn check_manifest(
         &self,
-        manifest: Manifest,
         paper: &Paper,
-        extension: Option<(&str, &str)>,
+        options: Options<'_>,
     ) -> Result<Manifest, String> {
-        if !manifest.has_imported_runs() {
+        let file = self.manifest_name(paper.slug);
+        let check = |options| {
+            manifest::check(paper, &file, options).map_err(|problems| problems.to_string())
+        };
+        let manifest = check(options)?;
+        if !manifest.has_imported_runs() || options.datasets.is_none() {
             return Ok(manifest);
         }
         let Some(program) = self.papers.program(paper.slug) else {
@@ -218,8 +223,11 @@ impl Project {
         let imported = program
             .imported()
             .ok_or("[study] has changed; open the project again")?;
-        manifest::check_imported(paper, &self.manifest_name(paper.slug), extension, imported)
-            .map_err(|diagnostics| diagnostics.to_string())
+        check(Options {
+            imported: Some(imported),
+            set: &[],
+            ..options
+        })
     }
 
     /// Returns the text with the static lifetime that [`Paper`] requires.

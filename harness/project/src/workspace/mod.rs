@@ -36,7 +36,7 @@ use harness_core::{Paper, Size};
 use harness_report::JudgedSeeds;
 
 use self::config::Config;
-use self::loading::Loaded;
+
 use self::observer::Observer;
 use self::papers::{Papers, is_project};
 use self::release::Installation;
@@ -95,6 +95,15 @@ impl LoadedPaper {
     pub(crate) const fn slug(&self) -> &'static str {
         self.paper.slug
     }
+}
+
+/// A paper as the project keeps it.
+#[derive(Clone, Debug)]
+struct Loaded {
+    /// The paper of its own run and pages.
+    own: LoadedPaper,
+    /// The manifest that also has the experiments that run only on request.
+    whole: Arc<Manifest>,
 }
 
 impl Project {

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::str::FromStr;
 
-use harness_core::claims::{Verdict, tuned_parts, tuned_settings};
+use harness_core::claims::{Verdict, measure, tuned_parts, tuned_settings};
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::run::RunTable;
 use harness_core::size::Size;
@@ -204,7 +204,7 @@ fn grids<'a>(model: &'a Manifest, size: Size, table: &RunTable) -> runs::Grids<'
 
 /// Returns the grid points of a study, without the candidates that the tuning of no claim has chosen.
 fn unrejected(model: &Manifest, size: Size, spec: &ExperimentSpec, table: &RunTable) -> Vec<Axes> {
-    let measurements = model.measure(&[], size, table);
+    let measurements = measure(model, &[], size, table);
     let chosen = tuned_settings(model, size, &measurements);
     let claims = model.claims.iter();
     let parts = claims.flat_map(|claim| tuned_parts(model, size, claim, &measurements));

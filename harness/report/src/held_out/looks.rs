@@ -58,7 +58,7 @@ pub fn take_looks<E>(
             (&mut judged.guards, &problem.guards),
             (&mut judged.tests, &problem.tests),
         ] {
-            let later = claims::judge(&manifest.with_tests(names), measurements);
+            let later = claims::judge_at(&manifest.with_tests(names), Size::Paper, measurements);
             for (finding, later) in findings.iter_mut().zip(later) {
                 *finding = keep_decisions(finding, later, is_decided);
             }

@@ -66,7 +66,7 @@ struct Gap {
 impl Gap {
     /// Returns `None` unless the estimate is finite, and in the units of the criterion.
     fn new(test: &Test, missed: &HeldOutTest) -> Option<Self> {
-        let estimate = f64::from_bits(missed.estimate[0]);
+        let estimate = missed.estimate[0];
         let is_proportion = matches!(
             test.estimand,
             Estimand::Share { .. } | Estimand::ViolationsAtMost { .. }

@@ -19,8 +19,8 @@ pub(super) fn declaration<'m>(
 /// Joins a test's recorded numbers with the estimand and the criterion that judged them.
 pub(crate) fn recorded_part(test: &Test, recorded: &HeldOutTest) -> Part {
     let criterion = test.criterion;
-    let [estimate, low, high] = recorded.estimate.map(f64::from_bits);
-    let [mut smallest, mut largest] = recorded.range.map(f64::from_bits);
+    let [estimate, low, high] = recorded.estimate;
+    let [mut smallest, mut largest] = recorded.range;
     if recorded.has_worst {
         let has_lower_limit_only = criterion.low.is_finite() && !criterion.high.is_finite();
         let is_two_sided = criterion.low.is_finite() && criterion.high.is_finite();

@@ -396,10 +396,8 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
     let is_undecidable = states[rank] == PartState::Undecided.name()
         && HeldOutTest::stays_undecided(cause_in(reason), replicates);
 
-    let bits = |column: &str| row.value(column).map(f64::to_bits);
     let values = row.decoded("values", replicate_numbers)?;
-    let range =
-        [f64::min, f64::max].map(|end| values.iter().copied().fold(f64::NAN, end).to_bits());
+    let range = [f64::min, f64::max].map(|end| values.iter().copied().fold(f64::NAN, end));
     Ok(HeldOutTest {
         name: TestName {
             claim: text("claim")?,
@@ -410,7 +408,11 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
         group: text("group")?,
         groups: [alike, rows.len()],
         replicates,
-        estimate: [bits("estimate")?, bits("low")?, bits("high")?],
+        estimate: [
+            row.value("estimate")?,
+            row.value("low")?,
+            row.value("high")?,
+        ],
         range,
         has_worst: values.iter().any(|value| value.is_nan()),
         measured: text("measured")?,

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::Duration;
 
-use harness_core::claims::judge;
+use harness_core::claims::judge_at;
 use harness_report::{
     Files, PROVENANCE_FILE, Provenance, Report, Verified, check_place, write_atomically,
 };
@@ -66,7 +66,7 @@ fn rendered_from_its_csv_files_a_report_has_the_same_bytes() {
         .expect("written");
     let read = Report::read(folder.path()).expect("undamaged");
     assert_eq!(read.files(), made.report.files());
-    let findings = judge(&made.manifest, &read.measurements);
+    let findings = judge_at(&made.manifest, SIZE, &read.measurements);
     let rendered = rendered(&made.manifest, SIZE, &read, &findings);
     assert_eq!(names(&rendered), names(&made.files));
     assert!(rendered == made.files, "a file differs");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use harness_core::claims::{Verdict, judge};
+use harness_core::claims::{Verdict, judge_at};
 use harness_core::manifest::{Manifest, override_axis, parse};
 use harness_core::run::{Outcome, RunTable};
 use harness_core::size::Size;
@@ -182,7 +182,7 @@ fn a_report_without_runs_still_renders() {
         &RunTable::default(),
         Vec::new(),
     );
-    let findings = judge(&manifest, &report.measurements);
+    let findings = judge_at(&manifest, SIZE, &report.measurements);
     let files = rendered(&manifest, SIZE, &report, &findings);
     let page = text(&files["README.md"]);
     assert!(page.contains("no runs"), "{page}");
@@ -198,7 +198,7 @@ fn a_report_without_runs_still_renders() {
 fn answers_go_with_the_grid_and_the_claims_that_they_are_about() {
     let made = made();
     let page = |manifest: &Manifest| {
-        let findings = judge(manifest, &made.report.measurements);
+        let findings = judge_at(manifest, SIZE, &made.report.measurements);
         let files = rendered(manifest, SIZE, &made.report, &findings);
         text(&files["README.md"]).to_owned()
     };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use harness_core::axes::Axes;
 use harness_core::cell::Cell;
-use harness_core::claims::{Finding, judge};
+use harness_core::claims::{Finding, judge_at};
 use harness_core::grid;
 use harness_core::manifest::{self, Manifest};
 use harness_core::run::{Curve, Outcome, Records, Run, RunTable};
@@ -17,7 +17,7 @@ pub(crate) const SIZE: Size = Size::Quick;
 
 /// Returns the findings of a paper without measurements.
 pub(crate) fn not_measured(manifest: &Manifest) -> Vec<Finding> {
-    judge(manifest, &[])
+    judge_at(manifest, SIZE, &[])
 }
 
 /// The manifest of the paper.

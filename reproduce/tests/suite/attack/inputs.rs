@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-use harness_core::manifest::{check_extended, parse};
+use harness_core::manifest::{self, Options, parse};
 use harness_core::{Size, grid};
 use kit_files::network::Network;
 use kit_files::sparse::SparseRows;
@@ -28,8 +28,11 @@ pub(super) fn manifest(ground: &Ground, dice: &mut Dice) -> Result<(), String> {
         let tables: Vec<&str> = paper.manifest.split("\n[[").skip(1).collect();
         let table = format!("paper.slug = \"{SLUG}\"\n[[{}", dice.one_of(&tables));
         let text = dice.damaged_text(&table);
-        let mine = ("mine.toml", text.as_str());
-        (check_extended(paper, "paper.toml", mine, &[], &[]), text)
+        let options = Options {
+            extension: Some(("mine.toml", &text)),
+            ..Options::with_datasets(&[])
+        };
+        (manifest::check(paper, "paper.toml", options), text)
     };
     match checked {
         Ok(manifest) => {

@@ -60,7 +60,7 @@ pub fn tuned_parts(
         return Vec::new();
     }
 
-    let design = Design::new(model, Some(size));
+    let design = Design::new(model, size);
     let mut parts = Vec::new();
     for (question, all) in parts_of(&design, claim, measurements) {
         let mut usable: Vec<_> = all

@@ -147,12 +147,7 @@ pub fn describe_comparison(
     part: &Part,
     measurements: &[Measurement],
 ) -> Option<String> {
-    describe(
-        &Design::new(manifest, Some(size)),
-        claim,
-        part,
-        measurements,
-    )
+    describe(&Design::new(manifest, size), claim, part, measurements)
 }
 
 fn describe(
@@ -174,7 +169,7 @@ pub fn chosen_settings(
     claim: &Claim,
     measurements: &[Measurement],
 ) -> Vec<Axes> {
-    let design = Design::new(model, Some(size));
+    let design = Design::new(model, size);
     let mut chosen = Vec::new();
     for (question, mut settings) in parts_of(&design, claim, measurements) {
         settings.retain(|setting| !setting.runs.is_empty());
@@ -189,7 +184,6 @@ pub fn chosen_settings(
 }
 
 /// Returns the [`chosen_settings`] of all claims that tune.
-#[doc(hidden)]
 pub fn tuned_settings(
     model: &Manifest,
     size: Size,
@@ -209,7 +203,7 @@ pub fn confirmations(
     size: Size,
     measurements: &[Measurement],
 ) -> BTreeSet<Cell> {
-    let design = Design::new(manifest, Some(size));
+    let design = Design::new(manifest, size);
     let parts = manifest
         .claims
         .iter()

@@ -16,7 +16,6 @@ impl Study {
     }
 
     /// Returns whether [`Self::score`] reads the last value of a curve.
-    #[doc(hidden)]
     pub const fn scores_final_value(&self) -> bool {
         self.scoring.checkpoint.is_none()
     }

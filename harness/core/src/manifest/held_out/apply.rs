@@ -10,7 +10,7 @@ use crate::diagnostics::{Diagnostics, Problem};
 use crate::grid;
 use crate::manifest::overrides::override_axis;
 use crate::manifest::reader::Node;
-use crate::manifest::validate;
+use crate::manifest::validation::{Options, validate};
 use crate::manifest::variation::{judge_apart, missing_cells};
 use crate::model::{Choice, ExperimentSpec, HeldOutProblem, Manifest, Test, TestName};
 use crate::paper::Paper;
@@ -30,22 +30,27 @@ pub fn held_out_manifests(
     datasets: &[String],
 ) -> Result<Vec<Manifest>, Diagnostics> {
     let mut manifests = Vec::new();
-    validate(&[(file, paper.manifest)], paper.slug, |draft, _| {
-        let model = draft.model();
-        for (index, problem) in model.held_out.iter().flatten().enumerate() {
-            let node = draft.node.child(KEY).nth(index);
-            let builder = Builder {
-                paper,
-                datasets,
-                problem,
-                node,
-            };
-            match builder.build(&model) {
-                Ok(manifest) => manifests.push(manifest),
-                Err(problem) => node.push(*problem),
+    validate(
+        (file, paper.manifest),
+        paper.slug,
+        Options::default(),
+        |draft, _| {
+            let model = draft.model();
+            for (index, problem) in model.held_out.iter().flatten().enumerate() {
+                let node = draft.node.child(KEY).nth(index);
+                let builder = Builder {
+                    paper,
+                    datasets,
+                    problem,
+                    node,
+                };
+                match builder.build(&model) {
+                    Ok(manifest) => manifests.push(manifest),
+                    Err(problem) => node.push(*problem),
+                }
             }
-        }
-    })?;
+        },
+    )?;
     Ok(manifests)
 }
 

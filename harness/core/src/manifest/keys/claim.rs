@@ -1,6 +1,6 @@
 //! The keys of claims.
 
-use super::annotations::REVISION;
+use super::paper::REVISION;
 use super::common::{AT, BASIS, ESTIMAND, RATIO_FROM, SCALE, SHARE, STEP, TUNED_AXIS, WHERE};
 use super::form::Kind::{
     Either, Integer, Line, List, Map, Name, Number, OneOrMore, Table, Text, Value, Words,

@@ -2,10 +2,12 @@
 
 use std::fmt::Write as _;
 
-use super::claim::{CLAIM_AT, STATISTICS};
+use super::claim::{CLAIM, CLAIM_AT, STATISTICS};
 use super::common::AT;
-use super::file::FILE;
+use super::experiment::EXPERIMENT;
+use super::file::{FILE, PAPER};
 use super::form::{Form, Key, Kind, Requirement, forms};
+use super::{DEFAULTS, DETAILS, OWN_DATA, RACE, STUDY, TARGET, WORKER};
 
 const HEAD: &str = "\
 <!-- Generated from harness/core/src/manifest/keys by the test `the_key_documents_are_current`. -->
@@ -35,7 +37,7 @@ This repository's papers also require:
 - each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
 or `uncontrolled`.
 
-An `EXAMPLE.md` beside the manifest appears on the evidence page under \"Use the method\".
+The keys for [users' data](#users-data), [workers](#workers), [studies](#studies) and [races](#races) come last. An `EXAMPLE.md` beside the manifest appears on the evidence page under \"Use the method\".
 
 ## The page
 
@@ -82,8 +84,6 @@ concat!(include_str!(\"../paper.toml\"), \"\\n#:file experiments.toml\\n\", incl
 ";
 
 const NUMBERS: &str = "
-## Numbers in sentences
-
 `found`, `result`, `against-baseline`, `why`, `discussion`, `trust`, `limits`, `try`, `answers`, `ours` and `measured` refer to numbers in \
 braces, except in fenced blocks. In code spans and formulas, braces that name no result are literal. Elsewhere, a literal brace \
 needs a backslash. Numbers are rounded to two or three \
@@ -154,38 +154,88 @@ pub(in crate::manifest) const NOTATION: [(&str, &str, &str); 11] = [
     ),
 ];
 
+/// The keys of a claim that only a study can use. They are listed with `[study]`.
+const STUDY_CLAIM_KEYS: [&str; 3] = ["tune-on", "confirm", "differences"];
+
 /// Returns the text of `docs/manifest.md`.
 pub(super) fn guide() -> String {
-    let mut text = HEAD.to_owned();
-    for form in forms(&FILE) {
-        section(&mut text, form);
-    }
+    // A table that several parts use is described in the first of these that leads to it.
+    let mut listed = vec![&CLAIM_AT, &FILE];
+    let mut part = |roots: &[&'static Form]| {
+        let start = listed.len();
+        for form in roots.iter().flat_map(|root| forms(root)) {
+            if listed.iter().all(|other| other.title != form.title) {
+                listed.push(form);
+            }
+        }
+        listed[start..]
+            .iter()
+            .map(|form| section(form))
+            .collect::<String>()
+    };
+    let experiments = part(&[&EXPERIMENT, &TARGET]);
+    let claims = part(&[&CLAIM, &DETAILS, &DEFAULTS]);
+    let [own_data, worker, study, race] =
+        [&OWN_DATA, &WORKER, &STUDY, &RACE].map(|form| part(&[form]));
+    let paper = part(&[&PAPER, &FILE]);
 
-    text.push_str(NUMBERS);
+    let keys = CLAIM.keys.iter().filter(|key| is_for_studies(key));
+    let study_claim = table(
+        "a study's claim",
+        "These keys add to those of [[claim]](#claim).",
+        keys,
+    );
+    let parts = [
+        ("Top-level keys", section(&FILE)),
+        ("Experiments", experiments),
+        ("Claims", claims),
+        ("The paper and its answer", paper),
+        ("Numbers in sentences", notation()),
+        ("Users' data", own_data),
+        ("Workers", worker),
+        ("Studies", study + &study_claim + &section(&CLAIM_AT)),
+        ("Races", race),
+    ];
+    let parts = parts.map(|(heading, text)| format!("\n## {heading}\n{text}"));
+    HEAD.to_owned() + &parts.concat()
+}
+
+fn is_for_studies(key: &Key) -> bool {
+    STUDY_CLAIM_KEYS.contains(&key.name)
+}
+
+fn notation() -> String {
+    let mut text = NUMBERS.to_owned();
     for (example, description, shown) in NOTATION {
         let cells =
             [&format!("`{example}`"), description, shown].map(|cell| cell.replace('|', "\\|"));
+        // Writing to a string cannot fail.
         let _ = writeln!(text, "| {} |", cells.join(" | "));
     }
     text
 }
 
-fn section(text: &mut String, form: &Form) {
-    // Writing to a string cannot fail.
-    let _ = write!(
-        text,
-        "\n## {}\n\n{}\n\n| key | value | meaning |\n|---|---|---|\n",
-        form.title, form.description
-    );
-    for key in form.keys {
+fn section(form: &Form) -> String {
+    let is_elsewhere = |key: &Key| {
         // The description of `CLAIM_AT` links to the keys that it shares with `AT`.
-        if form.title == CLAIM_AT.title && AT.key(key.name).is_some() {
-            continue;
-        }
+        form.title == CLAIM_AT.title && AT.key(key.name).is_some()
+            || form.title == CLAIM.title && is_for_studies(key)
+    };
+    table(
+        form.title,
+        form.description,
+        form.keys.iter().filter(|key| !is_elsewhere(key)),
+    )
+}
+
+fn table<'a>(title: &str, description: &str, keys: impl Iterator<Item = &'a Key>) -> String {
+    let mut text =
+        format!("\n### {title}\n\n{description}\n\n| key | value | meaning |\n|---|---|---|\n");
+    for key in keys {
         let kind = describe_kind(&key.kind);
-        let meaning = describe_key(key);
-        let _ = writeln!(text, "| `{}` | {kind} | {meaning} |", key.name);
+        let _ = writeln!(text, "| `{}` | {kind} | {} |", key.name, describe_key(key));
     }
+    text
 }
 
 /// Describes a key: its meaning, its statistics, its default and an example.

@@ -30,14 +30,14 @@ use super::paper::Draft;
 use super::reader::Node;
 use crate::diagnostics::Problem;
 
-/// Checks names, selections and claims against each other.
-pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
+/// Checks names, selections and claims against each other, in the experiments that are used.
+pub(super) fn check(draft: &Draft<'_>, grids: &Grids, is_used: impl Fn(&String) -> bool) {
     let names = draft
         .experiments
         .iter()
         .map(|item| (item.spec.name.as_str(), item.node.child("name")));
     unique("experiment", names);
-    for experiment in &draft.experiments {
+    for experiment in draft.experiments.iter().filter(|it| is_used(&it.spec.name)) {
         experiment::check(draft, grids, grids.subject(experiment));
     }
 
@@ -47,9 +47,14 @@ pub(super) fn check(draft: &Draft<'_>, grids: &Grids) {
         .map(|item| (item.claim.id.as_str(), item.node.child("id")));
     unique("claim", ids);
     for claim in &draft.claims {
-        check_claim(draft, grids, claim);
+        if claim.tests.is_empty() || claim.tests.iter().any(|it| is_used(&it.test.experiment)) {
+            check_claim(draft, grids, claim);
+        }
     }
+}
 
+/// Checks the statements, the held-out problems and the texts, which only the paper's page needs.
+pub(super) fn check_page(draft: &Draft<'_>, grids: &Grids) {
     let problems = draft.node.get("held-out").map(Node::items);
     let names = problems.into_iter().flatten().filter_map(|problem| {
         let name = problem.get("name")?;

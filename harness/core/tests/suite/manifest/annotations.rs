@@ -2,7 +2,7 @@
 
 use harness_core::claims::{
     Conclusion, Evidence, Finding, Holds, Measured, Measurement, Reason, RowKind, Verdict,
-    excuse_changed_grid, judge,
+    excuse_changed_grid, judge_at,
 };
 use harness_core::manifest::{
     Manifest, judge_apart, leave_untested, override_axis, parse, parse_documented,
@@ -203,7 +203,7 @@ fn a_custom_statistic_is_untested_without_its_cells() {
         };
         let mut rows = [0, 1, 2, 3].map(row);
         excuse_changed_grid(&own, &mut rows);
-        judge(&own, &rows)[1].verdict
+        judge_at(&own, Size::Quick, &rows)[1].verdict
     };
     assert_eq!(
         verdict("not a number: check `fit` over 2 cells"),

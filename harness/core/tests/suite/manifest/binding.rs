@@ -3,7 +3,7 @@
 use harness_core::axes::AxisError;
 use harness_core::claims::CheckView;
 use harness_core::experiment::Experiment;
-use harness_core::manifest::{Manifest, check};
+use harness_core::manifest::{Manifest, Options, check};
 use harness_core::ranges::{AtLeastOne, Fraction, Positive};
 use harness_core::{CellContext, CellResult, Check, Diagnostics, Outcome, Paper, Runner};
 use harness_tools::insta::assert_snapshot;
@@ -108,7 +108,11 @@ const PAPER: Paper = Paper {
 fn bind(paper: &Paper, text: &str) -> Result<Manifest, Diagnostics> {
     let manifest: &'static str = Box::leak(text.to_owned().into_boxed_str());
     let datasets = ["digits".to_owned(), "iris".to_owned()];
-    check(&Paper { manifest, ..*paper }, "toy.toml", &datasets)
+    check(
+        &Paper { manifest, ..*paper },
+        "toy.toml",
+        Options::with_datasets(&datasets),
+    )
 }
 
 #[test]

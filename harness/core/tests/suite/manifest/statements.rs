@@ -5,7 +5,7 @@ use harness_core::claims::Verdict::{
 };
 use harness_core::claims::{
     Conclusion, Confirmation, Evidence, Finding, FullSizeReport, FullSizeStatement, Holds, Kind,
-    Measured, Measurement, RowKind, Verdict, judge,
+    Measured, Measurement, RowKind, Verdict, judge_at,
 };
 use harness_core::manifest::{Manifest, evidence, leave_untested, override_axis, parse};
 use harness_core::{Axes, Paper, Size, Value};
@@ -298,7 +298,7 @@ fn only_c1(manifest: &Manifest, value: f64) -> Vec<Finding> {
         replicate,
         value: Measured::Number(value),
     });
-    judge(manifest, &rows)
+    judge_at(manifest, Size::Quick, &rows)
 }
 
 #[test]

@@ -11,7 +11,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
-use harness_core::claims::{Confirmation, Measured, Measurement, RowKind, Verdict};
+use harness_core::claims::{self, Confirmation, Measured, Measurement, RowKind, Verdict};
 use harness_core::encoding::Encode as _;
 use harness_core::manifest::Manifest;
 use harness_core::{Axes, Size};
@@ -142,7 +142,7 @@ pub(super) fn read(
     let (failures, measurements): (Vec<_>, Vec<_>) = rows.partition(|row| row.test.is_empty());
 
     let mut confirmation = Confirmation::default();
-    let findings = manifest.judge(Size::Paper, &measurements);
+    let findings = claims::judge_at(manifest, Size::Paper, &measurements);
     for finding in &findings {
         if is_current || finding.verdict == Verdict::NotReproduced {
             confirmation

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use harness_core::Size;
-use harness_core::claims::{RecordedClaim, Verdict};
+use harness_core::claims::{self, RecordedClaim, Verdict};
 use harness_core::manifest::Manifest;
 use harness_report::{Report, measured_and_criterion};
 
@@ -22,10 +22,11 @@ pub(super) fn read(root: &Path, own: &Manifest, whole: &Manifest) -> Vec<Recorde
     };
 
     let mut recorded = Vec::new();
-    for (claim, finding) in whole
-        .claims
-        .iter()
-        .zip(whole.judge(Size::Paper, &measurements))
+    for (claim, finding) in
+        whole
+            .claims
+            .iter()
+            .zip(claims::judge_at(whole, Size::Paper, &measurements))
     {
         let is_tested = finding.verdict != Verdict::Untested
             && measurements.iter().any(|row| row.claim == claim.id);

@@ -30,7 +30,7 @@ pub(crate) fn stability_entry<'a>(
 
     Ok(Some(StabilityEntry {
         manifest,
-        flips: other_seeds.flips(&manifest.judge(size, &measurements)),
+        flips: other_seeds.flips(&claims::judge_at(manifest, size, &measurements)),
         is_out_of_date: !is_current(&other_seeds.cells, manifest, size, &measurements),
     }))
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::claims::Finding;
+use harness_core::claims::{self, Finding};
 use harness_core::manifest::Study;
 use harness_core::{Cell, Run, RunTable, Size};
 use harness_report::{CellRow, Context, Provenance, Report, Results, code, read_runs};
@@ -157,7 +157,7 @@ impl OwnReport<'_> {
     fn other_results(self, mut fresh: Report) -> Option<Change> {
         let change = other_numbers(&fresh, self.report)?;
         let estimates = |report: &Report| -> Vec<String> {
-            let findings = self.paper.manifest.judge(self.size, &report.measurements);
+            let findings = claims::judge_at(&self.paper.manifest, self.size, &report.measurements);
             // As text, NaN equals itself.
             let text = |it: &Finding| format!("{:?} {:?}", it.verdict, it.parts);
             findings.iter().map(text).collect()

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use harness_core::manifest::{Extends, Manifest, check_extended, extends, parse_extended, study};
+use harness_core::manifest::{Extends, Manifest, Options, extends, study};
 use harness_core::{Paper, Size, grid, user_file};
 use harness_scheduler::Datasets;
 
@@ -56,18 +56,15 @@ impl Extension {
             ));
         }
 
-        let set = &request.axis_values();
-        if request.is_replay {
-            return parse_extended(paper, (&path, &self.text), set)
-                .or_else(|problems| usage_error(problems.to_string()));
-        }
-
         let datasets = Datasets::new(project.datasets()).names();
-        let manifest = check_extended(paper, &own, (&path, &self.text), set, &datasets);
-        let manifest = manifest.or_else(|problems| usage_error(problems.to_string()))?;
-        project
-            .with_table(manifest, paper, Some((&path, &self.text)))
-            .or_else(usage_error)
+        let options = Options {
+            // Today's code need not accept the manifest of a stored run.
+            datasets: (!request.is_replay).then_some(&datasets),
+            extension: Some((&path, &self.text)),
+            set: &request.axis_values(),
+            ..Options::default()
+        };
+        project.check_manifest(paper, options).or_else(usage_error)
     }
 
     /// Returns the experiments that the file changes, directly or through a claim. Empty means all.

@@ -8,7 +8,7 @@ use crate::workspace::{LoadedPaper, Project};
 
 impl Project {
     /// Loads the whole paper of a request that writes no report, if the request is for one experiment or for single
-    /// cells of the paper's own grid.
+    /// cells of the paper's own grid. Only that experiment is validated; the plan checks the axes of each cell.
     pub(crate) fn load_for_part(&self, request: &RunRequest) -> Result<Option<LoadedPaper>> {
         let is_part = request.experiment.is_some() || request.cell.is_some();
         let has_input = request.with.is_some() || !request.data.is_empty();
@@ -18,14 +18,15 @@ impl Project {
         if !is_part || !is_own || !is_one {
             return Ok(None);
         }
-        Ok(self.load_without_pages(&request.papers)?.pop())
+        let only = Some(request.experiment.as_slice());
+        Ok(self.load_without_pages(&request.papers, only)?.pop())
     }
 
     /// Loads a request's papers with the on-request experiments that it names, and no others.
     pub(crate) fn load_requested(&self, request: &RunRequest) -> Result<Vec<LoadedPaper>> {
         let has_no_pages = request.cell.is_some() && request.papers.len() == 1;
         let mut papers = match (&request.generated, request.papers.as_slice()) {
-            (None, slugs) if has_no_pages => self.load_without_pages(slugs)?,
+            (None, slugs) if has_no_pages => self.load_without_pages(slugs, None)?,
             (None, slugs) => self.load(slugs)?,
             (Some(generated), [slug]) => vec![self.load_generated(slug, &generated.text)?],
             (Some(_), _) => return usage_error("a generated manifest needs exactly one paper"),

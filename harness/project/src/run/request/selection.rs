@@ -69,9 +69,10 @@ impl Selected {
     /// reads. Returns whether it did. In either case, [`Self::cells`] is filled again.
     pub(crate) fn next_look(&mut self, request: &RunRequest, runs: &RunTable) -> bool {
         let model = &self.manifest;
-        let findings = model.judge(
+        let findings = claims::judge_at(
+            model,
             request.size,
-            &model.measure(self.paper.checks, request.size, runs),
+            &claims::measure(model, self.paper.checks, request.size, runs),
         );
         let has_next = claims::next_look(&mut self.manifest, &findings);
         self.cells = cells(&self.manifest, request);
@@ -86,7 +87,7 @@ impl Selected {
             return 0;
         }
 
-        let rows = model.measure(self.paper.checks, request.size, runs);
+        let rows = claims::measure(model, self.paper.checks, request.size, runs);
         let further = claims::confirmations(&self.manifest, request.size, &rows);
         self.cells = cells(&self.manifest, request);
         self.cells.extend(further.iter().cloned());

@@ -8,7 +8,6 @@ use crate::run::Run;
 /// How a study's report compares methods across tasks: as its first claim across tasks does, or else untuned on its first
 /// metric.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Tuning {
     /// The metric that is compared.
     pub metric: Field,

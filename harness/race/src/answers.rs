@@ -8,23 +8,9 @@ use harness_core::value::Value;
 use harness_report::{Results, list};
 use kit_race::names::STRONG_ADAM;
 
-use super::leaderboard::{MAX_COLUMNS, is_entry_claim};
+use super::leaderboard::{Exchange, MAX_COLUMNS, is_entry_claim};
 use super::runs::ScoredRun;
 use super::{Comparison, EXPERIMENT, Leaderboard, Standing, display_name, unit};
-
-/// A question and its answer.
-#[derive(Clone, Debug)]
-pub(super) struct Exchange {
-    /// Without the question mark.
-    pub(super) question: String,
-    pub(super) answer: String,
-}
-
-impl Exchange {
-    fn text(&self) -> String {
-        format!("{}? {}", self.question, self.answer)
-    }
-}
 
 impl Leaderboard<'_> {
     /// Compares each method under test with the baselines, and stores the comparisons and the answers.

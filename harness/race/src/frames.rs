@@ -11,7 +11,7 @@ use harness_report::frames::{FigurePoint, Frames, figures_frame, row_axes};
 use kit_race::names::{LOSS, METRIC, STOPPED_AT, Scalar};
 use polars::prelude::DataFrame;
 
-use super::collect::{finished, key, key_axes};
+use super::cells::{finished, key, key_axes};
 use super::figures::CURVES;
 use super::tuning::trial_scalars;
 use super::{EXPERIMENT, Leaderboard, Speedup, short_name};

@@ -11,8 +11,7 @@ use harness_report::Results;
 use kit_race::MAX_SCORE;
 use kit_race::names::{self, FINAL_METRIC, INITIAL_LOSS, LINEAR, LOSS, METRIC, RECIPE, TUNED_ONCE};
 
-use super::answers::Exchange;
-use super::collect::{control_points, has_results};
+use super::cells::{control_points, has_results};
 use super::comparison::corrected;
 use super::runs::{Runs, ScoredRun, differences, replicate_scores};
 use super::speedup::ReferenceCurve;
@@ -37,6 +36,20 @@ pub fn entry_claim(index: usize) -> String {
 pub(super) fn is_entry_claim(id: &str) -> bool {
     let number = id.strip_prefix('E');
     number.is_some_and(|number| number.parse::<usize>().is_ok())
+}
+
+/// A question and its answer.
+#[derive(Clone, Debug)]
+pub(super) struct Exchange {
+    /// Without the question mark.
+    pub(super) question: String,
+    pub(super) answer: String,
+}
+
+impl Exchange {
+    pub(super) fn text(&self) -> String {
+        format!("{}? {}", self.question, self.answer)
+    }
 }
 
 /// The results of a race.

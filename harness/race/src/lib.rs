@@ -6,6 +6,7 @@
 
 mod answers;
 mod bars;
+mod cells;
 mod changes;
 mod chart;
 mod citation;

@@ -6,11 +6,10 @@ use harness_formats::trials::TRIALS;
 use harness_report::Results;
 use minijinja::{Value, context};
 
-use super::answers::Exchange;
 use super::chart::CHART;
 use super::citation::{bibtex, made_by};
 use super::figures::RaceFigure;
-use super::leaderboard::is_entry_claim;
+use super::leaderboard::{Exchange, is_entry_claim};
 use super::tables::{TextTable, tables};
 use super::{EXPERIMENT, Leaderboard, REFERENCE_RUNS, has_checks};
 use crate::bars::BarChart;

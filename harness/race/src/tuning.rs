@@ -13,7 +13,7 @@ use harness_report::{Results, json_number};
 use kit_race::names::{LOSS, METRIC, STOPPED_AT, Scalar, step_size_rank};
 use serde_json::{Map, Value as Json};
 
-use super::collect::{finished, key, key_axes};
+use super::cells::{finished, key, key_axes};
 use super::runs::ScoredRun;
 use super::{EXPERIMENT, short_name};
 

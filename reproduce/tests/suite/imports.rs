@@ -115,8 +115,16 @@ fn a_cycle_through_nested_braces_is_found() {
 }
 
 #[test]
-fn the_files_of_five_crates_have_no_cycles() {
-    for name in ["cli", "cluster", "core", "performance", "project"] {
+fn the_files_of_these_crates_have_no_cycles() {
+    for name in [
+        "cli",
+        "cluster",
+        "core",
+        "performance",
+        "project",
+        "race",
+        "study/report",
+    ] {
         let imports = imports(&sources(name));
         assert!(imports.values().any(|used| !used.is_empty()), "{name}");
         assert_eq!(cyclic(&imports), [""; 0], "cycles in harness/{name}");
@@ -186,12 +194,8 @@ const CROSSINGS: &[(&str, &str)] = &[
         "project",
         "records/staleness/cached_runs records/staleness/recording",
     ),
-    // Collect, store and compare their tables.
-    ("report", "collect results files differences"),
-    // Write their Parquet tables.
-    ("report", "frames frames/figures"),
-    // Choose their front page and figures.
-    ("report", "page page/experiment page/numbers page/plots"),
+    // Collect the comparison on the user's data, write its Parquet table, and name its curves.
+    ("report", "collect frames page/plots"),
     // Print their results, create them and submit races.
     ("cli", "summary verdicts commands/new args/cluster"),
 ];

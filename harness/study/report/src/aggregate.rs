@@ -12,9 +12,9 @@ use harness_formats::summaries::{FigureKind, FigureRow, Summary};
 use harness_report::Report;
 
 use super::bootstrap::{Resampled, aggregates};
-use super::collect::{MAX_CURVES, MAX_PANELS, Settings, table_of};
 use super::grid::{Grid, TASK_MEANS};
 use super::mean::{Mean, row};
+use super::stored::{MAX_CURVES, MAX_PANELS, Settings, table_of};
 
 /// The names of the table of aggregates and of the figure of profiles.
 pub(super) const AGGREGATES: &str = "tasks-aggregates";

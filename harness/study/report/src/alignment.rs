@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use harness_core::run::Curve;
 use harness_core::{Run, RunTable};
 
-use super::collect::{MAX_POINTS, Settings};
+use super::stored::{MAX_POINTS, Settings};
 
 /// Returns the runs with their curves of `metric` on common steps; `None` if they already are.
 pub(super) fn align(settings: &Settings<'_>, metric: &str) -> Option<RunTable> {

@@ -6,23 +6,13 @@ use harness_core::manifest::{Figure, Manifest, Study};
 use harness_core::{Axes, Run, RunTable, Size};
 use harness_formats::axes_text::{encode, encode_value};
 use harness_formats::reduce::ExperimentRuns;
-use harness_formats::summaries::{FigureRow, TableRow, TableRows};
+use harness_formats::summaries::{FigureRow, TableRow};
 use harness_report::{Report, file_stem};
 
 use super::alignment::align;
 use super::mean::{Mean, cost, row};
+use super::stored::{MAX_CURVES, MAX_POINTS, MEANS, Settings, table_of};
 use super::{aggregate, counter};
-
-/// The name of the table of means.
-pub(super) const MEANS: &str = "runs-means";
-/// The number of curves in a panel, and of panels in a figure.
-pub(super) const MAX_CURVES: usize = 8;
-pub(super) const MAX_PANELS: usize = 12;
-/// The number of points of one curve.
-pub(super) const MAX_POINTS: usize = 400;
-
-/// The runs of each setting, with those of all folds together.
-pub(super) type Settings<'a> = BTreeMap<Axes, Vec<&'a Run>>;
 
 /// Completes the report of a study. Other reports stay as they are.
 pub(crate) fn collect(manifest: &Manifest, size: Size, table: &RunTable, report: &mut Report) {
@@ -119,15 +109,6 @@ fn remark_rows(axes: &Axes, runs: &[&Run]) -> Vec<TableRow> {
         rows.push(row(axes, note.clone(), 1, 1.0));
     }
     rows
-}
-
-/// Returns a table with a column for each axis that its rows have.
-pub(super) fn table_of(rows: Vec<TableRow>) -> TableRows {
-    let axes = rows.first().into_iter().flat_map(|row| row.axes.names());
-    TableRows {
-        axes: axes.map(str::to_owned).collect(),
-        rows,
-    }
 }
 
 /// Returns the curves of some settings, each under the name of its method.

@@ -7,8 +7,8 @@ use harness_formats::summaries::TableRow;
 use harness_report::Report;
 use harness_report::figure::Plot;
 
-use super::collect::{MEANS, Settings};
 use super::mean::row;
+use super::stored::{MEANS, Settings};
 
 /// Returns a row for each metric whose runs agree on a counter other than `step`. The rows continue the last setting.
 pub(super) fn rows(study: &Study, settings: &Settings<'_>) -> Vec<TableRow> {

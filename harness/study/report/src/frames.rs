@@ -12,9 +12,9 @@ use polars::prelude::DataFrame;
 
 use super::aggregate::{AGGREGATES, PROFILES, iqm_name};
 use super::bootstrap::Resampled;
-use super::collect::MEANS;
 use super::grid::{Grid, TASK_MEANS};
 use super::mean::Mean;
+use super::stored::MEANS;
 
 /// The mean of one metric at one setting.
 struct MeanRow<'a> {

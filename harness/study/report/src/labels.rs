@@ -8,8 +8,8 @@ use harness_formats::axes_text::decode_value;
 use harness_formats::summaries::FigureRow;
 use harness_report::figure::{Plot, value_label};
 
-use super::collect::MAX_POINTS;
 use super::figure::focus;
+use super::stored::MAX_POINTS;
 
 /// The value that stands for an empty cell.
 const NONE: &str = "none";

@@ -15,6 +15,7 @@ mod labels;
 mod latex;
 mod mean;
 mod ranks;
+mod stored;
 mod summary;
 mod task_table;
 mod tasks;

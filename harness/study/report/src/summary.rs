@@ -9,12 +9,13 @@ use harness_formats::escape::{code, escape_literal};
 use harness_report::Results;
 use minijinja::{Value, context};
 
-use crate::collect::{MAX_CURVES, MAX_PANELS, MEANS, run_notes};
+use crate::collect::run_notes;
 use crate::exhibit::{Content, Exhibit};
 use crate::figure::{Dot, DotChart, MAX_DOTS};
 use crate::grid::Grid;
 use crate::labels::{labels, naming_axes, value};
 use crate::mean::{Mean, cost, legend, with_limits};
+use crate::stored::{MAX_CURVES, MAX_PANELS, MEANS};
 use crate::tasks::Tasks;
 use crate::wording::{axis_heading, best_of, heading, scored};
 

@@ -10,12 +10,12 @@ use harness_report::{Report, Results};
 
 use super::aggregate::{AGGREGATES, MAX_METHODS, PROFILES, iqm_name};
 use super::bootstrap::Resampled;
-use super::collect::MAX_CURVES;
 use super::exhibit::{Content, Exhibit};
 use super::grid::Grid;
 use super::labels::{labels, relabel};
 use super::mean::{Mean, with_limits};
 use super::ranks::Ranks;
+use super::stored::MAX_CURVES;
 use super::task_table;
 use super::wording::{best_of, with_direction};
 use crate::figure::{Dot, DotChart, MAX_DOTS, rank_diagram};

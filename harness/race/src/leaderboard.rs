@@ -28,7 +28,7 @@ const ERROR_RATE: f64 = 0.05;
 pub(super) const MAX_COLUMNS: usize = 4;
 
 /// Returns the id of the claim that entry number `index` beats every baseline.
-pub fn entry_claim(index: usize) -> String {
+pub(super) fn entry_claim(index: usize) -> String {
     format!("E{}", index + 1)
 }
 

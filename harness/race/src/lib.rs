@@ -2,7 +2,8 @@
 //!
 //! A race's report keeps a row for every run, and everything here is
 //! computed from those rows. So a report can be rendered again without running anything, even after the
-//! race has gained a baseline or a problem. [`RaceReport`] supplies these parts to `harness-report`.
+//! race has gained a baseline or a problem. [`RaceReport`] supplies these parts to `harness-report`, and
+//! [`entries`] adds a user's methods to a race.
 
 mod answers;
 mod bars;
@@ -12,6 +13,7 @@ mod chart;
 mod citation;
 mod collect;
 mod comparison;
+pub mod entries;
 mod figures;
 mod frames;
 mod latex;
@@ -33,7 +35,7 @@ use kit_race::names;
 pub use self::changes::{ScoreChange, ScoreChanges, score_differences};
 pub use self::comparison::{Comparison, Lead};
 pub use self::figures::{CurvePoint, curves};
-pub use self::leaderboard::{Leaderboard, entry_claim};
+pub use self::leaderboard::Leaderboard;
 pub use self::report::RaceReport;
 pub use self::speedup::Speedup;
 pub use self::standing::{ProblemStanding, Standing, StepTime, StepTimes};

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use harness_race::entries::Entrants;
+use harness_race::entries::cost::{seconds, text};
 use kit_race::names::RECIPE;
 
 use crate::error::usage_error;
-use crate::optional::race::entries::Entrants;
-use crate::optional::race::entries::cost::{seconds, text};
+use crate::optional::race::entries::warn;
 use crate::run::execution::threads;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::select;
@@ -63,7 +64,7 @@ pub(super) fn fit(
     if !omitted.is_empty() {
         let omitted = omitted.join(", ");
         let warning = format!("Left out to fit into `--minutes {minutes}`: {omitted}.");
-        entrants.warn(project, warning);
+        warn(project, entrants, warning);
     }
     Ok(())
 }

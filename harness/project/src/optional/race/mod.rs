@@ -16,13 +16,15 @@ use std::time::Duration;
 use anyhow::Result;
 use harness_core::manifest::{Race, declares_race};
 use harness_core::{Size, grid};
+use harness_race::entries::baselines;
+pub use harness_race::entries::{Entrant, Entrants};
 pub use harness_race::{Comparison, CurvePoint, Leaderboard, Standing, curves, is_race};
 pub use kit_race::Entry;
 use kit_race::entry::Launch;
 use kit_race::names::{RECIPE, short_name};
 
-pub use self::entries::{Entrant, Entrants};
 use crate::error::{unknown, usage_error};
+use crate::publish::inputs::with_digest;
 use crate::run::RunOutcome;
 use crate::run::request::{RunRequest, variant_name};
 use crate::text::{quoted, split};
@@ -140,7 +142,7 @@ impl Project {
             });
         }
 
-        let mut baselines = entries::manifest::baselines(&race.manifest, run.size);
+        let mut baselines = baselines(&race.manifest, run.size);
         if let Some(problem) = &problem {
             check_problem(&race, problem, &run)?;
             if problem.traits().has_recipe {
@@ -171,7 +173,7 @@ impl Project {
 
         let entries: Vec<_> = methods.into_iter().chain(problem).collect();
         for entry in &entries {
-            entrants.record_files(entry);
+            record_files(&mut entrants, entry);
         }
         run.entries = Some(entrants);
 
@@ -365,6 +367,20 @@ fn check_problem(race: &LoadedPaper, problem: &Entry, request: &RunRequest) -> R
         ));
     }
     Ok(())
+}
+
+/// Records the digests of an entry's file and of those that it imports. On a cluster, the job that writes the
+/// report loads no entry.
+fn record_files(entrants: &mut Entrants, entry: &Entry) {
+    let current = std::env::current_dir().unwrap_or_default();
+    let imported = entry.traits().files.keys().map(Path::new);
+    for path in imported.chain([entry.file()]) {
+        // A report names no folder of this machine.
+        if let Ok(relative) = current.join(path).strip_prefix(&current) {
+            let digest = with_digest(relative.display().to_string());
+            entrants.files.extend(digest);
+        }
+    }
 }
 
 /// Gives each method a name that no baseline and no other method has.

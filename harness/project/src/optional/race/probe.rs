@@ -7,6 +7,8 @@ use anyhow::Result;
 use harness_core::Cell;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
+use harness_race::entries::cost::{steps, text};
+use harness_race::entries::{Cost, Entrant, Entrants};
 use harness_scheduler::{BuildFacts, Engine, Options, Work};
 use kit_race::Entry;
 use kit_race::entry::Probe;
@@ -14,9 +16,8 @@ use kit_race::problem::inspect;
 
 use crate::error::usage_error;
 use crate::optional::own_data;
-use crate::optional::race::entries::cost::{steps, text};
-use crate::optional::race::entries::entrants::{Cost, Entrant, Entrants};
 use crate::optional::race::entries::journal::{RunCache, has_stale_data};
+use crate::optional::race::entries::warn;
 use crate::run::request::RunRequest;
 use crate::run::request::selection::{Selected, select};
 use crate::workspace::Project;
@@ -43,12 +44,12 @@ pub(super) fn problem(
     let inspection = inspection.or_else(|error| usage_error(error.to_string()))?;
 
     for warning in inspection.warnings {
-        entrants.warn(project, warning);
+        warn(project, entrants, warning);
     }
     if let Some(warning) = inspection.speedup_warning
         && !entrants.skips_speedups
     {
-        entrants.warn(project, warning);
+        warn(project, entrants, warning);
         entrants.skips_speedups = inspection.has_fixed_length;
     }
 
@@ -218,10 +219,7 @@ impl<'a> Prober<'a> {
             .manifest
             .race()
             .and_then(|race| race.reference.clone());
-        let all = crate::optional::race::entries::manifest::baselines(
-            &self.race.manifest,
-            self.request.size,
-        );
+        let all = harness_race::entries::baselines(&self.race.manifest, self.request.size);
 
         let mut kept = Vec::new();
         let mut failures = Vec::new();

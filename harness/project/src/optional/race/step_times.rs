@@ -7,13 +7,13 @@ use anyhow::Result;
 use harness_core::manifest::Race;
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Run};
+use harness_race::entries::cost::{number, text};
 use harness_race::{StepTime, StepTimes};
 use harness_scheduler::{Identity, Work};
 use kit_race::names::{DIVERGED, FURTHER_RUNS, INITIAL_LOSS, Scalar, TUNED_ONCE};
 use kit_race::workload::{RunResult, result_key};
 
 use crate::optional::own_data;
-use crate::optional::race::entries::cost::{number, text};
 use crate::optional::race::entries::journal::RunCache;
 use crate::records::evidence::recorded;
 use crate::run::PaperRun;

@@ -4,7 +4,6 @@ pub mod axes;
 mod claim;
 pub(crate) mod extension;
 mod loading;
-pub(crate) mod restriction;
 pub mod selection;
 
 use std::num::NonZeroU32;
@@ -14,10 +13,10 @@ use anyhow::Result;
 use harness_core::manifest::{AxisValues, ExperimentSpec, Manifest};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Size, Value};
+use harness_race::entries::Entrants;
 
 use self::extension::Extension;
 use crate::error::usage_error;
-use crate::optional::race::entries::Entrants;
 use crate::text::split;
 
 /// The cells to run and where to report them. Each field is the `run` option of the same name.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::claims::Evidence;
-use harness_core::manifest::{Manifest, leave_untested};
+use harness_core::manifest::{Manifest, leave_untested, prune_references, restrict};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
@@ -17,7 +17,6 @@ use crate::optional::own_data::{self, DataArgument};
 use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;
-use crate::run::request::restriction::{prune_references, restrict};
 use crate::run::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
 use crate::text::quoted;
 use crate::workspace::{LoadedPaper, Project};
@@ -133,7 +132,10 @@ pub(crate) fn select_among(
 ) -> Result<Selection> {
     if let Some(entries) = &request.entries {
         for race in &mut papers {
-            entries.enter(race, request.size, &request.data)?;
+            let manifest = Arc::make_mut(&mut race.manifest);
+            entries
+                .enter(manifest, request.size, &request.data)
+                .or_else(usage_error)?;
         }
     }
 

@@ -6,7 +6,7 @@ use anyhow::Result;
 use harness_core::Paper;
 use harness_core::claims::{Kind, Statistic, Test};
 use harness_core::manifest::{
-    Manifest, drop_controls, judge_apart, keep_readers, leave_untested, own_experiment,
+    Manifest, drop_controls, judge_apart, keep_readers, leave_untested, own_experiment, restrict,
 };
 
 use super::change::ManifestChange;
@@ -15,7 +15,6 @@ use super::tuning;
 use crate::error::usage_error;
 use crate::optional::own_data::{own_dataset, reads_any};
 use crate::run::request::RunRequest;
-use crate::run::request::restriction::restrict;
 use crate::workspace::{LoadedPaper, Project, experiment};
 
 /// Returns the manifest with all changes applied, restricted to the experiments that they touch; `None`

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::Result;
-use harness_core::manifest::{DATA_CHECK, ExperimentSpec, leave_untested};
+use harness_core::manifest::{DATA_CHECK, ExperimentSpec, leave_untested, restrict};
 use harness_core::{Cell, Dataset, Paper, grid};
 use harness_scheduler::{DataChecks, Engine};
 
 use crate::run::request::RunRequest;
-use crate::run::request::restriction::restrict;
 use crate::run::request::selection::Selected;
 
 /// Removes the experiments that refuse the user's table from a paper that answers a question about it, and returns

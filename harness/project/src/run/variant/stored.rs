@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use harness_core::claims::RowKind;
-use harness_core::manifest::{Manifest, parse};
+use harness_core::manifest::{Manifest, parse, restrict};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Paper, RunTable};
 use harness_report::{CellRow, Provenance, Report, read_runs};
@@ -23,7 +23,6 @@ use crate::publish::latest;
 use crate::records::staleness::warnings::warn_of_variant;
 use crate::run::execution::stored_in;
 use crate::run::request::RunRequest;
-use crate::run::request::restriction::restrict;
 use crate::run::request::selection::{Selected, select, select_among};
 use crate::workspace::{LoadedPaper, Project};
 

@@ -8,7 +8,7 @@ use harness_core::axes::Axes;
 use super::axis::Axis;
 use super::caption;
 use super::text::{escape, escape_with_code_spans};
-use crate::figure::{Curve, Panel, Plot, Series, Weight, horizontal, thinning, vertical};
+use crate::figure::{Curve, Panel, Plot, Weight, horizontal, thinning, vertical};
 use harness_formats::summaries::Summary;
 
 /// The number of colours that the preamble defines.
@@ -285,6 +285,7 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::figure::Series;
 
     #[test]
     fn values_that_a_logarithmic_axis_cannot_show_become_gaps() {

@@ -1,19 +1,18 @@
-//! A user's methods and problem in the cells of a race: their record, cost, journal and scores.
+//! Runs the cells of a user's methods and problem: their failures, journal, warnings and estimated time.
 //!
 //! The `race` module builds the request that contains them.
 
-pub(crate) mod cost;
-pub(crate) mod entrants;
 pub(crate) mod journal;
-pub(crate) mod manifest;
-mod prose;
-mod scores;
 
+use std::time::Duration;
+
+use harness_core::manifest::Manifest;
 use harness_core::{Cell, RunTable, Value};
-use harness_scheduler::Progress;
+use harness_race::entries::cost::seconds;
+use harness_race::entries::{Entrants, unify_scores};
+use harness_scheduler::{Plan, Progress};
 use kit_race::Entry;
 
-pub use self::entrants::{Entrant, Entrants};
 use crate::run::execution::executor::Hooks;
 use crate::workspace::Project;
 use crate::workspace::observer::Batch;
@@ -47,6 +46,22 @@ impl Hooks for EntryHooks<'_> {
     }
 
     fn finish(&self, runs: &mut RunTable) {
-        scores::unify_scores(runs);
+        unify_scores(runs);
     }
+}
+
+/// Estimates the cells of users' methods and problems from their measured cost.
+pub(crate) fn estimate(entrants: &Entrants, race: &Manifest, plan: &mut Plan<'_>) {
+    let economy = race.race().and_then(|race| race.own_problem);
+    let is_tuned_once = economy.is_some() && entrants.problem.is_some();
+    // The store would estimate them from cells with other methods and problems.
+    plan.set_estimates(|cell| {
+        Duration::try_from_secs_f64(seconds(entrants, is_tuned_once, cell)?).ok()
+    });
+}
+
+/// Warns the observer, and keeps the warning for the report.
+pub(super) fn warn(project: &Project, entrants: &mut Entrants, warning: String) {
+    project.warn(&warning);
+    entrants.warnings.push(warning);
 }

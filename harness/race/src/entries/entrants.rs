@@ -1,26 +1,23 @@
 //! A user's methods and problem, as a run records them.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use kit_race::Entry;
 use kit_race::entry::Launch;
 use serde::{Deserialize, Serialize};
 
-use crate::publish::inputs::with_digest;
-use crate::workspace::Project;
-
 /// The seconds of one run: a fixed part, and a part for each step.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(crate) struct Cost {
-    pub(crate) fixed: f64,
-    pub(crate) per_step: f64,
+pub struct Cost {
+    /// The seconds that do not depend on the steps.
+    pub fixed: f64,
+    /// The seconds of each step.
+    pub per_step: f64,
 }
 
 /// A user's methods and problem. They are recorded with the run, so that `export`, `clean --stale` and
 /// cluster jobs see the same cells without the files.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Entrants {
     /// The methods, in the order of the command line.
     pub methods: Vec<Entrant>,
@@ -39,18 +36,17 @@ pub struct Entrants {
     pub warnings: Vec<String>,
     /// The digests of the entries' local files at the start, by path.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) files: BTreeMap<String, String>,
+    pub files: BTreeMap<String, String>,
     /// The measured costs of runs, by the id of their method or problem.
     #[serde(skip)]
-    pub(crate) costs: BTreeMap<String, Cost>,
+    pub costs: BTreeMap<String, Cost>,
     /// The method of the cells that have no axis `method`.
     #[serde(skip)]
-    pub(crate) reference: Option<String>,
+    pub reference: Option<String>,
 }
 
 /// One user's method or problem.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Entrant {
     /// The axis value, `NAME+DIGEST`.
     pub id: String,
@@ -77,7 +73,8 @@ pub struct Entrant {
 }
 
 impl Entrant {
-    pub(crate) fn new(entry: &Entry, name: String) -> Self {
+    /// Describes a loaded entry, which has no fingerprint yet.
+    pub fn new(entry: &Entry, name: String) -> Self {
         Self {
             id: entry.id().to_owned(),
             name,
@@ -94,26 +91,8 @@ impl Entrant {
 }
 
 impl Entrants {
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Entrant> {
+    /// Returns the methods, and then the problem.
+    pub fn all(&self) -> impl Iterator<Item = &Entrant> {
         self.methods.iter().chain(&self.problem)
-    }
-
-    pub(crate) fn warn(&mut self, project: &Project, warning: String) {
-        project.warn(&warning);
-        self.warnings.push(warning);
-    }
-
-    /// Records the digests of an entry's file and of those that it imports. On a cluster, the job that writes the
-    /// report loads no entry.
-    pub(crate) fn record_files(&mut self, entry: &Entry) {
-        let current = std::env::current_dir().unwrap_or_default();
-        let imported = entry.traits().files.keys().map(Path::new);
-        for path in imported.chain([entry.file()]) {
-            // A report names no folder of this machine.
-            if let Ok(relative) = current.join(path).strip_prefix(&current) {
-                self.files
-                    .extend(with_digest(relative.display().to_string()));
-            }
-        }
     }
 }

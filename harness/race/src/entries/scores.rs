@@ -5,7 +5,7 @@ use kit_race::names::{GAIN, LINEAR, RULES, SCORE};
 
 /// Scores all runs on a user's model by their gain if one has no logarithmic score. A cell cannot do that itself,
 /// because another method's loss may be the one that turns negative.
-pub(crate) fn unify_scores(table: &mut RunTable) {
+pub fn unify_scores(table: &mut RunTable) {
     let has_linear_score = table
         .runs()
         .iter()

@@ -1,29 +1,27 @@
 //! Enters a user's methods and problem in a race's manifest.
 
-use std::sync::Arc;
-
-use anyhow::Result;
 use harness_core::manifest::{
     At, Claim, Combine, Comparison, Criterion, Estimand, Manifest, ManifestKind, Race, Reading,
-    Selection, Statistic, Test, override_axis,
+    Selection, Statistic, Test, override_axis, prune_references, restrict,
 };
 use harness_core::{Axes, Size, Value};
-use harness_race::entry_claim;
 use kit_race::names::{RECIPE, SCORE};
 
 use super::entrants::{Entrant, Entrants};
 use super::prose::{describe_problem, replace_analyses};
-use crate::error::usage_error;
-use crate::run::request::restriction::{prune_references, restrict};
-use crate::workspace::LoadedPaper;
+use crate::leaderboard::entry_claim;
 
 impl Entrants {
     /// Adds the entrants to a race's leaderboard, and replaces the race's claims by one for each method:
     /// that it beats every baseline. `data` holds the `--data` options.
-    pub(crate) fn enter(&self, race: &mut LoadedPaper, size: Size, data: &[String]) -> Result<()> {
-        let manifest = Arc::make_mut(&mut race.manifest);
+    pub fn enter(
+        &self,
+        manifest: &mut Manifest,
+        size: Size,
+        data: &[String],
+    ) -> Result<(), String> {
         let Some(mut settings) = manifest.race().cloned() else {
-            return usage_error(format!("`{}` is not a race", race.paper.slug));
+            return Err(format!("`{}` is not a race", manifest.paper.slug));
         };
 
         let chosen = self.baselines.clone();
@@ -99,19 +97,24 @@ impl Entrants {
 }
 
 /// Returns the ids of a race's own methods.
-pub(crate) fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
+pub fn baselines(manifest: &Manifest, size: Size) -> Vec<String> {
     let leaderboard = manifest.experiment(Race::LEADERBOARD).into_iter();
     let methods = leaderboard.flat_map(|spec| spec.axis_values("method", size));
     methods.map(|method| method.to_string()).collect()
 }
 
 /// Sets an axis in every experiment that has it.
-fn set_axis(manifest: &mut Manifest, size: Size, axis: &str, values: &[Value]) -> Result<()> {
+fn set_axis(
+    manifest: &mut Manifest,
+    size: Size,
+    axis: &str,
+    values: &[Value],
+) -> Result<(), String> {
     let specs = manifest.experiments.iter();
     let specs = specs.filter(|spec| spec.axis_names().contains(&axis));
     let names: Vec<String> = specs.map(|spec| spec.name.clone()).collect();
     for name in names {
-        override_axis(manifest, size, &name, axis, values.to_vec()).or_else(usage_error)?;
+        override_axis(manifest, size, &name, axis, values.to_vec())?;
     }
     Ok(())
 }
@@ -152,7 +155,7 @@ fn replace_problems(
     size: Size,
     mut race: Race,
     problem: &Entrant,
-) -> Result<()> {
+) -> Result<(), String> {
     set_axis(manifest, size, "problem", &[problem.id.as_str().into()])?;
     if !problem.budgets.is_empty() {
         let budgets = problem.budgets.iter().map(|budget| (*budget as i64).into());

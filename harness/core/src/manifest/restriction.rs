@@ -1,9 +1,9 @@
 //! Restricts a manifest to some of its experiments.
 
-use harness_core::manifest::Manifest;
+use crate::model::Manifest;
 
 /// Keeps some experiments and the claims that read one of them.
-pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
+pub fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
     manifest.experiments.retain(|spec| keep(&spec.name));
     manifest
         .claims
@@ -20,7 +20,7 @@ pub(crate) fn restrict(manifest: &mut Manifest, keep: impl Fn(&str) -> bool) {
 }
 
 /// Removes the coverage and deviations that refer to removed claims.
-pub(crate) fn prune_references(manifest: &mut Manifest) {
+pub fn prune_references(manifest: &mut Manifest) {
     manifest.coverage.clear();
     let claims = &manifest.claims;
     manifest.deviations.retain_mut(|deviation| {

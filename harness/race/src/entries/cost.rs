@@ -1,10 +1,6 @@
 //! Estimates the time of a race from measured costs.
 
-use std::time::Duration;
-
-use harness_core::manifest::Manifest;
 use harness_core::{Cell, Value};
-use harness_scheduler::Plan;
 use kit_race::names::RECIPE;
 
 use super::entrants::Entrants;
@@ -15,21 +11,24 @@ const RANGE_TEST_RUNS: f64 = 3.75;
 /// The runs that a workload's scan of the decades adds: of about six, one counts as a trial and some stop early.
 const SCAN_RUNS: f64 = 4.0;
 
-pub(crate) fn number(cell: &Cell, axis: &str) -> Option<f64> {
+/// Returns the value of a numeric axis.
+pub fn number(cell: &Cell, axis: &str) -> Option<f64> {
     cell.axes.get(axis)?.as_f64()
 }
 
-pub(crate) fn text<'a>(cell: &'a Cell, axis: &str) -> Option<&'a str> {
+/// Returns the value of a text axis.
+pub fn text<'a>(cell: &'a Cell, axis: &str) -> Option<&'a str> {
     cell.axes.get(axis).and_then(Value::as_text)
 }
 
-pub(crate) fn steps(cell: &Cell) -> f64 {
+/// Returns the steps of one run of a cell.
+pub fn steps(cell: &Cell) -> f64 {
     let steps = number(cell, "steps").or_else(|| number(cell, "budget"));
     steps.unwrap_or(1.0) * number(cell, "factor").unwrap_or(1.0)
 }
 
 /// Returns the seconds of a cell, if its method or problem has been measured.
-pub(crate) fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> Option<f64> {
+pub fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> Option<f64> {
     let method = text(cell, "method").or(entrants.reference.as_deref());
     let cost = [method, text(cell, "problem")]
         .into_iter()
@@ -49,14 +48,4 @@ pub(crate) fn seconds(entrants: &Entrants, is_tuned_once: bool, cell: &Cell) -> 
     };
 
     Some((scored_runs + tuning_runs) * (cost.fixed + cost.per_step * steps(cell)))
-}
-
-/// Estimates the cells of users' methods and problems from their measured cost.
-pub(crate) fn estimate(entrants: &Entrants, race: &Manifest, plan: &mut Plan<'_>) {
-    let economy = race.race().and_then(|race| race.own_problem);
-    let is_tuned_once = economy.is_some() && entrants.problem.is_some();
-    // The store would estimate them from cells with other methods and problems.
-    plan.set_estimates(|cell| {
-        Duration::try_from_secs_f64(seconds(entrants, is_tuned_once, cell)?).ok()
-    });
 }

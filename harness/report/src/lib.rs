@@ -42,10 +42,8 @@ pub use citation::citation;
 pub use collect::collect;
 pub use command::Command;
 pub use differences::{Compared, Differences, Pair, differences};
-#[doc(hidden)]
-pub use export::write_runs_parquet;
 pub use export::{
-    ExportFormat, Format, RoCrate, export, export_as, latex, write_export, write_parquet,
+    ExportFormat, Format, RoCrate, export_as, latex, write_export, write_runs_parquet,
 };
 pub use figure::LARGEST_SVG;
 #[doc(hidden)]
@@ -59,13 +57,12 @@ pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside
 pub use harness_formats::frame::with_real_axes;
 pub use harness_formats::outcomes::CellRow;
 pub use harness_formats::parquet_table::{ParquetTable, ParquetValue, parquet_as_csv};
-pub use harness_formats::runs::{CELLS_FILE, VALUES_FILE, cells_frame, values_frame};
+pub use harness_formats::runs::{cells_frame, values_frame};
 pub use harness_formats::stored::read_runs;
 pub use harness_formats::summaries::{FigureKind, FigureRow, Summary, TableRow, TableRows};
 pub use harness_formats::tidy::{frame_as_csv, tidy_frame};
 pub use index::{
-    Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards, claims_page, overview,
-    overview_with_seeds, topics,
+    Card, IndexEntry, OtherReports, Overview, PaperList, card_result, cards, claims_page, topics,
 };
 pub use json::json_number;
 pub use kind::{PaperReport, ReportKind};
@@ -80,10 +77,7 @@ pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
 pub use splice::{SpliceError, splice};
-pub use stability::{
-    Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page,
-    stability_page_with_seeds,
-};
+pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, stability_page};
 pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};

@@ -310,19 +310,11 @@ pub struct StabilityEntry<'a> {
     pub is_out_of_date: bool,
 }
 
-/// Renders the stability page of one size, without the counts of verdicts.
-///
-/// # Errors
-/// [`ReportError::Template`], which is a bug.
-pub fn stability_page(size: Size, entries: &[StabilityEntry<'_>]) -> Result<String, ReportError> {
-    stability_page_with_seeds(size, entries, &SeedsByPaper::new())
-}
-
 /// Renders the stability page of one size.
 ///
 /// # Errors
 /// [`ReportError::Template`], which is a bug.
-pub fn stability_page_with_seeds(
+pub fn stability_page(
     size: Size,
     entries: &[StabilityEntry<'_>],
     seeds: &SeedsByPaper,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use harness_core::Size;
-use harness_report::{SeedsByPaper, stability_page_with_seeds};
+use harness_report::{SeedsByPaper, stability_page};
 
 use super::committed::{judged_seeds, write_or_check};
 use crate::records::evidence::stability::{folder, stability_entry};
@@ -32,7 +32,7 @@ pub(crate) fn pages(project: &Project, check: bool) -> Result<Vec<PathBuf>> {
         if entries.is_empty() || is_users {
             continue;
         }
-        files.push((path, stability_page_with_seeds(size, &entries, &seeds)?));
+        files.push((path, stability_page(size, &entries, &seeds)?));
     }
     write_or_check(files, check)
 }

@@ -46,7 +46,7 @@ pub(super) fn add_leaderboard(
     document.part(format!("figures/{CHART}"), chart);
     for figure in figures(results, board) {
         let caption = format!("{}. {}", figure.plot.title, figure.caption);
-        document.plot(&figure.stem, &LinePlot::of_figure(&caption, figure.plot));
+        document.plot(&figure.stem, &LinePlot::new(&caption, figure.plot));
     }
 }
 

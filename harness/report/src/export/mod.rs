@@ -29,7 +29,7 @@ use crate::templates;
 use harness_formats::error::ReportError;
 use harness_formats::{claims, csv, json, parquet, runs};
 
-/// A format that [`export`] writes.
+/// A format for other programs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// Cells and values as two Parquet files.
@@ -109,7 +109,7 @@ pub fn export_as(
     about: &RoCrate,
 ) -> Result<Files, ReportError> {
     match format {
-        ExportFormat::Data(format) => export(results, kind, table, format, about),
+        ExportFormat::Data(format) => data_files(results, kind, table, format, about),
         ExportFormat::Latex => {
             let mut files = kind.latex(results, &about.command).files();
             files.extend(kind.export_notes(&about.command));
@@ -118,11 +118,8 @@ pub fn export_as(
     }
 }
 
-/// Returns the files of a run in a format for other programs; see [`export_as`].
-///
-/// # Errors
-/// A table cannot be encoded.
-pub fn export(
+/// Returns the files of a run in a format for other programs.
+fn data_files(
     results: &Results<'_>,
     kind: &dyn ReportKind,
     table: &RunTable,
@@ -255,15 +252,8 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
     templates::render(templates::environment()?, "junit.xml", suite)
 }
 
-/// Writes both tables into a folder as Parquet. The same runs give the same bytes.
-///
-/// # Errors
-/// A file or folder that cannot be written.
-pub fn write_parquet(folder: &Path, runs: &RunTable) -> Result<(), ReportError> {
-    write_files(folder, &runs::as_parquet(runs, None)?)
-}
-
-/// Like [`write_parquet`], but marks the cells of controls, the pilots and the winners of tuning.
+/// Writes the cells and their values into a folder as Parquet, and marks the cells of controls, the pilots and the
+/// winners of tuning. The same runs give the same bytes.
 #[doc(hidden)]
 pub fn write_runs_parquet(
     folder: &Path,
@@ -272,12 +262,8 @@ pub fn write_runs_parquet(
     size: Size,
 ) -> Result<(), ReportError> {
     let grids = grids(model, size, runs);
-    write_files(folder, &runs::as_parquet(runs, Some(&grids))?)
-}
-
-fn write_files(folder: &Path, files: &Files) -> Result<(), ReportError> {
-    for (name, bytes) in files {
-        write_atomically(&folder.join(name), bytes)?;
+    for (name, bytes) in runs::as_parquet(runs, Some(&grids))? {
+        write_atomically(&folder.join(name), &bytes)?;
     }
     Ok(())
 }

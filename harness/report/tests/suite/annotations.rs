@@ -4,7 +4,8 @@ use harness_core::claims::{Measured, Measurement, RowKind, judge_at};
 use harness_core::manifest::{Manifest, parse};
 use harness_core::{Axes, RunTable};
 use harness_report::{
-    Context, Files, IndexEntry, Origin, Overview, PaperReport, Report, Results, overview, search,
+    Context, Files, IndexEntry, Origin, Overview, PaperList, PaperReport, Report, Results,
+    SeedsByPaper, search,
 };
 use harness_tools::insta;
 
@@ -91,7 +92,9 @@ fn every_output_gives_the_same_answer_and_marks_revisions() {
         results: [(SIZE, self::results(manifest))].into(),
         provenance: None,
     });
-    let table = overview(Overview::Papers, &entries).expect("the template fits");
+    let table = PaperList::new(&entries, &SeedsByPaper::new())
+        .overview(Overview::Papers)
+        .expect("the template fits");
     assert!(
         table.contains(
             "with reservations: we removed a failed test | 2 of 2 (1 revised; 1 failed and reclassified) |"

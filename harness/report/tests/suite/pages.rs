@@ -9,7 +9,7 @@ use harness_core::size::Size;
 use harness_core::value::Value;
 use harness_report::{
     Context, IndexEntry, JudgedClaim, Origin, Overview, PaperList, PaperReport, Report, Results,
-    SeedsByPaper, collect, numbers, overview,
+    SeedsByPaper, collect, numbers,
 };
 use harness_tools::insta;
 use harness_tools::svg::{assert_clear, assert_legible};
@@ -134,17 +134,22 @@ fn lists_of_papers_link_into_the_reports() {
         ("papers", Overview::Papers),
         ("claims", Overview::Claims),
     ] {
-        let page = overview(which, &entries).expect("the template fits");
+        let page = PaperList::new(&entries, &SeedsByPaper::new())
+            .overview(which)
+            .expect("the template fits");
         insta::assert_snapshot!(name, page);
     }
     let mut refuted = made.findings.clone();
     refuted[0].finding.verdict = Verdict::NotReproduced;
-    let page = overview(Overview::Index, &[entry(&[(Size::Quick, &refuted)])]);
+    let page = PaperList::new(&[entry(&[(Size::Quick, &refuted)])], &SeedsByPaper::new())
+        .overview(Overview::Index);
     let page = page.expect("the template fits");
     let (_, listed) = page.split_once("What did not hold").expect("a section");
     assert!(listed.contains("- ❌ **[descent C1]"), "{listed}");
     assert_eq!(listed.matches("\n- ").count(), 1, "{listed}");
-    let empty = overview(Overview::Index, &[]).expect("the template fits");
+    let empty = PaperList::new(&[], &SeedsByPaper::new())
+        .overview(Overview::Index)
+        .expect("the template fits");
     assert!(empty.contains("There are no reports yet."), "{empty}");
 }
 

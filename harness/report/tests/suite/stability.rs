@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use harness_core::claims::{Measured, Measurement, Verdict};
 use harness_report::{
-    IndexEntry, Origin, Overview, PaperReport, Stability, StabilityEntry, overview_with_seeds,
-    stability_page_with_seeds,
+    IndexEntry, Origin, Overview, PaperList, PaperReport, Stability, StabilityEntry, stability_page,
 };
 use harness_testkit::tempfile::tempdir;
 
@@ -64,7 +63,7 @@ fn flips_are_counted_against_the_committed_verdict() {
     };
     let judged = Arc::new(stability.judge(&made.manifest, SIZE));
     let seeds = [(made.manifest.paper.slug.clone(), judged)].into();
-    let page = stability_page_with_seeds(SIZE, &[entry], &seeds).expect("the template fits");
+    let page = stability_page(SIZE, &[entry], &seeds).expect("the template fits");
     assert!(
         page.contains("| 38\u{a0}✅, 0\u{a0}❔, 3\u{a0}❌ | 3 of 41 |"),
         "{page}"
@@ -103,11 +102,8 @@ fn pages_count_the_verdicts_and_tables_repeat_those_that_depart() {
         results: [(SIZE, results)].into(),
         provenance: None,
     }];
-    let table = overview_with_seeds(
-        Overview::Papers,
-        &entries,
-        &[("descent".to_owned(), seeds)].into(),
-    );
+    let table = PaperList::new(&entries, &[("descent".to_owned(), seeds)].into())
+        .overview(Overview::Papers);
     let table = table.expect("the template fits").replace('\u{a0}', " ");
     assert!(table.contains("| 38 ✅, 0 ❔, 2 ❌ |"), "{table}");
 }

@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use harness_core::axes::Axes;
-
 use super::axis::Axis;
 use super::caption;
 use super::text::{escape, escape_with_code_spans};
@@ -27,73 +25,10 @@ pub struct LinePlot {
 }
 
 impl LinePlot {
-    /// Creates an empty plot with linear axes.
-    pub fn new(caption: &str, x_label: &str, y_label: &str) -> Self {
-        let plot = Plot {
-            x_label: x_label.to_owned(),
-            y_label: y_label.to_owned(),
-            ..Plot::default()
-        };
-        Self::of_figure(caption, plot)
-    }
-
     /// Creates the LaTeX form of a plot.
-    pub fn of_figure(caption: &str, plot: Plot) -> Self {
+    pub fn new(caption: &str, plot: Plot) -> Self {
         let caption = caption.to_owned();
         Self { caption, plot }
-    }
-
-    /// Makes the horizontal axis logarithmic.
-    #[must_use]
-    pub fn log_x(mut self) -> Self {
-        self.plot.x_log = true;
-        self
-    }
-
-    /// Makes the vertical axis logarithmic.
-    #[must_use]
-    pub fn log_y(mut self) -> Self {
-        self.plot.y_log = true;
-        self
-    }
-
-    /// Starts a new panel, to which the following lines belong.
-    pub fn panel(&mut self, title: &str) {
-        self.plot.panels.push(Panel {
-            title: title.to_owned(),
-            value: String::new(),
-            curves: Vec::new(),
-        });
-    }
-
-    /// Adds a line through `(x, y)` points. Lines of the same name share a style and a legend entry.
-    pub fn line(&mut self, name: &str, points: impl IntoIterator<Item = (f64, f64)>) {
-        let points = points.into_iter();
-        self.line_with_band(name, points.map(|(x, y)| (x, Summary::of_one(y))));
-    }
-
-    /// Adds a line through the medians, with a band from `low` to `high`.
-    pub fn line_with_band(&mut self, name: &str, points: impl IntoIterator<Item = (f64, Summary)>) {
-        let series = &mut self.plot.series;
-        let known = series.iter().position(|series| series.name == name);
-        let index = known.unwrap_or(series.len());
-        if known.is_none() {
-            series.push(Series {
-                name: name.to_owned(),
-                look: index,
-                axes: Axes::new(),
-            });
-        }
-
-        if self.plot.panels.is_empty() {
-            self.panel("");
-        }
-        let last = self.plot.panels.len() - 1;
-        self.plot.panels[last].curves.push(Curve {
-            series: Some(index),
-            overlay: None,
-            points: points.into_iter().collect(),
-        });
     }
 
     /// Returns one figure per `PANELS_PER_FLOAT` panels. Its curves are thinned to share about
@@ -284,16 +219,36 @@ fn legend<'a>(plot: &Plot, curves: impl Iterator<Item = &'a Curve>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use harness_core::axes::Axes;
+
     use super::*;
     use crate::figure::Series;
 
     #[test]
     fn values_that_a_logarithmic_axis_cannot_show_become_gaps() {
-        let mut plot = LinePlot::new("", "x", "y").log_y();
-        plot.line(
-            "a",
-            [(1.0, 10.0), (2.0, 0.0), (3.0, f64::INFINITY), (4.0, 0.1)],
-        );
+        let points = [(1.0, 10.0), (2.0, 0.0), (3.0, f64::INFINITY), (4.0, 0.1)];
+        let curve = Curve {
+            series: Some(0),
+            overlay: None,
+            points: points.map(|(x, y)| (x, Summary::of_one(y))).to_vec(),
+        };
+        let series = Series {
+            name: "a".to_owned(),
+            look: 0,
+            axes: Axes::new(),
+        };
+        let panel = Panel {
+            curves: vec![curve],
+            ..Panel::default()
+        };
+        let plot = Plot {
+            y_log: true,
+            series: vec![series],
+            panels: vec![panel],
+            ..Plot::default()
+        };
+        let plot = LinePlot::new("", plot);
+
         let points =
             "(1.000000e0,1.000000e1) (2.000000e0,nan) (3.000000e0,nan) (4.000000e0,1.000000e-1)";
         assert!(plot.source("fig:a").contains(points));

@@ -176,7 +176,7 @@ fn line_plot(
     let title = with_formulas(plot.title.trim_end_matches('.'));
     let caption = with_formulas(&fill_in_caption(results, &figure.caption));
     let caption = format!("{title}. {caption} {spread}{note}");
-    LinePlot::of_figure(caption.trim_end(), plot)
+    LinePlot::new(caption.trim_end(), plot)
 }
 
 /// Returns a table with a row for each grid point and a column for each varying axis and each metric.

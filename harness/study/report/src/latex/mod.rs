@@ -64,7 +64,7 @@ pub(super) fn add_exhibits(document: &mut Document, results: &Results<'_>, summa
                 );
                 document.part(format!("figures/{id}"), source);
             }
-            Content::Plot(plot) => document.plot(&id, &LinePlot::of_figure(text, *plot)),
+            Content::Plot(plot) => document.plot(&id, &LinePlot::new(text, *plot)),
         }
     }
 

@@ -35,8 +35,9 @@
 //! Results are cached between runs if the [`BuildFacts`] come from a build script that calls
 //! `harness_build::state_facts`. Errors carry a complete message; [`ErrorKind`] classifies them.
 //!
-//! The public modules hold the individual steps, for tools that combine them differently, such as
-//! `harness-cluster`.
+//! The main operations are [`Project::run`], [`Project::plan`], [`Project::frame`], [`Project::verify`],
+//! [`Project::compare`] and [`Project::export`]. The other methods and the public modules hold the individual steps,
+//! for tools that combine them differently, such as `harness-cli` and `harness-cluster`.
 
 mod error;
 mod maintenance;
@@ -53,7 +54,6 @@ pub use harness_report::{ExportFormat, Format};
 pub use harness_scheduler::{BuildFacts, Finished, PaperFacts, Progress};
 pub use maintenance::check::Checked;
 pub use maintenance::clean::Cleanup;
-#[doc(hidden)]
 pub use maintenance::held_out::{HeldOutOutcome, HeldOutPlan};
 pub use maintenance::stability::{FragileClaim, StabilityRequest};
 pub use maintenance::update::{UpdateRequest, Updated};
@@ -62,7 +62,8 @@ pub use polars;
 pub use polars::prelude::DataFrame;
 pub use publish::changes::Changes;
 pub use publish::compare::{
-    ChangedClaim, ChangedConclusion, ChangedEstimate, Comparison, Regressions,
+    ChangedClaim, ChangedConclusion, ChangedEstimate, ChangedStatement, Comparison, DecidingTest,
+    Regressions,
 };
 pub use publish::export::{ExportRequest, Exported};
 pub use publish::frame::write_csv;
@@ -70,7 +71,6 @@ pub use publish::overview::FRONT_PAGE;
 pub use publish::performance;
 pub use publish::verdicts::Verdicts;
 pub use records::verify::{Verification, VerifyRequest};
-#[doc(hidden)]
 pub use run::explain::Miss;
 pub use run::request::extension::{CheckedExtension, Extension};
 pub use run::request::{GeneratedManifest, RunRequest, axes, selection, variant_name};

@@ -5,7 +5,6 @@ use std::time::Duration;
 use indicatif::HumanDuration;
 
 /// Formats an approximate duration.
-#[doc(hidden)]
 pub fn approximate_time(duration: Duration) -> String {
     if duration < Duration::from_secs(1) {
         "a second".to_owned()
@@ -29,7 +28,6 @@ pub(crate) fn split(values: &str) -> Vec<String> {
 }
 
 /// Returns the advice for a `--set` that lists several axes, such as `a=1,2,b=3`.
-#[doc(hidden)]
 pub fn separate_sets(list: &str) -> String {
     let mut sets: Vec<(String, Vec<String>)> = Vec::new();
     let mut index = 0;

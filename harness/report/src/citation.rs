@@ -3,7 +3,6 @@
 use harness_core::manifest::Manifest;
 
 /// Formats a title with whatever is known of its authors, venue and year.
-#[doc(hidden)]
 pub fn citation(manifest: &Manifest) -> String {
     let paper = &manifest.paper;
     let authors = authors(&paper.authors);

@@ -17,7 +17,6 @@ mod export;
 pub mod figure;
 mod files;
 pub mod frames;
-#[doc(hidden)]
 pub mod held_out;
 mod index;
 mod json;
@@ -45,15 +44,13 @@ pub use differences::{Compared, Differences, Pair, differences};
 pub use export::{
     ExportFormat, Format, RoCrate, export_as, latex, write_export, write_runs_parquet,
 };
-pub use figure::LARGEST_SVG;
-#[doc(hidden)]
-pub use figure::history_chart;
-#[doc(hidden)]
-pub use files::lock as lock_folder;
-pub use files::{Files, Synced, check_place, is_free_for_page, is_same_file, write_atomically};
+pub use figure::{LARGEST_SVG, history_chart};
+pub use files::{
+    Files, Synced, check_place, is_free_for_page, is_same_file, lock as lock_folder,
+    write_atomically,
+};
 pub use harness_formats::error::ReportError;
 pub use harness_formats::escape::{code, escape_markdown as prose, escape_outside_code};
-#[doc(hidden)]
 pub use harness_formats::frame::with_real_axes;
 pub use harness_formats::outcomes::CellRow;
 pub use harness_formats::parquet_table::{ParquetTable, ParquetValue, parquet_as_csv};
@@ -68,11 +65,10 @@ pub use json::json_number;
 pub use kind::{PaperReport, ReportKind};
 pub use page::text::list;
 pub use page::{
-    Chart, Numbers, Origin, PlotSource, Renderer, StatementRow, Variant, kind_word,
-    measured_and_criterion, missing_number, numbers, seen, statement, symbol, verdict_word,
+    Chart, Numbers, Origin, PlotSource, Renderer, StatementRow, Variant, deciding_test,
+    describe_bound, join_phrases, kind_word, measured_and_criterion, missing_number, numbers, seen,
+    statement, symbol, verdict_word, wider_interval,
 };
-#[doc(hidden)]
-pub use page::{deciding_test, describe_bound, join_phrases, wider_interval};
 pub use provenance::{PROVENANCE_FILE, Provenance, Verified};
 pub use results::{Context, JudgedClaim, Report, Results, file_stem};
 pub use search::{SEARCH_REPLACEMENTS, SearchHit, claim_terms, name_terms, paper_terms, search};
@@ -81,5 +77,4 @@ pub use stability::{Flips, JudgedSeeds, OtherSeeds, Stability, StabilityEntry, s
 pub use suspect::{SuspectRuns, find_suspects};
 pub use sweep::{Sweep, SweepTable, TunedAxes};
 pub use tally::{SeedsByPaper, Tally};
-#[doc(hidden)]
 pub use tuning::{tuned_values, tuning_warnings};

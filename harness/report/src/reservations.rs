@@ -80,7 +80,6 @@ impl Results<'_> {
     }
 
     /// Ends an answer with a full stop, and says what became of the main result unless the answer implies it.
-    #[doc(hidden)]
     pub fn with_main_result(&self, answer: &str) -> String {
         match self.conclusion().central_note() {
             Some(note) => format!("{answer}. {note}"),

@@ -26,7 +26,6 @@ const SUFFIX: &str = ".sweep";
 const LEVEL: f64 = 0.95;
 
 /// The request for one experiment's table.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct Sweep {
     /// The experiment's name.

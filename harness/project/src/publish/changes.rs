@@ -22,7 +22,6 @@ use crate::workspace::provenance::{committed_text, is_modified};
 const FILES: [&str; 3] = ["claims.json", "claims.csv", "cells.csv"];
 
 /// How the numbers of a paper's report differ from those of its baseline.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Changes {

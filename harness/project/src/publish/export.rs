@@ -67,7 +67,6 @@ pub struct Exported {
     /// The number of cells, without the pilots.
     pub cells: usize,
     /// Whether the files hold only a committed report's summary of these cells.
-    #[doc(hidden)]
     pub is_summary: bool,
 }
 

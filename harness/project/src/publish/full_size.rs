@@ -71,7 +71,6 @@ impl Project {
 
     /// Returns the time that the full size of these papers took, divided among this machine's cores, and the optional
     /// datasets that must be fetched for it.
-    #[doc(hidden)]
     pub fn full_size_cost(&self, papers: &[&Manifest]) -> (Duration, BTreeSet<String>) {
         let folders = papers
             .iter()
@@ -94,7 +93,6 @@ impl Project {
 
     /// Returns the answer of a paper's largest report, its reservations and whether its central statement held, as they
     /// were written, without judging it again.
-    #[doc(hidden)]
     pub fn written_answer(&self, slug: &str) -> Option<(String, Vec<serde_json::Value>, bool)> {
         COMMITTED.into_iter().rev().find_map(|size| {
             let path = committed_folder(self, size, slug).join("conclusion.json");

@@ -10,7 +10,6 @@ use crate::workspace::Project;
 
 /// A cell that has to run.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Miss {
     /// The comparison with the nearest cached cell.
     pub explanation: Explanation,
@@ -20,7 +19,6 @@ pub struct Miss {
 
 impl Project {
     /// Returns the number of cells of a request, and those that [`Self::plan`] would run.
-    #[doc(hidden)]
     pub fn explain(&self, request: &RunRequest) -> Result<(usize, Vec<Miss>)> {
         let _files = self.enter_file_scope();
         let request = &request.resolved()?;

@@ -31,10 +31,8 @@ pub struct RunPlan {
     /// The expected time for the cells that are not cached.
     pub estimate: Estimate,
     /// The number of cells that start a study's script, for each reason.
-    #[doc(hidden)]
     pub reasons: BTreeMap<String, usize>,
     /// The changed axes whose effect on the time is missing from the estimate.
-    #[doc(hidden)]
     pub untimed_axes: Vec<String>,
     /// The cells that would be skipped.
     pub(crate) missing_data: Option<MissingData>,
@@ -51,7 +49,6 @@ pub struct RunOutcome {
     /// The folder that holds one report per paper.
     pub folder: PathBuf,
     /// The folder that holds one folder of Parquet tables per paper; `None` if some could not be written.
-    #[doc(hidden)]
     pub tables: Option<PathBuf>,
     /// The numbers of cached, run, failed and skipped cells.
     pub summary: Summary,
@@ -98,7 +95,6 @@ pub struct PaperRun {
     /// Whether [`Self::committed`] comes from Git or the release.
     pub has_commit: bool,
     /// How the numbers differ from that report's; `None` for a variant, and if there is no such report.
-    #[doc(hidden)]
     pub changes: Option<Changes>,
     /// Whether these are the paper's own cells at a committed size.
     pub is_own: bool,
@@ -109,18 +105,14 @@ pub struct PaperRun {
     /// The folder of the report.
     pub folder: PathBuf,
     /// A variant's changes, as phrases with code spans.
-    #[doc(hidden)]
     pub changed: Vec<String>,
     /// The table of each experiment that was swept or named.
-    #[doc(hidden)]
     pub tables: Vec<SweepTable>,
     /// The committed results, if this is a variant on the built-in data.
-    #[doc(hidden)]
     pub reference: Option<Reference>,
 }
 
 /// The results of the committed report of the same size.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Reference {
     /// The answer to "Does it hold?", in a few words.
@@ -226,7 +218,6 @@ impl RunPlan {
     }
 
     /// Returns the number of cells that are not cached.
-    #[doc(hidden)]
     pub fn uncached(&self) -> usize {
         let cells = self.cells.iter();
         cells.filter(|(_, is_cached)| !is_cached).count()

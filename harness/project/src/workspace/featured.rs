@@ -21,7 +21,6 @@ impl Project {
     }
 
     /// Returns whether there is a core paper. Stops parsing at the first.
-    #[doc(hidden)]
     pub fn has_core_paper(&self) -> bool {
         self.ranks().next().is_some()
     }

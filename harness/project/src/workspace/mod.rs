@@ -186,7 +186,6 @@ impl Project {
     }
 
     /// Returns the slugs of the project's papers that this program was built without.
-    #[doc(hidden)]
     pub fn uncompiled_slugs(&self) -> impl Iterator<Item = &str> {
         let folders = self.papers.uncompiled.iter();
         folders.filter_map(|folder| folder.file_name()?.to_str())

@@ -10,7 +10,6 @@ use super::Project;
 
 impl Project {
     /// Returns the file that implements an experiment, relative to the root; `None` unless the sources show it.
-    #[doc(hidden)]
     pub fn source_file(&self, slug: &str, experiment: &ExperimentSpec) -> Option<String> {
         let paper = self.papers().iter().find(|paper| paper.slug == slug)?;
         let type_name = (paper.runner(&experiment.runs)?.type_name)();

@@ -5,7 +5,6 @@ use crate::workspace::Project;
 
 impl Project {
     /// Returns whether `PAPER`, `PAPER/EXPERIMENT` or the name of a variant needs a paper that is not compiled in.
-    #[doc(hidden)]
     pub fn needs_uncompiled(&self, name: &str) -> bool {
         let first = name.split('/').next().unwrap_or(name);
         if self.has_paper(first) {

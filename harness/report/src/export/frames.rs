@@ -27,7 +27,6 @@ struct Point<'a> {
 
 impl Results<'_> {
     /// Returns the frames `claims`, `parts`, `figures` and `tables`.
-    #[doc(hidden)]
     pub fn frames(&self) -> BTreeMap<&'static str, DataFrame> {
         let real = &self.manifest.real_axes;
         let mut frames = BTreeMap::from(claim_tables(&self));
@@ -85,7 +84,6 @@ impl Results<'_> {
     }
 
     /// Encodes [`Self::frames`] as CSV or Parquet files; none for another format.
-    #[doc(hidden)]
     pub fn frame_files(&self, format: Format) -> Result<Files, ReportError> {
         let mut files = Files::new();
         for (name, frame) in self.frames() {

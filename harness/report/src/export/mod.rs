@@ -254,7 +254,6 @@ fn junit(results: &Results<'_>) -> Result<String, ReportError> {
 
 /// Writes the cells and their values into a folder as Parquet, and marks the cells of controls, the pilots and the
 /// winners of tuning. The same runs give the same bytes.
-#[doc(hidden)]
 pub fn write_runs_parquet(
     folder: &Path,
     runs: &RunTable,

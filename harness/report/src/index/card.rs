@@ -54,7 +54,6 @@ fn lead_figure(manifest: &Manifest) -> Option<String> {
 }
 
 /// Returns the sign of a paper's answer, the answer in one or two sentences, and what we measured in Markdown.
-#[doc(hidden)]
 pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
     let Some(results) = entry.results.values().next_back() else {
         return Default::default();
@@ -69,7 +68,6 @@ pub fn card_result(entry: &IndexEntry<'_>) -> [String; 3] {
 impl Results<'_> {
     /// Returns what we measured as plain text, for lists of papers; may be empty. Without `found`, that is one
     /// published number beside ours, and the scope of an answer other than a yes.
-    #[doc(hidden)]
     pub fn we_measured(&self) -> String {
         if let Some(found) = self.found() {
             return found;

@@ -198,7 +198,6 @@ fn quotes_failure(results: &Results<'_>, phrase: &Sentence, finding: &Finding) -
 }
 
 /// Describes the deciding test of a claim as plain text, with its estimate and its criterion.
-#[doc(hidden)]
 pub fn deciding_test(manifest: &Manifest, claim: &Claim, finding: &Finding) -> Option<String> {
     let part = finding.deciding(claim)?;
     let test = claim.tests.iter().find(|test| test.name == part.test)?;

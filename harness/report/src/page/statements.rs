@@ -24,22 +24,16 @@ pub struct StatementRow {
     /// The result with its scope, such as `failed in our setting`.
     pub result: String,
     /// The scope of the result, such as ` in our setting`, with its leading space; may be empty.
-    #[doc(hidden)]
     pub qualifier: String,
     /// The numbers of this run, also where the result is the full-size report's; empty if it has none.
-    #[doc(hidden)]
     pub own: Vec<String>,
     /// The verdict of this run's own tests, also where the result is the full-size report's.
-    #[doc(hidden)]
     pub own_verdict: Verdict,
     /// The numbers that only the full-size report has, if the result is that report's.
-    #[doc(hidden)]
     pub shipped: Option<String>,
     /// The ids of the claims whose numbers in this row explain that it did not hold.
-    #[doc(hidden)]
     pub causes: Vec<String>,
     /// The same numbers as `own`, but those of a failure first.
-    #[doc(hidden)]
     pub failure_first: Vec<String>,
 }
 
@@ -343,7 +337,6 @@ fn measured(results: &Results<'_>, statement: &Statement, mut phrases: Vec<Strin
 }
 
 /// Joins phrases by semicolons, or as sentences where a full stop or a capital letter marks one.
-#[doc(hidden)]
 pub fn join_phrases(phrases: &[String]) -> String {
     let mut text = String::new();
     for phrase in phrases {

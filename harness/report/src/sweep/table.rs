@@ -17,7 +17,6 @@ use crate::results::Report;
 const COUNTED: [&str; 4] = ["diverged", "out-of-budget", "failed", "skipped"];
 
 /// The table of one experiment, from one report or from the two sides of a comparison.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct SweepTable {
     /// The experiment's name.

@@ -19,7 +19,6 @@ use crate::results::{JudgedClaim, Report, Results};
 
 /// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
 /// the experiment's page.
-#[doc(hidden)]
 pub fn tuning_warnings(
     model: &Manifest,
     size: Size,

@@ -301,7 +301,6 @@ fn first_few(phrases: Vec<String>) -> String {
 }
 
 /// Returns a sentence of Markdown for each tuned experiment, with the values that were chosen in its grid.
-#[doc(hidden)]
 pub fn tuned_values(manifest: &Manifest, size: Size, report: &Report) -> Vec<String> {
     let sentences = manifest.experiments.iter().filter_map(|experiment| {
         let choices = Choices::read(manifest, experiment, size, report)?;

@@ -30,7 +30,6 @@ use crate::workspace::{LoadedPaper, Project, git, provenance};
 const SIZE: Size = Size::Paper;
 
 /// The state of some papers' held-out problems after a request.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct HeldOutOutcome {
     /// The problems of each paper, by slug.
@@ -75,7 +74,6 @@ impl Project {
     /// renders the pages again. Each look is recorded as soon as it is judged.
     ///
     /// The request's size and number of seeds are not used.
-    #[doc(hidden)]
     pub fn held_out(&self, request: &StabilityRequest, rerun: &[String]) -> Result<HeldOutOutcome> {
         let _files = self.enter_file_scope();
         self.require_own("stability")?;

@@ -16,7 +16,6 @@ use crate::run::execution::threads;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The cells that one held-out problem needs.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct HeldOutPlan {
     /// The paper's slug.
@@ -33,7 +32,6 @@ pub struct HeldOutPlan {
 
 impl Project {
     /// Returns what [`Self::held_out`] would run, without running it. A problem that lacks its data gets a warning.
-    #[doc(hidden)]
     pub fn plan_held_out(
         &self,
         request: &StabilityRequest,

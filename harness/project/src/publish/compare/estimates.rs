@@ -5,7 +5,6 @@ use harness_formats::axes_text::decode;
 use serde_json::Value;
 
 /// The part of a claim whose estimate changed most.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ChangedEstimate {
     /// The paper, as the tables name it.

@@ -17,7 +17,7 @@ use harness_report::{Differences, Pair, SweepTable, code, differences};
 pub use self::estimates::ChangedEstimate;
 pub use self::regressions::Regressions;
 use self::side::{Key, ReportSet};
-pub use self::verdicts::{ChangedClaim, ChangedConclusion};
+pub use self::verdicts::{ChangedClaim, ChangedConclusion, ChangedStatement, DecidingTest};
 use self::verdicts::{changed_claims, changed_conclusion};
 use crate::publish::inputs::Inputs;
 use crate::records::staleness::compare::changes;
@@ -45,22 +45,16 @@ pub struct Comparison {
     /// The scores and verdicts that got worse.
     pub regressions: Regressions,
     /// The answers about the user's table in the baseline and in the other set, for each paper that has any.
-    #[doc(hidden)]
     pub answers: BTreeMap<String, [Vec<String>; 2]>,
     /// The table of each swept experiment with the rows of both sets, by paper.
-    #[doc(hidden)]
     pub sweeps: Vec<(String, Vec<SweepTable>)>,
     /// The papers whose answers or statements have other results.
-    #[doc(hidden)]
     pub conclusions: Vec<ChangedConclusion>,
     /// The claims with other verdicts.
-    #[doc(hidden)]
     pub claims: Vec<ChangedClaim>,
     /// The estimates that changed most.
-    #[doc(hidden)]
     pub estimates: Vec<ChangedEstimate>,
     /// The inputs that differ, as phrases with code spans.
-    #[doc(hidden)]
     pub inputs: Vec<String>,
 }
 

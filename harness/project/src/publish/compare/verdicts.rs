@@ -6,7 +6,6 @@ use serde_json::Value;
 use super::estimates::{group, items, number, numbers, text};
 
 /// A paper whose answer or statements have other results.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ChangedConclusion {
     /// The paper, as the tables name it.
@@ -18,7 +17,6 @@ pub struct ChangedConclusion {
 }
 
 /// A statement with another result.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ChangedStatement {
     /// Its sentence.
@@ -32,7 +30,6 @@ pub struct ChangedStatement {
 }
 
 /// The later report's account of a claim with another verdict.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct ChangedClaim {
     /// The paper and the id, as the tables name the claim.
@@ -46,7 +43,6 @@ pub struct ChangedClaim {
 }
 
 /// A test of a claim, in one group.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct DecidingTest {
     /// The test and its group.

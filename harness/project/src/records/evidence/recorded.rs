@@ -61,7 +61,6 @@ pub(crate) fn is_contradicted(project: &Project, paper: &LoadedPaper, size: Size
 impl Project {
     /// Completes a plan with the valid results that other sources have recorded. The engine has those of the current
     /// sources.
-    #[doc(hidden)]
     pub fn supply_recorded(&self, engine: &Engine, plan: &mut Plan<'_>) {
         for slug in self.papers().iter().map(|paper| paper.slug) {
             for size in COMMITTED {

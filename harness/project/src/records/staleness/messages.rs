@@ -14,7 +14,6 @@ pub(crate) const MAX_NAMES: usize = 5;
 
 impl Project {
     /// Returns the command that regenerates whatever is stale in a paper's reports.
-    #[doc(hidden)]
     pub fn refresh_command(&self, slug: &str) -> String {
         format!("{} check {slug} --fix", self.call())
     }

@@ -115,7 +115,6 @@ impl Project {
     }
 
     /// Returns whether a paper has a full-size report that `check` calls stale or cannot read.
-    #[doc(hidden)]
     pub fn is_full_size_outdated(&self, slug: &str) -> bool {
         self.full_size_changes(slug)
             .is_none_or(|changes| is_stale(&changes))

@@ -25,7 +25,6 @@ use crate::workspace::layout::COMMITTED;
 impl Project {
     /// Warns of the stale reports of the named papers, or else of all workers and studies. Checking all Rust papers
     /// would run their smoke cells, which takes longer than the commands that call this.
-    #[doc(hidden)]
     pub fn warn_if_stale(&self, slugs: &[String]) {
         let _files = self.enter_file_scope();
         for paper in self.load(slugs).unwrap_or_default() {
@@ -38,7 +37,6 @@ impl Project {
     }
 
     /// Warns if the page of [`Self::site_page`] shows a stale report or an outdated variant.
-    #[doc(hidden)]
     pub fn warn_if_earlier(&self, target: Option<&str>) {
         let _files = self.enter_file_scope();
         let opened = latest::page(self, target).map(|(folder, _)| folder);

@@ -56,7 +56,6 @@ pub struct Verification {
     /// The size of each paper's largest disagreement, including those that native arithmetic tolerates.
     pub notes: Vec<String>,
     /// The reports that were compared with, but differ from Git's `HEAD`.
-    #[doc(hidden)]
     pub uncommitted: Vec<String>,
     /// Papers that could not be stamped, with the reason.
     pub unstamped: Vec<(&'static str, String)>,

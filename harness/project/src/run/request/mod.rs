@@ -139,7 +139,6 @@ impl RunRequest {
     }
 
     /// Returns whether the request changes or tunes the values of an axis.
-    #[doc(hidden)]
     pub const fn is_sweep(&self) -> bool {
         !self.set.is_empty() || !self.case.is_empty() || self.has_tuning()
     }
@@ -162,7 +161,6 @@ impl RunRequest {
     }
 
     /// Returns whether the request judges all claims on the papers' own grids and data, perhaps with other seeds.
-    #[doc(hidden)]
     pub fn has_all_claims(&self) -> bool {
         let is_partial = self.experiment.is_some() || self.claim.is_some() || self.cell.is_some();
         let has_own_input = !self.data.is_empty() || self.with.is_some();

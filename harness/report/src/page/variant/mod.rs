@@ -41,13 +41,10 @@ pub struct Variant {
     /// The experiments that ran without reading the user's data.
     pub on_other_data: BTreeSet<String>,
     /// A sentence for the answer, if the paper's question uses only a sample of the user's table.
-    #[doc(hidden)]
     pub sample: Option<String>,
     /// The experiments whose table and figure the page shows, in that order; it links to the others.
-    #[doc(hidden)]
     pub sweeps: Vec<Sweep>,
     /// The paper's answer in this run and in the reference run, if this run has all claims.
-    #[doc(hidden)]
     pub holds: Option<(String, Option<String>)>,
 }
 

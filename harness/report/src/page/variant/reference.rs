@@ -163,7 +163,6 @@ pub fn missing_number(part: &Part) -> Option<String> {
 }
 
 /// Explains why a claim is inconclusive although the printed interval of this part misses the criterion.
-#[doc(hidden)]
 pub fn wider_interval(finding: &Finding, part: &Part) -> Option<String> {
     let parts = finding.parts.len();
     (part.state == PartState::Undecided && part.margin < 0.0 && parts > 1).then(|| {

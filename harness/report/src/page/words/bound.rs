@@ -118,7 +118,6 @@ const fn comparison(test: &Test) -> Option<Comparison> {
 }
 
 /// Describes a part in plain text if runs that did not reach its target leave it without an estimate.
-#[doc(hidden)]
 pub fn describe_bound(manifest: &Manifest, test: &Test, part: &Part) -> Option<String> {
     let target = manifest.target_of(test)?;
     match (Bound::of(manifest, test, part), &test.measured) {

@@ -68,7 +68,11 @@ pub(crate) fn claims(results: &Results<'_>) -> Result<String, ReportError> {
 }
 
 /// Returns the text of `conclusion.json`: the paper's answer, and the data for which `claims.json` has no keys.
-pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
+/// `table_answers` are a variant's answers to the paper's question about the user's table.
+pub(crate) fn conclusion(
+    results: &Results<'_>,
+    table_answers: &[String],
+) -> Result<String, ReportError> {
     let manifest = results.manifest;
     let conclusion = results.conclusion();
 
@@ -126,6 +130,7 @@ pub(crate) fn conclusion(results: &Results<'_>) -> Result<String, ReportError> {
         reclassified => reclassified.collect::<Value>(),
         published => published.collect::<Value>(),
         validated => &manifest.paper.validated,
+        table_answers => unless_empty(table_answers.iter().collect()),
     };
     pretty("conclusion.json", document)
 }

@@ -185,7 +185,7 @@ fn render_plots(
     }
 
     renderer.add("claims.json", json::claims(results)?);
-    renderer.add("conclusion.json", json::conclusion(results)?);
+    renderer.add("conclusion.json", json::conclusion(results, &[])?);
     Ok(renderer.files)
 }
 

@@ -1,12 +1,19 @@
 //! Reads a report's answers to the paper's question about the user's table.
 //!
-//! Only the report's page holds them, also in earlier releases. Computing them again would need the cached runs.
+//! `conclusion.json` holds them. In reports up to version 0.13.0, only the page does.
 
 use std::fs;
 use std::path::Path;
 
-/// Returns the answers of the report in a folder as paragraphs of plain text; none if its page has none or is missing.
-pub(super) fn read(folder: &Path) -> Vec<String> {
+use serde_json::Value;
+
+/// Returns the answers of the report in a folder as paragraphs of plain text; none if it has none.
+pub(super) fn read(folder: &Path, conclusion: &Value) -> Vec<String> {
+    if let Some(answers) = conclusion["table_answers"].as_array() {
+        let texts = answers.iter().filter_map(Value::as_str);
+        return texts.map(str::to_owned).collect();
+    }
+
     let page = fs::read_to_string(folder.join("README.md")).unwrap_or_default();
     page.lines().filter_map(parse).collect()
 }

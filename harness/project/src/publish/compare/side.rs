@@ -133,7 +133,8 @@ impl ReportSet {
         }
 
         self.reports.insert(key.clone(), report);
-        self.answers.insert(key.clone(), answers::read(folder));
+        self.answers
+            .insert(key.clone(), answers::read(folder, &conclusion));
         self.conclusions.insert(key.clone(), conclusion);
         self.claims.insert(key, claims);
     }

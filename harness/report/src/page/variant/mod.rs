@@ -22,6 +22,7 @@ use super::text::{statement, symbol, verdict_word};
 use super::words::measured_under_name;
 use super::{FRONT_PAGE, Origin, render_plots};
 use crate::figure::{self, Plot, Styles, WIDE, label_in};
+use crate::json;
 use crate::kind::ReportKind;
 use crate::own_data::comparison::Comparison;
 use crate::results::{Results, file_stem};
@@ -138,13 +139,17 @@ impl Variant {
             context! { tuning_warnings, ..page.view(origin) },
         )?;
         files.insert(FRONT_PAGE.to_owned(), text.into_bytes());
-        results.report.write_with(folder, &files)?;
 
-        let answers = page
+        let answers: Vec<String> = page
             .answers()
             .into_iter()
-            .map(|(question, answer)| format!("{question} {}. {}", answer.verdict, answer.text));
-        Ok(answers.collect())
+            .map(|(question, answer)| format!("{question} {}. {}", answer.verdict, answer.text))
+            .collect();
+        let conclusion = json::conclusion(results, &answers)?;
+        files.insert("conclusion.json".to_owned(), conclusion.into_bytes());
+
+        results.report.write_with(folder, &files)?;
+        Ok(answers)
     }
 
     /// Gives the methods of the experiments' own grids their styles first, so that a new method takes none of theirs.

@@ -181,8 +181,8 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("core", "claims/judge claims/looks claims/measure"),
     // Give the audit the range of each run's cost of reaching a target.
     ("core", "claims/bracket claims/measure/target"),
-    // Add a race's entries and the user's data to a request.
-    ("project", "run/request run/request/selection"),
+    // Adds the user's data to a request.
+    ("project", "run/request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
     ("project", "run/execution"),
     // Prepare the user's data, estimate a race's time, and list a script's runs and each run's inputs.

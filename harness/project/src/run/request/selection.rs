@@ -13,7 +13,6 @@ use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
 use crate::error::{UsageError, usage_error};
 use crate::optional::own_data::{self, DataArgument};
-
 use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;

@@ -181,7 +181,7 @@ const CROSSINGS: &[(&str, &str)] = &[
     ("core", "claims/judge claims/looks claims/measure"),
     // Give the audit the range of each run's cost of reaching a target.
     ("core", "claims/bracket claims/measure/target"),
-    // Adds the user's data to a request.
+    // Adds the user's data to a request's papers.
     ("project", "run/request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.
     ("project", "run/execution"),

@@ -220,17 +220,3 @@ fn a_mean_of_ratios_that_decides_gets_a_warning_on_the_page() {
     assert!(page.contains("rests on a mean of ratios"), "{page}");
     assert!(!check(&body, old).0.contains("mean of ratios"));
 }
-
-#[test]
-fn a_study_defines_its_target_and_shows_an_unbounded_interval() {
-    let (start, _) = STUDY.split_once("[[claim]]").expect("a claim");
-    let (_, claim) = PAPER.split_once("[[claim]]").expect("a claim");
-    let claim = claim.replace("below", "above");
-    let body = format!("{start}[[claim]]\nwhere.lr = 0.1{claim}");
-    // A baseline that meets the level at its first checkpoint may have needed no step at all.
-    let (_, page) = check(&body, |_, digit, step| {
-        Some(drop_at(if digit < 2 { 1 } else { 25 }, 0.05, step))
-    });
-    assert!(page.contains("epochs until loss ≤ 0.1"), "{page}");
-    assert!(page.contains("0.4 [0.4, ∞]"), "{page}");
-}

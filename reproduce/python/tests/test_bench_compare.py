@@ -242,7 +242,10 @@ def test_an_uncommitted_paper_is_refused_before_any_build() -> None:
     shutil.copytree("papers/p", "papers/mine")
     for name in ["mine", "mine/kernel"]:
         remedy = "commit them, or choose a later revision"
-        assert run(f"compare.py HEAD {name}", 128) == f"error: the benchmarks of mine are not committed in HEAD; {remedy}\n"
+        assert (
+            run(f"compare.py HEAD {name}", 128)
+            == f"error: the benchmarks of mine are not committed in HEAD; {remedy}\n"
+        )
     assert not Path("target").exists()
     assert "No: 0 of" in run("compare.py HEAD all")
 

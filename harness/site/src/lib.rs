@@ -85,7 +85,7 @@ pub fn build(
 ) -> Result<usize> {
     let site = Site::new(root, papers, pictures)?;
     let mut folder = Folder::open(folder)?;
-    write_assets(&mut folder, pictures)?;
+    write_assets(&mut folder, root, pictures)?;
 
     let mut seen = starting_pages(root, also);
     if !is_kept(CLAIMS_PAGE) {
@@ -121,12 +121,14 @@ pub fn build(
     folder.finish(is_kept)
 }
 
-/// Writes the style sheets, the script, and the data and wide version of each figure.
-fn write_assets(folder: &mut Folder<'_>, pictures: &Pictures) -> Result<()> {
+/// Writes the style sheets, the script, and the data and wide version of each figure in `root`.
+fn write_assets(folder: &mut Folder<'_>, root: &Path, pictures: &Pictures) -> Result<()> {
     folder.write("site.css", include_bytes!("../assets/site.css"))?;
     folder.write("site.js", include_bytes!("../assets/site.js"))?;
     folder.write("formula.css", &formula::style_sheet())?;
-    for (path, numbers) in pictures {
+
+    let has_figure = |path: &str| root.join(format!("{path}.svg")).is_file();
+    for (path, numbers) in pictures.iter().filter(|(path, _)| has_figure(path)) {
         folder.write(&format!("{path}.csv"), &numbers.csv)?;
         folder.write(&links::wide(path), numbers.wide.as_bytes())?;
     }

@@ -68,6 +68,10 @@ pub(crate) fn pieces(text: &str) -> Vec<(&str, Option<&'static str>)> {
 
 /// Returns the first sign in a text, with its offset.
 fn first_sign(text: &str) -> Option<(usize, &'static str)> {
+    // Most texts are single numbers in tables.
+    if text.is_ascii() {
+        return None;
+    }
     MARKS
         .iter()
         .filter_map(|&(sign, ..)| Some((text.find(sign)?, sign)))

@@ -9,14 +9,12 @@ use anyhow::{Context as _, Result};
 use harness_core::Size;
 use harness_core::manifest::{Quantity, Sentence};
 use harness_report::{
-    IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, SeedsByPaper,
-    is_free_for_page, parquet_as_csv, splice, write_atomically,
+    IndexEntry, OtherReports, Overview, PaperList, ParquetTable, Provenance, Report, Results,
+    SeedsByPaper, is_free_for_page, parquet_as_csv, splice, write_atomically,
 };
 use harness_scheduler::par_map;
 
-use crate::publish::committed::{
-    committed_claims, committed_folder, committed_results, context, other_seeds, write_or_check,
-};
+use crate::publish::committed::{committed_folder, context_of, other_seeds, write_or_check};
 use crate::workspace::layout::COMMITTED;
 use crate::workspace::{LoadedPaper, Project};
 
@@ -244,18 +242,26 @@ pub(crate) fn entry<'a>(
     let full_size = committed_folder(project, Size::Paper, paper.slug());
     let mut results = BTreeMap::new();
     for size in COMMITTED {
-        if committed_folder(project, size, paper.slug()).is_dir() {
+        let folder = committed_folder(project, size, paper.slug());
+        if folder.is_dir() {
             // The warnings about tuning need the tables too.
             let is_warned = is_tuned && (size == Size::Paper || !full_size.is_dir());
             let is_counted =
                 size == Size::Paper && (paper.manifest.paper.featured.is_some() || has_published);
-            let claims = if is_drawn(size) || quotes_table || is_counted || is_warned {
-                committed_results(project, paper, size)?
+            let report = if is_drawn(size) || quotes_table || is_counted || is_warned {
+                Report::read(&folder)?
             } else {
-                let context = context(project, paper, size)?;
-                committed_claims(project, paper, size, &context)?
+                Report {
+                    measurements: Report::read_measurements(&folder)?,
+                    ..Report::default()
+                }
             };
-            results.insert(size, claims);
+            let rows = &report.measurements;
+            let context = context_of(project, &paper.manifest, &paper.evidence, size, rows)?;
+            results.insert(
+                size,
+                Results::judge(&paper.manifest, size, report, &context),
+            );
         }
     }
     Ok(IndexEntry {

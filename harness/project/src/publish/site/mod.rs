@@ -25,12 +25,21 @@ use crate::workspace::layout::COMMITTED;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project, experiment};
 
+/// The reports whose figures a build draws. Git does not hold the pages of every quick report, but a full-size
+/// figure can be shown beside the quick one.
+#[derive(Clone, Copy)]
+enum Drawn {
+    EveryReport,
+    ReportsWithPages,
+    None,
+}
+
 impl Project {
     /// Builds the website in a folder and returns the number of files.
     pub fn build_site(&self, folder: &Path) -> Result<usize> {
         listed(folder)?;
         redraw_all(self)?;
-        build(self, folder, &[], &BTreeSet::new())
+        build(self, folder, &[], &BTreeSet::new(), Drawn::EveryReport)
     }
 
     /// Returns the absolute path of the page of a paper's latest run or of a variant, or of the start page. A project
@@ -90,7 +99,7 @@ fn update(
     // A kept page may hold the only link to a stale file.
     let sources = stale.iter().map(|name| source(name));
     let also: Vec<String> = sources.chain([page.to_owned()]).collect();
-    build(project, folder, &also, &kept)
+    build(project, folder, &also, &kept, Drawn::ReportsWithPages)
 }
 
 /// Returns the files of the site in a folder.
@@ -107,6 +116,7 @@ fn build(
     folder: &Path,
     also: &[String],
     kept: &BTreeSet<String>,
+    drawn: Drawn,
 ) -> Result<usize> {
     // A project that has only run variants has no front page yet.
     if !project.is_release() && !project.root.join("README.md").exists() {
@@ -130,7 +140,8 @@ fn build(
         let slug = paper.slug();
         let is_built =
             !kept_sections.contains(slug) || front.contains(&format!("/{slug}/figures/"));
-        load(project, root, paper, is_built)
+        let drawn = if is_built { drawn } else { Drawn::None };
+        load(project, root, paper, drawn)
     });
 
     let mut summaries = Vec::new();
@@ -150,27 +161,27 @@ fn build(
     harness_site::build(root, folder, &summaries, &pictures, &also, &is_kept)
 }
 
-/// Reads a paper's reports, and returns only what the site needs of them: its summary and, if its pages are built,
-/// the data of its figures by their path in the repository.
+/// Reads a paper's reports, and returns only what the site needs of them: its summary, and the data of its
+/// figures by their path in the repository.
 fn load<'a>(
     project: &Project,
     root: &Path,
     paper: &'a LoadedPaper,
-    is_built: bool,
+    drawn: Drawn,
 ) -> Result<(Paper<'a>, Pictures)> {
     let report = |size: Size| format!("reports/{size}/{}", paper.slug());
-    // Git does not hold the pages of every quick report.
-    let is_drawn = |size| is_built && root.join(report(size)).join("README.md").is_file();
+    let is_drawn = |size| match drawn {
+        Drawn::EveryReport => true,
+        Drawn::ReportsWithPages => root.join(report(size)).join("README.md").is_file(),
+        Drawn::None => false,
+    };
     let entry = entry(project, paper, &is_drawn)?;
 
     let mut pictures = Pictures::new();
     for (&size, results) in entry.results.iter().filter(|(size, _)| is_drawn(**size)) {
         let with_path = |(name, numbers)| (format!("{}/{name}", report(size)), numbers);
-        pictures.extend(
-            numbers(results, report_kind(&paper.manifest))?
-                .into_iter()
-                .map(with_path),
-        );
+        let numbers = numbers(results, report_kind(&paper.manifest))?;
+        pictures.extend(numbers.into_iter().map(with_path));
     }
     Ok((Paper::new(root, &entry), pictures))
 }

@@ -21,6 +21,8 @@ const LOWER: &str = "loss losses logloss brier error errors err mse rmse mae map
     cer fid ece regret gap cost residual deviance suboptimality risk";
 const HIGHER: &str = "accuracy acc acc1 acc5 balacc top1 top5 f1 auc auroc precision recall score reward rewards rew \
     return returns bleu rouge iou miou dice psnr ssim map mrr ndcg r2 mcc ari nmi success correct fitness likelihood elbo";
+/// The words of a score that is not named after its measure.
+const SCORES: &str = "score mean avg average final best total episode game cv";
 /// Words that may reverse a direction, as in `error_reduction`.
 const DERIVED: &str = "reduction improvement gain drop decrease increase delta diff difference change ratio inverse inv \
     minus over not non anomaly";
@@ -90,7 +92,18 @@ impl Name {
     /// Returns whether higher values are better; `None` if the name does not tell.
     pub(crate) fn higher_is_better(&self) -> Option<bool> {
         let (lower, higher) = (self.has(LOWER), self.has(HIGHER));
-        if self.has(DERIVED) || self.is_cost() && (lower || higher) {
+        // A `davies_bouldin_score` is better when it is lower.
+        let is_other_score = self.has("score")
+            && !lower
+            && !self
+                .quantity()
+                .iter()
+                .any(|word| *word != "score" && is_in(HIGHER, word))
+            && !self.quantity().iter().all(|word| is_in(SCORES, word));
+        if is_other_score && !self.has("neg negative negated")
+            || self.has(DERIVED)
+            || self.is_cost() && (lower || higher)
+        {
             None
         } else if self.has("neg negative negated") {
             // scikit-learn negates its errors, but `neg_loss` could be the loss on negative examples.
@@ -216,7 +229,7 @@ mod tests {
     fn a_direction_needs_evidence() {
         for (names, expected) in [
             (
-                "val/acc mAP mIoU AverageReturn test_neg_mean_squared_error neg_log_loss neg_brier_score",
+                "val/acc mean_test_score f1_score mAP mIoU AverageReturn test_neg_mean_squared_error neg_log_loss neg_brier_score",
                 Some(true),
             ),
             (
@@ -224,7 +237,7 @@ mod tests {
                 Some(false),
             ),
             (
-                "value error_reduction accuracy_drop neg_loss time_to_accuracy samples_per_seconds",
+                "value davies_bouldin_score error_reduction accuracy_drop neg_loss time_to_accuracy samples_per_seconds",
                 None,
             ),
         ] {

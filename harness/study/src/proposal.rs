@@ -16,6 +16,7 @@ use harness_core::manifest::{Field, Study};
 use self::candidate::{Candidate, candidates};
 use crate::columns::{Columns, Wanted, is_empty};
 use crate::listed;
+use crate::states::State;
 use crate::table::files::Files;
 use crate::table::{Table, totals, unfinished};
 
@@ -55,7 +56,9 @@ pub struct Proposal {
     pub columns: Option<String>,
     /// The columns that match that pattern but hold no results.
     pub ignore: Vec<String>,
-    /// The unfamiliar words for a run's state.
+    /// The unfamiliar states that are taken to mark a finished run.
+    pub finished: Vec<String>,
+    /// Those that are taken to mark another run.
     pub unfinished: Vec<String>,
     /// The validation metric on which settings are chosen, and whether it can also choose each run's step.
     pub validation: Option<(String, bool)>,
@@ -139,6 +142,7 @@ impl Proposal {
         study.folds.clone_from(&self.folds);
         study.tasks.clone_from(&self.tasks);
         study.ignore.clone_from(&self.ignore);
+        study.finished.clone_from(&self.finished);
         study.unfinished.clone_from(&self.unfinished);
         study
     }
@@ -197,17 +201,25 @@ impl Proposal {
             && !holds_steps
     }
 
-    /// Leaves out the runs whose state is unfamiliar, and marks that choice.
+    /// Takes unfamiliar states for failures if a familiar one marks success, and marks that choice.
     fn doubt_states(&mut self, columns: &Columns) {
-        let study = self.study();
-        let unknown = unfinished::unknown_states(columns, &study);
-        self.unfinished = unknown.keys().map(|word| (*word).to_owned()).collect();
-        if !self.unfinished.is_empty() {
-            let words = listed(self.unfinished.iter().cloned(), 8, ", ");
-            self.unconfirmed.push(format!(
-                "Runs in the state {words} are assumed to be unfinished (unfinished, finished)."
-            ));
-        }
+        let unknown = unfinished::unknown_states(columns, &self.study());
+        let Some((column, _)) = unknown.values().next() else {
+            return;
+        };
+
+        let is_finished = |word| is_empty(word) || State::usual(word) == Some(State::Finished);
+        let (meaning, words) = if column.cells().any(is_finished) {
+            ("unfinished", &mut self.unfinished)
+        } else {
+            ("finished", &mut self.finished)
+        };
+        words.extend(unknown.keys().map(|word| (*word).to_owned()));
+        self.unconfirmed.push(format!(
+            "Runs whose {} is {} are assumed to be {meaning} (finished, unfinished).",
+            column.name,
+            listed(words.iter().cloned(), 8, ", ")
+        ));
     }
 
     /// Marks the metrics whose direction is only assumed.

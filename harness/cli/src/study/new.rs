@@ -217,6 +217,7 @@ fn table_keys(file: &str, proposal: &Proposal) -> Vec<String> {
     }
     for (key, words) in [
         ("ignore", &proposal.ignore),
+        ("finished", &proposal.finished),
         ("unfinished", &proposal.unfinished),
     ] {
         if !words.is_empty() {

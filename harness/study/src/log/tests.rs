@@ -322,7 +322,8 @@ fn a_metric_has_one_unit_and_one_decimal_sign_in_a_run() {
         "loss: 1 second\nloss: 2 seconds",
         "loss: 1 saved\nloss: 2",
         "loss: 1 tokens/s 500\nloss: 2 ms: 7",
-        "loss: 1 min 0.5\nloss: 2",
+        "loss: 1 min 0.5\nloss: 2 T 0.1",
+        "loss: 1I0000 00:00:01 compiled\nloss: 2",
     ] {
         assert_eq!(values(log).unwrap(), [1.0, 2.0], "{log}");
     }

@@ -60,13 +60,14 @@ pub(super) fn is_duration(rest: &str) -> bool {
 /// Returns the unit at the start of the text after a number. Other words are remarks, or the names of further values.
 pub(super) fn unit(rest: &str) -> Option<&str> {
     let (word, after) = split_word(rest);
-    if word.is_empty() || after.starts_with([':', '=']) {
+    // A library's message, such as `I0000 00:00:01`, may interrupt a progress bar.
+    if word.is_empty() || after.starts_with(|c: char| c.is_ascii_digit() || ":=".contains(c)) {
         return None;
     }
 
     // `loss 0.3 min 0.1` and `loss 0.3 tokens/s 500` name a further value.
     let has_value = after.trim_start().starts_with(|c: char| c.is_ascii_digit());
-    if has_value && (word == "min" || word.contains('/')) {
+    if has_value && (word == "min" || word.contains('/') || is_in(PREFIXES, word)) {
         return None;
     }
     if let Some(symbol) = time(word) {

@@ -144,6 +144,37 @@ fn the_test_recipe_runs_the_text_on_disk() {
 }
 
 #[test]
+fn the_cargo_alias_starts_the_test_recipe() {
+    let folder = tempdir().unwrap();
+    let checkout = Checkout::new(folder.path(), "checkout", "right");
+    let package = "[package]\nname = 'test-core'\nedition = '2024'\n";
+    for (name, text) in [
+        (
+            "Cargo.toml",
+            "[workspace]\nresolver = '3'\nmembers = ['reproduce/test-core']\n",
+        ),
+        (
+            ".cargo/config.toml",
+            include_str!("../../../.cargo/config.toml"),
+        ),
+        ("reproduce/test-core/Cargo.toml", package),
+        (
+            "reproduce/test-core/src/main.rs",
+            include_str!("../../../reproduce/test-core/main.rs"),
+        ),
+        (".ci/test", "echo \"$*\"; exit 3"),
+    ] {
+        checkout.write_old(name, text);
+    }
+    let output = checkout.shell("cargo test-core plain -- --nocapture");
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout),
+        "core plain -- --nocapture\n"
+    );
+    assert_eq!(output.status.code(), Some(3));
+}
+
+#[test]
 fn a_library_is_checked_without_its_list_of_sources_or_its_metadata() {
     let folder = tempdir().unwrap();
     let checkout = Checkout::new(folder.path(), "checkout", "first");

@@ -115,10 +115,10 @@ def test_without_an_answer_from_git_less_is_recorded(tmp_path, git, recorded):
 
 
 def test_a_file_that_is_ignored_later_is_removed_without_a_run(tmp_path):
-    author = study(tmp_path, f"{READ_DATA}; cat .env >/dev/null", {"data/secret/last.ckpt": "1", ".env": "1"})
+    author = study(tmp_path, f"{READ_DATA}; cat .env >/dev/null", {"data/secret/rows.bin": "1", ".env": "1"})
     author.run()
     author.run("run --size full")
-    author.write({".gitignore": "runs\n*.ckpt\n.env"})
+    author.write({".gitignore": "runs\n*.bin\n.env"})
     colleague = author.share()
     colleague.write({".env": "2"})
     for clone in [colleague, author]:
@@ -176,7 +176,7 @@ def test_a_failed_run_leaves_no_absolute_path(tmp_path, has_repository):
     if not has_repository:
         shutil.rmtree(author.path / ".git")
     assert f"(cd {author.path}" in author.run("run --jobs 1", code=1)
-    assert "sh train.sh old 2" in author.published()
+    assert "the script failed (exit status: 1)" in author.published()
     assert tmp_path.name not in author.published()
 
 

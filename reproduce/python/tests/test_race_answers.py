@@ -148,7 +148,7 @@ def test_a_random_loss_gets_a_warning_and_a_gradient_with_state_is_refused() -> 
     assert "warning" not in errors_of(*least_squares(in_gradient="np.random.rand()"))
     assert "fit.py: `loss` is random" in errors_of(*least_squares(in_loss="np.random.rand()"))
     stateful = least_squares("TARGET = np.ones(3); draw = np.random.default_rng(0)", "draw.random()")
-    assert "fit.py: `gradient` differs between two calls" in refusal(*stateful)
+    assert "fit.py:5: `gradient` differs between two calls" in refusal(*stateful)
 
 
 def test_a_batch_of_a_problem_with_dropout_can_be_repeated() -> None:

@@ -108,6 +108,8 @@ fn a_document_with_the_text_of_the_template_gets_a_warning() {
 #[test]
 fn each_missing_key_is_one_problem() {
     let world = World::new();
+    // Only the main repository requires these keys.
+    fs::create_dir_all(world.path().join("reproduce/tests/suite")).expect("a new folder");
     let problems = || {
         let output = world.run(&["check", "swalp", "--json"]);
         let checked = json(&String::from_utf8_lossy(&output.stdout));

@@ -141,7 +141,7 @@ fn every_format_has_every_cell() {
     let graph = described["@graph"].as_array().expect("entities");
     for name in whole
         .keys()
-        .filter(|name| *name != "ro-crate-metadata.json")
+        .filter(|name| *name != "ro-crate-metadata.json" && !name.starts_with('.'))
     {
         assert!(graph.iter().any(|entity| entity["@id"] == **name), "{name}");
     }

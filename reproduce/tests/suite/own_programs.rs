@@ -258,27 +258,23 @@ fn check_accepts_the_manifests_that_run_accepts_and_counts_each_message() {
 fn worker_errors_are_reported() {
     let folder = Folder::new();
     folder.write("experiment.py", &EXPERIMENT.replace("/= 2", "/= 0"));
-    let (code, _, _) = folder.run(&["run", "--size", "smoke"]);
+    let (code, _, errors) = folder.run(&["run", "--size", "smoke"]);
     assert_eq!(code, Some(1));
-    let cells = folder.path().join("scratch/smoke/halving/cells.csv");
-    let cells = fs::read_to_string(cells).expect("a table");
     assert!(
-        cells.contains("ZeroDivisionError: division by zero"),
-        "{cells}"
+        errors.contains("ZeroDivisionError: division by zero"),
+        "{errors}"
     );
-    assert!(cells.contains("experiment.py:10)"), "{cells}");
+    assert!(errors.contains("experiment.py:10)"), "{errors}");
     folder.write(
         "experiment.py",
         &EXPERIMENT
             .replace("halves(", "thirds(")
             .replace("(halves)", "(thirds)"),
     );
-    folder.run(&["run", "--size", "smoke"]);
-    let cells = folder.path().join("scratch/smoke/halving/cells.csv");
-    let cells = fs::read_to_string(cells).expect("a table");
+    let (_, _, errors) = folder.run(&["run", "--size", "smoke"]);
     assert!(
-        cells.contains("no function for experiment `halves`"),
-        "{cells}"
+        errors.contains("no function for experiment `halves`"),
+        "{errors}"
     );
     folder.write("paper.toml", &MANIFEST.replace("python3", "no-such-python"));
     let (code, _, errors) = folder.run(&["run"]);

@@ -91,11 +91,7 @@ fn reports_contain_no_user_paths() {
     let above = above.to_str().expect("UTF-8");
     let cells = fs::read_to_string(folder.path().join("reports/quick/halving/cells.csv"));
     let cells = cells.expect("a report");
-    assert!(
-        cells.contains("division by zero (experiment.py:5)"),
-        "{cells}"
-    );
-    assert!(cells.contains("'absent' (experiment.py:5)"), "{cells}");
+    assert!(cells.contains("the worker reported an error"), "{cells}");
     for (name, bytes) in crate::world::files(&folder.path().join("reports")) {
         assert!(!text(&bytes).contains(above), "{name}");
     }

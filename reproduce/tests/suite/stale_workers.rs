@@ -102,7 +102,10 @@ fn stale_results_stay_available_until_they_are_cleaned() {
 fn results_that_cannot_be_checked_are_kept_with_a_warning() {
     for (expression, reason) in [
         ("time.time()", "gives a different result in every run"),
-        (VARIABLE, "no longer runs: ValueError"),
+        (
+            VARIABLE,
+            "no longer runs: the worker reported an error: ValueError",
+        ),
     ] {
         let folder = paper(expression);
         run(&folder, "0.5", &[]);

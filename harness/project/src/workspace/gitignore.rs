@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 /// The store's own entries. `*` would also hide a user's files, since TensorBoard writes to `runs/` too.
-const TEXT: &str = "# The cache of `reproduce`, with logs that may hold secrets.
+const TEXT: &str = "# The cache of `reproduce`, whose logs are private.
 /.gitignore
 /generations/
 /index/

@@ -224,10 +224,7 @@ fn a_changed_package_is_named_and_checked_by_repeated_runs() {
     run("SHIFT = 1");
     assert_contains(
         &run("SHIFT = 1.0"),
-        &[
-            "library.py` changed; 2 were repeated as a check",
-            ALL_CACHED,
-        ],
+        &["2 were repeated as a check", ALL_CACHED],
     );
     assert!(!run_with(&folder, &[("PYTHONPATH", &packages)]).contains("library.py"));
     assert_contains(

@@ -11,7 +11,7 @@ use harness_report::Report;
 const DIVERGED: &str = "Runs that failed count as diverged: `";
 
 /// Removes the output from the report of a script, or else of a worker. Returns whether there was any.
-pub(crate) fn remove_output(report: &mut Report, slug: &str, is_script: bool) -> bool {
+pub(crate) fn remove_output(report: &mut Report, is_script: bool) -> bool {
     let mut is_changed = false;
     for row in &mut report.cells {
         let Outcome::Failed { message } = &row.outcome else {
@@ -21,18 +21,23 @@ pub(crate) fn remove_output(report: &mut Report, slug: &str, is_script: bool) ->
             continue;
         };
 
-        let label = format!("{}: ", row.cell(slug));
-        for measurement in &mut report.measurements {
-            if let Measured::Failed(reason) = &mut measurement.value
-                && let Some(start) = reason.find(&label)
-            {
-                reason.replace_range(start + label.len().., &cause);
-            }
-        }
         row.outcome = Outcome::Failed { message: cause };
         // The old digest would let anyone test a guess of the message.
         row.digest = Records::default().digest(&row.outcome);
         is_changed = true;
+    }
+
+    // A claim's reason repeats a part of its failed cell's message.
+    for measurement in &mut report.measurements {
+        if let Measured::Failed(reason) = &mut measurement.value
+            && is_changed
+            && let Some(label) = reason.find(" replicate=")
+            && let Some(length) = reason[label..].find(": ")
+        {
+            let start = label + length + ": ".len();
+            let cause = known_cause(&reason[start..], is_script).to_owned();
+            reason.replace_range(start.., &cause);
+        }
     }
 
     let start = format!("{}{DIVERGED}", Study::NOTE);
@@ -53,18 +58,23 @@ pub(crate) fn remove_output(report: &mut Report, slug: &str, is_script: bool) ->
 
 /// Returns the replacement of a failure's message; `None` if it quotes no output.
 fn cause_without_output(message: &str, is_script: bool) -> Option<String> {
-    if !is_script {
-        // A worker's own error could be any text, so only today's causes are known to be safe.
-        return (!message.starts_with("the worker")).then(|| "the worker failed".to_owned());
-    }
-
-    let (first, _) = message.split_once('\n')?;
-    let cause = if is_script_cause(first) {
-        first
+    let has_output = if is_script {
+        message.contains('\n')
     } else {
-        "the script's results cannot be read"
+        // A worker's own error could be any text, so only today's causes are known to be safe.
+        !message.starts_with("the worker")
     };
-    Some(cause.to_owned())
+    has_output.then(|| known_cause(message, is_script).to_owned())
+}
+
+/// Returns the part of an old message that is in the harness's own words, or else a general cause.
+fn known_cause(message: &str, is_script: bool) -> &str {
+    let line = message.lines().next().unwrap_or_default();
+    match line.split("; it printed: ").next() {
+        _ if !is_script => "the worker failed",
+        Some(cause) if is_script_cause(cause) => cause,
+        _ => "the script's results cannot be read",
+    }
 }
 
 /// Returns whether a line says how a script ended.
@@ -75,6 +85,15 @@ fn is_script_cause(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_claims_reason_loses_the_printed_line() {
+        let reason = "the script failed (exit status: 1); it printed: key=abc";
+        assert_eq!(
+            known_cause(reason, true),
+            "the script failed (exit status: 1)"
+        );
+    }
 
     #[test]
     fn only_the_harness_own_words_remain() {

@@ -33,9 +33,17 @@ pub(crate) fn redact(
     };
 
     let mut texts = texts(report);
+    // A cell's label starts with `PAPER/EXPERIMENT`, which may also be the path of a study's cache.
+    let is_label = |path: &str| {
+        let parts = path.split_once('/');
+        parts.is_some_and(|(slug, name)| {
+            slug == model.paper.slug && model.experiment(name).is_some()
+        })
+    };
     let candidates = texts
         .iter()
         .flat_map(|text| paths_in(text, &privacy.folder))
+        .filter(|path| !is_label(path))
         .collect();
     let private = private_spellings(&privacy, candidates);
     if private.names.is_empty() {

@@ -22,7 +22,7 @@ pub(crate) fn warning(project: &Project, paper: &LoadedPaper, size: Size) -> Opt
     let files = ProgramFiles::new(project, paper, &folder)?;
 
     let mut report = Report::read(&folder).ok()?;
-    if remove_output(&mut report, slug, paper.manifest.runs_script()) {
+    if remove_output(&mut report, paper.manifest.runs_script()) {
         return Some(format!(
             "reports/{size}/{slug} quotes the output of failed runs, which may hold secrets; `{}` removes it, but not \
              from Git's history",
@@ -79,7 +79,7 @@ pub(crate) fn remove(project: &Project, paper: &LoadedPaper, size: Size) -> Resu
         is_changed = true;
     }
 
-    let had_output = remove_output(&mut report, slug, paper.manifest.runs_script());
+    let had_output = remove_output(&mut report, paper.manifest.runs_script());
     if had_output {
         rewrite_report(project, &report, &folder)?;
         project.warn(&format!(

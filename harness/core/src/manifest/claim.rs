@@ -7,7 +7,7 @@ use super::reader::{Node, Table, forbid};
 use super::study::{one_line, scoring};
 use super::test::{self, TestDraft};
 use crate::diagnostics::Problem;
-use crate::model::{Claim, Deviation, Kind, Revision, Study};
+use crate::model::{Claim, Deviation, Kind, Revision, Study, Test};
 
 /// A claim with its source node and the drafts of its tests and controls.
 pub(super) struct ClaimDraft<'a> {
@@ -15,6 +15,14 @@ pub(super) struct ClaimDraft<'a> {
     pub(super) node: Node<'a>,
     pub(super) tests: Vec<TestDraft<'a>>,
     pub(super) controls: Vec<ControlDraft<'a>>,
+}
+
+impl ClaimDraft<'_> {
+    /// Returns the test of a one-line claim, or those under `all`.
+    pub(super) fn all_tests(&self) -> impl Iterator<Item = &Test> {
+        let written = self.tests.iter().map(|draft| &draft.test);
+        self.claim.tests.iter().chain(written)
+    }
 }
 
 /// Reads one claim.

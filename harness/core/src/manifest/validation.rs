@@ -114,7 +114,7 @@ fn read_merged(
     let mut errors = problems.take();
 
     // Each remaining check assumes that the manifest is otherwise valid, and concerns its verdicts or its page.
-    let manifest = draft.model();
+    let manifest = draft.assemble();
     if errors.is_empty() && options.only.is_none() {
         rules::refutable(&draft, &grids, &manifest);
         errors = problems.take();

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{Format, Manifest, Piece, Quantity, Sentence, Shown};
+use super::{ExperimentSpec, Format, Manifest, Piece, Quantity, Sentence, Shown, Test};
 use crate::axes::Axes;
 use crate::markdown::{self, Span, closing_brace};
 use crate::value::Value;
@@ -27,7 +27,14 @@ impl Sentence {
     /// Turns the braces in code, formulas and addresses into references if they name a result of the manifest.
     #[must_use]
     pub fn resolved(&self, manifest: &Manifest) -> Self {
-        self.with_references(|quantity| quantity.exists_in(manifest))
+        let tests = |id: &str| {
+            manifest
+                .claim(id)
+                .into_iter()
+                .flat_map(|claim| &claim.tests)
+                .collect::<Vec<_>>()
+        };
+        self.with_references(|quantity| quantity.exists(tests, |name| manifest.experiment(name)))
     }
 
     /// Like [`Self::resolved`], for the quantities that `exists` accepts.
@@ -99,19 +106,20 @@ impl Sentence {
 }
 
 impl Quantity {
-    /// Returns whether the manifest has the test, metric or axis that this names.
-    pub(crate) fn exists_in(&self, manifest: &Manifest) -> bool {
+    /// Returns whether the test, metric or axis that this names exists, given the tests of a claim and an experiment by name.
+    pub(crate) fn exists<'a>(
+        &self,
+        tests_of: impl Fn(&str) -> Vec<&'a Test>,
+        find_experiment: impl Fn(&str) -> Option<&'a ExperimentSpec>,
+    ) -> bool {
         match self {
             Self::One | Self::Own => false,
             Self::Estimate { claim, test, .. } => {
-                let claims = manifest.claims.iter().filter(|one| one.id == *claim);
-                claims
-                    .flat_map(|one| &one.tests)
-                    .any(|one| one.name == *test)
+                tests_of(claim).iter().any(|one| one.name == *test)
             }
             Self::Last {
                 experiment, metric, ..
-            } => manifest.experiment(experiment).is_some_and(|spec| {
+            } => find_experiment(experiment).is_some_and(|spec| {
                 spec.descriptions.contains_key(metric)
                     || spec
                         .tables

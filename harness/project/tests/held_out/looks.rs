@@ -28,8 +28,8 @@ fn looks_of(keys: &str, estimand: &str) -> impl Fn(&[f64], &[f64]) -> Vec<Judged
     };
     let manifests = held_out_manifests(&paper, "paper.toml", &[]);
     let manifest = manifests.expect("it is valid").remove(0);
-    let model = parse("paper.toml", paper.manifest).expect("it is valid");
-    let declared = model.held_out.clone().expect("one problem");
+    let whole = parse("paper.toml", paper.manifest).expect("it is valid");
+    let declared = whole.held_out.clone().expect("one problem");
 
     move |upper: &[f64], lower: &[f64]| {
         let mut looks = Vec::new();

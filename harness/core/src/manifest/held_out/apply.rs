@@ -35,8 +35,8 @@ pub fn held_out_manifests(
         paper.slug,
         Options::default(),
         |draft, _| {
-            let model = draft.model();
-            for (index, problem) in model.held_out.iter().flatten().enumerate() {
+            let whole = draft.assemble();
+            for (index, problem) in whole.held_out.iter().flatten().enumerate() {
                 let node = draft.node.child(KEY).nth(index);
                 let builder = Builder {
                     paper,
@@ -44,7 +44,7 @@ pub fn held_out_manifests(
                     problem,
                     node,
                 };
-                match builder.build(&model) {
+                match builder.build(&whole) {
                     Ok(manifest) => manifests.push(manifest),
                     Err(problem) => node.push(*problem),
                 }
@@ -86,8 +86,8 @@ fn refuse<T>(location: Node<'_>, message: impl Into<String>) -> Checked<T> {
 }
 
 impl Builder<'_> {
-    fn build(&self, model: &Manifest) -> Checked<Manifest> {
-        let original = self.tested_part(model);
+    fn build(&self, whole: &Manifest) -> Checked<Manifest> {
+        let original = self.tested_part(whole);
         let mut manifest = self.with_new_values(&original)?;
 
         for index in 0..manifest.experiments.len() {
@@ -116,9 +116,9 @@ impl Builder<'_> {
     }
 
     /// Returns the paper's manifest with only the listed tests and their experiments.
-    fn tested_part(&self, model: &Manifest) -> Manifest {
+    fn tested_part(&self, whole: &Manifest) -> Manifest {
         let names = &self.problem.tests | &self.problem.guards;
-        let mut manifest = model.with_tests(&names);
+        let mut manifest = whole.with_tests(&names);
         manifest.forget_own_grid();
         manifest.remove_looks();
 
@@ -264,14 +264,14 @@ impl Builder<'_> {
     fn check_replicates(&self, manifest: &Manifest) -> Checked {
         for names in [&self.problem.guards, &self.problem.tests] {
             let judged = manifest.with_tests(names);
-            let model = &judged;
-            for claim in &model.claims {
+
+            for claim in &judged.claims {
                 let too_few = claim.tests.iter().find_map(|test| {
-                    let spec = model.experiment(&test.experiment)?;
+                    let spec = judged.experiment(&test.experiment)?;
                     validate_replicates(test, *spec.replicates.at(SIZE)).err()
                 });
-                let parts = count_parts(model, claim, SIZE);
-                let irrefutable = irrefutable_tests(model, claim, SIZE, parts).into_iter();
+                let parts = count_parts(&judged, claim, SIZE);
+                let irrefutable = irrefutable_tests(&judged, claim, SIZE, parts).into_iter();
                 let mut messages = too_few.into_iter().chain(irrefutable.map(|(text, _)| text));
                 if let Some(message) = messages.next() {
                     let location = self.node.child("replicates");

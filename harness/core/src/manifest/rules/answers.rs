@@ -108,9 +108,14 @@ fn check_sentences(draft: &Draft<'_>, grids: &Grids, sentences: &[Sentence], nod
     }
 }
 
-/// Like [`Sentence::resolved`]. Few sentences need the model, so it is built on demand.
+/// Like [`Sentence::resolved`], for a draft.
 fn resolved(draft: &Draft<'_>, sentence: &Sentence) -> Sentence {
-    sentence.with_references(|quantity| quantity.exists_in(&draft.model()))
+    let tests = |id: &str| {
+        let claims = draft.claims.iter().filter(|one| one.claim.id == id);
+        claims.flat_map(ClaimDraft::all_tests).collect::<Vec<_>>()
+    };
+    let experiment = |name: &str| draft.own_experiments().find(|spec| spec.name == name);
+    sentence.with_references(|quantity| quantity.exists(tests, experiment))
 }
 
 /// Checks the numbers that a sentence refers to.

@@ -17,7 +17,7 @@ const ONE_PARAGRAPH: [&str; 4] = ["found", "result", "against-baseline", "trust"
 
 /// Reports the keys that the page omits, blocks that it flattens, references that stay raw, and formulas that GitHub refuses.
 pub(super) fn check(draft: &Draft<'_>) {
-    let model = draft.model();
+    let model = draft.assemble();
     let paper = draft.node.child("paper");
     if model.has_own_summary() {
         let keys = [

@@ -37,7 +37,7 @@ pub(super) struct ReusePlan {
 }
 
 impl ReusePlan {
-    /// Compares `model` with the manifest of a committed report. No result of a `stale` experiment is kept.
+    /// Compares a manifest with that of a committed report. No result of a `stale` experiment is kept.
     pub(super) fn new(
         model: &Manifest,
         committed: &CommittedReport,

@@ -76,9 +76,9 @@ pub(crate) fn frozen_digest(model: &Manifest) -> Option<String> {
 }
 
 /// Returns the manifest of the deciding claims, without controls, and their rows of a full-size report.
-pub(crate) fn deciding(model: &Manifest, rows: &[Measurement]) -> (Manifest, Vec<Measurement>) {
-    let ids = model.deciding_claims();
-    let mut manifest = without_controls(model);
+pub(crate) fn deciding(whole: &Manifest, rows: &[Measurement]) -> (Manifest, Vec<Measurement>) {
+    let ids = whole.deciding_claims();
+    let mut manifest = without_controls(whole);
     manifest.claims.retain(|claim| ids.contains(&*claim.id));
     // It is part of a table's digest, but has no effect on a confirmation.
     manifest.paper.first_stability_seed = 0;
@@ -107,9 +107,9 @@ pub(crate) fn failure(claim: &str) -> Measurement {
 }
 
 /// Returns whether a table confirms the full-size measurements `first` under the present criteria.
-fn is_current(table: &Stability, model: &Manifest, first: &[Measurement]) -> bool {
-    let (manifest, rows) = deciding(model, first);
-    table.cells == table_digest(model, &manifest, &rows)
+fn is_current(table: &Stability, whole: &Manifest, first: &[Measurement]) -> bool {
+    let (manifest, rows) = deciding(whole, first);
+    table.cells == table_digest(whole, &manifest, &rows)
 }
 
 /// Returns why a paper's confirmation no longer applies, if it has one that does not.

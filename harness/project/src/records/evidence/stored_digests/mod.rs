@@ -43,9 +43,9 @@ fn measurements() -> Vec<Measurement> {
         .collect()
 }
 
-fn assert_pinned(manifest: &str, pinned: &str) {
+fn assert_pinned(text: &str, pinned: &str) {
     let model =
-        manifest::parse("pinned/paper.toml", manifest).unwrap_or_else(|error| panic!("{error}"));
+        manifest::parse("pinned/paper.toml", text).unwrap_or_else(|error| panic!("{error}"));
     let stripped = without_controls(&model);
     let digests = json!({
         "quick": Definition::of(&model, Size::Quick),

@@ -160,6 +160,17 @@ def test_the_table_of_a_sweep_holds_the_medians_of_the_final_values() -> None:
     assert np.allclose(joined["median"], joined["value"], rtol=1e-12, atol=0)
 
 
+def test_a_tuned_run_has_one_value_for_each_method() -> None:
+    grid = {"learning-rate": [0.25, 1, 4]}
+    run = reproduce.run("sgd-max-margin/demo", size="smoke", set=grid, tune="learning-rate", tune_on="loss", jobs=1)
+    table = run.table.filter(metric="loss")
+    assert table["method"].to_list() == ["constant", "decaying"]
+    assert table["tuned_on"].to_list() == ["loss", "loss"]
+    assert table["at_edge"].to_list() == [rate != 1 for rate in table["learning-rate"]]
+    winners = run.cells.filter("winner").select("method", "learning-rate")
+    assert set(winners.rows()) == set(table.select("method", "learning-rate").rows())
+
+
 def test_committed_results_load_without_a_run() -> None:
     results = reproduce.results("mspd")
     rounds = results.figures.filter(experiment="journal-rounds", figure="rounds", method="journal")

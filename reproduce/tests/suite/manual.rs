@@ -23,6 +23,7 @@ const SKIPPED: &[(&str, &str)] = &[
     ("finetune.py", "needs PyTorch and downloads a model"),
     ("sam.py", "needs PyTorch; `test_manual.py` runs that page"),
     ("model.py", "needs PyTorch; the nightly workflow runs it"),
+    ("random-k", "needs an edit; see `test_tutorial.py`"),
     ("pip install", "installs packages; `.ci/install` does that"),
     ("just reproduce new", "needs a clone; see `.ci/new`"),
     ("just reproduce my-paper", "needs a build; see `.ci/new`"),

@@ -1,5 +1,6 @@
 //! Changing a setting or the seed shows the result.
 
+use std::collections::BTreeMap;
 use std::fs;
 
 use harness_core::manifest::{self, ExperimentSpec};
@@ -367,6 +368,47 @@ fn five_numbers_are_drawn_along_the_horizontal_axis() {
         points.contains(",method=constant,measured,margin,0.3,"),
         "{points}"
     );
+}
+
+/// Returns the texts of an SVG file, and the number of curves in each colour.
+fn drawn(svg: &str) -> (Vec<&str>, BTreeMap<&str, usize>) {
+    let texts = svg.split("</text>").filter_map(|it| it.rsplit('>').next());
+    let mut colours = BTreeMap::new();
+    for rest in svg.split("class=\"line ").skip(1) {
+        *colours.entry(&rest[..2]).or_default() += 1;
+    }
+    (texts.collect(), colours)
+}
+
+#[test]
+fn each_panel_compares_the_methods_however_many_settings_are_swept() {
+    let world = World::new();
+    let figure = |sets: &[&str], id: &str| {
+        let mut run = vec!["sparsified-sgd/demo", "--size", "smoke", "--name", "it"];
+        run.extend(sets.iter().flat_map(|set| ["--set", set]));
+        world.succeed(&run);
+        let report = files(&world.path().join("scratch/smoke/variant-it/sparsified-sgd"));
+        let name = format!("figures/demo-{id}.svg");
+        assert!(String::from_utf8_lossy(&report["README.md"]).contains(&name));
+        String::from_utf8_lossy(&report[&name]).into_owned()
+    };
+
+    let (densities, nodes) = ("density=0.01,0.1", "nodes=2,4");
+    for (sets, id, panels) in [
+        (&[densities][..], "loss", 2),
+        (&[densities, nodes], "loss", 4),
+        (&[densities, "step-size=0.5,1,2,4,8,16"], "sweep", 2),
+        (&[densities, nodes, "step-size=1,2,4"], "sweep", 4),
+    ] {
+        let svg = figure(sets, id);
+        let (texts, colours) = drawn(&svg);
+        // Each method has a curve in every panel, and one in the legend.
+        assert_eq!(Vec::from_iter(colours.into_values()), [panels + 1; 2]);
+        assert!(
+            texts.contains(&"top-k") && texts.contains(&"dense"),
+            "{texts:?}"
+        );
+    }
 }
 
 #[test]

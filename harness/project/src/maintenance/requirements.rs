@@ -205,8 +205,8 @@ pub(super) fn missing_keys(manifest: &Manifest) -> Vec<&'static str> {
         ),
         (!explanation.limits.is_empty(), "`limits` in [paper]"),
         (
-            (3..=5).contains(&statements),
-            "three to five [[statement]] tables",
+            (1..=5).contains(&statements),
+            "one to five [[statement]] tables",
         ),
         (
             manifest.paper.featured.is_none() || has_figures,

@@ -75,7 +75,8 @@ fn the_example_passes_and_every_omission_is_named() {
         "{text}"
     );
 
-    let statement = "[[statement]]\nsays = \"Averaging reaches a low loss in fewer steps than a tuned step size alone\"\nclaims = \"C3\"\nmeasured = \"It needed {C3.ratio:more|fewer} steps to come within 0.002 of the minimum.\"";
+    let statement = "\n[[statement]]\nsays = \"More\"\nclaims = \"C1\"\n";
+    let six = statement.repeat(3) + "\n[[coverage]]";
     let own = |name: &str| format!("papers/my-paper/{name}");
     for (file, from, to, expected) in [
         (own("SHEET.md"), None, "", "SHEET.md is missing"),
@@ -105,7 +106,12 @@ fn the_example_passes_and_every_omission_is_named() {
             "\n#",
             "missing key `venue`",
         ),
-        (own("paper.toml"), Some(statement), "", "three to five"),
+        (
+            own("paper.toml"),
+            Some("\n[[coverage]]"),
+            &six,
+            "one to five",
+        ),
         (LIST.to_owned(), None, "", "is not registered"),
     ] {
         let path = folder.path().join(&file);
@@ -124,6 +130,24 @@ fn the_example_passes_and_every_omission_is_named() {
         );
         fs::write(&path, before).expect("written");
     }
+}
+
+#[test]
+fn a_paper_with_one_statement_passes_and_keeps_its_answer() {
+    let folder = repository();
+    let own = |name: &str| folder.path().join("papers/my-paper").join(name);
+    fs::write(own("README.md"), "# Averaging\n\nThe mean of iterates.\n").expect("written");
+    let manifest = fs::read_to_string(own("paper.toml")).expect("a manifest");
+    let (first, rest) = manifest.split_once("[[statement]]\n").expect("a second");
+    let (_, rest) = rest.split_once("\n[[coverage]]").expect("the next table");
+    fs::write(own("paper.toml"), format!("{first}[[coverage]]{rest}")).expect("written");
+
+    let outcome = open(&folder).run(&RunRequest::new("my-paper", Size::Quick));
+    assert!(outcome.expect("it runs").is_success);
+    let checked = open(&folder).check(&[]).expect("it checks");
+    assert_eq!(checked.problems, [""; 0]);
+    let page = fs::read_to_string(folder.path().join("reports/quick/my-paper/README.md"));
+    assert!(page.expect("a page").contains("Does it hold? Yes"));
 }
 
 #[test]

@@ -33,7 +33,7 @@ This repository's papers also require:
 
 - `authors`, `year`, `venue`, `summary`, `basis`, `pseudocode`, `limits`, `lead`, and `why` or \
 `formula` in `[paper]`, and one or two `figures` if `featured`;
-- `coverage`, three to five statements and each experiment's `question`;
+- `coverage`, one to five statements (three to five in the shipped papers) and each experiment's `question`;
 - each claim's `source` and `sheet` and, unless it is `untested`, `tolerance` and either `controls` \
 or `uncontrolled`.
 

@@ -33,7 +33,7 @@ def test_the_tutorial(capsys):
     steps = re.findall(STEP, TUTORIAL)
     # No axis removes the error feedback from the whole paper, so that run needs the compiled edit.
     steps = [(line, excerpt) for line, excerpt in steps if "Changed verdicts" not in excerpt]
-    assert len(steps) == 6
+    assert len(steps) == 7
     # The tutorial leaves the output of its sweep to the README.
     [sweep] = re.findall(STEP, (ROOT / "README.md").read_text(encoding="utf-8"))
     assert (sweep[0], "") in steps
@@ -41,8 +41,11 @@ def test_the_tutorial(capsys):
     for line, excerpt in steps:
         # This test cannot compile the edit, so it uses the axis that has the same effect.
         edit = ["--set", "error-feedback=false"] if line.endswith("--name after") else []
-        done = subprocess.run([PROGRAM, *shlex.split(line), *edit], capture_output=True, text=True, check=True)
-        assert_shows(done.stdout.replace("the release", "the committed report"), excerpt)
+        # For the same reason, it leaves out the added method.
+        words = shlex.split(line.replace(",random-k", ",dense"))
+        done = subprocess.run([PROGRAM, *words, *edit], capture_output=True, text=True, check=True)
+        rows = re.sub(r".*random-k.*\n", "", excerpt)
+        assert_shows(done.stdout.replace("the release", "the committed report"), rows)
         if line.endswith("--name densities"):
             link_tables(done.stdout, "runs/tables/quick/variant-densities/sparsified-sgd")
 

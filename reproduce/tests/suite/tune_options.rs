@@ -21,6 +21,7 @@ tables = [{ id = "end", title = "Final values", metrics = "loss" }]
 [[claim]]
 id = "C1"
 says = "The new method has the lower loss."
+experiment = "runs"
 estimand = "median"
 all = [{ name = "gain", ratio = "loss", numerator = { method = "new" }, denominator = { method = "old" }, below = 1 }]
 controls = [{ name = "slow", where = { method = "new" }, set = { method = "slow" }, because = "It is worse." }]
@@ -188,6 +189,7 @@ fn every_core_demo_has_a_default_metric() {
 const CLAIM: &str = r#"[[claim]]
 id = "M1"
 says = "The loss is small at a step size of 4."
+experiment = "runs"
 estimand = "median"
 all = [{ metric = "loss", where = { method = "new", lr = 4 }, at-most = 2 }]
 "#;
@@ -204,7 +206,7 @@ fn a_files_claim_may_read_the_values_of_set() {
     );
     assert_says(
         &printed(&folder, 2, &format!("{run} lr=2,8")),
-        &["axis `lr` has no value `4`", "mine.toml:5"],
+        &["axis `lr` has no value `4`", "mine.toml:6"],
     );
 
     folder.write("mine.toml", &CLAIM.replace("\"loss\"", "\"los\""));

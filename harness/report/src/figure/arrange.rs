@@ -257,7 +257,7 @@ fn panel(manifest: &Manifest, figure: &Figure, text: &str, curves: Vec<Curve>) -
             (sweep::panel_title(manifest, figure, text), String::new())
         }
         (Some(axis), Ok(value @ Value::Text(_))) if figure.is_sweep => {
-            (sweep::label(manifest, axis, &value), value.to_string())
+            (sweep::title(manifest, axis, &value), value.to_string())
         }
         (Some(axis), Ok(value)) => (
             value_label(manifest, axis, &value),

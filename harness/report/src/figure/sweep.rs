@@ -47,7 +47,7 @@ pub(super) fn with_further_panels<'a>(
 /// Returns the title of a panel from [`with_further_panels`], with a line for each axis.
 pub(super) fn panel_title(manifest: &Manifest, figure: &Figure, panel: &str) -> String {
     let axes = decode(panel).unwrap_or_default();
-    let lines = panel_axes(figure).filter_map(|axis| Some(label(manifest, axis, axes.get(axis)?)));
+    let lines = panel_axes(figure).filter_map(|axis| Some(title(manifest, axis, axes.get(axis)?)));
     lines.collect::<Vec<_>>().join(",\n")
 }
 
@@ -71,8 +71,17 @@ pub(super) fn curve_name(manifest: &Manifest, figure: &Figure, curve: &Axes) -> 
     parts.collect::<Vec<_>>().join(", ")
 }
 
+/// Returns the part of a panel's title for one axis, on two lines if a narrow panel needs them.
+pub(super) fn title(manifest: &Manifest, axis: &str, value: &Value) -> String {
+    const MAX_CHARACTERS: usize = 23;
+    match label(manifest, axis, value) {
+        long if long.chars().count() > MAX_CHARACTERS => long.replacen("= ", "=\n", 1),
+        short => short,
+    }
+}
+
 /// Returns a label such as `graph = erdos-renyi`, whose value is spelt as in the sweep's table.
-pub(super) fn label(manifest: &Manifest, axis: &str, value: &Value) -> String {
+fn label(manifest: &Manifest, axis: &str, value: &Value) -> String {
     match value {
         Value::Text(word) => format!("{} = {word}", display_name(manifest, axis)),
         other => value_label(manifest, axis, other),

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use harness_core::claims::{Claim, Finding, Verdict};
+use harness_core::grid;
 use harness_core::manifest::{ExperimentSpec, Figure, Manifest};
 use harness_core::run::{Outcome, RunTable};
 use harness_formats::error::ReportError;
@@ -117,7 +118,7 @@ impl Variant {
                 &model,
                 kind,
                 &results.report,
-                self.with_default_methods(&model, known.unwrap_or_default()),
+                self.method_styles(results, reference, known.unwrap_or_default()),
             ),
         };
 
@@ -152,16 +153,31 @@ impl Variant {
         Ok(answers)
     }
 
-    /// Gives the methods of the experiments' own grids their styles first, so that a new method takes none of theirs.
-    fn with_default_methods(&self, manifest: &Manifest, known: Styles) -> Styles {
-        let methods = |sweep: &Sweep| {
-            let methods = sweep.own.iter().map(|point| point.only(["method"]));
-            methods
-                .filter(|method| !method.is_empty())
-                .map(|method| label_in(manifest, &sweep.experiment, &method))
-                .collect()
-        };
-        known.extended(&self.sweeps.iter().map(methods).collect::<Vec<_>>())
+    /// Adds the methods of experiments that the reference lacks: first the default ones, and then the added ones. A
+    /// method so has the same colour whichever others run beside it.
+    fn method_styles(
+        &self,
+        results: &Results<'_>,
+        reference: Option<&Results<'_>>,
+        mut known: Styles,
+    ) -> Styles {
+        let manifest = results.manifest;
+        for sweep in &self.sweeps {
+            let mut cells = reference.iter().flat_map(|paper| &paper.report.cells);
+            if cells.any(|cell| cell.experiment == sweep.experiment) {
+                continue;
+            }
+            let spec = manifest.experiment(&sweep.experiment);
+            let swept = spec.map_or_else(Vec::new, |spec| grid::points(spec, results.size));
+            let mut names = BTreeSet::new();
+            for points in [&sweep.own, &swept] {
+                let methods = points.iter().map(|point| point.only(["method"]));
+                let methods = methods.filter(|method| !method.is_empty());
+                names.extend(methods.map(|method| label_in(manifest, &sweep.experiment, &method)));
+                known = known.extended(std::slice::from_ref(&names));
+            }
+        }
+        known
     }
 }
 

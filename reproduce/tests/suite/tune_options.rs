@@ -27,13 +27,14 @@ all = [{ name = "gain", ratio = "loss", numerator = { method = "new" }, denomina
 controls = [{ name = "slow", where = { method = "new" }, set = { method = "slow" }, because = "It is worse." }]
 "#;
 
-/// The loss is 10 for `old` at lr = shift, and 1 for `new` at 4 × shift.
+/// The median loss is 10 for `old` at lr = shift, and 1 for `new` at 4 × shift.
 const EXPERIMENT: &str = "import worker
 
 
 def runs(cell, method, lr, shift, steps):
     best, floor = {'old': (1, 10), 'new': (4, 1), 'slow': (1, 100)}[method]
-    cell.at(1, loss=floor * max(lr / best / shift, best * shift / lr), pace=lr, score=0)
+    noise = 1 + (cell.replicate % 7 - 3) / 64 if method == 'new' else 1
+    cell.at(1, loss=floor * noise * max(lr / best / shift, best * shift / lr), pace=lr, score=0)
 
 
 worker.serve(runs)
@@ -72,9 +73,10 @@ fn each_row_has_its_best_value_and_says_if_that_is_at_the_edge() {
     assert_says(
         &printed(&folder, 0, &line),
         &[
-            "shift method lr loss 1 old 1 10 1 new 4 1 4 old 4 10 4 new 8 (edge) 2 ",
+            "shift method lr loss 1 old 1 10 1 new 4 1.000 [",
+            "] 4 old 4 10 4 new 8 (edge) 2.000 [",
             "the `lr` that gave the lowest final `loss` in 7 separate runs",
-            "the best `lr` lies at the edge of its grid",
+            "C1 reproduced",
         ],
     );
     let page = folder.path().join("scratch/quick/variant-mine/halving");
@@ -111,7 +113,7 @@ fn the_options_a_file_and_the_manifest_give_the_same_results() {
         printed(&folder, 0, &format!("{options} --name {name}"));
         let report = format!("scratch/quick/variant-{name}/halving");
         let mut report = files(&folder.path().join(report));
-        report.retain(|name, _| name.contains(".csv") || name.contains(".svg"));
+        report.retain(|name, _| name.contains(".csv") || name.starts_with("figures/"));
         report
     };
 
@@ -162,10 +164,11 @@ fn an_impossible_tuning_is_refused_with_its_remedy() {
         assert_says(&printed(&folder, 2, &line), &[remedy]);
     }
 
-    let world = World::new();
+    // Without a manifest, the program's own papers and races are selected.
+    fs::remove_file(folder.path().join("paper.toml")).expect("a manifest");
     for (target, reason) in [("core", "single paper"), ("optimisers", "own tuning")] {
-        let refusal = world.fail(2, &["run", target, "--tune", "budget", "--plan"]);
-        assert_says(&refusal, &[reason]);
+        let line = format!("run {target} --tune budget --plan");
+        assert_says(&printed(&folder, 2, &line), &[reason]);
     }
 }
 

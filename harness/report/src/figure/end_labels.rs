@@ -29,7 +29,9 @@ pub(super) fn required_width(
 ) -> Option<f64> {
     let last_column = grid.columns - 1;
     let panel = plot.panels.get(last_column)?;
-    if plot.has_legend_above || plot.panels.len() > 1 && (width < WIDE || plot.has_large_panels) {
+    // The titles of a sweep's further panels need their whole width.
+    let needs_width = width < WIDE || plot.has_large_panels || plot.row_length.is_some();
+    if plot.has_legend_above || plot.panels.len() > 1 && needs_width {
         return None;
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::claims::Reason;
 use crate::statistics::best::MIN_RUNS;
 use crate::value::Value;
 use crate::verdict::Verdict;
@@ -149,6 +150,17 @@ pub enum HeldOutChange {
     Measurements,
 }
 
+/// The replicates of a group that have the worst value instead of a number.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LostReplicates {
+    /// Their number.
+    pub count: usize,
+    /// The number of all replicates.
+    pub all: usize,
+    /// The reason of the first.
+    pub first: Reason,
+}
+
 /// The result of one test in a run: that of its worst group.
 #[derive(Clone, Debug, PartialEq)]
 pub struct HeldOutTest {
@@ -174,8 +186,10 @@ pub struct HeldOutTest {
     pub measured: String,
     /// The criterion in the words of that version.
     pub criterion: String,
-    /// Why some replicates have no number, or the group is undecided; may be empty.
-    pub reason: String,
+    /// Why the group is undecided whatever its interval says; may be empty.
+    pub cause: String,
+    /// The replicates that have the worst value, if there are any.
+    pub lost: Option<LostReplicates>,
     /// Whether the group is undecided for a reason that more replicates do not remove.
     pub is_undecidable: bool,
 }

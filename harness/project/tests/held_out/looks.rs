@@ -257,8 +257,9 @@ fn a_table_keeps_the_cause_beside_replicates_without_a_number() {
         append_look(&table, &labels, 1, &judged).expect("written");
 
         let test = &read_runs(&table).expect("read")[0].tests[0];
-        assert!(test.reason.starts_with(cause), "{test:?}");
-        assert!(test.reason.contains("1 of 8 replicates have no number"));
+        let lost = test.lost.as_ref().expect("a replicate without a number");
+        assert_eq!((&*test.cause, lost.count, lost.all), (cause, 1, 8));
+        assert_eq!(lost.first.to_string(), "diverged. See the log");
         assert_eq!(test.is_undecidable, !cause.is_empty(), "{test:?}");
     }
 }

@@ -12,7 +12,6 @@ use harness_core::manifest::HeldOutProblem;
 pub use self::looks::{Judged, LOOKS, at_look, take_looks};
 pub(crate) use self::part::{measured_and_criterion, recorded_part};
 pub use self::summary::{Entry, Summary};
-pub(crate) use self::table::describe_reason;
 pub use self::table::{RunLabels, append_look, read_runs};
 use crate::templates::code;
 

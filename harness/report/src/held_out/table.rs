@@ -10,8 +10,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Verdict};
-use harness_core::manifest::{HeldOutDigests, HeldOutRun, HeldOutTest, TestName};
+use harness_core::claims::{Finding, Measured, Measurement, Part, PartState, Reason, Verdict};
+use harness_core::manifest::{HeldOutDigests, HeldOutRun, HeldOutTest, LostReplicates, TestName};
 use harness_formats::axes_text::encode;
 use harness_formats::csv::{Row, number, rows, write_texts};
 use harness_formats::error::ReportError;
@@ -54,6 +54,7 @@ const FIRST_SETTING: &str = "The first run had ";
 
 /// The words in `reason` that count the replicates with the worst value. They are a stored format.
 const NO_NUMBER: &str = "replicates have no number";
+const SUCH_AS: &str = ", such as: ";
 
 const RESULTS: [Verdict; 4] = [
     Verdict::Reproduced,
@@ -158,30 +159,25 @@ fn reason(finding: &Finding, part: &Part, replicates: &[&Measurement]) -> String
     });
     if let Some(first) = causes.clone().next() {
         let (count, all) = (causes.count(), replicates.len());
-        sentences.push(format!("{count} of {all} {NO_NUMBER}, such as: {first}"));
+        sentences.push(format!("{count} of {all} {NO_NUMBER}{SUCH_AS}{first}"));
     }
     sentences.join(". ")
 }
 
-/// Returns the text of [`reason`] for a page. The name of a statistic that was not a number tells its readers nothing.
-pub(crate) fn describe_reason(reason: &str) -> String {
-    let Some((start, first)) = reason.split_once(&format!("{NO_NUMBER}, such as: ")) else {
-        return reason.to_owned();
+/// Parses the text of [`reason`] into the finding's cause and the replicates without a number.
+fn parse_reason(text: &str) -> (&str, Option<LostReplicates>) {
+    let parse = || {
+        let (start, end) = text.split_once(NO_NUMBER)?;
+        let (cause, counts) = start.rsplit_once(". ").unwrap_or(("", start));
+        let (count, all) = counts.trim_end().split_once(" of ")?;
+        let lost = LostReplicates {
+            count: count.parse().ok()?,
+            all: all.parse().ok()?,
+            first: Reason::parse(end.strip_prefix(SUCH_AS).unwrap_or(end)),
+        };
+        Some((cause, Some(lost)))
     };
-    let text = format!("{start}runs gave no number, and count as the worst possible value");
-    if first.starts_with("not a number") {
-        text
-    } else {
-        format!("{text} (the first: {first})")
-    }
-}
-
-/// Returns the finding's cause from the text of [`reason`]; empty if it had none.
-fn cause_in(reason: &str) -> &str {
-    match reason.split_once(NO_NUMBER) {
-        Some((start, _)) => start.rsplit_once(". ").map_or("", |(cause, _)| cause),
-        None => reason,
-    }
+    parse().unwrap_or((text, None))
 }
 
 fn read_bytes(path: &Path) -> Result<Option<Vec<u8>>, ReportError> {
@@ -391,10 +387,10 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
     let (rank, _, row) = ranked[0];
     let text = |column: &str| row.text(column).map(str::to_owned);
     let alike = ranked.iter().filter(|(other, ..)| *other == rank).count();
-    let reason = split_reason(row)?.0;
+    let (cause, lost) = parse_reason(split_reason(row)?.0);
     let replicates = row.value("replicates")?;
     let is_undecidable = states[rank] == PartState::Undecided.name()
-        && HeldOutTest::stays_undecided(cause_in(reason), replicates);
+        && HeldOutTest::stays_undecided(cause, replicates);
 
     let values = row.decoded("values", replicate_numbers)?;
     let range = [f64::min, f64::max].map(|end| values.iter().copied().fold(f64::NAN, end));
@@ -417,7 +413,8 @@ fn worst_group(rows: &[Row<'_>]) -> Result<HeldOutTest, ReportError> {
         has_worst: values.iter().any(|value| value.is_nan()),
         measured: text("measured")?,
         criterion: text("criterion")?,
-        reason: reason.to_owned(),
+        cause: cause.to_owned(),
+        lost,
         is_undecidable,
     })
 }

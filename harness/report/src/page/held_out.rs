@@ -1,14 +1,12 @@
 //! The template data of a paper's held-out problems.
 
-use harness_core::claims::{Kind, Verdict};
+use harness_core::claims::{Kind, Reason, Verdict};
 use harness_core::manifest::{HeldOutProblem, HeldOutRun, HeldOutTest, Manifest, Statement};
 use harness_formats::axes_text::decode;
 use minijinja::{Value, context};
 
 use super::text::{self, symbol};
-use crate::held_out::{
-    Entry, SAME_SETTING, Summary, describe_reason, measured_and_criterion, setting,
-};
+use crate::held_out::{Entry, SAME_SETTING, Summary, measured_and_criterion, setting};
 use crate::templates::{escape_literal, escape_markdown, escape_outside_code};
 
 /// Returns the template data of all problems; every text is Markdown.
@@ -82,7 +80,7 @@ fn run_view<'a>(
             measured => with_group(model, test, &measured),
             criterion => escape_markdown(&criterion),
             state => state(test),
-            reason => escape_outside_code(&describe_reason(&test.reason)),
+            reason => escape_outside_code(&describe_reason(test)),
         }
     })
 }
@@ -113,4 +111,21 @@ fn statement_of<'m>(model: &'m Manifest, problem: &HeldOutProblem) -> Option<&'m
     };
     let statements = model.statements.iter().filter(lists_all);
     statements.min_by_key(|statement| !statement.is_central)
+}
+
+/// Says why a test is undecided, and how many of its runs gave no number.
+fn describe_reason(test: &HeldOutTest) -> String {
+    let mut sentences = Vec::from_iter((!test.cause.is_empty()).then(|| test.cause.clone()));
+    if let Some(lost) = &test.lost {
+        // The name of a statistic that was not a number tells readers nothing.
+        let example = match &lost.first {
+            Reason::NotANumber(_) => String::new(),
+            first => format!(" (the first: {first})"),
+        };
+        sentences.push(format!(
+            "{} of {} runs gave no number, and count as the worst possible value{example}",
+            lost.count, lost.all
+        ));
+    }
+    sentences.join(". ")
 }

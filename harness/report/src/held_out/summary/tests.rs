@@ -20,7 +20,8 @@ fn run(problem: char, result: Verdict) -> HeldOutRun {
         has_worst: false,
         measured: String::new(),
         criterion: "at most 1".to_owned(),
-        reason: String::new(),
+        cause: String::new(),
+        lost: None,
         is_undecidable: false,
     };
     HeldOutRun {

@@ -1,6 +1,7 @@
-"""Measures studies end to end: `studies.py PROGRAM [rows|files|rates|tasks]`. Exits with 1 if a limit is exceeded.
+"""Measures studies end to end: `studies.py PROGRAM [rows|files|settings|rates|tasks]`.
 
-`rows` imports a million rows, and `files` one file per run. `rates` and `tasks` measure false verdicts and power.
+`rows` imports a million rows, `files` one file per run, and `settings` tunes among thousands of values.
+`rates` and `tasks` measure false verdicts and power. Exits with 1 if a limit is exceeded.
 """
 
 from __future__ import annotations
@@ -18,6 +19,8 @@ from study_files import files
 from study_rates import rates
 
 MAX_SECONDS, MAX_BYTES = 10, 10**9
+# The factor by which ten times as many tuned settings may take longer.
+MAX_GROWTH = 15
 CLAIM = '[[claim]]\ntest = "a beats b"\ntune = "lr"\n'
 
 
@@ -47,6 +50,19 @@ def rows(program: str, folder: Path) -> bool:
     return is_within
 
 
+def settings(program: str, folder: Path) -> bool:
+    """Checks that the time of a tuned claim grows in proportion to its settings."""
+    rng, times = random.Random(0), []
+    for count in [1000, 10_000]:
+        runs = itertools.product("ab", range(1, count + 1), range(3))
+        lines = (f"{method},{lr},{seed},{rng.random()}\n" for method, lr, seed in runs)
+        (folder / "runs.csv").write_text("method,lr,seed,loss\n" + "".join(lines))
+        seconds, _ = run(program, folder, 'results = "runs.csv"\naxes = ["method", "lr"]\nseed = "seed"\n' + CLAIM)
+        print(f"{count:,} tuned settings for each method: {seconds:.1f} CPU seconds")
+        times.append(seconds)
+    return times[1] <= MAX_GROWTH * times[0]
+
+
 def tasks(program: str, folder: Path) -> bool:
     """Compares with TensorBoard, autorank and rliable, which it installs in an environment of their own."""
     source, python = Path(__file__).with_name("tasks"), folder / "bin/python"
@@ -59,11 +75,12 @@ def tasks(program: str, folder: Path) -> bool:
 def main() -> None:
     """Runs the measurements that the arguments name, or all."""
     program, is_within = shutil.which(sys.argv[1]) or sys.argv[1], True
-    for name in sys.argv[2:] or ["rows", "files", "rates", "tasks"]:
+    measurements = {"rows": rows, "files": files, "settings": settings, "rates": rates, "tasks": tasks}
+    for name in sys.argv[2:] or measurements:
         with tempfile.TemporaryDirectory() as parent:
             folder = Path(parent, "study")
             folder.mkdir()
-            is_within &= {"rows": rows, "files": files, "rates": rates, "tasks": tasks}[name](program, folder)
+            is_within &= measurements[name](program, folder)
     sys.exit(not is_within)
 
 

@@ -211,11 +211,13 @@ fn unrejected(model: &Manifest, size: Size, spec: &ExperimentSpec, table: &RunTa
         .map(|it| it.point)
         .collect();
 
+    // A setting has all folds.
+    let fold = model.study().and_then(|study| study.fold_axis());
+    let fold = Vec::from_iter(fold.map(|axis| axis.name.clone()));
     let mut points = grid::points(spec, size);
     points.retain(|point| {
-        let has = |setting: &Axes| point.only(setting.names()) == *setting;
-        let is_among = |settings: &BTreeSet<Axes>| settings.iter().any(has);
-        is_among(&chosen) || !is_among(&candidates)
+        let setting = point.without(&fold);
+        chosen.contains(&setting) || !candidates.contains(&setting)
     });
     points
 }

@@ -14,6 +14,8 @@ use super::wording::MISSING;
 const STATISTICS: [&str; 3] = ["mean", "ci-low", "ci-high"];
 /// The same for the number of runs that did not reach a target.
 const UNREACHED: &str = "not-reached";
+/// The exponent of the smallest numbers that need no power of ten.
+const MIN_PLAIN: i32 = -3;
 
 /// The mean of some runs.
 #[derive(Clone, Copy, Debug)]
@@ -114,6 +116,11 @@ impl Mean {
             .unwrap_or(0)
     }
 
+    /// Returns whether rounding to a decimal place leaves two digits, and writes no zeros in place of others.
+    fn is_visible_at(self, place: i32) -> bool {
+        !self.values[0].is_normal() || place < self.magnitude().min(1)
+    }
+
     /// Returns the decimal place that suits the mean with the ends of its interval.
     fn place_for_limits(self) -> i32 {
         let [centre, low, high] = if self.half_width().is_some() {
@@ -160,7 +167,7 @@ pub(super) fn with_half_widths(means: &[Option<Mean>], higher_is_better: bool) -
 }
 
 /// Formats all means with the same decimals, which the best one decides to within a digit. If that would need long
-/// numbers, each gets a power of ten instead.
+/// numbers, each gets a power of ten instead. A mean that those decimals would hide keeps its own.
 ///
 /// `place` gives the decimal place that suits one mean, `numbers` its numbers, and `join` their final text.
 fn in_one_notation<const N: usize>(
@@ -180,8 +187,9 @@ fn in_one_notation<const N: usize>(
         }
 
         let (place, power) = match shared {
-            Some(place) => (place, None),
-            None => (place(mean), Some(mean.magnitude())),
+            Some(shared) if shared <= place(mean) || mean.is_visible_at(shared) => (shared, None),
+            Some(_) if mean.magnitude() >= MIN_PLAIN => (place(mean), None),
+            _ => (place(mean), Some(mean.magnitude())),
         };
         match mean.half_width() {
             Some(_) => with_power(numbers(mean), place, power, true, &join),
@@ -218,7 +226,8 @@ fn shared_place(
     let common = finest.unwrap_or_else(|| place(best)).max(place(best) - 1);
 
     let largest = known.map(Mean::magnitude).max().unwrap_or(0);
-    let is_plain = largest < 7 && largest - common <= 9 && (best.magnitude() >= -3 || common >= -5);
+    let is_plain =
+        largest < 7 && largest - common <= 9 && (best.magnitude() >= MIN_PLAIN || common >= -5);
     is_plain.then_some(common)
 }
 
@@ -317,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_column_has_one_notation() {
+    fn a_column_has_one_notation_unless_that_hides_a_mean() {
         let column = |rows: [[f64; 3]; 2], higher_is_better| {
             with_limits(
                 &rows.map(|values| {
@@ -333,7 +342,11 @@ mod tests {
         let (large, small) = ([0.702, 0.69, 0.713], [2e-7, 0.0, 5e-7]);
         assert_eq!(
             column([large, small], true),
-            ["0.702 [0.690, 0.713]", "0.000 [0.000, 0.000]"]
+            ["0.702 [0.690, 0.713]", "(2.00 [0.00, 5.00])×10⁻⁷"]
+        );
+        assert_eq!(
+            column([[52_000.0, 41_000.0, 63_000.0], [27.3, 24.1, 30.5]], true)[1],
+            "27.3 [24.1, 30.5]"
         );
         assert_eq!(
             column([small, large], false),

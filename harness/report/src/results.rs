@@ -15,12 +15,14 @@ use harness_core::manifest::Manifest;
 use harness_core::paper::Check;
 use harness_core::run::RunTable;
 use harness_core::size::Size;
+use harness_core::tuning::{CANDIDATES, CHOICES};
 
 use crate::collect::collect;
 use crate::files::{Files, Synced, file_names, sync};
 use crate::kind::ReportKind;
 use crate::page::{Origin, render};
 use crate::stability::{JudgedSeeds, OtherSeeds};
+use crate::tuning::Check as TuningCheck;
 use harness_formats::error::ReportError;
 use harness_formats::outcomes::CellRow;
 use harness_formats::summaries::{FigureRow, TableRows};
@@ -97,12 +99,33 @@ impl Report {
         sync(folder, &files)
     }
 
-    /// Reads only `claims.csv`, from which the verdicts are computed.
+    /// Reads only `claims.csv`.
     ///
     /// # Errors
     /// A file that is missing or damaged, with the line at fault.
     pub fn read_measurements(folder: &Path) -> Result<Vec<Measurement>, ReportError> {
         read_file(&folder.join("claims.csv"), harness_formats::claims::read)
+    }
+
+    /// Reads only what the verdicts depend on: `claims.csv` and the tables of tuning.
+    ///
+    /// # Errors
+    /// A file that is missing or damaged, with the line at fault.
+    pub fn read_for_verdicts(folder: &Path) -> Result<Self, ReportError> {
+        let mut report = Self {
+            measurements: Self::read_measurements(folder)?,
+            ..Self::default()
+        };
+        let folder = folder.join("tables");
+        for name in file_names(&folder)? {
+            if let Some(stem) = name.strip_suffix(".csv")
+                && (stem.ends_with(CHOICES) || stem.ends_with(CANDIDATES))
+            {
+                let table = read_file(&folder.join(&name), read_table)?;
+                report.tables.insert(stem.to_owned(), table);
+            }
+        }
+        Ok(report)
     }
 
     /// Reads a report's CSV files without loss of precision.
@@ -244,12 +267,18 @@ impl<'a> Results<'a> {
     /// Evaluates the measurements of a report.
     pub fn judge(manifest: &'a Manifest, size: Size, report: Report, context: &Context) -> Self {
         let measurements = &report.measurements;
-        let findings = claims::judge_at(manifest, size, measurements);
+        let mut findings = claims::judge_at(manifest, size, measurements);
         let flips = match &context.other_seeds {
             None => Vec::new(),
             Some(seeds) if seeds.size == size => seeds.flips(&findings),
             Some(seeds) => seeds.flips(&claims::judge_at(manifest, Size::Quick, &context.at_quick)),
         };
+
+        // Other seeds have no tables of tuning, so they were compared with the verdicts before this step.
+        let check = TuningCheck::new(manifest, size, &report, &[]);
+        for (claim, finding) in manifest.claims.iter().zip(&mut findings) {
+            check.withhold(claim, finding);
+        }
 
         let claims = findings.into_iter().map(|finding| {
             let stability = flips.iter().find(|flips| flips.claim == finding.claim);

@@ -51,7 +51,7 @@ class Run:
     """The table that a sweep or a single experiment prints, with one row for each setting and metric: `experiment`,
     the axes, `metric`, `median`, `low`, `high`, `replicates`, `diverged`. It is empty for other runs."""
     warnings: tuple[str, ...] = ()
-    """What to know before trusting the verdicts, such as a tuned value at the edge of its grid."""
+    """What to know before trusting the verdicts, such as a coarse grid of a tuned value."""
 
     @property
     def figures(self) -> dict[str, Path]:

@@ -14,13 +14,15 @@ def assert_same_columns(old, new, real_axes=()):
     assert {name: new.get(name) for name in old} == {**old, **dict.fromkeys(real_axes, pl.Float64)}
 
 
-def assert_same_table(old, new):
-    """Checks that `new` has every column and row of `old`, apart from the pilots and the audit."""
+def assert_same_table(old, new, corrected=()):
+    """Checks that `new` has every column and row of `old`, apart from pilots, the audit and `corrected` verdicts."""
     if old.suffix == ".parquet":
         assert_same_columns(old, new)
     read = pl.read_parquet if old.suffix == ".parquet" else lambda path: pl.read_csv(path, infer_schema=False)
     old_table, new_table = read(old), read(new)
     assert set(old_table.columns) <= set(new_table.columns), old
+    if corrected and "verdict" in old_table.columns:
+        old_table = old_table.filter(~pl.col("claim").is_in(corrected))
     if "pilot" in old_table.columns:
         old_table = old_table.filter(~pl.col("pilot"))
     if "ablation" in old_table.columns:

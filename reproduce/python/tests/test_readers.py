@@ -93,25 +93,24 @@ claim = [{ test = "knn beats ridge", tune = "alpha" }]
 """
 
 
-@pytest.mark.parametrize("is_limit", [False, True])
-def test_a_warning_about_tuning_is_in_every_result(is_limit):
-    errors = {"ridge": [2, 8, 32], "knn": [1.6, 1.5, 1.6]}
+@pytest.mark.parametrize("is_coarse", [False, True])
+def test_a_warning_about_tuning_is_in_every_result(is_coarse):
+    errors = {"ridge": [20, 2, 2.1, 20] if is_coarse else [20, 10, 10.5, 20], "knn": [1.6, 1.5, 1.55, 1.6]}
     rows = [
         (model, alpha, seed, error * (1 + (seed * len(model) % 7) / 100))
         for model in errors
-        for alpha, error in zip([1, 10, 100], errors[model])
+        for alpha, error in zip([1, 10, 100, 1000], errors[model])
         for seed in range(6)
     ]
     pl.DataFrame(rows, ["model", "alpha", "seed", "error"], orient="row").write_csv("runs.csv")
-    tune = '{ name = "alpha", at-least = 1 }'
-    Path("paper.toml").write_text(STUDY.replace('tune = "alpha"', f"tune = {tune}") if is_limit else STUDY)
+    Path("paper.toml").write_text(STUDY)
 
     result = json.loads(succeed("run --json"))
     [paper] = result["papers"]
     [claim] = paper["claims"]
     warnings = claim["warnings"]
     assert claim["verdict"] == "reproduced" and paper["warnings"] == warnings
-    assert [tune in warning and "edge of its grid" in warning for warning in warnings] == [True] * (not is_limit)
+    assert ["so coarse" in warning for warning in warnings] == [True] * is_coarse
 
     [stored] = json.loads(Path(result["reports"], "ridge/claims.json").read_text(encoding="utf-8"))["claims"]
     assert stored.get("warnings", []) == warnings

@@ -25,8 +25,9 @@ def disk(empty_folder, tmp_path, monkeypatch):
     monkeypatch.chdir("aims")
 
 
-def warned_of_window(claims):
-    return [claim["id"] for claim in claims if "window" in " ".join(claim.get("warnings", []))]
+def withheld_for_window(claims):
+    """The release only warned that the baseline of C2 still improves at the edge of `window`."""
+    return [claim["id"] for claim in claims if claim["verdict"] == "inconclusive" and "window" in claim["reason"]]
 
 
 def test_the_stored_results_are_current():
@@ -71,11 +72,10 @@ def test_the_stored_report_is_exported_with_the_ranges_of_its_costs():
     assert math.inf in [float(row["median"]) for row in rows("full/tables.csv")]
 
     succeed("export aims --size full junit --format junit --store ../../empty")
-    warnings = ElementTree.parse("junit/verdicts.xml").iter("system-err")
-    assert any("window" in warning.text for warning in warnings)
+    assert "`window`" in ElementTree.tostring(ElementTree.parse("junit/verdicts.xml").getroot(), encoding="unicode")
 
 
-def test_the_pages_keep_the_authors_text_and_the_warning():
+def test_the_pages_keep_the_authors_text_and_name_the_edge():
     found = "Momentum took 0.25 of the steps"
     Path("README.md").write_text(Path("README.md").read_text().replace(found, ""))
     succeed("report")
@@ -97,10 +97,10 @@ def test_the_pages_keep_the_authors_text_and_the_warning():
     assert [text for text in [*STORED, *texts] if text not in pages] == []
 
     table = Path("reports/claims.parquet")
-    assert_same_table(OLD / "aims" / table, table)
-    assert pl.read_parquet(table).filter(pl.col("warnings").str.contains("window"))["claim"].to_list() == ["C2"]
+    assert_same_table(OLD / "aims" / table, table, corrected=["C2"])
+    assert set(pl.read_parquet(table).filter(pl.col("verdict") == "inconclusive")["claim"]) == {"C2"}
     for size in ["quick", "paper"]:
-        assert warned_of_window(load(Path("reports", size, "aims/claims.json"))["claims"]) == ["C2"]
+        assert withheld_for_window(load(Path("reports", size, "aims/claims.json"))["claims"]) == ["C2"]
 
 
 def test_only_the_interrupted_problem_continues():
@@ -122,17 +122,16 @@ def test_a_run_writes_the_same_tables():
     succeed("run --size full")
     check()
     for name in ["cells", "values", "claims", "parts", "tables"]:
-        assert_same_table(OLD / "aims" / stored / f"{name}.parquet", stored / f"{name}.parquet")
+        assert_same_table(OLD / "aims" / stored / f"{name}.parquet", stored / f"{name}.parquet", corrected=["C2"])
 
 
-def test_a_run_warns_of_the_grid_and_reuses_its_cells_for_another_level():
+def test_a_run_names_the_edge_and_reuses_its_cells_for_another_level():
     [paper] = json.loads(succeed("run --json"))["papers"]
-    assert warned_of_window(paper["claims"]) == ["C2"]
-    assert "window" in " ".join(paper["warnings"])
+    assert withheld_for_window(paper["claims"]) == ["C2"]
 
     with edited("paper.toml", WINDOW, LIMITED_WINDOW):
         [paper] = json.loads(succeed("run --json"))["papers"]
-        assert warned_of_window(paper["claims"]) == []
+        assert withheld_for_window(paper["claims"]) == []
     with edited("paper.toml", "at-least = 0.98", "at-least = 0.97"):
         cells = json.loads(succeed("run --json"))["cells"]
         assert cells["ran"] == 0 and cells["cached"] > 0

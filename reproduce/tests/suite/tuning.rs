@@ -163,31 +163,41 @@ fn a_sweep_tunes_each_value_unless_it_sets_the_tuned_axis() {
 
 #[test]
 #[ignore = "needs Python"]
-fn narrow_and_coarse_grids_get_values_to_add_and_keep_their_verdicts() {
-    for (grid, limit, warning) in [
-        (
-            "1, 4, 16, 64",
-            "below = 1",
-            "a wider one could change the verdict of C1: add 0.06 and 0.2 for `method=old`",
-        ),
-        (
-            "0.0625, 0.25, 4, 16, 64",
-            "below = 0.07",
-            "a finer one could change the verdict of C1: add 1 for `method=old`",
-        ),
+fn a_narrow_grid_withholds_the_verdict_until_it_is_accepted() {
+    let folder = valleys();
+    let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", "1, 4, 16, 64");
+    folder.write("paper.toml", &manifest);
+    let (remedy, accept) = (
+        "add 0.06 and 0.2 for `method=old`",
+        "accept = \"grid-edge\"",
+    );
+    assert_says(&folder.succeed(&["run"]), &["Undecided", remedy, accept]);
+    assert_says(
+        &read(&folder, "reports/quick/halving/claims/C1.md"),
+        &["inconclusive", remedy],
+    );
+    folder.succeed(&["report", "--check"]);
+
+    let accepted = manifest.replace("[[claim]]", &format!("[[claim]]\n{accept}"));
+    folder.write("paper.toml", &accepted);
+    assert_says(&folder.succeed(&["run"]), &["Yes", "edge of its grid"]);
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn a_coarse_grid_gets_values_to_add_and_keeps_its_verdict() {
+    let warning = "a finer one could change the verdict of C1: add 1 for `method=old`";
+    let folder = valleys();
+    let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", "0.0625, 0.25, 4, 16, 64");
+    folder.write("paper.toml", &manifest.replace("below = 1", "below = 0.07"));
+    assert_says(&folder.succeed(&["run"]), &["Yes", warning]);
+    for (page, link) in [
+        ("README.md", "[C1](claims/C1.md)"),
+        ("claims/C1.md", "C1"),
+        ("experiments/runs.md", "[C1](../claims/C1.md)"),
     ] {
-        let folder = valleys();
-        let manifest = MANIFEST.replace("0.25, 1, 4, 16, 64", grid);
-        folder.write("paper.toml", &manifest.replace("below = 1", limit));
-        assert_says(&folder.succeed(&["run"]), &["Yes", warning]);
-        for (page, link) in [
-            ("README.md", "[C1](claims/C1.md)"),
-            ("claims/C1.md", "C1"),
-            ("experiments/runs.md", "[C1](../claims/C1.md)"),
-        ] {
-            let text = read(&folder, &format!("reports/quick/halving/{page}"));
-            assert_says(&text, &[&warning.replace("C1", link)]);
-        }
+        let text = read(&folder, &format!("reports/quick/halving/{page}"));
+        assert_says(&text, &[&warning.replace("C1", link)]);
     }
     assert_says(
         &printed(&valleys(), "run --set lr=64,128"),

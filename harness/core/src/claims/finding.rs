@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::reason::Reason;
 use super::row_kind::RowKind;
 use crate::axes::Axes;
-use crate::model::{Claim, Criterion, Estimand, Statistic, Test};
+use crate::model::{Claim, Concern, Criterion, Estimand, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
 
@@ -86,6 +86,8 @@ pub struct Finding {
     pub verdict: Verdict,
     /// Why it is untested, or inconclusive whatever its interval says; empty otherwise.
     pub cause: String,
+    /// The concern that is its cause, if [`Self::raise`] gave it.
+    pub raised: Option<Concern>,
     /// The irregularities of its runs that do not decide the verdict.
     pub notes: Vec<String>,
     /// Whether it is untested because a cell failed or its statistic cannot be computed.

@@ -3,20 +3,20 @@
 //! The mean of a/b and the mean of b/a both exceed 1 if a and b are equally distributed, so each method seems worse than
 //! the other. The geometric mean treats both alike.
 
-use super::finding::{Measured, Measurement, Verdict};
+use super::finding::{Finding, Measured, Measurement};
 use super::judge::{index_of, judge_claim};
 use super::looks::Design;
 use crate::model::{Claim, Comparison, Estimand, Manifest, Statistic, Test};
 use crate::size::Size;
 
 impl Manifest {
-    /// Returns a claim's verdict if its means of ratios were geometric; `None` if it has no such mean.
-    pub fn geometric_verdict(
+    /// Returns a claim's finding if its means of ratios were geometric; `None` if it has no such mean.
+    pub fn geometric_finding(
         &self,
         size: Size,
         claim: &Claim,
         measurements: &[Measurement],
-    ) -> Option<Verdict> {
+    ) -> Option<Finding> {
         if !claim.tests.iter().any(is_mean_of_ratios) {
             return None;
         }
@@ -54,7 +54,7 @@ impl Manifest {
         }
 
         let design = Design::new(self, size);
-        Some(judge_claim(&design, &logarithmic, &index_of(&rows)).verdict)
+        Some(judge_claim(&design, &logarithmic, &index_of(&rows)))
     }
 }
 

@@ -212,3 +212,5 @@ impl Tuner<'_> {
 
 /// The end of the name of a table of candidates.
 pub const CANDIDATES: &str = ".candidates";
+/// The end of the name of an experiment's table of choices.
+pub const CHOICES: &str = ".tuning";

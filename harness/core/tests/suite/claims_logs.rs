@@ -352,7 +352,9 @@ fn the_geometric_mean_does_not_call_an_equal_method_slower() {
             }
         }
         let rows = measure(&manifest, &[], Size::Quick, &RunTable::new(runs));
-        let geometric = manifest.geometric_verdict(Size::Quick, &manifest.claims[0], &rows);
+        let geometric = manifest
+            .geometric_finding(Size::Quick, &manifest.claims[0], &rows)
+            .map(|finding| finding.verdict);
         (
             judge_at(&manifest, Size::Quick, &rows)[0].verdict,
             geometric,

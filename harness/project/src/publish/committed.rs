@@ -167,17 +167,14 @@ pub(crate) fn committed_results<'a>(
     Ok(Results::judge(&paper.manifest, size, report, &context))
 }
 
-/// Evaluates the measurements of a committed report, without reading its tables and figures.
+/// Evaluates the measurements of a committed report, without reading its figures and other tables.
 pub(crate) fn committed_claims<'a>(
     project: &Project,
     paper: &'a LoadedPaper,
     size: Size,
     context: &Context,
 ) -> Result<Results<'a>> {
-    let report = Report {
-        measurements: Report::read_measurements(&committed_folder(project, size, paper.slug()))?,
-        ..Report::default()
-    };
+    let report = Report::read_for_verdicts(&committed_folder(project, size, paper.slug()))?;
     Ok(Results::judge(&paper.manifest, size, report, context))
 }
 

@@ -1,9 +1,9 @@
-//! Applies the check of tuning to the claims and experiments of a report. No warning changes a verdict.
+//! Applies the check of tuning to the claims and experiments of a report.
 
 use std::collections::BTreeSet;
 
 use harness_core::claims::{
-    Claim, Combine, Finding, Part, PartState, Statistic, Test, Verdict, tuned_parts,
+    Claim, Combine, Concern, Finding, Part, PartState, Statistic, Test, Verdict, tuned_parts,
 };
 use harness_core::manifest::{ExperimentSpec, Manifest};
 use harness_core::tuning::{Pool, combine_of};
@@ -12,9 +12,9 @@ use harness_core::{Axes, Size};
 use super::Choices;
 use super::candidates::Candidates;
 use super::comparisons::TunedExperiment;
-use super::part::{PartCheck, leads};
+use super::part::{PartCheck, Remarks, edges};
 use super::profile::{Profile, Ranges};
-use super::warnings::{Remark, Warning, Wording, sentences};
+use super::warnings::{Remark, Warning, Wording, describe_open_edges, sentences};
 use crate::results::{JudgedClaim, Report, Results};
 
 /// Returns the warnings about the tuning of a report, as sentences of Markdown. Those about controls appear only on
@@ -104,8 +104,97 @@ impl<'a> Check<'a> {
         self.judged().flat_map(of_claim).collect()
     }
 
-    /// Warns of whatever tuning left untried or unchosen that could change a claim's verdict, and of a mean of ratios
-    /// that decides it.
+    /// Checks each part of a tested claim, in the order of its finding.
+    fn of_parts(&self, claim: &Claim, finding: &Finding) -> Vec<Remarks> {
+        let mut all = Vec::new();
+        for parts in finding.parts.chunk_by(|a, b| a.test == b.test) {
+            let test = claim.tests.iter().find(|test| test.name == parts[0].test);
+            let experiment = test.and_then(|test| self.model.experiment(&test.experiment));
+            let Some((test, experiment)) = test.zip(experiment) else {
+                all.extend(parts.iter().map(|_| Remarks::default()));
+                continue;
+            };
+            let tuned = self.tuned(experiment);
+            let one_line = match tuned {
+                Some(_) => Vec::new(),
+                None => tuned_parts(self.model, self.size, claim, &self.report.measurements),
+            };
+
+            for part in parts {
+                let check = PartCheck {
+                    wording: self.wording(experiment),
+                    claim,
+                    test,
+                    part,
+                };
+                let own = one_line.iter().find(|it| it.group == part.group);
+                all.push(match (&tuned, own) {
+                    (Some(tuned), _) => {
+                        let mut remarks = check.in_experiment(tuned);
+                        remarks
+                            .facts
+                            .extend(self.idle_combine(tuned, claim, test, part));
+                        remarks
+                    }
+                    (None, Some(own)) => check.in_one_line(own),
+                    (None, None) => Remarks::default(),
+                });
+            }
+        }
+        all
+    }
+
+    /// Leaves the parts of a claim undecided that rest on an open edge of a grid, or on a mean of ratios.
+    pub(crate) fn withhold(&self, claim: &Claim, finding: &mut Finding) {
+        let is_decided = |part: &Part| part.state != PartState::Undecided;
+        if self.size == Size::Smoke
+            || finding.verdict == Verdict::Untested
+            || !finding.parts.iter().any(is_decided)
+        {
+            return;
+        }
+
+        let mut parts = Vec::new();
+        let mut open_edges = Vec::new();
+        for (index, remarks) in self.of_parts(claim, finding).into_iter().enumerate() {
+            parts.extend((!remarks.open_edges.is_empty()).then_some(index));
+            open_edges.extend(remarks.open_edges);
+        }
+        if !parts.is_empty() {
+            let (fact, remedy) = describe_open_edges(self.model, &open_edges);
+            finding.raise(claim, Concern::GridEdge, &parts, fact, &remedy);
+        }
+
+        if finding.verdict != Verdict::Inconclusive
+            && let Some(geometric) = self.disagreeing_geometric(claim, finding)
+        {
+            let pairs = finding.parts.iter().zip(&geometric.parts).enumerate();
+            let changed = pairs.filter(|(_, (own, other))| own.state != other.state);
+            let parts: Vec<usize> = changed.map(|(index, _)| index).collect();
+            let fact =
+                "a mean of ratios exceeds 1 even for equal methods, unlike their geometric mean";
+            let remedy = "write `estimand = \"median\"`, or ";
+            finding.raise(
+                claim,
+                Concern::MeanOfRatios,
+                &parts,
+                fact.to_owned(),
+                remedy,
+            );
+        }
+    }
+
+    /// Returns a claim's finding with the geometric mean of its ratios, if that has another verdict.
+    fn disagreeing_geometric(&self, claim: &Claim, finding: &Finding) -> Option<Finding> {
+        let measurements = &self.report.measurements;
+        let geometric = self
+            .model
+            .geometric_finding(self.size, claim, measurements)?;
+        (geometric.verdict != finding.verdict).then_some(geometric)
+    }
+
+    /// Warns of whatever else tuning left untried or unchosen that could change a claim's verdict, and of a mean of
+    /// ratios that leaves it inconclusive.
     pub(crate) fn of_claim(&self, claim: &Claim, finding: &Finding) -> Vec<Warning> {
         if self.size == Size::Smoke || finding.verdict == Verdict::Untested {
             return Vec::new();
@@ -116,51 +205,28 @@ impl<'a> Check<'a> {
         let mut could_change = finding.cause.is_empty();
         let mut remarks = Vec::new();
         let mut doubts = Vec::new();
-        for test in &claim.tests {
-            let Some(experiment) = self.model.experiment(&test.experiment) else {
-                continue;
-            };
-            let tuned = self.tuned(experiment);
-            let one_line = match tuned {
-                Some(_) => Vec::new(),
-                None => tuned_parts(self.model, self.size, claim, &self.report.measurements),
-            };
-
-            for part in finding.parts.iter().filter(|part| part.test == test.name) {
-                let check = PartCheck {
-                    wording: self.wording(experiment),
-                    claim,
-                    test,
-                    part,
-                };
-                let (facts, found) =
-                    match (&tuned, one_line.iter().find(|it| it.group == part.group)) {
-                        (Some(tuned), _) => {
-                            remarks.extend(self.idle_combine(tuned, claim, test, part));
-                            check.in_experiment(tuned)
-                        }
-                        (None, Some(own)) => check.in_one_line(own),
-                        (None, None) => Default::default(),
-                    };
-                remarks.extend(facts);
-                if !is_refuted || part.state == PartState::Missed {
-                    could_change &= !(is_refuted && found.is_empty());
-                    doubts.extend(found);
-                }
+        for (part, found) in finding.parts.iter().zip(self.of_parts(claim, finding)) {
+            remarks.extend(found.facts);
+            if !is_refuted || part.state == PartState::Missed {
+                could_change &= !(is_refuted && found.doubts.is_empty());
+                doubts.extend(found.doubts);
             }
         }
 
         if could_change {
             remarks.extend(doubts);
         }
+        // The finding's cause or note names these edges.
+        if finding.raised == Some(Concern::GridEdge) || claim.rules.accepts(Concern::GridEdge) {
+            remarks.retain(|remark| !remark.is_edge());
+        }
+
         let mut warnings = sentences(self.model, Some(&claim.id), &remarks);
-        if finding.cause.is_empty()
-            && let Some(verdict) =
-                self.model
-                    .geometric_verdict(self.size, claim, &self.report.measurements)
-            && verdict != finding.verdict
+        if finding.verdict == Verdict::Inconclusive
+            && finding.cause.is_empty()
+            && let Some(geometric) = self.disagreeing_geometric(claim, finding)
         {
-            warnings.push(Warning::mean_of_ratios(claim, verdict));
+            warnings.push(Warning::mean_of_ratios(claim, geometric.verdict));
         }
         warnings
     }
@@ -240,7 +306,7 @@ impl<'a> Check<'a> {
                 remarks.push(wording.lost(&profile, target.is_some()));
                 let is_unread = target.is_some() && !read.contains(pool);
                 let guide = tuned.guide(self.model, pool).filter(|_| is_unread);
-                remarks.extend(guide.iter().flat_map(|it| leads(&wording, it, true)));
+                remarks.extend(guide.iter().flat_map(|it| edges(&wording, it)));
             } else if !read.contains(pool) {
                 remarks.extend(describe_unread(&wording, &profile, &read));
             }
@@ -274,7 +340,7 @@ fn describe_unread(
     read: &BTreeSet<Pool>,
 ) -> Vec<Remark> {
     let best = profile.best(Ranges::of(std::slice::from_ref(profile)));
-    let mut remarks = leads(wording, profile, true);
+    let mut remarks = edges(wording, profile);
     let is_named = read.contains(std::slice::from_ref(&profile.candidates[best].point));
     if profile.is_ruled_out(best) && !is_named {
         remarks.push(wording.better(profile, best, None, wording.showing(profile, best)));

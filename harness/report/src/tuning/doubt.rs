@@ -83,13 +83,18 @@ pub(super) fn deciding_value(claim: &str, part: &Part, measurements: &[Measureme
 
 impl Comparison<'_> {
     /// Returns the doubts that together could shift the estimate past one of its `limits`, each with the index of its
-    /// profile; none if nothing could.
-    pub(super) fn doubts(&self, limits: [Option<f64>; 2]) -> Vec<(usize, Doubt)> {
+    /// profile; none if nothing could. Only the openings that pass `counts` are tried.
+    pub(super) fn doubts(
+        &self,
+        limits: [Option<f64>; 2],
+        counts: fn(&Opening) -> bool,
+    ) -> Vec<(usize, Doubt)> {
         let ranges = Ranges::of(&self.profiles);
         let ranges = self.criterion.map_or(ranges, |it| ranges.passing(it));
         let best: Vec<usize> = self.profiles.iter().map(|it| it.best(ranges)).collect();
         let openings: Vec<Vec<Opening>> = (self.profiles.iter().zip(&best))
             .map(|(profile, best)| profile.openings(*best, ranges))
+            .map(|all| all.into_iter().filter(counts).collect())
             .collect();
 
         let limits = [-1.0, 1.0].into_iter().zip(limits);

@@ -1,16 +1,24 @@
 //! Checks the tuning of one part of a claim.
 
-use harness_core::claims::{Claim, Part, Statistic, Test, TunedPart};
+use harness_core::claims::{Claim, Part, PartState, Statistic, Test, TunedPart};
 use harness_core::final_value::Directions;
 use harness_core::tuning::Quantity;
 
 use super::comparisons::{TunedExperiment, guide_of_side, of_one_line};
 use super::doubt::{Comparison, Doubt, deciding_value, limits};
-use super::profile::{Profile, Ranges};
+use super::profile::{Opening, Profile, Ranges};
 use super::warnings::{Remark, Wording};
 
-/// The remarks that hold whatever the verdict, and those that could change the part.
-type Remarks = (Vec<Remark>, Vec<Remark>);
+/// What the check finds in one part.
+#[derive(Default)]
+pub(super) struct Remarks {
+    /// Those that hold whatever the verdict.
+    pub(super) facts: Vec<Remark>,
+    /// Those that could change the part.
+    pub(super) doubts: Vec<Remark>,
+    /// The edges at which the metric still improves, if they alone could change a decided part.
+    pub(super) open_edges: Vec<Remark>,
+}
 
 /// The check of one part.
 pub(super) struct PartCheck<'a> {
@@ -35,10 +43,13 @@ impl PartCheck<'_> {
         let pools = tuner.part_pools(test, &part.group).concat();
         let unreached = (pools.iter().zip(&comparison.profiles))
             .filter(|(_, profile)| is_target && profile.value(profile.chosen).is_nan());
-        let guides = unreached.filter_map(|(pool, _)| tuned.guide(model, pool));
-        let facts = guides.flat_map(|guide| leads(&self.wording, &guide, false));
+        let mut remarks = self.remarks(&comparison, Some(&ranking));
+        for (pool, profile) in unreached {
+            if let Some(guide) = tuned.guide(model, pool) {
+                self.follow_guide(&guide, profile.side, &mut remarks);
+            }
+        }
 
-        let mut doubts = self.doubts(&comparison, Some(&ranking));
         if let Some(judged) = tuner.judged_by(test)
             && judged.metric() != ranking.metric()
             && (is_target || matches!(test.statistic, Statistic::Compare { .. }))
@@ -49,9 +60,11 @@ impl PartCheck<'_> {
             for profile in &mut own.profiles {
                 profile.is_maximised = is_declared || profile.is_maximised && !is_target;
             }
-            doubts.extend(self.other_metric(&own, ranking.metric()));
+            remarks
+                .doubts
+                .extend(self.other_metric(&own, ranking.metric()));
         }
-        (facts.collect(), doubts)
+        remarks
     }
 
     /// Checks a part of a one-line claim whose own `tune` chose its settings.
@@ -63,20 +76,21 @@ impl PartCheck<'_> {
         let target = model.target_of(self.test);
         let mut comparison = of_one_line(tuned, self.part, domains);
 
-        let mut facts = Vec::new();
+        let mut remarks = self.remarks(&comparison, None);
         for (profile, side) in comparison.profiles.iter().zip(tuned.tasks.iter().flatten()) {
             if profile.is_lost() {
-                facts.push(self.wording.lost(profile, target.is_some()));
+                remarks
+                    .facts
+                    .push(self.wording.lost(profile, target.is_some()));
             }
             if let Some(target) = &target
                 && profile.value(profile.chosen).is_nan()
             {
                 let guide = guide_of_side(side, target.curve().1, domains);
-                facts.extend(leads(&self.wording, &guide, false));
+                self.follow_guide(&guide, profile.side, &mut remarks);
             }
         }
 
-        let mut doubts = self.doubts(&comparison, None);
         // A study's `tune-on` usually names a validation metric, and choosing on the test metric would be a mistake.
         if let Some(metric) = &tuned.tuning_metric
             && (target.is_some() || metric.is_target)
@@ -88,9 +102,11 @@ impl PartCheck<'_> {
             let ranked =
                 sides.map(|(profile, side)| profile.ranked_by_value(side.is_higher_better));
             comparison.profiles = ranked.collect();
-            doubts.extend(self.other_metric(&comparison, &metric.column));
+            remarks
+                .doubts
+                .extend(self.other_metric(&comparison, &metric.column));
         }
-        (facts, doubts)
+        remarks
     }
 
     /// Returns the number that tuning must shift. If a missing cost leaves no estimate, that is the proven bound.
@@ -115,7 +131,7 @@ impl PartCheck<'_> {
     }
 
     /// Describes the values that tuning has not tried or not chosen, and that could change the part.
-    fn doubts(&self, comparison: &Comparison<'_>, ranking: Option<&Quantity>) -> Vec<Remark> {
+    fn remarks(&self, comparison: &Comparison<'_>, ranking: Option<&Quantity>) -> Remarks {
         let describe = |(index, doubt): (usize, Doubt)| {
             let profile = &comparison.profiles[index];
             match doubt {
@@ -126,8 +142,40 @@ impl PartCheck<'_> {
                 }
             }
         };
-        let doubts = comparison.doubts(limits(self.part, self.estimate()));
-        doubts.into_iter().map(describe).collect()
+        let limits = limits(self.part, self.estimate());
+        let doubts = comparison.doubts(limits, |_| true);
+
+        let mut open_edges = Vec::new();
+        if self.is_decided() && !doubts.is_empty() {
+            open_edges = comparison.doubts(limits, |opening| opening.is_open_edge);
+            open_edges.retain(|(_, doubt)| matches!(doubt, Doubt::Untried(_)));
+        }
+        Remarks {
+            facts: Vec::new(),
+            doubts: doubts.into_iter().map(describe).collect(),
+            open_edges: open_edges.into_iter().map(describe).collect(),
+        }
+    }
+
+    fn is_decided(&self) -> bool {
+        self.part.state != PartState::Undecided
+    }
+
+    /// Adds the values towards which the curve of a side improves, if that side has not reached its target. Nothing
+    /// bounds its cost beyond an open edge.
+    fn follow_guide(&self, guide: &Profile<'_>, side: usize, remarks: &mut Remarks) {
+        // A lower cost of the first side lowers the estimate, and one of a baseline raises it.
+        let [down, up] = limits(self.part, self.estimate());
+        let could_change = self.is_decided() && if side == 0 { down } else { up }.is_some();
+
+        for opening in material_openings(guide) {
+            remarks.facts.push(self.wording.untried(guide, &opening));
+            if could_change && opening.is_open_edge {
+                remarks
+                    .open_edges
+                    .push(self.wording.untried(guide, &opening));
+            }
+        }
     }
 
     /// Describes the candidates that would change the part, had the test's own metric tuned in place of another.
@@ -150,11 +198,18 @@ impl PartCheck<'_> {
     }
 }
 
-/// Describes the untried values towards which a profile materially improves, or only those beyond its edges.
-pub(super) fn leads(wording: &Wording<'_>, profile: &Profile<'_>, only_edges: bool) -> Vec<Remark> {
+/// Returns the untried values towards which a profile materially improves.
+fn material_openings(profile: &Profile<'_>) -> Vec<Opening> {
     let ranges = Ranges::of(std::slice::from_ref(profile));
     let mut openings = profile.openings(profile.best(ranges), ranges);
-    openings.retain(|it| it.is_material && (it.is_edge || !only_edges));
-    let remarks = openings.iter().map(|it| wording.untried(profile, it));
-    remarks.collect()
+    openings.retain(|opening| opening.is_material);
+    openings
+}
+
+/// Describes the edges beyond which a profile materially improves.
+pub(super) fn edges(wording: &Wording<'_>, profile: &Profile<'_>) -> Vec<Remark> {
+    let edges = material_openings(profile)
+        .into_iter()
+        .filter(|it| it.is_edge);
+    edges.map(|it| wording.untried(profile, &it)).collect()
 }

@@ -94,6 +94,8 @@ pub(super) struct Opening {
     pub(super) axis: String,
     /// Whether they lie beyond the edge of the grid, and not inside it.
     pub(super) is_edge: bool,
+    /// Whether they lie beyond an edge at which the score still improves clearly.
+    pub(super) is_open_edge: bool,
     /// The values to add.
     pub(super) additions: Vec<f64>,
     /// See [`Grid::excluding`].
@@ -248,6 +250,7 @@ impl Profile<'_> {
                     openings.push(Opening {
                         axis: axis.clone(),
                         is_edge: next.is_none(),
+                        is_open_edge: scores.falls_to_edge(section.index, upwards),
                         range: section.grid.excluding(&additions),
                         additions,
                         value,

@@ -194,6 +194,22 @@ impl Line<'_> {
             .is_some_and(|(from, to)| is_clearly_below(&to, &from))
     }
 
+    /// Returns whether a candidate lies at an edge, and is clearly better than all that are not close to it. Noise seldom
+    /// gives that, unlike a lead over the neighbour alone.
+    pub(super) fn falls_to_edge(&self, index: usize, upwards: bool) -> bool {
+        let Some(own) = self.costs[index].filter(|_| self.next(index, upwards).is_none()) else {
+            return false;
+        };
+        let behind = successors(self.next(index, !upwards), |it| self.next(*it, !upwards));
+        let is_far =
+            |it: &usize| self.distance(index, *it) >= CLOSE || self.next(*it, !upwards).is_none();
+        let mut others = behind
+            .filter(is_far)
+            .filter_map(|it| self.costs[it])
+            .peekable();
+        others.peek().is_some() && others.all(|other| is_clearly_below(&own, &other))
+    }
+
     /// Returns how far below a candidate the cost could fall on one side of it.
     pub(super) fn gain(&self, index: usize, upwards: bool) -> f64 {
         let own = self.trend(index, upwards);
@@ -261,6 +277,26 @@ mod tests {
         assert_close(gains(&[3.0, 2.0, 1.0], 2), [0.0, HORIZON]);
         // The falls 1, 0.1, 0.01 … add up to little.
         assert_close(gains(&[2.1, 1.1, 1.0], 2), [0.15, 0.011]);
+    }
+
+    #[test]
+    fn an_edge_is_open_only_if_it_clearly_beats_the_whole_grid() {
+        let is_open = |medians: [f64; 3]| {
+            let costs = medians.map(|median| Summary {
+                n: 5,
+                median,
+                low: median - 1.0,
+                high: 2.0 * median + 1.0,
+            });
+            let line = Line {
+                positions: &[0.0, 1.0, 2.0],
+                costs: costs.map(Some).to_vec(),
+            };
+            line.falls_to_edge(2, true)
+        };
+        assert!(is_open([9.0, 5.0, 1.0]));
+        assert!(!is_open([0.9, 5.0, 1.0]));
+        assert!(!is_open([9.0, 1.0, 1.0]));
     }
 
     #[test]

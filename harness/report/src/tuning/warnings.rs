@@ -80,6 +80,42 @@ pub(super) struct Remark {
     remedy: String,
 }
 
+impl Remark {
+    pub(super) const fn is_edge(&self) -> bool {
+        matches!(self.cause, Cause::Edge(_))
+    }
+}
+
+/// Returns the fact that some remarks state about open edges, and its remedies, which end with "or ".
+pub(super) fn describe_open_edges(model: &Manifest, remarks: &[Remark]) -> (String, String) {
+    let mut axes: BTreeMap<String, Vec<&Remark>> = BTreeMap::new();
+    for remark in remarks {
+        if let Cause::Edge(axis) = &remark.cause {
+            let name = match model.study() {
+                Some(_) => axis.clone(),
+                None => format!("{axis} in {}", code(&remark.experiment)),
+            };
+            axes.entry(name).or_default().push(remark);
+        }
+    }
+
+    let additions = axes.iter().map(|(axis, remarks)| match axes.len() {
+        1 => format!("add {}", additions(remarks)),
+        _ => format!("add {} to {axis}", additions(remarks)),
+    });
+    let ranges = remarks.iter().map(|remark| remark.remedy.clone());
+    let limit = match first_few(ranges.filter(|it| !it.is_empty()).collect()).as_str() {
+        "" => String::new(),
+        ranges => format!("write it as {ranges} in `tune` if the axis has no such values, or "),
+    };
+
+    let names = list(axes.keys());
+    let fact = format!(
+        "the best value of {names} lies at the edge of its grid, where the results still improve"
+    );
+    (fact, format!("{}, or {limit}", list(additions)))
+}
+
 /// Joins the remarks into one warning for each experiment and cause.
 pub(super) fn sentences(model: &Manifest, claim: Option<&str>, remarks: &[Remark]) -> Vec<Warning> {
     let mut groups: BTreeMap<(&str, &Cause), Vec<&Remark>> = BTreeMap::new();

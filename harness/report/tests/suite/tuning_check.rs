@@ -95,7 +95,7 @@ fn run(cell: Cell, old: Loss) -> Run {
     }
 }
 
-/// Returns the verdict, followed by the warnings, which the first page must have too.
+/// Returns the verdict, followed by the warnings and the concern that withholds it. The first page has the warnings too.
 fn check(body: &str, old: Loss) -> String {
     let text = format!("schema = 2\npaper.title = \"Tuned\"\n{body}\n");
     let manifest = parse("tuned/paper.toml", &text).unwrap_or_else(|problems| panic!("{problems}"));
@@ -126,7 +126,9 @@ fn check(body: &str, old: Loss) -> String {
             "{warning}: {page}"
         );
     }
-    lines.insert(0, results.claims[0].verdict.name().to_owned());
+    let finding = &results.claims[0];
+    lines.insert(0, finding.verdict.name().to_owned());
+    lines.extend(finding.raised.map(|_| finding.cause.clone()));
     lines.join(". ")
 }
 
@@ -155,12 +157,26 @@ fn an_edge_matters_only_if_a_wider_grid_could_overturn_the_verdict() {
         let falling = check(&body, |lr, _, _| 0.1 / lr);
         assert_warns(
             &falling,
-            "reproduced",
+            "inconclusive",
             "edge of its grid",
-            "add 0.09 and 0.3 for `method=old`.",
+            "add 0.09 and 0.3 for `method=old`, or add `accept = \"grid-edge\"`",
         );
+        let accepted = format!("{body}\naccept = \"grid-edge\"");
+        assert_eq!(check(&accepted, |lr, _, _| 0.1 / lr), "reproduced");
         assert_eq!(check(&body, |lr, _, _| 0.01 / lr), "not reproduced");
         assert_eq!(check(&body, |lr, _, _| 2.0 + 1e-5 / lr), "reproduced");
+    }
+}
+
+#[test]
+fn an_open_edge_of_the_losing_method_withholds_a_refutation() {
+    let grid = "[0.001, 0.003, 0.01, 0.03]";
+    for body in [
+        paper(grid, &RATIO.replace("below", "above")),
+        study(grid).replace("new beats old", "old beats new"),
+    ] {
+        let text = check(&body, |lr, _, _| 2000.0 * lr);
+        assert_warns(&text, "inconclusive", "edge of its grid", "add 0.0003");
     }
 }
 
@@ -306,14 +322,17 @@ fn only_zero_or_a_declared_limit_ends_an_axis() {
             let text = check(&body, old);
             assert_warns(
                 &text,
-                "",
-                "could change the verdict of C1",
+                "inconclusive",
+                "edge of its grid",
                 &format!("write it as `{entry}` in `tune`"),
             );
 
             let declared = body.replace(&format!("tune = \"{name}\""), &format!("tune = {entry}"));
             let text = check(&declared, old);
-            assert!(!text.contains("C1"), "{text}");
+            assert!(
+                !text.contains("C1") && !text.starts_with("inconclusive"),
+                "{text}"
+            );
         }
     }
 }
@@ -325,9 +344,9 @@ fn a_linear_grid_is_widened_several_times_over() {
     });
     assert_warns(
         &text,
-        "reproduced",
+        "inconclusive",
         "edge of its grid",
-        "add 0.01 and 0.04 for `method=old`.",
+        "add 0.01 and 0.04 for `method=old`,",
     );
 }
 

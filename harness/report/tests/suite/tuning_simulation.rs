@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use harness_core::claims::Verdict;
+use harness_core::claims::{Verdict, judge_at};
 use harness_core::manifest::parse;
 use harness_core::run::Records;
 use harness_core::{Axes, Outcome, Run, RunTable, Size, Value, grid};
@@ -262,8 +262,8 @@ impl Trial {
         (Outcome::Done, records)
     }
 
-    /// Returns the verdict, and whether it has a warning.
-    fn judge(&self, rng: &mut ChaCha8Rng) -> (Verdict, bool) {
+    /// Returns the verdict of the interval alone, whether it has a warning, and whether it is withheld.
+    fn judge(&self, rng: &mut ChaCha8Rng) -> (Verdict, bool, bool) {
         let manifest = parse("simulated/paper.toml", &self.form.manifest(&self.steps))
             .unwrap_or_else(|problems| panic!("{problems}"));
         let mut luck = BTreeMap::new();
@@ -289,15 +289,22 @@ impl Trial {
             &Context::default(),
         );
         let warnings = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
-        (results.claims[0].verdict, !warnings.is_empty())
+        let verdict = judge_at(&manifest, Size::Quick, &results.report.measurements)[0].verdict;
+        (
+            verdict,
+            !warnings.is_empty(),
+            verdict != results.claims[0].verdict,
+        )
     }
 }
 
-/// A number of verdicts, and how many of them have a warning.
+/// A number of verdicts, and how many of them are doubted.
 #[derive(Debug, Default)]
 struct Count {
     verdicts: u32,
+    /// Those that have a warning, or are withheld.
     warned: u32,
+    withheld: u32,
 }
 
 /// Returns the counts of wrong verdicts, and of right ones on adequate grids.
@@ -307,14 +314,15 @@ fn simulate(forms: &[Form], spacing: Spacing, seed: u64) -> [Count; 2] {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         rng.set_stream(index);
         let trial = Trial::draw(&mut rng, forms, spacing);
-        let (verdict, is_warned) = trial.judge(&mut rng);
+        let (verdict, is_warned, is_withheld) = trial.judge(&mut rng);
         let count = match (verdict, trial.is_true) {
             (Verdict::Reproduced, false) | (Verdict::NotReproduced, true) => &mut wrong,
             (Verdict::Reproduced | Verdict::NotReproduced, _) if trial.is_adequate() => &mut right,
             _ => continue,
         };
         count.verdicts += 1;
-        count.warned += u32::from(is_warned);
+        count.warned += u32::from(is_warned || is_withheld);
+        count.withheld += u32::from(is_withheld);
     }
     [wrong, right]
 }
@@ -327,6 +335,7 @@ fn assert_rates(forms: &[Form], spacing: Spacing, seed: u64) {
     assert!(wrong.verdicts >= 50 && right.verdicts >= 50, "{counts}");
     assert!(10 * wrong.warned >= 9 * wrong.verdicts, "{counts}");
     assert!(10 * right.warned <= right.verdicts, "{counts}");
+    assert!(20 * right.withheld <= right.verdicts, "{counts}");
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn run(cell: Cell, old: Loss) -> Run {
     }
 }
 
-/// Returns the verdict followed by the warnings, and the first page.
+/// Returns the verdict followed by the warnings and the concern that withholds it, and the first page.
 fn check(body: &str, old: Loss) -> (String, String) {
     let target = "targets.needed = { metric = 'loss', at-most = 0.1 }";
     let text = format!("schema = 2\npaper.title = 'Tuned'\n{target}\n{body}\n");
@@ -102,7 +102,9 @@ fn check(body: &str, old: Loss) -> (String, String) {
     );
 
     let mut lines = tuning_warnings(&manifest, Size::Quick, &results.report, &results.claims);
-    lines.insert(0, results.claims[0].verdict.name().to_owned());
+    let finding = &results.claims[0];
+    lines.insert(0, finding.verdict.name().to_owned());
+    lines.extend(finding.raised.map(|_| finding.cause.clone()));
     let files = results.render(&PaperReport, &Origin::committed("tuned", Size::Quick), None);
     let page =
         String::from_utf8_lossy(&files.expect("the templates fit")["README.md"]).into_owned();
@@ -169,7 +171,7 @@ fn a_baseline_that_was_tuned_for_another_metric_is_named_if_that_decides() {
 #[test]
 fn a_missing_cost_does_not_hide_the_edge_of_the_grid() {
     const EDGE: [&str; 3] = [
-        "reproduced",
+        "inconclusive",
         "edge of its grid",
         "add 1 and 10 for `method=old`",
     ];
@@ -208,15 +210,14 @@ fn a_candidate_that_converged_after_its_last_value_is_named() {
 }
 
 #[test]
-fn a_mean_of_ratios_that_decides_gets_a_warning_on_the_page() {
+fn a_mean_of_ratios_that_decides_withholds_the_verdict() {
     // Six ratios of 2.5 and two of 0.25.
     let old: Loss = |_, digit, step| Some(drop_at(if digit < 2 { 40 } else { 4 }, 0.05, step));
     let body = on_target(PAPER).replace("below", "above");
-    let (text, page) = check(&body.replace("median", "mean"), old);
-    assert_has(
-        &text,
-        &["reproduced", "geometric mean, it would be “inconclusive”"],
-    );
-    assert!(page.contains("rests on a mean of ratios"), "{page}");
+    let (text, _) = check(&body.replace("median", "mean"), old);
+    let accept = "accept = \"mean-of-ratios\"";
+    assert_has(&text, &["inconclusive", "geometric mean", accept]);
+    let accepted = format!("{}\n{accept}", body.replace("median", "mean"));
+    assert_has(&check(&accepted, old).0, &["reproduced"]);
     assert!(!check(&body, old).0.contains("mean of ratios"));
 }

@@ -116,11 +116,27 @@ fn a_lesser_difference_is_noted_everywhere() {
 #[test]
 fn replicates_that_share_their_examples_are_not_trusted() {
     let complete = |side: usize, index: usize| Some(accuracy(side, index, 1.0));
-    assert_contains(
-        &output(&table("resample", 30, BEATS, complete)),
-        &["C1 reproduced", "not independent"],
+    let clear = output(&table("fold", 10, BEATS, complete));
+    assert!(
+        clear.contains("C1 reproduced") && !clear.contains("Note"),
+        "{clear}"
     );
-    assert!(!output(&table("fold", 10, BEATS, complete)).contains("Note"));
+
+    // The lead is 2.6 standard errors, or 1.8 with the correction for ten folds.
+    let narrow = |side: usize, index: usize| Some(accuracy(side, index, -0.019));
+    let accept = "accept = \"shared-examples\"";
+    assert_contains(
+        &output(&table("seed", 10, BEATS, narrow)),
+        &["C1 reproduced"],
+    );
+    for unit in ["fold", "CV_split"] {
+        let remedy = format!("`folds = \"{unit}\"`");
+        let text = output(&table(unit, 10, BEATS, narrow));
+        assert_contains(&text, &["C1 inconclusive", &remedy, accept]);
+    }
+    let accepted = table("fold", 10, &format!("{BEATS}\n{accept}"), narrow);
+    assert_contains(&output(&accepted), &["C1 reproduced"]);
+
     let folder = folder(
         "results = \"runs.csv\"\naxes = \"method\"\nseed = \"repeat\"",
         BEATS,

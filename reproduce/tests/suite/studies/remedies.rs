@@ -143,6 +143,25 @@ fn runs_are_equally_long_if_any_counter_says_so() {
 }
 
 #[test]
+fn a_single_value_beside_a_curve_may_be_a_crash() {
+    // Side a is better at every epoch, and each side prints a number of values.
+    let logs = |counts: [usize; 2]| {
+        Logs::new("", "", move |side, _, noise| {
+            let loss = |epoch: usize| 1.0 / epoch as f64 + 0.1 * side as f64 + noise;
+            epochs(counts[side], |epoch| format!("loss {}", loss(epoch)))
+        })
+    };
+    assert_contains(&logs([5, 1]).run(), &["C1 inconclusive", "a single value"]);
+    assert_contains(&logs([1, 5]).run(), &["C1 inconclusive", "a single value"]);
+    assert_contains(&logs([5, 3]).run(), &["C1 reproduced"]);
+    assert_contains(&logs([1, 1]).run(), &["C1 reproduced"]);
+
+    let mut accepted = logs([5, 1]);
+    accepted.claim = suggested(&accepted.run(), "accept").to_owned();
+    assert_contains(&accepted.run(), &["C1 reproduced"]);
+}
+
+#[test]
 fn early_stopping_is_normal() {
     // Side a is better by 0.1 at its best epoch, which comes later. Both stop two epochs after it.
     let stopping = |side: usize, seed: usize, noise: f64| {

@@ -1,6 +1,6 @@
 //! Compares the best settings of two sides on one problem.
 
-use super::audit::{Comparison, Question, SettingRuns, remedy};
+use super::audit::{Comparison, Question, SettingRuns};
 use crate::claims::finding::{IDENTICAL_CAUSE, Part, PartState};
 use crate::claims::part::{self, Levels};
 use crate::claims::reason::REMEDY;
@@ -227,7 +227,7 @@ impl<'a> Contrast<'a> {
             return Some(format!(
                 "the sides differ by an identical amount for every seed, probably through rounding, so a paired interval \
                  would have no width{}",
-                remedy(Concern::ConstantDifference, "log more digits, or ")
+                Concern::ConstantDifference.remedy("log more digits, or ")
             ));
         }
 
@@ -256,7 +256,7 @@ impl<'a> Contrast<'a> {
                     let mut cause =
                         format!("{} of the {n} runs of {label} diverged", sample.diverged);
                     if self.question.study.is_some() {
-                        cause.push_str(&remedy(Concern::DivergedRuns, ""));
+                        cause.push_str(&Concern::DivergedRuns.remedy(""));
                     }
                     return Some(Obstacle {
                         cause,

@@ -48,13 +48,6 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
             .map(|axis| axis.name.clone())
             .collect();
 
-        let words = Concern::ALL.map(|concern| (concern.name(), concern));
-        let accepted = table.get("accept").map(Node::items).unwrap_or_default();
-        rules.accepted = accepted
-            .iter()
-            .filter_map(|item| item.word(&words))
-            .collect();
-
         rules.confirm = table.get("confirm").and_then(confirm);
         if study.is_imported() {
             forbid(node, &["confirm"], "needs a `command` to run new seeds");
@@ -64,8 +57,18 @@ pub(in crate::manifest) fn rules(table: &Table<'_>, study: Option<&Study>) -> Ru
             }
         }
     } else {
-        forbid(node, &["tune-on", "confirm", "accept"], "needs a [study]");
+        forbid(node, &["tune-on", "confirm"], "needs a [study]");
         forbid(node.child("at"), &["best", "last"], "needs a [study]");
+    }
+
+    let words = Concern::ALL.map(|concern| (concern.name(), concern));
+    for item in table.get("accept").map(Node::items).unwrap_or_default() {
+        match item.word(&words) {
+            Some(concern) if concern.needs_study() && study.is_none() => {
+                item.problem(format!("`{}` needs a [study]", concern.name()));
+            }
+            concern => rules.accepted.extend(concern),
+        }
     }
 
     if !node.has("tune") {

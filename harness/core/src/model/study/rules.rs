@@ -32,30 +32,52 @@ impl Scoring {
 
 /// An irregularity that leaves a claim inconclusive if it could decide it, unless the claim accepts it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Concern {
+pub enum Concern {
+    /// Runs or tasks are missing.
     MissingRuns,
+    /// Runs diverged.
     DivergedRuns,
+    /// Some runs are shorter than others.
     UnequalSteps,
+    /// Each run is read at its own peak.
     Peak,
+    /// The difference is the same for every seed.
     ConstantDifference,
+    /// The replicates are folds or resamples of one dataset.
+    SharedExamples,
+    /// A tuned metric still improves at the edge of its grid.
+    GridEdge,
+    /// A mean of ratios disagrees with their geometric mean.
+    MeanOfRatios,
 }
 
 impl Concern {
-    pub(crate) const ALL: [Self; 5] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::MissingRuns,
         Self::DivergedRuns,
         Self::UnequalSteps,
         Self::Peak,
         Self::ConstantDifference,
+        Self::SharedExamples,
+        Self::GridEdge,
+        Self::MeanOfRatios,
     ];
     /// The values of `accept`.
-    pub(crate) const NAMES: [&'static str; 5] = [
+    pub(crate) const NAMES: [&'static str; 8] = [
         "missing-runs",
         "diverged-runs",
         "unequal-steps",
         "peak",
         "constant-difference",
+        "shared-examples",
+        "grid-edge",
+        "mean-of-ratios",
     ];
+
+    /// Returns whether only a study's audit raises it.
+    pub(crate) const fn needs_study(self) -> bool {
+        !matches!(self, Self::GridEdge | Self::MeanOfRatios)
+    }
 
     pub(crate) const fn name(self) -> &'static str {
         Self::NAMES[self as usize]
@@ -98,7 +120,8 @@ pub struct Rules {
 }
 
 impl Rules {
-    pub(crate) fn accepts(&self, concern: Concern) -> bool {
+    /// Returns whether the claim's `accept` lists a concern.
+    pub fn accepts(&self, concern: Concern) -> bool {
         self.accepted.contains(&concern)
     }
 }

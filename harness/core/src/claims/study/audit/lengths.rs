@@ -74,7 +74,14 @@ impl<'a> Unit<'a> {
     }
 }
 
-/// The note on runs that differ only in [`Unit::Printed`].
+/// The irregularity of runs that differ in [`Unit::Printed`], if some have no curve. That is what a crash leaves.
+pub(super) const SINGLE_VALUE: &str =
+    "some runs report a single value where others report a curve, so they may have crashed";
+/// The remedy for it.
+pub(super) const SEE_LOGS: &str =
+    "look for an error in their logs, which a pipe hides without `set -o pipefail`, or ";
+
+/// The note on other runs that differ only in [`Unit::Printed`].
 pub(super) const PRINTED_NOTE: &str = "the runs report different numbers of values and no step or epoch, so their lengths are not compared";
 
 /// The lengths of some runs.

@@ -57,6 +57,23 @@ fn contains_any(text: &str, words: &[&str]) -> bool {
     words.iter().any(|word| text.contains(word))
 }
 
+/// Returns whether a column's name says that its values are folds or resamples of one dataset.
+fn is_resampling(column: &str) -> bool {
+    const STEMS: [&str; 7] = [
+        "fold",
+        "kfold",
+        "cv",
+        "split",
+        "resampl",
+        "shuffle",
+        "bootstrap",
+    ];
+
+    let name = Study::name_of(column);
+    let has_stem = |word: &str| STEMS.iter().any(|stem| word.starts_with(stem));
+    !name.contains("seed") && name.split('-').any(has_stem)
+}
+
 /// One judged part of a claim.
 #[derive(Clone, Debug)]
 pub(in crate::claims) struct Comparison {
@@ -107,8 +124,7 @@ impl Comparison {
         survives: impl FnOnce(PartState) -> bool,
     ) {
         if self.is_decided() && !rules.accepts(concern) && !survives(self.part.state) {
-            let remedy = remedy(concern, other_remedy);
-            self.leave_undecided(format!("{fact}, and that could decide the claim{remedy}"));
+            self.leave_undecided(concern.cause(&fact, other_remedy));
         } else {
             self.notes.push(fact);
         }
@@ -131,20 +147,30 @@ impl Comparison {
         }
     }
 
-    /// Refuses a result that treats the repeats of a cross-validation as independent. Other resamples have no
-    /// correction, so they get a note.
-    fn check_folds(&mut self, study: &Study) {
+    /// Refuses a result that needs the folds or repeats of a cross-validation to be independent. Each setting has up to
+    /// `runs` runs, and `survives` returns whether a result holds with the correction for a number of folds.
+    fn check_folds(
+        &mut self,
+        study: &Study,
+        rules: &Rules,
+        runs: usize,
+        survives: impl FnOnce(usize, PartState) -> bool,
+    ) {
         // One cross-validation, whose test sets do not overlap, rarely has more folds.
         const MAX_FOLDS: usize = 10;
 
-        let column = study.seed.as_deref().unwrap_or_default();
-        let name = column.to_lowercase();
-        let is_resampled = contains_any(&name, &["resampl", "shuffle", "bootstrap"])
-            || (contains_any(&name, &["fold", "split"]) && self.part.n > MAX_FOLDS);
-        if is_resampled && study.folds.is_none() {
-            self.notes.push(format!(
-                "if each {column} draws on the same examples, the runs are not independent and the interval is too narrow"
-            ));
+        if let Some(column) = study.seed.as_deref().filter(|it| is_resampling(it))
+            && study.folds.is_none()
+            && self.is_decided()
+            && !survives(runs.clamp(2, MAX_FOLDS), self.part.state)
+        {
+            let fact = format!(
+                "`{column}` serves as the seed, although folds and resamples share their examples"
+            );
+            let remedy = format!(
+                "replace `seed` in [study] by `folds = {column:?}` and use a one-line claim, or "
+            );
+            self.raise(rules, Concern::SharedExamples, fact, &remedy, |_| false);
         }
 
         if self.is_decided()
@@ -156,19 +182,6 @@ impl Comparison {
             ));
         }
     }
-}
-
-/// Returns the end of a cause: another remedy, which may be empty, and the line that accepts the irregularity.
-pub(super) fn remedy(concern: Concern, other: &str) -> String {
-    let purpose = match concern {
-        Concern::MissingRuns => "if their absence is unrelated to their results",
-        Concern::DivergedRuns => "to compare only the runs that finished",
-        Concern::UnequalSteps => "if the lengths are part of the methods",
-        Concern::Peak => "if the peak itself matters",
-        Concern::ConstantDifference => "if the difference is exact",
-    };
-    let name = concern.name();
-    format!("{REMEDY}{other}add `accept = \"{name}\"` to the claim {purpose}")
 }
 
 /// Formats a length that may differ between runs.

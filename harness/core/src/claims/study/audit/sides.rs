@@ -1,6 +1,8 @@
 //! Audits the two sides of a one-line claim.
 
-use super::lengths::{Ending, PRINTED_NOTE, Unit, extremes, is_by_design, is_shorter};
+use super::lengths::{
+    Ending, PRINTED_NOTE, SEE_LOGS, SINGLE_VALUE, Unit, extremes, is_by_design, is_shorter,
+};
 use super::{Comparison, Observation, PEAK, Question, SettingRuns, peak_remedy, range};
 use crate::claims::finding::PartState;
 use crate::claims::study::tasks;
@@ -36,7 +38,7 @@ pub(in crate::claims) fn audit<'a>(
     };
 
     if let Some(study) = question.study {
-        result.check_folds(study);
+        sides.check_folds(study, &mut result);
         result.check_reading(study, question.test);
         sides.check_missing(&mut result);
         sides.check_lengths(&mut result);
@@ -155,6 +157,22 @@ impl<'a> Sides<'a> {
             missing: planned - self.pairs(side).count(),
             planned,
         }
+    }
+
+    fn check_folds(&self, study: &Study, result: &mut Comparison) {
+        let runs = self.settings.iter().map(|setting| setting.runs.len()).max();
+        result.check_folds(
+            study,
+            self.question.rules,
+            runs.unwrap_or(0),
+            |folds, state| {
+                let mut corrected = self.clone();
+                for setting in &mut corrected.settings {
+                    setting.pooled = Some((setting.axes().clone(), folds));
+                }
+                corrected.state() == state
+            },
+        );
     }
 
     fn check_missing(&self, result: &mut Comparison) {
@@ -296,7 +314,7 @@ impl<'a> Sides<'a> {
     }
 
     /// Raises a concern if the compared runs end at different steps. A difference that is by
-    /// design, or only in the number of printed values, gets at most a note.
+    /// design gets at most a note.
     fn check_lengths(&self, result: &mut Comparison) {
         let Some(task) = self.uneven_task() else {
             return;
@@ -313,7 +331,7 @@ impl<'a> Sides<'a> {
             [None, None] => Unit::Step,
         };
         let unit_name = match (unit, self.question.study) {
-            (Unit::Printed, _) => return result.notes.push(PRINTED_NOTE.to_owned()),
+            (Unit::Printed, _) => return self.check_printed(result),
             (Unit::Counter(name), _) => name.to_owned(),
             (Unit::Step, Some(study)) => study.step_label(),
             (Unit::Step, None) => "step".to_owned(),
@@ -341,7 +359,38 @@ impl<'a> Sides<'a> {
             &remedy,
             |state| {
                 self.state_with(|run| run.at_common_step) == state
-                    || self.survives_without_short_runs(state)
+                    || self.survives_without(is_shorter, state)
+            },
+        );
+    }
+
+    /// Raises a concern if some runs have a single value where others have a curve. Other numbers of values say nothing,
+    /// because scripts print at different rates.
+    fn check_printed(&self, result: &mut Comparison) {
+        let is_single = |run: &Observation| {
+            run.ending
+                .is_some_and(|ending| ending.length <= 1.0 && !ending.is_complete)
+        };
+        let has_single = [0, 1].map(|side| self.runs(side).any(is_single));
+        if has_single == [false; 2] {
+            return result.notes.push(PRINTED_NOTE.to_owned());
+        }
+
+        let criterion = &self.question.empty.criterion;
+        let has_winner = criterion.low.is_finite() != criterion.high.is_finite();
+        result.raise(
+            self.question.rules,
+            Concern::UnequalSteps,
+            SINGLE_VALUE.to_owned(),
+            SEE_LOGS,
+            |state| {
+                // Nothing shows how good the losing side would have become.
+                let loser = usize::from(state == PartState::Met);
+                (has_winner
+                    && !has_single[loser]
+                    && self.state_with(|run| run.at_common_step) == state)
+                    || self
+                        .survives_without(|length, longest| length <= 1.0 && longest > 1.0, state)
             },
         );
     }
@@ -357,8 +406,9 @@ impl<'a> Sides<'a> {
         format!("the runs end at different steps ({})", ends.join(", "))
     }
 
-    /// Returns whether a result holds if the few runs that end early count as missing.
-    fn survives_without_short_runs(&self, state: PartState) -> bool {
+    /// Returns whether a result holds if the few runs that end early count as missing. `is_short` takes the length
+    /// of a run and that of the longest.
+    fn survives_without(&self, is_short: fn(f64, f64) -> bool, state: PartState) -> bool {
         let mut long = self.clone();
         for pair in &self.chosen {
             let (_, longest) = self.span(pair).unwrap_or_default();
@@ -366,7 +416,7 @@ impl<'a> Sides<'a> {
                 let SettingRuns { runs, missing, .. } = &mut long.settings[*index];
                 let short = runs.extract_if(.., |run| {
                     run.ending
-                        .is_some_and(|ending| is_shorter(ending.length, longest))
+                        .is_some_and(|ending| is_short(ending.length, longest))
                 });
                 missing.extend(short.map(|run| run.replicate));
                 if runs.is_empty() {

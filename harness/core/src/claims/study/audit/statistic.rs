@@ -1,6 +1,6 @@
 //! Audits a study's longer claims, such as ratios and medians, which have one number for each replicate.
 
-use super::lengths::{PRINTED_NOTE, Unit};
+use super::lengths::{PRINTED_NOTE, SEE_LOGS, SINGLE_VALUE, Unit};
 use super::runs::number;
 use super::{Comparison, Facts, PEAK, peak_remedy, range};
 use crate::claims::finding::{Measured, Measurement, Part, PartState};
@@ -8,6 +8,7 @@ use crate::claims::part::{self, Levels};
 use crate::claims::{Reason, RowKind};
 use crate::model::{self, Concern, Estimand, Rules, Statistic, Study, Test};
 use crate::statistics::best::MIN_RUNS;
+use crate::statistics::fold_correction;
 
 /// Returns whether a replicate has no number because a table lacks one of its runs.
 pub(in crate::claims) const fn is_missing(row: &Measurement) -> bool {
@@ -36,9 +37,11 @@ pub(in crate::claims) fn audit(
         levels,
     };
     let part = audit.judge(rows, rules.accepts(Concern::DivergedRuns));
-    let mut result = Comparison::new(part, None);
+    let mut result = Comparison::new(part.clone(), None);
 
-    result.check_folds(study);
+    result.check_folds(study, rules, part.n, |folds, _| {
+        survives_folds(&part, folds)
+    });
     result.check_reading(study, test);
     audit.check_missing(&mut result);
     // A target's interval allows for infinite costs, and for equal ones.
@@ -130,24 +133,26 @@ impl Audit<'_> {
 
     fn check_lengths(&self, result: &mut Comparison) {
         let (unit, span) = self.facts.lengths(&self.rows[0].group);
-        if unit == Unit::Printed {
-            result.notes.push(PRINTED_NOTE.to_owned());
+        let [common, longest] = span else { return };
+        let Some((common, longest)) = number(common).zip(number(longest)) else {
             return;
-        }
+        };
 
-        if let [common, longest] = span
-            && let Some(common) = number(common)
-            && let Some(longest) = number(longest)
-        {
-            let fact = format!(
-                "the runs end at different steps ({})",
-                range(common, longest)
-            );
-            let remedy = unit.remedy(common, " in the test");
-            result.raise(self.rules, Concern::UnequalSteps, fact, &remedy, |state| {
-                self.state_under(&RowKind::AtCommonStep) == state
-            });
-        }
+        let (fact, remedy) = match unit {
+            Unit::Printed if common > 1.0 => return result.notes.push(PRINTED_NOTE.to_owned()),
+            Unit::Printed => (SINGLE_VALUE.to_owned(), SEE_LOGS.to_owned()),
+            _ => (
+                format!(
+                    "the runs end at different steps ({})",
+                    range(common, longest)
+                ),
+                unit.remedy(common, " in the test"),
+            ),
+        };
+        // Printed values have no common step.
+        result.raise(self.rules, Concern::UnequalSteps, fact, &remedy, |state| {
+            unit != Unit::Printed && self.state_under(&RowKind::AtCommonStep) == state
+        });
     }
 
     fn check_peak(&self, study: &Study, result: &mut Comparison) {
@@ -184,6 +189,15 @@ impl Audit<'_> {
             |_| false,
         );
     }
+}
+
+/// Returns whether a part's interval stays clear of its limits when it is widened as for so many folds.
+fn survives_folds(part: &Part, folds: usize) -> bool {
+    let half_width = (part.estimate - part.low).max(part.high - part.estimate);
+    let widening = (fold_correction(part.n, folds) - 1.0) * half_width;
+    matches!(part.estimand, Estimand::Surely | Estimand::Deterministic)
+        || part.margin.is_infinite()
+        || part.margin.abs() > widening
 }
 
 fn has_diverged(row: &Measurement) -> bool {

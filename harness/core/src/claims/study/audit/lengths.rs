@@ -79,7 +79,7 @@ pub(super) const SINGLE_VALUE: &str =
     "some runs report a single value where others report a curve, so they may have crashed";
 /// The remedy for it.
 pub(super) const SEE_LOGS: &str =
-    "look for an error in their logs, which a pipe hides without `set -o pipefail`, or ";
+    "look for an error in their logs, which a pipe such as `| tee` hides, or ";
 
 /// The note on other runs that differ only in [`Unit::Printed`].
 pub(super) const PRINTED_NOTE: &str = "the runs report different numbers of values and no step or epoch, so their lengths are not compared";

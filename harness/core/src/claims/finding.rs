@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::reason::Reason;
 use super::row_kind::RowKind;
 use crate::axes::Axes;
-use crate::model::{Claim, Concern, Criterion, Estimand, Statistic, Test};
+use crate::model::{Claim, Concern, Criterion, Estimand, Kind, Statistic, Test};
 use crate::size::Size;
 pub use crate::verdict::Verdict;
 
@@ -247,6 +247,15 @@ impl Finding {
             ("", note) => format!("Note: {note}"),
             (cause, note) => format!("{cause}. Note: {note}"),
         }
+    }
+
+    /// Returns whether this finding refutes a self-test that is neither withdrawn nor superseded.
+    pub fn fails_self_test(&self, claim: &Claim) -> bool {
+        self.claim == claim.id
+            && self.verdict == Verdict::NotReproduced
+            && claim.kind == Kind::SelfTest
+            && claim.withdrawn.is_none()
+            && claim.superseded_by.is_none()
     }
 
     /// Returns the deciding part: the first that is missed, else the first that is undecided, else the one

@@ -1,6 +1,6 @@
 //! Names the test that made a statement fail, where the statement's own phrases do not show it.
 
-use harness_core::claims::{Claim, Finding, JudgedStatement, Kind, PartState, Verdict};
+use harness_core::claims::{Claim, Finding, JudgedStatement, PartState, Verdict};
 use harness_core::manifest::{Manifest, Quantity, Sentence, Statement};
 
 use super::statements::StatementRow;
@@ -107,12 +107,9 @@ pub(super) fn cause(results: &Results<'_>, judged: &JudgedStatement, has_numbers
 
 /// Returns the tests of the implementation that failed, apart from those that were withdrawn or superseded.
 pub(super) fn failed_self_tests<'a>(results: &Results<'a>) -> Vec<&'a Claim> {
-    let failed = results.judged().filter(|(claim, finding)| {
-        claim.kind == Kind::SelfTest
-            && finding.verdict == Verdict::NotReproduced
-            && claim.withdrawn.is_none()
-            && claim.superseded_by.is_none()
-    });
+    let failed = results
+        .judged()
+        .filter(|(claim, finding)| finding.fails_self_test(claim));
     failed.map(|(claim, _)| claim).collect()
 }
 

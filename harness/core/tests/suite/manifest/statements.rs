@@ -521,3 +521,12 @@ fn a_substitute_decides_no_central_statement() {
         assert_eq!(conclusion.failures(), "");
     }
 }
+
+#[test]
+fn a_failed_self_test_withholds_a_yes() {
+    let manifest = manifest(&[("id = \"C3\"", "id = \"C3\"\nkind = \"self-test\"")]);
+    let answer = |verdicts| conclude(&manifest, verdicts).answer;
+    assert_eq!(answer([PASS; 4]), Holds::Yes);
+    assert_eq!(answer([PASS, PASS, PASS, FAIL]), Holds::Undecided);
+    assert_eq!(answer([FAIL, PASS, PASS, FAIL]), Holds::No);
+}

@@ -8,8 +8,8 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use harness_core::shell::quoted;
 use harness_project::Project;
-use harness_project::text::quoted;
 
 /// Cargo's alias for the program.
 pub(crate) const ALIAS: &str = "cargo reproduce";

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::path::Path;
 use std::sync::OnceLock;
 
-use harness_project::text::quoted;
+use harness_core::shell::quoted;
 use harness_report::is_same_file;
 
 /// The options, each after a space; unset if there are none.

@@ -5,7 +5,8 @@ use std::ffi::OsString;
 
 use anyhow::Result;
 use clap::CommandFactory as _;
-use harness_project::text::{quoted, separate_sets};
+use harness_core::shell::quoted;
+use harness_project::text::separate_sets;
 use harness_project::{CORE, unknown, usage_error};
 
 use crate::args::Arguments;

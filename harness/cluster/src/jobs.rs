@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use harness_project::text::quoted;
+use harness_core::shell::quoted;
 
 use super::options::take_option;
 

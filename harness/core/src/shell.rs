@@ -3,7 +3,7 @@
 /// Quotes a word if a shell would change it.
 ///
 /// Unlike `shlex`, this leaves `KEY=A,B` and placeholders such as `{seed}` unquoted. Committed pages quote such words.
-pub fn quote(word: &str) -> String {
+pub fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "-_./:=,+@%{}".contains(c);
     // Bash expands `{a,b}` and `{1..3}`.
     let may_expand = word.contains('{') && (word.contains(',') || word.contains(".."));
@@ -16,7 +16,7 @@ pub fn quote(word: &str) -> String {
 
 /// Joins the words of a command.
 pub fn join(words: &[String]) -> String {
-    let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
+    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     words.join(" ")
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use harness_core::shell::quoted;
 use indicatif::HumanDuration;
 
 /// Formats an approximate duration.
@@ -57,16 +58,6 @@ pub fn separate_sets(list: &str) -> String {
     )
 }
 
-/// Quotes a word for a POSIX shell, if necessary.
-pub fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "-_./:=,+@%".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -85,12 +76,5 @@ mod tests {
             advice.ends_with("`--set a=1,2,3 --set 'b=x y'`"),
             "{advice}"
         );
-    }
-
-    #[test]
-    fn words_are_quoted_where_a_shell_needs_it() {
-        assert_eq!(quoted("a.b=1,2"), "a.b=1,2");
-        assert_eq!(quoted("a.b=file:x y"), "'a.b=file:x y'");
-        assert_eq!(quoted("it's"), r"'it'\''s'");
     }
 }

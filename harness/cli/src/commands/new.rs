@@ -145,7 +145,7 @@ fn new_rust_paper(
         arguments
             .outside
             .iter()
-            .map(|outside| format!("cd {}", shell::quote(&outside.to_string_lossy()))),
+            .map(|outside| format!("cd {}", shell::quoted(&outside.to_string_lossy()))),
     );
     lines.push(format!("cargo reproduce run {slug}"));
     session.print_result(&value, &lines.join("\n"))?;

@@ -5,7 +5,7 @@ use std::path::{Path, absolute};
 use anyhow::Result;
 use harness_core::diagnostics;
 use harness_core::manifest::{self, Study};
-use harness_project::text::quoted;
+use harness_core::shell::quoted;
 use harness_project::usage_error;
 use harness_study::Proposal;
 use serde_json::json;

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
+use harness_core::shell::quoted;
 use harness_core::{Size, user_file};
 use harness_report::{Provenance, code};
 use serde::{Deserialize, Serialize};
 
 use crate::records::staleness::manifest_copy;
-use crate::text::quoted;
 use crate::workspace::Project;
 
 const COMMENT: &str = "# Inputs: ";

@@ -104,7 +104,7 @@ impl Script {
             }
         };
 
-        let folder = shell::quote(&self.listing.root.to_string_lossy());
+        let folder = shell::quoted(&self.listing.root.to_string_lossy());
         let command = shell::join(&launch::command(run, call));
         details.command = Some(format!("(cd {folder} && {command})"));
         details.log = Some(run.log());

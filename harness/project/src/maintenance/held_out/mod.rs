@@ -11,6 +11,7 @@ use anyhow::{Result, bail};
 use harness_core::Size;
 use harness_core::claims::Measurement;
 use harness_core::manifest::{HeldOutProblem, Manifest, held_out_manifests};
+use harness_core::shell::quoted;
 use harness_report::held_out::{Entry, Summary};
 use harness_scheduler::Datasets;
 
@@ -22,7 +23,6 @@ use crate::publish::committed::measurements;
 use crate::records::evidence::held_out::FOLDER;
 use crate::records::staleness::warnings::warn_of_report;
 use crate::records::staleness::{Stamp, messages, report_changes};
-use crate::text::quoted;
 use crate::workspace::manifest_text::manifest_paths;
 use crate::workspace::writable::unwritable;
 use crate::workspace::{LoadedPaper, Project, git, provenance};

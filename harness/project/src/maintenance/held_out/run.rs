@@ -8,6 +8,7 @@ use anyhow::{Result, bail};
 use harness_core::claims::{self, Verdict};
 use harness_core::manifest::{self, HeldOutDigests, HeldOutRun, Manifest, join_files};
 use harness_core::seeds::ROOT_SEED;
+use harness_core::shell::quoted;
 use harness_report::held_out::{
     Judged, RunLabels, SAME_SETTING, Summary, append_look, setting, take_looks,
 };
@@ -21,7 +22,6 @@ use crate::records::evidence::held_out::{
     data_digest, definition_digest, measurements_digest, table_path,
 };
 use crate::records::evidence::held_out_files::HeldOutFiles;
-use crate::text::quoted;
 use crate::workspace::{Project, provenance};
 
 /// Continues a problem's unfinished run, or else starts a new one.

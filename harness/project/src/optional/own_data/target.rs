@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use harness_core::manifest::{ExperimentSpec, Manifest};
+use harness_core::shell::quoted;
 use harness_core::{Paper, Size, grid};
 use harness_scheduler::Datasets;
 
 use super::{DataArgument, holds_features};
 use crate::error::usage_error;
 use crate::run::request::RunRequest;
-use crate::text::quoted;
 use crate::workspace::{LoadedPaper, Project};
 
 /// Parses the `--data` options of a request. One without a name appears once for each dataset that it replaces.

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use harness_core::manifest::{Race, declares_race};
+use harness_core::shell::quoted;
 use harness_core::{Size, grid};
 use harness_race::entries::baselines;
 pub use harness_race::entries::{Entrant, Entrants};
@@ -27,7 +28,7 @@ use crate::error::{unknown, usage_error};
 use crate::publish::inputs::with_digest;
 use crate::run::RunOutcome;
 use crate::run::request::{RunRequest, variant_name};
-use crate::text::{quoted, split};
+use crate::text::split;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The longest default name of a run, which becomes part of a folder's name.

@@ -13,12 +13,13 @@ use harness_core::manifest::{
     Choice, ExperimentSpec, HeldOutChange, HeldOutProblem, HeldOutRun, Manifest, Test,
 };
 use harness_core::model::Target;
+use harness_core::shell::quoted;
 use harness_core::{Axes, Paper, Size, Value};
 use harness_report::held_out::read_runs;
 use harness_scheduler::Datasets;
 
 use super::held_out_files::{HeldOutFiles, file_digests};
-use crate::text::{quoted, split};
+use crate::text::split;
 use crate::workspace::Project;
 
 /// The folder of the tables, relative to the project's root.

@@ -4,10 +4,10 @@ use harness_core::axes::{AxisError, AxisProblem};
 use harness_core::diagnostics::nearest;
 use harness_core::experiment::Runner;
 use harness_core::manifest::ExperimentSpec;
+use harness_core::shell::quoted;
 use harness_core::{Axes, Value, grid};
 
 use super::RunRequest;
-use crate::text::quoted;
 
 /// Describes the values that `axis` accepts when the other axes have the values in `point`.
 pub fn allowed_on(runner: &Runner, spec: &ExperimentSpec, point: &Axes, axis: &str) -> String {

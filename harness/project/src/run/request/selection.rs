@@ -8,6 +8,7 @@ use anyhow::Result;
 use harness_core::claims::Evidence;
 use harness_core::manifest::{Manifest, leave_untested, prune_references, restrict};
 use harness_core::seeds::ROOT_SEED;
+use harness_core::shell::quoted;
 use harness_core::{Cell, Paper, RunTable, Size, claims, grid};
 use harness_scheduler::{Engine, EngineError, Plan, PlanError, Work, par_map};
 
@@ -17,7 +18,6 @@ use crate::run::request::RunRequest;
 use crate::run::request::axes::{accepts_files, limits_beside_file, suggest_remedies};
 use crate::run::request::claim::RequestedClaim;
 use crate::run::variant::{ManifestChange, apply_changes, check_experiment, mark_as_variant};
-use crate::text::quoted;
 use crate::workspace::{LoadedPaper, Project};
 
 /// The maximum number of cells in one request.

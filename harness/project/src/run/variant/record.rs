@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use anyhow::{Context as _, Result};
+use harness_core::shell::quoted;
 use harness_core::{Size, user_file};
 use harness_report::write_atomically;
 use kit_files::axis::path_of;
@@ -17,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::optional::own_data;
 use crate::run::request::RunRequest;
-use crate::text::{quoted, split};
+use crate::text::split;
 use crate::workspace::Project;
 use crate::workspace::layout::VARIANTS;
 

@@ -1,18 +1,20 @@
 //! Reads back the values that `harness_report::write_parquet` stored.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
-use std::fs;
+use std::fs::{self, File};
 use std::io::Cursor;
 use std::path::Path;
 
 use harness_core::run::{Curve, Records, Run, RunTable};
 use polars_arrow::array::{Array, Float64Array, UInt64Array, Utf8ViewArray};
+use polars_arrow::datatypes::ArrowDataType;
 use polars_parquet::read::{infer_schema, read_metadata};
 
+use crate::csv::AXIS_PREFIX;
 use crate::outcomes::{CellRow, digest};
 use crate::parquet_table::decode;
-use crate::runs::VALUES_FILE;
+use crate::runs::{CELLS_FILE, VALUES_FILE};
 
 /// Returns the runs of a report's cells from the Parquet tables in a folder. Returns `None` unless the
 /// tables are readable and every cell's values have the digest that the report states.
@@ -28,6 +30,17 @@ pub fn read_runs(folder: &Path, slug: &str, cells: &[CellRow]) -> Option<RunTabl
         })
     });
     runs.collect::<Option<_>>().map(RunTable::new)
+}
+
+/// Returns the axes that the table of cells in a folder holds as floats; `None` if it is unreadable.
+pub fn read_real_axes(folder: &Path) -> Option<BTreeSet<String>> {
+    let metadata = read_metadata(&mut File::open(folder.join(CELLS_FILE)).ok()?).ok()?;
+    let schema = infer_schema(&metadata).ok()?;
+    let floats = schema
+        .iter_values()
+        .filter(|field| field.dtype == ArrowDataType::Float64);
+    let axes = floats.filter_map(|field| field.name.strip_prefix(AXIS_PREFIX));
+    Some(axes.map(str::to_owned).collect())
 }
 
 /// Decodes a table of values into each cell's records, by cell id.

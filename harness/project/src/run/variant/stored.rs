@@ -12,6 +12,7 @@ use harness_core::claims::RowKind;
 use harness_core::manifest::{Manifest, parse, restrict};
 use harness_core::seeds::ROOT_SEED;
 use harness_core::{Paper, RunTable};
+use harness_formats::stored::read_real_axes;
 use harness_report::{CellRow, Provenance, Report, read_runs};
 
 use super::named::{self, SEPARATOR, has_reported_cells, tables_folder};
@@ -63,7 +64,10 @@ impl StoredRun {
             .and_then(|report| from_tables(project, request, paper.slug, &report.cells));
         let run = match (report, tables) {
             (Some(report), Some((runs, tables))) => {
-                let run = Self::of_report(project, record, paper, report, runs)?;
+                let mut run = Self::of_report(project, record, paper, report, runs)?;
+                // Only the code of that time could tell which axes with integer values are real numbers.
+                let real_axes = read_real_axes(&tables).unwrap_or_default();
+                run.selected.manifest.real_axes.extend(real_axes);
                 run.announce(project, name, &tables);
                 run
             }

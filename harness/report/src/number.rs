@@ -177,7 +177,8 @@ pub(crate) fn alike<const N: usize>(
     with_power(values, place, (!is_plain).then_some(size), false, join)
 }
 
-/// Like [`alike`], with a given power of ten or none. With `pads_zero`, 0 has as many decimals as other numbers.
+/// Rounds numbers to one decimal place and joins them, with a given power of ten or none.
+/// With `pads_zero`, 0 has as many decimals as other numbers.
 pub fn with_power<const N: usize>(
     values: [f64; N],
     place: i32,

@@ -180,7 +180,7 @@ const CROSSINGS: &[(&str, &str)] = &[
     // Check a study's runs for fairness (the audit), and repeat its tuned settings on new seeds.
     ("core", "claims/judge claims/looks claims/measure"),
     // Give the audit the range of each run's cost of reaching a target.
-    ("core", "claims/bracket claims/measure/target"),
+    ("core", "claims/bracket"),
     // Adds the user's data to a request's papers.
     ("project", "run/request/selection"),
     // Gives the executor the `Hooks` of a race's entries: their saved trials, failure rule and scores.

@@ -22,6 +22,7 @@ const MAX_CATEGORIES: usize = 100;
 /// The user's decisions on how a table becomes features and labels.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 pub struct Preparation {
     /// The label column: its name, or its number from 1.
     pub label: Option<String>,
@@ -39,6 +40,8 @@ pub struct Preparation {
     pub positive: Option<String>,
     /// The columns whose numbers are names of categories: their names, or their numbers from 1.
     pub categorical: Vec<String>,
+    /// Whether every feature may repeat the labels, as in a table that has been prepared before.
+    pub keeps_copies: bool,
 }
 
 /// Features and labels.

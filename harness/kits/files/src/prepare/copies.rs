@@ -16,7 +16,9 @@ impl Preparer<'_> {
         label: usize,
         prepared: &Prepared,
     ) {
-        if prepared.labels.len() < MIN_ROWS.max(2 * prepared.classes.len()) {
+        if self.choices.keeps_copies
+            || prepared.labels.len() < MIN_ROWS.max(2 * prepared.classes.len())
+        {
             return;
         }
 

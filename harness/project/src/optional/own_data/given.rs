@@ -85,6 +85,7 @@ impl DataArgument {
 
         let mut options = Options::default();
         options.file.can_be_given = true;
+        options.preparation.keeps_copies = is_cached_copy(Path::new(&path));
         for part in parts {
             let Some((option, value)) = part.split_once('=') else {
                 return invalid(format!(
@@ -112,12 +113,8 @@ impl DataArgument {
     /// Returns the name of the file or folder, without the folders above it.
     pub(crate) fn file_name(&self) -> String {
         let path = Path::new(&self.path);
-        // A cluster job and an export read the cached copy, which has the name of the replaced dataset.
-        if path
-            .ancestors()
-            .nth(3)
-            .is_some_and(|folder| folder.ends_with(VARIANTS))
-        {
+        // The cached copy has the name of the replaced dataset.
+        if is_cached_copy(path) {
             return "your data".to_owned();
         }
         let name = path.file_name().map(|name| name.to_string_lossy());
@@ -232,6 +229,13 @@ impl Options {
         }
         Ok(())
     }
+}
+
+/// Returns whether a file is the converted table of an earlier run, which cluster jobs and exports read.
+fn is_cached_copy(path: &Path) -> bool {
+    path.ancestors()
+        .nth(3)
+        .is_some_and(|folder| folder.ends_with(VARIANTS))
 }
 
 /// Expands `~/`, which shells leave alone after `=`.

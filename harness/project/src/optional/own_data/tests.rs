@@ -123,6 +123,16 @@ fn a_feature_that_repeats_the_labels_is_refused() {
 }
 
 #[test]
+fn the_cached_copy_of_a_table_keeps_its_features() {
+    let cached = format!("iris=runs/{}/data-0/iris/table.csv", super::VARIANTS);
+    let options = DataArgument::parse(&cached).expect("valid").options;
+    let text = format!("x1,x2,label\n{}", "1,0,0\n2,1,1\n".repeat(6));
+    let target = ReplacedDataset::of(&shipped(), RowKind::Features);
+    assert!(Table::parse(&text, &options, &target).is_ok());
+    assert!(fitted("", &text).is_err());
+}
+
+#[test]
 fn a_constant_or_merely_useful_feature_does_not_repeat_the_labels() {
     let features: [fn(usize) -> usize; 3] =
         [|_| 1, |row| row % 6, |row| (row % 3).max(row / 59 * 5)];
@@ -159,7 +169,7 @@ fn a_constant_column_is_standardised_to_zero_whatever_its_value() {
     for constant in ["100", "14.62", "0.1", "-3.3e-7", "1e100"] {
         let pair = format!("{constant},1,0\n{constant},-1,1\n");
         let text = "dose,a,label\n".to_owned() + &pair.repeat(37);
-        let (csv, _) = fitted(",standardise=yes", &text).expect("a table");
+        let (csv, _) = fitted(",standardise=yes,keep=a", &text).expect("a table");
         let expected = "x1,x2,label\n".to_owned() + &"0,1,0\n0,-1,1\n".repeat(37);
         assert_eq!(csv, expected, "{constant}");
     }
@@ -287,8 +297,9 @@ fn the_suggested_argument_reads_the_table() {
         "a,town,class\n",
         "1,x,\"<5, low\"\n2,y,b\n?,y,b\n3,x,c\n4,y,d\n",
     );
-    let refused = fitted(",header=yes", &text).expect_err("three obstacles");
-    let options = r",header=yes,missing=drop,class=<5\, low,class=b,class=c,categories=one-hot";
+    let refused = fitted(",keep=a,keep=town", &text).expect_err("three obstacles");
+    let options =
+        r",keep=a,keep=town,missing=drop,class=<5\, low,class=b,class=c,categories=one-hot";
     let suggestion = format!("--data 'iris=mine.csv{options}'");
     assert!(refused.ends_with(&suggestion), "{refused}");
     let (csv, _) = fitted(options, &text).expect("the second try");
@@ -338,7 +349,10 @@ fn the_table_does_not_depend_on_how_a_column_is_written() {
     ] {
         assert_eq!(read(option, head, body), read("", head, plain));
     }
-    let (words, codes) = ("7,a,0\n5,b,1\n6,c,1\n", "7,1,0\n5,2,1\n6,3,1\n");
+    let (words, codes) = (
+        "7,a,0\n5,b,1\n6,c,1\n4,a,1\n",
+        "7,1,0\n5,2,1\n6,3,1\n4,1,1\n",
+    );
     let arff =
         "@relation r\n@attribute a numeric\n@attribute b {1,2,3}\n@attribute label {0,1}\n@data\n";
     let expected = read(",categories=one-hot", head, words);
@@ -352,7 +366,7 @@ fn the_table_does_not_depend_on_how_a_column_is_written() {
 #[test]
 fn one_class_can_be_set_against_the_rest() {
     let text = rows("a,b,label\n", "1,2,x\n3,4,y\n5,6,z\n7,8,w\n");
-    let (csv, _) = fitted(",positive=y", &text).expect("two classes");
+    let (csv, _) = fitted(",positive=y,keep=a,keep=b", &text).expect("two classes");
     assert_eq!(csv, rows("x1,x2,label\n", "1,2,0\n3,4,1\n5,6,0\n7,8,0\n"));
     assert!(
         fitted(",positive=v", &text)
